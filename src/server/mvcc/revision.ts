@@ -71,7 +71,10 @@ function writeUint64(target: Uint8Array, at: number, value: number): void {
 }
 
 function readUint64(source: Uint8Array, at: number): number {
-  return readUint32(source, at) * two32 + readUint32(source, at + 4);
+  const high = readUint32(source, at);
+  const low = readUint32(source, at + 4);
+  // A product with 2^32 is a boxed float even if it is 0, and V8 would box every revision that is derived from it.
+  return high === 0 ? low : high * two32 + low;
 }
 
 function readUint32(source: Uint8Array, at: number): number {

@@ -23,14 +23,20 @@ export class LogReader {
   readonly snapshots: WalSnapshot[] = [];
   /** The index of the last written entry, or of a later snapshot. */
   lastIndex = 0;
-  readonly #from: LogPosition;
+  readonly #fromIndex: number;
+  readonly #fromTerm: number;
   /** Whether the record of the snapshot at the start was found. */
   #sawRecord = false;
   /** The term of the entry at the start, as last written. Null if there is none, or if something before it was overwritten since. */
   #termAtStart: number | null = null;
 
-  constructor(from: LogPosition) {
-    this.#from = from;
+  /**
+   * Without a start, the reader keeps no entries. A position with a huge index would do the same, but V8 would then store the index of every
+   * position in the process as a boxed float, and soon that of every Raft message.
+   */
+  constructor(from: LogPosition | null) {
+    this.#fromIndex = from?.index ?? Number.MAX_SAFE_INTEGER;
+    this.#fromTerm = from?.term ?? 0;
   }
 
   /**
@@ -39,7 +45,7 @@ export class LogReader {
    * not count yet, and the leader then sent the entries up to that index.
    */
   get continuesStart(): boolean {
-    return this.#sawRecord || this.#termAtStart === this.#from.term;
+    return this.#sawRecord || this.#termAtStart === this.#fromTerm;
   }
 
   /** Processes one record. Returns what is wrong with it, or null. */
@@ -69,11 +75,10 @@ export class LogReader {
   }
 
   #takeEntry(entry: Entry): string | null {
-    const from = this.#from;
     const { entries } = this;
     if (entry.type > 2 || entry.term === 0 || entry.index === 0) return 'an entry record does not hold an entry';
     this.lastIndex = entry.index;
-    const at = entry.index - from.index - 1;
+    const at = entry.index - this.#fromIndex - 1;
     if (at < 0) {
       // An entry replaces everything after it. This one lies at or before the start, so it replaces all entries after the start.
       entries.length = 0;
@@ -81,7 +86,7 @@ export class LogReader {
       return null;
     }
     if (at > entries.length) {
-      return `entry ${entry.index} follows ${from.index + entries.length}: entries in between are missing`;
+      return `entry ${entry.index} follows ${this.#fromIndex + entries.length}: entries in between are missing`;
     }
     const before = entries[at - 1];
     if (before !== undefined && before.term > entry.term) {
@@ -111,9 +116,9 @@ export class LogReader {
   #takeSnapshot(snapshot: WalSnapshot): string | null {
     this.snapshots.push(snapshot);
     if (snapshot.index > this.lastIndex) this.lastIndex = snapshot.index;
-    if (snapshot.index !== this.#from.index) return null;
-    if (snapshot.term !== this.#from.term) {
-      return `the snapshot at index ${snapshot.index} has term ${snapshot.term}, expected ${this.#from.term}`;
+    if (snapshot.index !== this.#fromIndex) return null;
+    if (snapshot.term !== this.#fromTerm) {
+      return `the snapshot at index ${snapshot.index} has term ${snapshot.term}, expected ${this.#fromTerm}`;
     }
     this.#sawRecord = true;
     // The snapshot came from a leader and replaced a different log. None of the earlier entries count any more.

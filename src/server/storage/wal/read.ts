@@ -39,8 +39,7 @@ export async function readLog(
 export async function validSnapshots(disk: Disk, directory: string): Promise<Result<WalSnapshot[], WalError>> {
   const oldest = await oldestIndex(disk, directory);
   if (!oldest.ok) return oldest;
-  // No entry lies after this start, so the reader keeps none.
-  const reader = new LogReader({ index: Number.MAX_SAFE_INTEGER, term: 0 });
+  const reader = new LogReader(null);
   const scanned = await scanLog(disk, directory, oldest.value, reader.visit);
   if (!scanned.ok) return scanned;
   return ok(reader.snapshots.filter((snapshot) => snapshot.index <= reader.hardState.commit));
