@@ -138,3 +138,29 @@ export function newMessage(type: MessageType, from: bigint, to: bigint, rest: Pa
     responses: rest.responses ?? [],
   };
 }
+
+/**
+ * Returns a copy of a message with other values in some fields. A spread would say the same, but V8 gives each such copy a hidden class of
+ * its own, which slows down all code that reads messages.
+ */
+export function changedMessage(
+  message: Message,
+  changes: Partial<Pick<Message, 'to' | 'from' | 'term' | 'entries' | 'responses'>>,
+): Message {
+  return {
+    type: message.type,
+    to: changes.to ?? message.to,
+    from: changes.from ?? message.from,
+    term: changes.term ?? message.term,
+    logTerm: message.logTerm,
+    index: message.index,
+    entries: changes.entries ?? message.entries,
+    commit: message.commit,
+    vote: message.vote,
+    snapshot: message.snapshot,
+    reject: message.reject,
+    rejectHint: message.rejectHint,
+    context: message.context,
+    responses: changes.responses ?? message.responses,
+  };
+}

@@ -4,7 +4,14 @@
  * Mutable, single-threaded and free of I/O: the same inputs in the same order always give the same outputs.
  */
 import { invariant } from '../base/assert.ts';
-import { type Entry, type HardState, type Message, type MessageType, messageType } from '../proto/raftpb.ts';
+import {
+  changedMessage,
+  type Entry,
+  type HardState,
+  type Message,
+  type MessageType,
+  messageType,
+} from '../proto/raftpb.ts';
 import type { Membership, NewMemberDefaults } from './confchange.ts';
 import { type Limits, limitsOf, type RaftConfig } from './config.ts';
 import { messageTypeName } from './describe.ts';
@@ -197,7 +204,7 @@ export class Raft {
   /** Forwards a message to the leader. It keeps its original sender, if it has one. */
   forwardToLeader(message: Message): void {
     const from = message.from === none ? this.id : message.from;
-    this.#queue({ ...message, to: this.lead, from, term: this.#termFor(message.type) });
+    this.#queue(changedMessage(message, { to: this.lead, from, term: this.#termFor(message.type) }));
   }
 
   #termFor(type: MessageType): number {

@@ -227,9 +227,7 @@ export class RawNode {
   }
 
   /** Returns the last index that a member is known to have on disk, or 0 for an unknown id. Meaningful only on a leader. */
-  matchOf(id: bigint): number {
-    return this.#raft.tracker.get(id)?.match ?? 0;
-  }
+  readonly matchOf = (id: bigint): number => this.#raft.tracker.get(id)?.match ?? 0;
 
   /** Returns the index of the first entry of the log. Earlier ones have been dropped. */
   firstIndex(): number {

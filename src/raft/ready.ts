@@ -1,5 +1,6 @@
 /** The work that a node asks of its driver, gathered since the last time. */
 import {
+  changedMessage,
   type Entry,
   emptyHardState,
   type HardState,
@@ -81,7 +82,7 @@ export function askingAfterSave(messages: readonly Message[]): readonly Message[
     .filter(({ type }) => type !== messageType.vote)
     .map((message) =>
       message.type === messageType.storageAppend
-        ? { ...message, responses: [...message.responses, ...requests] }
+        ? changedMessage(message, { responses: [...message.responses, ...requests] })
         : message,
     );
 }
@@ -147,7 +148,7 @@ function withLocalMessages(raft: Raft, writes: Writes): readonly Message[] {
     const rest = { entries: committedEntries, responses };
     local.push(newMessage(messageType.storageApply, raft.id, localApplyThread, rest));
   }
-  return local.length === 0 ? messages : messages.concat(local);
+  return local.length === 0 ? messages : [...messages, ...local];
 }
 
 /**

@@ -11,7 +11,14 @@
  *                        │            └→ committed entries ───┤
  *                        └── responses of what is done ───────┘
  */
-import { type Entry, type HardState, type Message, messageType, type Snapshot } from '../../../proto/raftpb.ts';
+import {
+  changedMessage,
+  type Entry,
+  type HardState,
+  type Message,
+  messageType,
+  type Snapshot,
+} from '../../../proto/raftpb.ts';
 import type { RaftConfig } from '../../../raft/config.ts';
 import type { MemoryStorage } from '../../../raft/log/storage.ts';
 import { RawNode } from '../../../raft/raw-node.ts';
@@ -299,5 +306,6 @@ export class RaftDriver {
 
 /** Returns a copy of a message with committed entries that holds only `entries`. */
 function partOf(message: Message, entries: Message['entries']): Message {
-  return { ...message, entries, responses: message.responses.map((response) => ({ ...response, entries })) };
+  const responses = message.responses.map((response) => changedMessage(response, { entries }));
+  return changedMessage(message, { entries, responses });
 }

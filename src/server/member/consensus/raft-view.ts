@@ -45,6 +45,6 @@ export function raftView(node: RawNode): RaftView {
     committed,
     voters: node.voters(),
     successor,
-    matchOf: (id) => node.matchOf(id),
+    matchOf: node.matchOf,
   };
 }
