@@ -214,9 +214,10 @@ export class BoltDb {
     try {
       const txid = this.#meta.txid + 1;
       const writer = new PageWriter(this.#writeTarget(txid), this.#meta.highWater);
-      const root = write(writer);
+      const { root, rootSequence } = write(writer);
       this.#free.free([...writer.replaced, ...discarded, ...(await this.#writtenFreelist())], txid);
-      const meta = { ...this.#meta, ...root, freelist: null, highWater: writer.highWater, txid };
+      const { pageSize } = this.#meta;
+      const meta = { pageSize, root, rootSequence, freelist: null, highWater: writer.highWater, txid };
       invariant(meta.root < meta.highWater, 'the root is below the high-water mark');
       await this.#grow(meta);
       this.#sums?.pagesWriting(writer.written, meta.pageSize, meta.highWater);

@@ -22,7 +22,7 @@ export class Edits {
 
   add(key: Uint8Array, value: Uint8Array | null, flag: number): void {
     const last = this.keys.length - 1;
-    const before = this.keys[last];
+    const before = last < 0 ? undefined : this.keys[last];
     if (before !== undefined && this.#sorted) {
       const order = compareBytes(before, key);
       if (order === 0 && this.flags[last] === flag) {

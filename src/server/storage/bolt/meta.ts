@@ -30,7 +30,11 @@ export const metaPageBytes = pageHeaderBytes + checkedBytes + 8;
 
 /** Returns a whole meta page, to be written as page txid % 2. */
 export function encodeMetaPage(meta: Meta, page: number = meta.txid % 2): Buffer {
-  const bytes = Buffer.alloc(meta.pageSize);
+  return writeMeta(Buffer.alloc(meta.pageSize), meta, page);
+}
+
+/** Writes a meta page into zeroed bytes, of which there are at least `metaPageBytes`, and returns them. */
+function writeMeta(bytes: Buffer, meta: Meta, page: number): Buffer {
   writeU64(bytes, 0, page);
   writeU16(bytes, 8, pageFlags.meta);
   const body = bytes.subarray(pageHeaderBytes);
@@ -48,7 +52,7 @@ export function encodeMetaPage(meta: Meta, page: number = meta.txid % 2): Buffer
 
 /** Returns the checksum of the meta page. No other meta has the same. */
 export function checksumOfMeta(meta: Meta): bigint {
-  return encodeMetaPage(meta).readBigUInt64LE(pageHeaderBytes + checkedBytes);
+  return writeMeta(Buffer.allocUnsafe(metaPageBytes).fill(0), meta, 0).readBigUInt64LE(pageHeaderBytes + checkedBytes);
 }
 
 /** Returns the format version in a meta page if it is not the one that is supported here, else null. */
@@ -88,8 +92,8 @@ function fnv64a(bytes: Uint8Array): bigint {
     low = (low ^ byte) >>> 0;
     // The prime is 2^40 + 0x1b3.
     const product = low * 0x1b3;
-    high = (high * 0x1b3 + low * 0x100 + Math.floor(product / two32)) % two32;
-    low = product % two32;
+    high = (Math.imul(high, 0x1b3) + (low << 8) + Math.floor(product / two32)) >>> 0;
+    low = product >>> 0;
   }
   return (BigInt(high) << 32n) | BigInt(low);
 }

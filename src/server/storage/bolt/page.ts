@@ -91,7 +91,7 @@ export class Page implements Items<number> {
   get dataBytes(): number {
     if (this.count === 0) return elementAt(0);
     const last = this.count - 1;
-    return this.keyStart(last) + this.keySize(last) + this.value(last).length;
+    return this.keyStart(last) + this.keySize(last) + (this.isLeaf ? this.valueSize(last) : 0);
   }
 
   /** Returns where the key at `index` starts in `bytes`. In a leaf, the value follows it. */

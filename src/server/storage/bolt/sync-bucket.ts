@@ -26,7 +26,7 @@ export function bucketNow(pager: SyncPager, name: Uint8Array): NamedBucket | nul
   if (index < 0 || !leaf.isBucket(index)) return null;
   const decoded = decodeBucketValue(leaf.value(index), pager.highWater);
   if (!decoded.ok) throw new CorruptDatabaseError(pager.path, null, `${printName(name)}: ${decoded.error}`);
-  return { ...decoded.value, name: printName(name) };
+  return { root: decoded.value.root, sequence: decoded.value.sequence, name: printName(name) };
 }
 
 function leafFor(pager: SyncPager, bucket: NamedBucket, key: Uint8Array): Page {
