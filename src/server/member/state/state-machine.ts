@@ -11,6 +11,7 @@ import type { TokenProvider } from '../../auth/token-provider.ts';
 import { memberJson } from '../../cluster/member.ts';
 import type { Membership } from '../../cluster/membership.ts';
 import type { EtcdConfig } from '../../config/config.ts';
+import type { BackendFailure } from '../../storage/backend/backend.ts';
 import { WatchableStore } from '../../watch/watchable-store.ts';
 import type { ConsensusApi, ReplicatedState } from '../consensus/api.ts';
 import type { OpenedLog } from '../consensus/opened-log.ts';
@@ -110,7 +111,7 @@ export class StateMachine implements ReplicatedState, StateApi {
 
   /** Listens to the current state, which is another object after a snapshot. */
   #listen(): void {
-    const { logger, failed } = this.#ports;
+    const { logger } = this.#ports;
     for (const member of this.#state.forgotten)
       logger.warn('Removing zombie member from v3store', { member: memberJson(member) });
     // The next snapshot for a follower must not list them either.
@@ -118,13 +119,21 @@ export class StateMachine implements ReplicatedState, StateApi {
     for (const member of this.#state.repaired) logger.warn('Syncing member in v3store', { member: memberJson(member) });
     const { slicing } = this.#ports;
     if (slicing !== undefined) this.#state.store.keysAtOnce = slicing.keysAtOnce;
-    this.#state.onCommitted = () => this.#consensus.driver.resumeApplying();
+    this.#state.onCommitted = this.#resumeApplying.bind(this);
     this.#state.auth.watcher = {
       switched: () => this.tokens.forgetAll(),
       passwordChanged: (username) => this.tokens.forgetUser(username),
       note: (message, fields) => logger.info(message, fields),
     };
-    this.#state.backend.onFailed = ({ message, cause }) => failed(new Error(message, { cause }));
+    this.#state.backend.onFailed = this.#databaseFailed.bind(this);
+  }
+
+  #resumeApplying(): void {
+    this.#consensus.driver.resumeApplying();
+  }
+
+  #databaseFailed({ message, cause }: BackendFailure): void {
+    this.#ports.failed(new Error(message, { cause }));
   }
 
   get current(): MemberState {

@@ -143,10 +143,12 @@ export class MemberState {
     while (!step()) await turn();
     initializeAuth(backend);
     if (this.#lastMark.index === 0) backend.mark(0, 0);
-    backend.onCommitted = () => {
-      this.store.committed();
-      this.onCommitted();
-    };
+    backend.onCommitted = this.#committed.bind(this);
+  }
+
+  #committed(): void {
+    this.store.committed();
+    this.onCommitted();
   }
 
   /** Records that an entry and all before it are applied, so that their writes may be committed. */

@@ -97,8 +97,8 @@ export class BackendHost implements Backend {
     this.committedIndex = storedIndex(view);
     this.#markedIndex = this.committedIndex;
     this.#sealedIndex = this.committedIndex;
-    link.onReply = (reply) => this.#take(reply);
-    view.onCorrupt = (error) => this.#fail(error);
+    link.onReply = this.#take.bind(this);
+    view.onCorrupt = this.#fail.bind(this);
   }
 
   get onFailed(): (failure: BackendFailure) => void {
@@ -348,7 +348,7 @@ export class BackendHost implements Backend {
     this.#unlockCopy = unlocked;
     const before = { shared: this.#view.shared, unlock: this.#unlock };
     this.#view = new CommittedView(path, shared, state, cacheBytesMax, sums);
-    this.#view.onCorrupt = (error) => this.#fail(error);
+    this.#view.onCorrupt = this.#fail.bind(this);
     this.#unlock = unlock;
     this.#link.send({ type: 'switched' });
     await before.shared.release();
