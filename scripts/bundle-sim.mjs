@@ -19,6 +19,8 @@ export async function bundleSim(outfile, edits = new Map(), hasSourceMap = true)
     platform: 'node',
     target: 'node20.19',
     format: 'esm',
+    // The global is a getter, which V8 calls at each use.
+    banner: { js: "import { Buffer } from 'node:buffer';" },
     sourcemap: hasSourceMap ? 'inline' : false,
     logLevel: 'warning',
     plugins: [edited.plugin],

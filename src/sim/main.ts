@@ -31,7 +31,8 @@ const usage = `Usage: npm run sim -- [--seed S | --seeds N [--from S] | --list F
 const workerFlags = [
   '--max-inlined-bytecode-size-cumulative=300',
   '--max-bytecode-size-for-early-opt=0',
-  '--min-semi-space-size=16',
+  '--no-allocation-site-pretenuring',
+  '--min-semi-space-size=32',
   '--max-semi-space-size=32',
 ];
 

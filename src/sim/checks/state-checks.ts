@@ -5,18 +5,22 @@
 import { finish } from '../../base/work.ts';
 import { newRangeRequest } from '../../proto/etcdserverpb-kv.ts';
 import { readRange } from '../../server/apply/range.ts';
+import { compareIds, formatId } from '../../server/cluster/ids.ts';
+import { membersJson } from '../../server/cluster/member.ts';
 import type { Membership } from '../../server/cluster/membership.ts';
 import type { KvHashReport } from '../../server/member/api.ts';
 import type { LocalMember } from '../../server/member/member.ts';
 import type { MemberState } from '../../server/member/state/state.ts';
 import { answerText, rangeText } from '../model/answers.ts';
+import { textOf } from '../model/key-history.ts';
 import { readAnswer } from '../model/request-model.ts';
 import type { StateModel } from '../model/state-model.ts';
 import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
 
 const lookIntervalMs = 10_000;
-const allKeys = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
+/** A range from this key to itself has all keys. */
+const zero = Buffer.from([0]);
 
 export class StateChecks {
   readonly #model: StateModel;
@@ -59,20 +63,20 @@ export class StateChecks {
     if (member.store !== state.store) throw new Violation('state', `${name} shows its clients an old state`);
     // While a snapshot is being installed, Raft knows its voters before the state does.
     if (member.raftView().committed > member.appliedIndex()) return;
-    const [counted, known] = [member.raftVoters(), state.confState.voters].map((ids) => textOf([...ids].sort()));
+    const [counted, known] = [member.raftVoters(), state.confState.voters].map(idsText);
     if (counted !== known)
       throw new Violation('state', `${name} counts the votes of ${counted}, where the voters are ${known}`);
   }
 
   /** Checks a member that has applied everything, and has had time for what follows from it. */
-  checkAtEnd({ name, member, memberId, peerIds }: Machine): void {
+  checkAtEnd({ name, member, memberId, links }: Machine): void {
     if (member === null) return;
     this.check(member.appliedState, `${name} in the end`);
     const members = member.membership.members();
     // One that is still joining, or was removed, knows too little.
     if (!members.some(({ id }) => id === memberId)) return;
     const others = members.filter(({ id }) => id !== memberId);
-    const [known, connected] = [others.map(({ id }) => id), peerIds()].map((ids) => textOf([...ids].sort()));
+    const [known, connected] = [others.map(({ id }) => id), links?.peerIds() ?? []].map(idsText);
     if (known !== connected)
       throw new Violation('members', `${name} knows the members ${known}, and reaches ${connected}`);
   }
@@ -88,13 +92,13 @@ export class StateChecks {
     compare('revision', store.revision, expected.revision);
     compare('compact revision', store.compactRevision, expected.compactRevision);
     for (const revision of new Set([0, Math.max(0, expected.compactRevision)])) {
-      const request = newRangeRequest({ ...allKeys, revision });
+      const request = newRangeRequest({ key: zero, rangeEnd: zero, revision });
       const read = readRange(store, request);
       const found = read.ok ? rangeText(read.value) : answerText.error(read.error.message);
       compare(`keys at revision ${revision}`, found, readAnswer(this.#model.keys, request, expected));
     }
     const raised = alarms.list().map(({ memberId }) => memberId);
-    compare('alarms of', textOf(raised.sort()), textOf([...expected.spaceAlarms].sort()));
+    compare('alarms of', idsText(raised), idsText(expected.spaceAlarms));
     compare('cluster version', membership.version(), expected.clusterVersion);
     const difference = this.#differenceTo(membership, index);
     if (difference !== null) throw new Violation('members', `after entry ${index}, ${who} ${difference}`);
@@ -107,7 +111,7 @@ export class StateChecks {
       lessor.all().map(({ id }) => id),
       (id) => {
         const keys: string[] = [];
-        finish(lessor.readKeys(id, (key) => keys.push(Buffer.from(key).toString('latin1'))));
+        finish(lessor.readKeys(id, (key) => keys.push(textOf(key))));
         return keys.sort();
       },
     );
@@ -137,24 +141,23 @@ export class StateChecks {
   #checkSame(state: MemberState, lastOther: number, who: string): void {
     const { membership, alarms, lessor, confState, store } = state;
     const { voters, learners } = confState;
-    const others = {
-      members: membership.members(),
-      'removed members': membership.removed(),
-      version: membership.version(),
-      downgrade: membership.downgrade(),
-      alarms: alarms.list(),
-      'times of leases': lessor
+    const others = [
+      `members ${membersJson(membership.members()).trimEnd()}`,
+      `removed members ${idsText(membership.removed())}`,
+      `version ${membership.version()}`,
+      `downgrade ${JSON.stringify(membership.downgrade())}`,
+      `alarms [${alarms.list().map(({ memberId, alarm }) => `${formatId(memberId)} ${alarm}`)}]`,
+      `times of leases [${lessor
         .all()
         .map(({ id, ttl, remainingTtl }) => `${id} ${ttl} ${remainingTtl}`)
-        .sort(),
-      voters: [...voters].sort(),
-      learners: [...learners].sort(),
-    };
-    for (const [what, part] of Object.entries(others))
-      this.#compareWithOthers(`${what} after entry ${lastOther}`, textOf(part), who);
+        .sort()}]`,
+      `voters ${idsText(voters)}`,
+      `learners ${idsText(learners)}`,
+    ];
+    this.#compareWithOthers(`after entry ${lastOther}`, others.join(', '), who);
     const hash = store.hashKv(0);
     // Without any key, etcd's hash covers what a compaction has not deleted yet, so members may differ.
-    const all = store.range({ ...allKeys, limit: 0, revision: 0, countOnly: true });
+    const all = store.range({ key: zero, rangeEnd: zero, limit: 0, revision: 0, countOnly: true });
     if (hash.ok && all.ok && all.value.count > 0)
       this.#compareWithOthers(`hash from ${store.compactRevision} to ${store.revision}`, `${hash.value.hash}`, who);
     for (const { hash: left, compactRevision, hashRevision } of store.compactionHashes)
@@ -174,6 +177,7 @@ export function hasCompacted({ store }: LocalMember): boolean {
   return store.finishedCompactRevision >= store.compactRevision;
 }
 
-function textOf(value: unknown): string {
-  return JSON.stringify(value, (_, part: unknown) => (typeof part === 'bigint' ? part.toString(16) : part));
+/** Returns the same text for the same ids in any order. */
+function idsText(ids: readonly bigint[]): string {
+  return `[${ids.toSorted(compareIds).map(formatId).join()}]`;
 }

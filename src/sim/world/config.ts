@@ -3,8 +3,24 @@ import { parseCommand } from '../../server/config/command.ts';
 import type { EtcdConfig } from '../../server/config/config.ts';
 import { parseUrls } from '../../server/config/urls.ts';
 
-/** Returns the configurations of all founders, in order. They differ only in names and URLs, so that one command line has to be parsed. */
-export async function configsOf(
+/** Seeds choose each flag from a few values, so the same command lines come up again and again. */
+const known = new Map<string, Promise<readonly EtcdConfig[]>>();
+const knownMax = 2_000;
+
+/** Returns the configurations of all founders, in order. */
+export function configsOf(
+  initialCluster: ReadonlyMap<string, string>,
+  flags: readonly string[],
+): Promise<readonly EtcdConfig[]> {
+  const key = [...initialCluster, ...flags].join(' ');
+  if (known.size === knownMax) known.clear();
+  const configs = known.get(key) ?? parseConfigs(initialCluster, flags);
+  known.set(key, configs);
+  return configs;
+}
+
+/** The founders differ only in names and URLs, so that one command line has to be parsed. */
+async function parseConfigs(
   initialCluster: ReadonlyMap<string, string>,
   flags: readonly string[],
 ): Promise<readonly EtcdConfig[]> {

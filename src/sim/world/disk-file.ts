@@ -30,7 +30,8 @@ export class SimFile {
       const at = position + done;
       const from = at % sectorBytes;
       const share = Math.min(sectorBytes - from, count - done);
-      into.set(this.#sector(Math.floor(at / sectorBytes)).subarray(from, from + share), done);
+      const sector = this.#sector(Math.floor(at / sectorBytes));
+      into.set(share === sectorBytes ? sector : sector.subarray(from, from + share), done);
       done += share;
     }
     return count;
@@ -42,7 +43,7 @@ export class SimFile {
       const at = position + done;
       const from = at % sectorBytes;
       const share = Math.min(sectorBytes - from, bytes.length - done);
-      const part = bytes.subarray(done, done + share);
+      const part = share === bytes.length ? bytes : bytes.subarray(done, done + share);
       const number = Math.floor(at / sectorBytes);
       if (share === sectorBytes) this.#replace(number, part);
       else this.#patch(number, from, part);

@@ -28,6 +28,8 @@ interface Plan {
   readonly outcome: { readonly type: 'crash' | 'kill' } | { readonly type: 'error'; readonly code: string };
 }
 
+const settled = Promise.resolve();
+
 export class SimDisk implements Disk {
   /** Is told of an operation when it is about to take effect. If this returns true, it never does, because nobody waits for it any more. */
   watcher: ((operation: NamedOperation) => boolean) | null = null;
@@ -116,7 +118,7 @@ export class SimDisk implements Disk {
   makeDirectory(path: string): Promise<void> {
     return this.#change(() => {
       let directory = this.#root;
-      for (const name of path.split('/').filter((part) => part !== '')) {
+      for (const name of namesIn(path)) {
         const existing = directory.get(name);
         if (existing instanceof SimFile) throw osError('EEXIST', 'mkdir', path);
         const child = existing ?? new SimDirectory();
@@ -218,10 +220,11 @@ export class SimDisk implements Disk {
   }
 
   /** Every operation that only reads goes through here. */
-  async #look<T>(action: () => T): Promise<T> {
-    await (this.#options.delay?.() ?? Promise.resolve());
-    this.#assertUp();
-    return action();
+  #look<T>(action: () => T): Promise<T> {
+    return (this.#options.delay?.() ?? settled).then(() => {
+      this.#assertUp();
+      return action();
+    });
   }
 
   #assertUp(): void {
@@ -268,13 +271,25 @@ export class SimDisk implements Disk {
 
   #find(path: string): SimFile | SimDirectory | null {
     let node: SimFile | SimDirectory | null = this.#root;
-    for (const name of path.split('/')) {
-      if (name === '') continue;
+    for (const name of namesIn(path)) {
       if (!(node instanceof SimDirectory)) return null;
       node = node.get(name);
     }
     return node;
   }
+}
+
+/** Members use the same few paths again and again, and splitting one takes longer than the rest of an operation. */
+const splitPaths = new Map<string, readonly string[]>();
+const splitPathsMax = 1_000;
+
+function namesIn(path: string): readonly string[] {
+  const known = splitPaths.get(path);
+  if (known !== undefined) return known;
+  if (splitPaths.size === splitPathsMax) splitPaths.clear();
+  const names = path.split('/').filter((name) => name !== '');
+  splitPaths.set(path, names);
+  return names;
 }
 
 /** Returns how much of a write was done when it failed. It ends at a sector, because kernels and disks stop nowhere else. */

@@ -3,6 +3,7 @@
  * disk operations never return, and whatever its code still does at that moment has no effect on others.
  */
 import type { Clock, Disk, DiskFile, Timer } from '../../base/ports.ts';
+import type { Runner } from './event-queue.ts';
 import type { World } from './world.ts';
 
 /** 2026-01-01, in milliseconds since 1970. The wall clocks of all machines start there. */
@@ -27,7 +28,7 @@ export interface LifePorts {
   beforeSync(): void;
 }
 
-export class Life {
+export class Life implements Runner {
   readonly clock: Clock;
   readonly disk: Disk;
   /** The syncs of files in the log's folder: how many have begun, and the last of them that has ended. */
@@ -43,7 +44,7 @@ export class Life {
     this.clock = {
       now: () => Math.floor(epochMs + world.nowMs + ports.wallAheadMs()),
       monotonicMs: () => world.nowMs,
-      after: (delayMs, callback) => world.after(delayMs, () => this.run(callback)),
+      after: (delayMs, callback) => world.after(delayMs, callback, this),
       every: (intervalMs, callback) => this.#every(intervalMs, callback),
     };
     this.disk = this.#diskOf(ports.disk);
@@ -93,11 +94,11 @@ export class Life {
   }
 
   soon(callback: () => void): void {
-    this.#ports.world.soon(() => this.run(callback));
+    this.#ports.world.soon(callback, this);
   }
 
   schedule(callback: () => void): void {
-    this.#ports.world.endOfTurn(() => this.run(callback));
+    this.#ports.world.endOfTurn(callback, this);
   }
 
   /** Resolves at the end of the turn. */
@@ -108,18 +109,19 @@ export class Life {
   #every(intervalMs: number, callback: () => void): Timer {
     let next: Timer;
     let isLate = false;
+    let isCancelled = false;
+    const fire = (): void => {
+      isLate = false;
+      if (!isCancelled) callback();
+    };
     const tick = (): void => {
       if (this.#ended) return;
       next = this.#ports.world.after(intervalMs, tick);
       // If an interval was missed several times, it fires once.
       if (isLate) return;
       isLate = this.isPaused;
-      this.run(() => {
-        isLate = false;
-        if (!isCancelled) callback();
-      });
+      this.run(fire);
     };
-    let isCancelled = false;
     next = this.#ports.world.after(intervalMs, tick);
     return {
       cancel: () => {
@@ -133,10 +135,19 @@ export class Life {
   #wait<T>(result: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       result.then(
-        (value) => this.run(() => resolve(value)),
-        (error: unknown) => this.run(() => reject(error)),
+        (value) => this.#tell(resolve, value),
+        (error: unknown) => this.#tell(reject, error),
       );
     });
+  }
+
+  /** Does the same as `run` for a function that settles a promise. It needs no closure unless the process is paused. */
+  #tell<T>(settle: (value: T) => void, value: T): void {
+    if (this.#ended) return;
+    if (this.#postponed === null) {
+      settle(value);
+      this.#ports.ran();
+    } else this.#postponed.push(settle.bind(null, value));
   }
 
   #change<T>(action: () => Promise<T>): Promise<T> {

@@ -4,8 +4,7 @@
  */
 import type { Random } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
-import type { Entry, HardState, Message } from '../../proto/raftpb.ts';
-import type { WalSnapshot } from '../../proto/walpb.ts';
+import type { Message } from '../../proto/raftpb.ts';
 import type { EtcdConfig } from '../../server/config/config.ts';
 import type { Logger } from '../../server/log/logger.ts';
 import type { RaftLimits } from '../../server/member/consensus/raft-config.ts';
@@ -19,6 +18,7 @@ import { SimDisk } from './disk.ts';
 import { Life } from './life.ts';
 import { OperationDelays } from './operation-delays.ts';
 import { unmeasured } from './unmeasured.ts';
+import { type WalWatcher, watchWal } from './watched-wal.ts';
 import type { World } from './world.ts';
 
 /** Small pages, segments and caches, so that a few entries suffice to cause everything that can happen to files. */
@@ -43,14 +43,8 @@ export interface DiskSpeed {
 }
 
 /** Is told what happens on a machine, at the moment when it happens. */
-export interface MachineWatcher {
+export interface MachineWatcher extends WalWatcher<Machine> {
   opened(machine: Machine, opened: OpenedMember): void;
-  saving(machine: Machine, hardState: HardState | null, entries: readonly Entry[]): void;
-  /** Called when what was saved is durable. */
-  synced(machine: Machine, hardState: HardState | null, entries: readonly Entry[]): void;
-  snapshotSaved(machine: Machine, snapshot: WalSnapshot): void;
-  /** Called when a restart no longer needs the log up to `index`. */
-  releasing(machine: Machine, index: number): void;
   /** Called when the process has done something. */
   ran(machine: Machine): void;
   /** Called when the process ends, by itself or not. */
@@ -114,8 +108,8 @@ export class Machine {
   memberId = 0n;
   /** When its member began to take part, or continued after a pause. */
   steadySinceMs = 0;
-  /** The members to which its member is connected. */
-  peerIds: () => readonly bigint[] = () => [];
+  /** The links of its member, or of its last one. */
+  links: PeerLinks | null = null;
   /** When the last sync ends that a fault has made slow. */
   strainedUntilMs = 0;
   readonly #options: MachineOptions;
@@ -236,8 +230,9 @@ export class Machine {
   }
 
   #syncMs(isLog: boolean): number {
-    const slow = [...this.slowDisks].filter(({ sparesLog }) => !isLog || sparesLog !== true);
-    const slowMs = Math.max(0, ...slow.map(({ syncMs }) => syncMs));
+    let slowMs = 0;
+    for (const { syncMs, sparesLog } of this.slowDisks)
+      if (!isLog || sparesLog !== true) slowMs = Math.max(slowMs, syncMs);
     const { syncMinMs: min, syncMaxMs: max } = slowMs === 0 ? this.speed : { syncMinMs: slowMs / 2, syncMaxMs: slowMs };
     if (slowMs > 0) this.strainedUntilMs = this.#options.world.nowMs + slowMs;
     return min + ((max - min) * this.#options.random.below(1000)) / 1000;
@@ -269,7 +264,7 @@ export class Machine {
     this.memberId = opened.value.memberId;
     this.#options.opened(this, opened.value);
     watcher.opened(this, opened.value);
-    this.#watchWal(life, opened.value);
+    watchWal(opened.value.wal, life, this, watcher);
     const { slowProcessor } = this.#options.hardware;
     const turns = {
       schedule: (callback: () => void) => life.schedule(callback),
@@ -325,7 +320,7 @@ export class Machine {
       this.#step();
       if (!life.hasEnded) links.send([message]);
     };
-    this.peerIds = () => links.peerIds();
+    this.links = links;
     return {
       addPeer: (id, urls) => links.addPeer(id, urls),
       removePeer: (id) => links.removePeer(id),
@@ -335,34 +330,6 @@ export class Machine {
       reaches: (id) => links.reaches(id),
       send: (messages) => messages.forEach(sendOne),
       sendSnapshot: (snapshot) => (life.hasEnded ? Promise.resolve() : links.sendSnapshot(snapshot)),
-    };
-  }
-
-  #watchWal(life: Life, { wal }: OpenedMember): void {
-    const { watcher } = this.#options;
-    const save = wal.save.bind(wal);
-    /** Saves without their own sync. They are durable after the next save that has one. */
-    const written: (() => void)[] = [];
-    wal.save = (hardState, entries, mustSync, done) => {
-      if (life.hasEnded) return;
-      watcher.saving(this, hardState, entries);
-      const { begun } = life.logSyncs;
-      save(hardState, entries, mustSync, (error) => {
-        written.push(() => watcher.synced(this, hardState, entries));
-        // Whatever the log reports, only a sync that began after this call makes anything durable.
-        if (error === null && mustSync && life.logSyncs.ended > begun) for (const synced of written.splice(0)) synced();
-        done(error);
-      });
-    };
-    const releaseTo = wal.releaseTo.bind(wal);
-    wal.releaseTo = (index) => {
-      if (!life.hasEnded) watcher.releasing(this, index);
-      releaseTo(index);
-    };
-    const saveSnapshot = wal.saveSnapshot.bind(wal);
-    wal.saveSnapshot = async (snapshot) => {
-      await saveSnapshot(snapshot);
-      watcher.snapshotSaved(this, snapshot);
     };
   }
 }

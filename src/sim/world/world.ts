@@ -3,14 +3,9 @@
  * turn, as in Node: callbacks for `soon`, promises, and callbacks for the end of the turn. Nothing here depends on the real clock, so the
  * same calls always give the same run.
  */
+import { nextTick } from 'node:process';
 import type { Timer } from '../../base/ports.ts';
-
-interface Event {
-  readonly atMs: number;
-  /** Orders events of the same time: they run in the order in which they were requested. */
-  readonly order: number;
-  run: (() => void) | null;
-}
+import { EventQueue, type Runner } from './event-queue.ts';
 
 /** The most turns that one event may cause. More means an endless loop. */
 const turnsMax = 100_000;
@@ -21,30 +16,23 @@ export class World {
   nowMs = 0;
   /** The number of events so far. */
   events = 0;
-  readonly #heap: Event[] = [];
-  #orders = 0;
-  #soonCallbacks: (() => void)[] = [];
-  #turnCallbacks: (() => void)[] = [];
+  readonly #ahead = new EventQueue();
+  readonly #soonTasks = new TaskList();
+  readonly #turnTasks = new TaskList();
 
-  /** Runs the callback after `delayMs` of virtual time. */
-  after(delayMs: number, callback: () => void): Timer {
-    const event: Event = { atMs: this.nowMs + Math.max(0, delayMs), order: this.#orders++, run: callback };
-    this.#push(event);
-    return {
-      cancel: () => {
-        event.run = null;
-      },
-    };
+  /** Runs the callback after `delayMs` of virtual time. A `runner` gets the callback instead, here and below. */
+  after(delayMs: number, callback: () => void, runner: Runner | null = null): Timer {
+    return this.#ahead.add(this.nowMs + Math.max(0, delayMs), callback, runner);
   }
 
   /** Runs the callback as soon as the current code has returned. */
-  soon(callback: () => void): void {
-    this.#soonCallbacks.push(callback);
+  soon(callback: () => void, runner: Runner | null = null): void {
+    this.#soonTasks.add(callback, runner);
   }
 
   /** Runs the callback at the end of the turn. */
-  endOfTurn(callback: () => void): void {
-    this.#turnCallbacks.push(callback);
+  endOfTurn(callback: () => void, runner: Runner | null = null): void {
+    this.#turnTasks.add(callback, runner);
   }
 
   /** Runs all events up to `endMs`, or until `isOver` returns true after one. Afterwards that is the current time. */
@@ -71,90 +59,72 @@ export class World {
         }
       };
       // Node runs its ticks only after all promises.
-      const whenSettled = (): void => process.nextTick(goOn);
+      const whenSettled = (): void => nextTick(goOn);
       void settled.then(whenSettled);
     });
   }
 
   /** Runs what follows immediately from the current event, as far as it is known. Returns false if there is nothing. */
   #runTurn(): boolean {
-    if (this.#soonCallbacks.length > 0) {
-      this.#runSoon();
-      return true;
-    }
-    const callbacks = this.#turnCallbacks;
-    if (callbacks.length === 0) return false;
-    this.#turnCallbacks = [];
-    for (const callback of callbacks) {
-      callback();
+    if (this.#runSoon()) return true;
+    const first = this.#turnTasks.take();
+    for (let task = first; task !== null; task = task.next) {
+      run(task.callback, task.runner);
       this.#runSoon();
     }
-    return true;
+    return first !== null;
   }
 
   /** Runs the next event. Returns false if there is none up to `endMs`. */
   #runNext(endMs: number): boolean {
-    for (;;) {
-      const next = this.#heap[0];
-      if (next === undefined || next.atMs > endMs) {
-        this.nowMs = Math.max(this.nowMs, endMs);
-        return false;
-      }
-      this.#pop();
-      const { run } = next;
-      if (run === null) continue;
-      this.nowMs = next.atMs;
+    for (let event = this.#ahead.takeUpTo(endMs); event !== null; event = this.#ahead.takeUpTo(endMs)) {
+      if (event.callback === null) continue;
+      this.nowMs = event.atMs;
       this.events++;
-      run();
+      run(event.callback, event.runner);
       this.#runSoon();
       return true;
     }
+    this.nowMs = Math.max(this.nowMs, endMs);
+    return false;
   }
 
-  #runSoon(): void {
-    while (this.#soonCallbacks.length > 0) {
-      const callbacks = this.#soonCallbacks;
-      this.#soonCallbacks = [];
-      for (const callback of callbacks) callback();
-    }
-  }
-
-  #push(event: Event): void {
-    const heap = this.#heap;
-    let at = heap.length;
-    heap.push(event);
-    while (at > 0) {
-      const parent = (at - 1) >> 1;
-      const above = heap[parent];
-      if (above === undefined || !isBefore(event, above)) break;
-      heap[at] = above;
-      at = parent;
-    }
-    heap[at] = event;
-  }
-
-  #pop(): void {
-    const heap = this.#heap;
-    const last = heap.pop();
-    if (last === undefined || heap.length === 0) return;
-    let at = 0;
-    for (;;) {
-      let child = 2 * at + 1;
-      let below = heap[child];
-      if (below === undefined) break;
-      const right = heap[child + 1];
-      if (right !== undefined && isBefore(right, below)) {
-        child++;
-        below = right;
-      }
-      if (!isBefore(below, last)) break;
-      heap[at] = below;
-      at = child;
-    }
-    heap[at] = last;
+  /** Runs the callbacks for `soon`, including those that they add. Returns false if there are none. */
+  #runSoon(): boolean {
+    const first = this.#soonTasks.take();
+    for (let task = first; task !== null; task = task.next ?? this.#soonTasks.take()) run(task.callback, task.runner);
+    return first !== null;
   }
 }
 
-function isBefore(a: Event, b: Event): boolean {
-  return a.atMs === b.atMs ? a.order < b.order : a.atMs < b.atMs;
+function run(callback: () => void, runner: Runner | null): void {
+  if (runner === null) callback();
+  else runner.run(callback);
+}
+
+interface Task {
+  readonly callback: () => void;
+  readonly runner: Runner | null;
+  next: Task | null;
+}
+
+/** A linked list, because most hold one task or none, for which a new array would cost more than the task. */
+class TaskList {
+  #first: Task | null = null;
+  #last: Task | null = null;
+
+  add(callback: () => void, runner: Runner | null): void {
+    const task = { callback, runner, next: null };
+    if (this.#last === null) this.#first = task;
+    else this.#last.next = task;
+    this.#last = task;
+  }
+
+  /** Empties the list, and returns its first task. */
+  take(): Task | null {
+    const first = this.#first;
+    this.#first = null;
+    this.#last = null;
+    return first;
+  }
 }
