@@ -156,10 +156,10 @@ async function agree(cluster: Cluster, watches: WatchClients, withinMs: number):
   // Only members are promised events and answers. One that was removed while nobody reached it does not know that, and gets no further
   // entries. Its peers tell it to stop when it dials them (`server/peer/stream-reader.ts`), but the simulated links do not dial.
   const isOver = (): boolean => {
+    if (written.size === 0) return false;
     const index = cluster.checks.raft.appliedIndex;
     const members = cluster.memberMachines();
     return (
-      written.size > 0 &&
       members.every(({ name }) => written.has(name)) &&
       members.every(({ member }) => member !== null && member.appliedIndex() === index && hasCompacted(member)) &&
       watches.areUpToDate(members)

@@ -72,9 +72,9 @@ export class Checks implements MachineWatcher {
    */
   readonly #removedMs = new Map<Machine, number>();
   /** Machines that did something during the current event. */
-  readonly #active = new Set<Machine>();
+  readonly #active: Machine[] = [];
   /** Comparisons that are made after the current event. */
-  #answers: (() => void)[] = [];
+  readonly #answers: (() => void)[] = [];
 
   constructor(scenario: Scenario, ports: ChecksPorts) {
     const { elections, links } = scenario;
@@ -158,13 +158,15 @@ export class Checks implements MachineWatcher {
 
   /** Looks at everything that happened since the last call. */
   observe(): void {
-    this.verify(() => {
-      for (const machine of this.#active) this.#observe(machine);
-      this.#active.clear();
-      if (this.#answers.length === 0) return;
-      for (const compare of this.#answers.splice(0)) compare();
-    });
+    this.verify(this.#observeAll);
   }
+
+  readonly #observeAll = (): void => {
+    for (let machine = this.#active.shift(); machine !== undefined; machine = this.#active.shift())
+      this.#observe(machine);
+    if (this.#answers.length === 0) return;
+    for (const compare of this.#answers.splice(0)) compare();
+  };
 
   opened({ name, lives }: Machine, opened: OpenedMember): void {
     this.verify(() => this.raft.opened(name, lives, opened));
@@ -192,7 +194,7 @@ export class Checks implements MachineWatcher {
   }
 
   ran(machine: Machine): void {
-    this.#active.add(machine);
+    if (!this.#active.includes(machine)) this.#active.push(machine);
   }
 
   ending(machine: Machine): void {
@@ -228,11 +230,12 @@ export class Checks implements MachineWatcher {
     if (member === null) return;
     const view = member.raftView();
     this.#ports.observed(machine, view);
-    this.raft.observe(memberId, view, member.appliedIndex());
+    const appliedIndex = member.appliedIndex();
+    this.raft.observe(memberId, view, appliedIndex);
     this.states.observe(member, name, this.#ports.world.nowMs);
     if (member.membership.isRemoved(memberId)) this.#checkRemoved(machine);
-    else this.#removedMs.delete(machine);
-    const voters = this.raft.members.votersAfter(member.appliedIndex());
+    else if (this.#removedMs.size > 0) this.#removedMs.delete(machine);
+    const voters = this.raft.members.votersAfter(appliedIndex);
     this.#candidates.observe(memberId, name, view, voters, this.raft.members.votersAfter(view.committed));
     this.#commits.observe(memberId, name, view);
     this.#catchUps.observe(memberId, name, view);

@@ -14,8 +14,11 @@ export class CommitChecks {
   observe(id: bigint, name: string, { role, term, committed, lastIndex, voters, matchOf }: RaftView): void {
     // A leader that was removed leaves what follows its removal to the next one.
     if (role !== 'leader' || committed === lastIndex || !voters.includes(id)) return;
-    const matches = voters.map((voter) => matchOf(voter)).sort((a, b) => a - b);
-    const match = matches[(matches.length - 1) >>> 1] ?? 0;
+    const matches = voters.map(matchOf);
+    const isOfQuorum = (index: number): boolean =>
+      matches.filter((other) => other >= index).length * 2 > matches.length;
+    let match = committed;
+    for (const index of matches) if (index > match && isOfQuorum(index)) match = index;
     // Entries of earlier terms have to wait for one of this term (Raft §5.4.2).
     if (match > committed && this.#termOf(id, match) === term)
       throw new Violation('progress', `${name} does not commit entry ${match}, which it knows a quorum to have`);

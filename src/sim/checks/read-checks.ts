@@ -3,6 +3,7 @@
  * The index in the answer must include everything that was committed when the question was asked.
  */
 import { type Message, messageType } from '../../proto/raftpb.ts';
+import { textOf } from '../model/key-history.ts';
 import { Violation } from '../violation.ts';
 import { AnswerTimes } from './answer-times.ts';
 
@@ -64,5 +65,6 @@ export class ReadChecks {
 }
 
 function contextOf({ entries }: Message): string {
-  return Buffer.from(entries[0]?.data ?? []).toString('latin1');
+  const data = entries[0]?.data ?? null;
+  return data === null ? '' : textOf(data);
 }

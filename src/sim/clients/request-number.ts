@@ -6,9 +6,11 @@ const mark = Buffer.from([0xba, 0x3e, 12, ...Buffer.from('request ')]);
 
 /** Returns the encoded request with its number. */
 export function numbered(request: Uint8Array, number: number): Uint8Array {
-  const digits = Buffer.alloc(4);
-  digits.writeUInt32LE(number);
-  return Buffer.concat([request, mark, digits]);
+  const bytes = Buffer.allocUnsafe(request.length + mark.length + 4);
+  bytes.set(request);
+  bytes.set(mark, request.length);
+  bytes.writeUInt32LE(number, request.length + mark.length);
+  return bytes;
 }
 
 /** Returns the number in the data of an entry, or null if the entry does not come from a client. */

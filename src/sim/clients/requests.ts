@@ -13,10 +13,11 @@ import {
   type TxnRequest,
 } from '../../proto/etcdserverpb-kv.ts';
 import { checkTxn } from '../../server/apply/check-request.ts';
-import type { KeyVersion } from '../model/key-history.ts';
+import { type KeyVersion, textOf } from '../model/key-history.ts';
 
 const keysMax = 8;
 const noBytes = new Uint8Array(0);
+const zero = Buffer.from([0]);
 /** The most operations in a transaction, as in members by default. */
 const opsMax = 128;
 
@@ -29,13 +30,13 @@ export interface KnownCluster {
 
 export class Requests {
   readonly #random: Random;
-  readonly #keyBytes: number;
+  readonly #keys: readonly Buffer[];
   #values = 0;
 
   /** Keys have at least `keyBytes` bytes. */
   constructor(random: Random, keyBytes: number) {
     this.#random = random;
-    this.#keyBytes = keyBytes;
+    this.#keys = Array.from({ length: keysMax }, (_, number) => Buffer.from(`k${number}`.padEnd(keyBytes, '.')));
   }
 
   put({ leases }: KnownCluster): PutRequest {
@@ -60,25 +61,31 @@ export class Requests {
   }
 
   range({ revision }: KnownCluster): RangeRequest {
+    const earlier = (): number => Math.max(0, revision - this.#random.below(40));
+    const key = this.key();
+    const rangeEnd = this.#chance(2) ? this.#rangeEnd() : noBytes;
+    const limit = this.#chance(3) ? this.#random.below(4) : 0;
+    const asOf = this.#chance(3) ? earlier() : 0;
+    // Without a sort order, etcd sorts only as many keys as the limit allows.
+    const isSorted = this.#chance(4);
     return newRangeRequest({
-      key: this.key(),
-      rangeEnd: this.#chance(2) ? this.#rangeEnd() : noBytes,
-      limit: this.#chance(3) ? this.#random.below(4) : 0,
-      revision: this.#chance(3) ? Math.max(0, revision - this.#random.below(40)) : 0,
-      // Without a sort order, etcd sorts only as many keys as the limit allows.
-      ...(this.#chance(4) && { sortOrder: 1 + this.#random.below(2), sortTarget: this.#random.below(5) }),
+      key,
+      rangeEnd,
+      limit,
+      revision: asOf,
+      sortOrder: isSorted ? 1 + this.#random.below(2) : 0,
+      sortTarget: isSorted ? this.#random.below(5) : 0,
       keysOnly: this.#chance(8),
       countOnly: this.#chance(8),
-      minModRevision: this.#chance(8) ? Math.max(0, revision - this.#random.below(40)) : 0,
+      minModRevision: this.#chance(8) ? earlier() : 0,
     });
   }
 
   /** Returns a transaction that only reads. */
   readTxn(known: KnownCluster): TxnRequest {
-    const ranges = (count: number): RequestOp[] =>
-      Array.from({ length: count }, () => ({ type: 'range', request: this.range(known) }));
+    const ranges = (count: number): RequestOp[] => listOf(count, () => ({ type: 'range', request: this.range(known) }));
     return {
-      compare: Array.from({ length: this.#random.below(2) }, () => this.#compare(known)),
+      compare: listOf(this.#random.below(2), () => this.#compare(known)),
       success: ranges(2 + this.#random.below(3)),
       failure: ranges(this.#random.below(3)),
     };
@@ -88,7 +95,7 @@ export class Requests {
   txn(known: KnownCluster, depth = 1): TxnRequest {
     for (;;) {
       const request = {
-        compare: Array.from({ length: this.#random.below(3) }, () => this.#compare(known)),
+        compare: listOf(this.#random.below(3), () => this.#compare(known)),
         success: this.#operations(known, 1 + this.#random.below(3), depth),
         failure: this.#operations(known, this.#random.below(3), depth),
       };
@@ -97,7 +104,7 @@ export class Requests {
   }
 
   #operations(known: KnownCluster, count: number, depth: number): RequestOp[] {
-    return Array.from({ length: count }, (): RequestOp => {
+    return listOf(count, (): RequestOp => {
       const choice = this.#random.below(10);
       if (choice < 4) return { type: 'put', request: this.#chance(4) ? this.#putAgain() : this.put(known) };
       if (choice < 6) return { type: 'deleteRange', request: this.delete() };
@@ -108,34 +115,43 @@ export class Requests {
 
   #compare(known: KnownCluster): Compare {
     const key = this.key();
-    const version = known.at(key.toString());
-    const near = (value = 0): number => Math.max(0, value + this.#random.below(3) - 1);
-    const operands: Readonly<Record<number, () => CompareOperand>> = {
-      [compareTarget.version]: () => ({ type: 'version', value: near(version?.version) }),
-      [compareTarget.create]: () => ({ type: 'createRevision', value: near(version?.createRevision) }),
-      [compareTarget.mod]: () => ({ type: 'modRevision', value: near(version?.modRevision) }),
-      [compareTarget.value]: () => ({ type: 'value', value: Buffer.from(version?.value ?? '', 'latin1') }),
-      [compareTarget.lease]: () => ({ type: 'lease', value: version?.lease ?? 0n }),
-    };
+    const version = known.at(textOf(key));
     const target = this.#random.below(5);
     return {
       result: this.#random.below(4),
       target,
       key,
-      operand: operands[target]?.() ?? { type: 'none' },
+      operand: this.#operand(target, version),
       rangeEnd: this.#chance(4) ? this.#rangeEnd() : noBytes,
     };
   }
 
+  /** Returns something to compare a key with: what it has, or nearly that. */
+  #operand(target: number, version: KeyVersion | null): CompareOperand {
+    const near = (value = 0): number => Math.max(0, value + this.#random.below(3) - 1);
+    switch (target) {
+      case compareTarget.version:
+        return { type: 'version', value: near(version?.version) };
+      case compareTarget.create:
+        return { type: 'createRevision', value: near(version?.createRevision) };
+      case compareTarget.mod:
+        return { type: 'modRevision', value: near(version?.modRevision) };
+      case compareTarget.value:
+        return { type: 'value', value: Buffer.from(version?.value ?? '', 'latin1') };
+      default:
+        return { type: 'lease', value: version?.lease ?? 0n };
+    }
+  }
+
   key(): Buffer {
-    return Buffer.from(`k${this.#random.below(keysMax)}`.padEnd(this.#keyBytes, '.'));
+    return this.#pick(this.#keys, zero);
   }
 
   /** Returns the end of a range: one of the keys, the end of all keys, or the first possible key after one of them. */
   #rangeEnd(): Buffer {
     const choice = this.#random.below(6);
-    if (choice === 0) return Buffer.from([0]);
-    return choice === 1 ? Buffer.concat([this.key(), Buffer.from([0])]) : this.key();
+    if (choice === 0) return zero;
+    return choice === 1 ? Buffer.concat([this.key(), zero]) : this.key();
   }
 
   /** Returns a value that no other put has. Some are so long that a crash may tear them, and that files fill up quickly. */
@@ -151,4 +167,10 @@ export class Requests {
   #pick<T>(from: readonly T[], otherwise: T): T {
     return from.length === 0 ? otherwise : (from[this.#random.below(from.length)] ?? otherwise);
   }
+}
+
+function listOf<T>(count: number, make: () => T): T[] {
+  const list: T[] = [];
+  while (list.length < count) list.push(make());
+  return list;
 }

@@ -6,20 +6,20 @@ import type { ApplyResponse } from '../../server/apply/response.ts';
 import { type KeyVersion, textOf } from './key-history.ts';
 
 export function versionText(key: string, { value, createRevision, modRevision, version, lease }: KeyVersion): string {
-  return `${key}=${value}@${createRevision}/${modRevision}/${version}/${lease}`;
+  return `${key}=${value}@${createRevision}/${modRevision}/${version}/${lease === 0n ? 0 : lease}`;
 }
 
 function keyValueText(encoded: EncodedKeyValue): string {
-  const kv = decodeKeyValue(encoded);
-  return versionText(textOf(kv.key), { ...kv, value: textOf(kv.value) });
+  const { key, value, createRevision, modRevision, version, lease } = decodeKeyValue(encoded);
+  return versionText(textOf(key), { value: textOf(value), createRevision, modRevision, version, lease });
 }
 
 export const answerText = {
   range: (revision: number, count: number, more: boolean, kvs: readonly string[]) =>
-    `range at ${revision}: ${count} keys${more ? ', more than' : ''} [${kvs}]`,
+    `range at ${revision}: ${count} keys${more ? ', more than' : ''} [${kvs.join()}]`,
   put: (revision: number, previous: string) => `put at ${revision} [${previous}]`,
   delete: (revision: number, deleted: number, previous: readonly string[]) =>
-    `delete at ${revision}: ${deleted} keys [${previous}]`,
+    `delete at ${revision}: ${deleted} keys [${previous.join()}]`,
   txn: (revision: number, succeeded: boolean, responses: readonly string[]) =>
     `txn at ${revision} ${succeeded ? 'succeeds' : 'fails'} {${responses.join('; ')}}`,
   compaction: (revision: number) => `compaction at ${revision}`,

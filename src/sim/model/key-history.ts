@@ -21,9 +21,15 @@ export interface KeyChange {
   readonly previous: KeyVersion | null;
 }
 
+/** Up to this length, a loop makes a text sooner than native code is called. Most keys and values are that short. */
+const shortBytesMax = 12;
+
 /** Returns bytes as a string with one character per byte. */
 export function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+  if (bytes.length > shortBytesMax) return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+  let text = '';
+  for (let at = 0; at < bytes.length; at++) text += String.fromCharCode(bytes[at] ?? 0);
+  return text;
 }
 
 export class KeyHistory {

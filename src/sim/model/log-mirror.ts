@@ -23,7 +23,7 @@ export class LogMirror {
   }
 
   entry(index: number): Entry | null {
-    return this.#entries[index - this.#start.index - 1] ?? null;
+    return index < this.firstIndex || index > this.lastIndex ? null : (this.#entries[index - this.firstIndex] ?? null);
   }
 
   /** Returns null if the entry is not in the log. */
@@ -35,8 +35,8 @@ export class LogMirror {
   append(entries: readonly Entry[]): void {
     const [first] = entries;
     if (first === undefined) return;
-    this.#entries.length = first.index - this.#start.index - 1;
-    this.#entries.push(...entries);
+    if (first.index !== this.lastIndex + 1) this.#entries.length = first.index - this.#start.index - 1;
+    for (const entry of entries) this.#entries.push(entry);
     this.durableIndex = Math.min(this.durableIndex, first.index - 1);
   }
 

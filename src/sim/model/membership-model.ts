@@ -27,16 +27,17 @@ export class MembershipModel {
     const changed = change(version, confChange.decode(data));
     if (changed === null) return;
     const voters = changed.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
-    this.#versions.push({ ...changed, index, voters });
+    this.#versions.push({ index, members: changed.members, removed: changed.removed, voters });
   }
 
   /** Applies an entry with which a member publishes its name and where clients reach it. */
-  publish(index: number, attributes: Attributes): void {
-    const version = this.#after(index);
-    const members = version.members.map((member) =>
-      member.id === attributes.id ? { ...member, ...attributes } : member,
-    );
-    this.#versions.push({ ...version, index, members });
+  publish(index: number, { id, name, clientUrls }: Attributes): void {
+    const { members: before, removed, voters } = this.#after(index);
+    const members = before.map((member) => {
+      const { peerUrls, isLearner } = member;
+      return member.id === id ? { id, name, peerUrls, clientUrls, isLearner } : member;
+    });
+    this.#versions.push({ index, members, removed, voters });
   }
 
   /** Returns the voters after an entry. */
@@ -52,13 +53,22 @@ export class MembershipModel {
   /** Returns a member's description of the cluster after an entry if that is wrong, else null. */
   differenceTo(membership: Membership, index: number): string | null {
     const { members, removed } = this.#after(index);
-    const found = describe(membership.members(), membership.removed());
-    const expected = describe(members, removed);
-    return found === expected ? null : `has the members ${found}, where there are ${expected}`;
+    const [known, knownRemoved] = [membership.members(), membership.removed()];
+    const isRight =
+      known.length === members.length &&
+      members.every((member) => known.some((other) => isSameMember(member, other))) &&
+      knownRemoved.length === removed.length &&
+      removed.every((id) => knownRemoved.includes(id));
+    if (isRight) return null;
+    return `has the members ${describe(known, knownRemoved)}, where there are ${describe(members, removed)}`;
   }
 
   #after(index: number): Version {
-    return this.#versions.findLast((version) => version.index <= index) ?? nobody;
+    for (let at = this.#versions.length - 1; at >= 0; at--) {
+      const version = this.#versions[at];
+      if (version !== undefined && version.index <= index) return version;
+    }
+    return nobody;
   }
 }
 
@@ -86,6 +96,16 @@ function change(
   const isFull = isLearner && members.filter((one) => one.isLearner).length >= learnersMax;
   if (existing !== undefined || isTaken || isFull) return null;
   return { members: [...members, { ...member, isLearner }], removed };
+}
+
+function isSameMember(a: MemberRecord, b: MemberRecord): boolean {
+  return (
+    a.id === b.id &&
+    a.name === b.name &&
+    a.isLearner === b.isLearner &&
+    a.peerUrls.join() === b.peerUrls.join() &&
+    a.clientUrls.join() === b.clientUrls.join()
+  );
 }
 
 function describe(members: readonly MemberRecord[], removed: readonly bigint[]): string {

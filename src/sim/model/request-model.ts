@@ -37,9 +37,13 @@ export function readAnswer(history: KeyHistory, request: RangeRequest, now: Revi
   );
   const isCut = request.limit > 0 && wanted.length > request.limit;
   const kvs = (isCut ? wanted.slice(0, request.limit) : wanted).map(({ key, version }) =>
-    versionText(key, request.keysOnly ? { ...version, value: '' } : version),
+    versionText(key, request.keysOnly ? withoutValue(version) : version),
   );
   return answerText.range(now.revision, found.length, isCut, kvs);
+}
+
+function withoutValue({ createRevision, modRevision, version, lease }: KeyVersion): KeyVersion {
+  return { value: '', createRevision, modRevision, version, lease };
 }
 
 function isWithin({ modRevision, createRevision }: KeyVersion, request: RangeRequest): boolean {
@@ -125,8 +129,13 @@ export class WriteModel {
     return compare.every((one) => this.#holds(one)) ? success : failure;
   }
 
-  #chosen(request: TxnRequest): RequestOp[] {
-    return this.#branch(request).flatMap((op) => (op.type === 'txn' ? this.#chosen(op.request) : [op]));
+  /** Adds the operations that a transaction carries out to `chosen`, and returns that. */
+  #chosen(request: TxnRequest, chosen: RequestOp[] = []): RequestOp[] {
+    for (const op of this.#branch(request)) {
+      if (op.type === 'txn') this.#chosen(op.request, chosen);
+      else chosen.push(op);
+    }
+    return chosen;
   }
 
   #runTxn(request: TxnRequest, revision: () => number): string {
@@ -142,7 +151,10 @@ export class WriteModel {
       case 'deleteRange':
         return this.delete(op.request);
       case 'range':
-        return readAnswer(this.#history, op.request, { ...this.#before, revision: this.revision });
+        return readAnswer(this.#history, op.request, {
+          revision: this.revision,
+          compactRevision: this.#before.compactRevision,
+        });
       case 'txn':
         return this.#runTxn(op.request, () => 0);
       case 'none':
@@ -178,15 +190,17 @@ export class WriteModel {
 
 const noVersion: KeyVersion = { value: '', createRevision: 0, modRevision: 0, version: 0, lease: 0n };
 
+const comparedPart: Readonly<Record<number, (version: KeyVersion) => number | string | bigint>> = {
+  [compareTarget.version]: ({ version }) => version,
+  [compareTarget.create]: ({ createRevision }) => createRevision,
+  [compareTarget.mod]: ({ modRevision }) => modRevision,
+  [compareTarget.value]: ({ value }) => value,
+  [compareTarget.lease]: ({ lease }) => lease,
+};
+
 function passes({ result, target, operand }: Compare, version: KeyVersion): boolean {
   const expected = operand.type === 'none' ? 0 : operand.type === 'value' ? textOf(operand.value) : operand.value;
-  const found = {
-    [compareTarget.version]: version.version,
-    [compareTarget.create]: version.createRevision,
-    [compareTarget.mod]: version.modRevision,
-    [compareTarget.value]: version.value,
-    [compareTarget.lease]: version.lease,
-  }[target];
+  const found = comparedPart[target]?.(version);
   if (found === undefined) return false;
   if (result === compareResult.equal) return found === expected;
   if (result === compareResult.notEqual) return found !== expected;

@@ -6,16 +6,23 @@ import type { Entry } from '../../proto/raftpb.ts';
 import { Violation } from '../violation.ts';
 import type { LogMirror } from './log-mirror.ts';
 
+interface Saved {
+  readonly entry: Entry;
+  /** The term of the entry before it, or null if that was not in the log. */
+  readonly previousTerm: number | null;
+}
+
 export class SavedEntries {
-  /** By term and index, each with the term of the previous entry. */
-  readonly #saved = new Map<string, { readonly entry: Entry; readonly previousTerm: number | null }>();
+  /** By index, one for each term. */
+  readonly #saved: Saved[][] = [];
 
   /** Checks an entry that a member saves. It must already be in the member's log. */
   add(name: string, log: LogMirror, entry: Entry): void {
-    const place = `${entry.term}/${entry.index}`;
     const previousTerm = log.term(entry.index - 1);
-    const other = this.#saved.get(place);
-    if (other === undefined) this.#saved.set(place, { entry, previousTerm });
+    const saved = this.#saved[entry.index] ?? [];
+    this.#saved[entry.index] = saved;
+    const other = saved.find((one) => one.entry.term === entry.term);
+    if (other === undefined) saved.push({ entry, previousTerm });
     else if (
       !isSame(other.entry, entry) ||
       (other.previousTerm ?? previousTerm) !== (previousTerm ?? other.previousTerm)

@@ -63,7 +63,7 @@ export class StateModel {
   /** Applies the entry that follows the last one. */
   apply(entry: Entry): Effect | null {
     const { index, type, data } = entry;
-    if (type !== entryType.normal) this.#now = { ...this.#now, lastOther: index };
+    if (type !== entryType.normal) this.#change({ lastOther: index });
     else if (data !== null && data.length > 0) return this.#applyRequest(index, data);
     this.#moments[index] = this.#now;
     return null;
@@ -75,7 +75,7 @@ export class StateModel {
     this.#checkId(requestIdOf(request), number);
     const { revision } = this.#now;
     const text = this.#refusal(request.body) ?? this.#applyBody(index, request.body);
-    this.#now = { ...this.#now, revision: Math.max(revision, this.keys.newest) };
+    if (this.keys.newest > revision) this.#change({ revision: this.keys.newest });
     this.#moments[index] = this.#now;
     if (number !== null) {
       const answer = { text, revision: this.#now.revision, hasChanged: this.#now.revision > revision };
@@ -86,6 +86,17 @@ export class StateModel {
     if (attributes !== null) return { type: 'published', attributes };
     const isEnd = number === null && body.type === 'leaseRevoke' && text === answerText.empty;
     return isEnd ? { type: 'leaseEnded', id: body.request.id } : null;
+  }
+
+  #change(changed: Partial<Moment>): void {
+    const now = this.#now;
+    this.#now = {
+      revision: changed.revision ?? now.revision,
+      compactRevision: changed.compactRevision ?? now.compactRevision,
+      lastOther: changed.lastOther ?? now.lastOther,
+      spaceAlarms: changed.spaceAlarms ?? now.spaceAlarms,
+      clusterVersion: changed.clusterVersion ?? now.clusterVersion,
+    };
   }
 
   /** Checks that request ids are unique, because members find waiting clients by them. */
@@ -149,24 +160,24 @@ export class StateModel {
       case 'compaction':
         return this.#compact(body.request.revision);
       case 'leaseGrant':
-        this.#now = { ...this.#now, lastOther: index };
+        this.#change({ lastOther: index });
         if (this.#isLease(body.request.id)) return answerText.error(rpcErrors.leaseExists.message);
         this.#leases.set(body.request.id, { grantedBy: index, endedBy: Number.POSITIVE_INFINITY });
         return answerText.lease(body.request.id);
       case 'leaseRevoke':
-        this.#now = { ...this.#now, lastOther: index };
+        this.#change({ lastOther: index });
         return this.#revoke(index, body.request.id);
       case 'alarm':
-        this.#now = { ...this.#now, lastOther: index };
+        this.#change({ lastOther: index });
         return this.#alarm(body.request);
       case 'clusterVersionSet':
       case 'v2': {
         const version = body.type === 'clusterVersionSet' ? body.request.ver : versionIn(body.request);
-        this.#now = { ...this.#now, lastOther: index, clusterVersion: version ?? this.#now.clusterVersion };
+        this.#change({ lastOther: index, clusterVersion: version });
         return answerText.empty;
       }
       default:
-        this.#now = { ...this.#now, lastOther: index };
+        this.#change({ lastOther: index });
         return answerText.empty;
     }
   }
@@ -178,7 +189,7 @@ export class StateModel {
   #compact(compactRevision: number): string {
     if (compactRevision <= this.#now.compactRevision) return answerText.error(rpcErrors.compacted.message);
     if (compactRevision > this.#now.revision) return answerText.error(rpcErrors.futureRevision.message);
-    this.#now = { ...this.#now, compactRevision };
+    this.#change({ compactRevision });
     return answerText.compaction(this.#now.revision);
   }
 
@@ -196,7 +207,7 @@ export class StateModel {
     const { spaceAlarms } = this.#now;
     const others = spaceAlarms.filter((id) => id !== memberId);
     const isRaised = action === alarmAction.activate;
-    this.#now = { ...this.#now, spaceAlarms: isRaised ? [...others, memberId] : others };
+    this.#change({ spaceAlarms: isRaised ? [...others, memberId] : others });
     return answerText.alarms(isRaised || others.length < spaceAlarms.length ? 1 : 0);
   }
 }
