@@ -171,37 +171,31 @@ export class SimDisk implements Disk {
     const guard = () => {
       if (!open || era !== this.#era) throw osError('EBADF', 'use of a closed file', '');
     };
-    const readNow = (buffer: Uint8Array, position: number) => {
+    const usable = (): SimFile => {
       this.#assertUp();
       guard();
-      return file.read(buffer, position);
+      return file;
     };
-    const look = <T>(action: () => T) =>
-      this.#look(() => {
-        guard();
-        return action();
-      });
     const change = (action: () => void, onFailure?: () => void) =>
-      look(() => {
+      this.#next().then(() => {
+        usable();
         if (readOnly) throw osError('EBADF', 'change of a file that is open for reading', '');
         this.#perform(action, onFailure);
       });
-    const sync = () => {
-      const action = () => {
-        this.#tell('sync', path);
-        if (this.#options.ignoresSync !== true) file.sync();
-      };
-      return change(action, () => file.loseUnsynced(random));
+    const syncNow = () => {
+      this.#tell('sync', path);
+      if (this.#options.ignoresSync !== true) file.sync();
     };
+    const failSync = () => file.loseUnsynced(random);
+    const sync = () => change(syncNow, failSync);
     return {
-      read: (buffer, position) => look(() => file.read(buffer, position)),
-      readNow,
+      read: (buffer, position) => this.#next().then(() => usable().read(buffer, position)),
+      readNow: (buffer, position) => usable().read(buffer, position),
       writev: (buffers, position) => {
         const bytes = Buffer.concat(buffers);
-        const part = () => bytes.subarray(0, wholeSectors(random, position, bytes.length));
         return change(
           () => file.write(bytes, position),
-          () => file.write(part(), position),
+          () => file.write(bytes.subarray(0, wholeSectors(random, position, bytes.length)), position),
         );
       },
       // Every write must go through `change`, where crashes happen.
@@ -210,8 +204,8 @@ export class SimDisk implements Disk {
       datasyncNow: () => false,
       sync,
       truncate: (length) => change(() => file.truncate(length)),
-      size: () => look(() => file.length),
-      identity: () => look(() => String(file.number)),
+      size: () => this.#next().then(() => usable().length),
+      identity: () => this.#next().then(() => String(usable().number)),
       async close() {
         guard();
         open = false;
@@ -219,9 +213,13 @@ export class SimDisk implements Disk {
     };
   }
 
-  /** Every operation that only reads goes through here. */
+  /** Resolves when the next operation takes effect. */
+  #next(): Promise<void> {
+    return this.#options.delay?.() ?? settled;
+  }
+
   #look<T>(action: () => T): Promise<T> {
-    return (this.#options.delay?.() ?? settled).then(() => {
+    return this.#next().then(() => {
       this.#assertUp();
       return action();
     });
@@ -236,7 +234,7 @@ export class SimDisk implements Disk {
   }
 
   /** Every operation that changes something goes through here. If it must fail, `onFailure` is called instead of `action`. */
-  #perform<T>(action: () => T, onFailure: () => void = () => undefined): T {
+  #perform<T>(action: () => T, onFailure?: () => void): T {
     const number = this.#operationCount++;
     const plan = this.#plan;
     if (plan === null || plan.operation !== number) return action();
@@ -245,7 +243,7 @@ export class SimDisk implements Disk {
       this.#stop();
       throw osError('EIO', 'the machine does nothing for a process that was killed', '');
     }
-    onFailure();
+    onFailure?.();
     if (plan.outcome.type === 'error') throw osError(plan.outcome.code, 'injected failure', '');
     this.crash();
     throw osError('EIO', 'the machine went down', '');

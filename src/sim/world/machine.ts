@@ -16,6 +16,7 @@ import { openBackend, pageSumsPath } from '../../server/storage/backend/open.ts'
 import { busyClock, lateTurns } from './busy-clock.ts';
 import { SimDisk } from './disk.ts';
 import { Life } from './life.ts';
+import { LifeDisk } from './life-disk.ts';
 import { OperationDelays } from './operation-delays.ts';
 import { unmeasured } from './unmeasured.ts';
 import { type WalWatcher, watchWal } from './watched-wal.ts';
@@ -159,12 +160,12 @@ export class Machine {
     if (this.#life !== null || config === null) return;
     const { world, watcher } = this.#options;
     this.lives++;
-    const life = new Life({
+    const life = new Life({ world, wallAheadMs: () => this.wallAheadMs, ran: () => watcher.ran(this) });
+    const disk = new LifeDisk({
       world,
+      life,
       disk: this.disk,
-      wallAheadMs: () => this.wallAheadMs,
       syncMs: (isLog) => this.#syncMs(isLog),
-      ran: () => watcher.ran(this),
       beforeChange: () => this.#step(),
       beforeSync: () => {
         if (this.#failsSync) this.disk.failAt(this.disk.operations, 'EIO');
@@ -172,7 +173,7 @@ export class Machine {
       },
     });
     this.#life = life;
-    this.#runProcess(life, config).catch((error: unknown) => {
+    this.#runProcess(life, disk, config).catch((error: unknown) => {
       if (life.hasEnded) return;
       this.kill();
       this.#options.failed(this, error instanceof Error ? (error.stack ?? error.message) : String(error));
@@ -238,12 +239,12 @@ export class Machine {
     return min + ((max - min) * this.#options.random.below(1000)) / 1000;
   }
 
-  async #runProcess(life: Life, config: EtcdConfig): Promise<void> {
+  async #runProcess(life: Life, disk: LifeDisk, config: EtcdConfig): Promise<void> {
     const { logger, random, watcher, longRestOneIn, keysAtOnce } = this.#options;
     const { segmentBytes } = this;
     const openDatabase = (path: string) =>
       openBackend({
-        disk: life.disk,
+        disk,
         clock: life.clock,
         path,
         sumsPath: pageSumsPath(path),
@@ -257,14 +258,14 @@ export class Machine {
         pendingBytesMax: this.#options.databaseBytesMax,
         ...databaseOptions,
       });
-    const from = { disk: life.disk, openDatabase, turn: () => life.turn() };
+    const from = { disk, openDatabase, turn: () => life.turn() };
     const peers = this.#options.peersOf(this);
     const opened = await openMember(config, from, logger, { ...walOptions, segmentBytes }, peers);
     if (!opened.ok) throw new Error(opened.error);
     this.memberId = opened.value.memberId;
     this.#options.opened(this, opened.value);
     watcher.opened(this, opened.value);
-    watchWal(opened.value.wal, life, this, watcher);
+    watchWal(opened.value.wal, { life, disk, machine: this }, watcher);
     const { slowProcessor } = this.#options.hardware;
     const turns = {
       schedule: (callback: () => void) => life.schedule(callback),
@@ -287,7 +288,7 @@ export class Machine {
       },
       failed: (error) => this.#end(life, error.message),
       removed: () => this.#end(life, null),
-      disk: life.disk,
+      disk,
       openDatabase,
       raftLimits: this.#options.raftLimits,
       intervals: this.#delays === null ? intervals : { ...intervals, purgeMs: shortPurgeMs },

@@ -3,6 +3,7 @@ import type { Entry, HardState } from '../../proto/raftpb.ts';
 import type { WalSnapshot } from '../../proto/walpb.ts';
 import type { Wal } from '../../server/storage/wal/wal.ts';
 import type { Life } from './life.ts';
+import type { LifeDisk } from './life-disk.ts';
 
 export interface WalWatcher<Machine> {
   saving(machine: Machine, hardState: HardState | null, entries: readonly Entry[]): void;
@@ -13,8 +14,18 @@ export interface WalWatcher<Machine> {
   releasing(machine: Machine, index: number): void;
 }
 
+interface WalOwner<Machine> {
+  readonly life: Life;
+  readonly disk: LifeDisk;
+  readonly machine: Machine;
+}
+
 /** Replaces methods of the WAL by ones that also tell the watcher. */
-export function watchWal<Machine>(wal: Wal, life: Life, machine: Machine, watcher: WalWatcher<Machine>): void {
+export function watchWal<Machine>(
+  wal: Wal,
+  { life, disk, machine }: WalOwner<Machine>,
+  watcher: WalWatcher<Machine>,
+): void {
   const save = wal.save.bind(wal);
   const releaseTo = wal.releaseTo.bind(wal);
   const saveSnapshot = wal.saveSnapshot.bind(wal);
@@ -24,11 +35,11 @@ export function watchWal<Machine>(wal: Wal, life: Life, machine: Machine, watche
     save: (hardState, entries, mustSync, done) => {
       if (life.hasEnded) return;
       watcher.saving(machine, hardState, entries);
-      const { begun } = life.logSyncs;
+      const { begun } = disk.logSyncs;
       save(hardState, entries, mustSync, (error) => {
         written.push(() => watcher.synced(machine, hardState, entries));
         // Whatever the log reports, only a sync that began after this call makes anything durable.
-        if (error === null && mustSync && life.logSyncs.ended > begun) for (const synced of written.splice(0)) synced();
+        if (error === null && mustSync && disk.logSyncs.ended > begun) for (const synced of written.splice(0)) synced();
         done(error);
       });
     },
