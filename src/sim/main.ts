@@ -26,7 +26,7 @@ const usage = `Usage: npm run sim -- [--seed S | --seeds N [--from S] | --list F
 
 /**
  * V8 spends as long on compiling thousands of functions as a few hundred seeds take to run. So workers inline less, and do not optimize
- * small functions early. They also collect garbage less often, because most of it is there for one seed only.
+ * small functions early. Nothing outlives a seed, so objects stay in the young generation, which has room for two seeds.
  */
 const workerFlags = [
   '--max-inlined-bytecode-size-cumulative=300',

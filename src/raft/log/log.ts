@@ -171,7 +171,7 @@ export class RaftLog {
 
   /** Records that `entries` were handed out to be applied. */
   acceptApplying(entries: readonly Entry[], allowUnstable: boolean): void {
-    const last = entries[entries.length - 1];
+    const last = entries.at(-1);
     if (last === undefined) return;
     if (last.index > this.committed)
       invariant(false, `applying(${last.index}) is at most committed(${this.committed})`);

@@ -98,7 +98,7 @@ function sort(kvs: EncodedKeyValue[], request: RangeRequest): EncodedKeyValue[] 
   const decoded = kvs.map(decodeKeyValue);
   const at = (place: number) => decoded[place] as KeyValue;
   const places = finish(sortLikeGo(kvs.length, (a, b) => sign * order(at(a), at(b))));
-  return Array.from(places, (place) => kvs[place] as EncodedKeyValue);
+  return kvs.map((_, rank) => kvs[places[rank] as number] as EncodedKeyValue);
 }
 
 const orders: Readonly<Record<number, (a: KeyValue, b: KeyValue) => number>> = {

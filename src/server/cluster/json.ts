@@ -95,7 +95,8 @@ class Parser {
   #string(): string {
     const quoted = this.#match(string);
     if (quoted === null) this.#fail('looking for a string');
-    return JSON.parse(quoted) as string; // the pattern admits nothing but JSON strings
+    // The pattern admits nothing but JSON strings.
+    return quoted.includes('\\') ? (JSON.parse(quoted) as string) : quoted.slice(1, -1);
   }
 
   #number(): number | bigint {

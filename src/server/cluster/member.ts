@@ -115,7 +115,10 @@ function memberOf(value: JsonValue): MemberRecord {
 function fieldsOf(value: JsonValue): Fields {
   if (value === null) return new Map();
   if (typeof value !== 'object' || Array.isArray(value)) throw new JsonError('cannot unmarshal into a member');
-  return new Map(Object.entries(value as Record<string, JsonValue>).map(([key, field]) => [key.toLowerCase(), field]));
+  const members = value as Record<string, JsonValue>;
+  const fields = new Map<string, JsonValue>();
+  for (const key in members) fields.set(key.toLowerCase(), members[key] ?? null);
+  return fields;
 }
 
 /** Null and absent fields read as the zero value, as in Go. */

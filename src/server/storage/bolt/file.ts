@@ -37,8 +37,8 @@ function emptyDatabase(pageSize: number): Buffer {
     writeU64(pages, (id - firstDataPage) * pageSize, id);
     writeU16(pages, (id - firstDataPage) * pageSize + 8, flags);
   }
-  const meta = { pageSize, root, rootSequence: 0n, freelist, highWater: 4 };
-  return Buffer.concat([encodeMetaPage({ ...meta, txid: 0 }), encodeMetaPage({ ...meta, txid: 1 }), pages]);
+  const meta = (txid: number) => encodeMetaPage({ pageSize, root, rootSequence: 0n, freelist, highWater: 4, txid });
+  return Buffer.concat([meta(0), meta(1), pages]);
 }
 
 const pageSizeMin = 1024;
