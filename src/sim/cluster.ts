@@ -167,10 +167,7 @@ export class Cluster {
     try {
       await this.world.runUntil(untilMs, isEnough);
     } catch (error) {
-      // The code of a member threw this error, which ends its process.
-      this.checks.verify(() => {
-        throw error;
-      });
+      this.checks.crashed(error);
     }
   }
 

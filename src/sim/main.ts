@@ -4,14 +4,14 @@
  */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { setFlagsFromString } from 'node:v8';
-import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
+import { isMainThread, parentPort, workerData } from 'node:worker_threads';
 import type { Mode } from './choices.ts';
 import { explain } from './explain.ts';
 import { type Outcome, runScenario } from './run.ts';
 import { scenarioOf } from './scenario.ts';
+import { type Result, type Run, runInWorkers, type Share } from './workers.ts';
 
 const usage = `Usage: npm run sim -- [--seed S | --seeds N [--from S] | --list FILE] [--members 3|5] [--busy | --trials] [--until-fail] [--jobs J]
 
@@ -32,29 +32,14 @@ const workerFlags = [
   '--max-inlined-bytecode-size-cumulative=300',
   '--max-bytecode-size-for-early-opt=0',
   '--no-allocation-site-pretenuring',
+  // Otherwise the turn of the event loop after each seed starts full collections, which cost up to a tenth of the time.
+  '--no-incremental-marking-task',
   '--min-semi-space-size=32',
   '--max-semi-space-size=32',
 ];
 
-interface Run {
-  readonly seed: number;
-  readonly mode: Mode;
-}
-
-/** The task of a worker. */
-interface Share {
-  readonly runs: readonly Run[];
-  readonly members: number;
-}
-
-/** The answer of a worker for each seed. */
-interface Result extends Run {
-  readonly check: string | null;
-  readonly message: string;
-  readonly requests: number;
-  readonly elections: number;
-  readonly digest: number;
-}
+/** The processor time after which a seed counts as endless. The longest ones take a few seconds while V8 still compiles. */
+const patienceMs = 30_000;
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
@@ -101,7 +86,9 @@ async function main(): Promise<number> {
     if (sums.seeds % 1000 === 0) console.log(`${sums.seeds} of ${runs.length} seeds, ${failed.length} failed`);
     return values['until-fail'] && failed.length > 0;
   };
-  await runShares({ runs, members }, jobs, take);
+  // V8 complains about flags that it does not know. These are those of Node 20.
+  if (process.versions.node.startsWith('20.')) for (const flag of workerFlags) setFlagsFromString(flag);
+  await runInWorkers({ runs, members }, { script: new URL(import.meta.url), jobs, patienceMs }, take);
   const seconds = (performance.now() - begunMs) / 1000;
   const cpu = process.cpuUsage(begunCpu);
   const each = (sum: number): string => (sum / sums.seeds).toFixed(1);
@@ -138,27 +125,6 @@ function listed(file: string, mode: Mode): readonly Run[] {
     seed: whole('list', seed, 0),
     mode: own === 'busy' || own === 'trials' ? own : mode,
   }));
-}
-
-/** Distributes the seeds to workers; each one runs every `jobs`-th seed. `take` returns true when the run can stop. */
-async function runShares({ runs, members }: Share, jobs: number, take: (result: Result) => boolean): Promise<void> {
-  // V8 complains about flags that it does not know. These are those of Node 20.
-  if (process.versions.node.startsWith('20.')) for (const flag of workerFlags) setFlagsFromString(flag);
-  const workers = Array.from({ length: jobs }, (_, i) => {
-    const share: Share = { runs: runs.filter((_, at) => at % jobs === i), members };
-    return new Worker(fileURLToPath(import.meta.url), { workerData: share });
-  });
-  const ends = workers.map(
-    (worker) =>
-      new Promise<void>((resolve, reject) => {
-        worker.on('message', (result: Result) => {
-          if (take(result)) for (const one of workers) void one.terminate();
-        });
-        worker.on('error', reject);
-        worker.on('exit', () => resolve());
-      }),
-  );
-  await Promise.all(ends);
 }
 
 async function work({ runs, members }: Share): Promise<void> {

@@ -1,4 +1,5 @@
 /** Runs a scenario: faults and clients for a while. Then everything is healed, and the cluster must agree and continue. */
+import { setImmediate } from 'node:timers/promises';
 import type { Random } from '../base/ports.ts';
 import { seededRandom } from '../base/prng.ts';
 import { hasCompacted } from './checks/state-checks.ts';
@@ -57,6 +58,30 @@ const powerLossMs = 1_000;
 export async function runScenario(scenario: Scenario, trace: Cluster['trace'] = null): Promise<Outcome> {
   const cluster = await Cluster.found(scenario);
   cluster.trace = trace;
+  const crash = (error: unknown): void => cluster.checks.crashed(error);
+  process.on('unhandledRejection', crash);
+  try {
+    const counts = await play(cluster, scenario);
+    // Node reports rejections that nobody has handled only when its event loop gets a turn.
+    await setImmediate();
+    const { checks, world, digest } = cluster;
+    return {
+      seed: scenario.seed,
+      violation: checks.violation,
+      tookMs: world.nowMs,
+      events: world.events,
+      digest: digest >>> 0,
+      elections: checks.raft.elections,
+      acknowledged: checks.clients.acknowledgedWrites,
+      reads: checks.clients.reads,
+      ...counts,
+    };
+  } finally {
+    process.off('unhandledRejection', crash);
+  }
+}
+
+async function play(cluster: Cluster, scenario: Scenario): Promise<Pick<Outcome, 'requests' | 'watched'>> {
   if (scenario.fallsAtFounding)
     fallAtFounding(cluster, seededRandom(scenario.seed + 10), seededRandom(scenario.seed + 12));
   const clients = new Clients(cluster, seededRandom(scenario.seed + 3), scenario);
@@ -88,18 +113,7 @@ export async function runScenario(scenario: Scenario, trace: Cluster['trace'] = 
   if (scenario.outlivesLeases) await outliveLeases(cluster, scenario.elections.timeoutMs);
   if (scenario.triesLateEffects)
     await settle(() => tryLateEffects(cluster, seededRandom(scenario.seed + 13), scenario.elections.timeoutMs));
-  return {
-    seed: scenario.seed,
-    violation: cluster.checks.violation,
-    tookMs: cluster.world.nowMs,
-    events: cluster.world.events,
-    digest: cluster.digest >>> 0,
-    elections: cluster.checks.raft.elections,
-    requests: clients.requests,
-    acknowledged: cluster.checks.clients.acknowledgedWrites,
-    reads: cluster.checks.clients.reads,
-    watched: watches.events,
-  };
+  return { requests: clients.requests, watched: watches.events };
 }
 
 /** Lets people do in some runs what they do every day, in a healthy cluster, where everything must happen in time. */

@@ -37,6 +37,13 @@ describe('a simulated cluster', () => {
     }
   });
 
+  it('fails if nobody handles a rejection, which would end a real member', async () => {
+    const { violation } = await runScenario(scenarioOf(3), ({ text }) => {
+      if (text === 'all is healed') void Promise.reject(new Error('nobody waits for this'));
+    });
+    expect(violation).toMatchObject({ check: 'crash', message: expect.stringContaining('nobody waits for this') });
+  });
+
   it('does the same again for the same seed, watched or not, and something else for another', async () => {
     const events: TraceEvent[] = [];
     const watched = await runScenario(scenarioOf(3), (event) => events.push(event));

@@ -136,9 +136,15 @@ export class Checks implements MachineWatcher {
     try {
       action();
     } catch (error) {
-      this.violation = error instanceof Violation ? error : new Violation('crash', stackOf(error));
-      this.#ports.broken(this.violation);
+      this.crashed(error);
     }
+  }
+
+  /** Ends the run because of an error that nobody has handled. A check throws a Violation; any other error would end a member. */
+  crashed(error: unknown): void {
+    if (this.violation !== null) return;
+    this.violation = error instanceof Violation ? error : new Violation('crash', stackOf(error));
+    this.#ports.broken(this.violation);
   }
 
   /** Must be called when a member answers a linearizable read. Returns whether the client gets what it asked for. */
