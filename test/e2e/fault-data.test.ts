@@ -39,6 +39,26 @@ describe('a full disk', () => {
     // The history is written a moment after the output has been read.
     await run.until('the log says why', async () => run.log(name).includes('ENOSPC: no space left on device, write'));
   });
+
+  it('does not start a member at its healing that was stopped meanwhile', async () => {
+    const { name } = await aFollower();
+    await run.do('disk', '--full', name);
+    await run.control('stop', name);
+    await run.do('heal', '--all');
+    const state = await processState(name);
+    await run.control('start', name);
+    expect(state).toBe('stopped');
+  });
+
+  it.each(['kill', 'stop'])('starts a member at its healing that a healed %s has left down', async (fault) => {
+    const { name } = await aFollower();
+    const { id } = await run.inject(fault, name);
+    await run.do('disk', '--full', name);
+    await run.do('heal', id);
+    expect(await processState(name)).toBe('stopped');
+    await run.do('heal', '--all');
+    expect(await processState(name)).toBe('running');
+  });
 });
 
 describe('a clock', () => {

@@ -59,9 +59,13 @@ export function endedBy(effect: FaultEffect): string | null {
   return isEnding ? processOf(effect) : null;
 }
 
-/** Whether healing the fault starts this process again if it is down. A limit may have ended it, but does not keep it down. */
-export function bringsBack(effect: FaultEffect, { name, isWanted }: FaultProcess): boolean {
-  return isLimit(effect) ? processOf(effect) === name && isWanted : endedBy(effect) === name;
+/**
+ * Whether healing the fault starts this process again if it is down. A limit may have ended it, but does not keep it down. Neither a limit nor
+ * a disk brings back a process that somebody has stopped.
+ */
+export function bringsBack(effect: FaultEffect, { name, isWanted, wasEndedByFault }: FaultProcess): boolean {
+  if (isLimit(effect)) return processOf(effect) === name && isWanted;
+  return endedBy(effect) === name && (effect.type !== 'disk' || isWanted || wasEndedByFault);
 }
 
 /** Whether the fault consists of a process that is down. If anything starts that process again, the fault is over. */

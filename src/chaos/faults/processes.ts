@@ -10,6 +10,8 @@ export interface FaultProcess {
   readonly paused: boolean;
   /** Whether it would run if nothing had ended it: nobody has told it to end, and it is not a task that is done. */
   readonly isWanted: boolean;
+  /** Whether a fault has killed or stopped it since its last start. */
+  readonly wasEndedByFault: boolean;
   /** Returns whether the kernel has suspended its process group, or null on systems that cannot tell. */
   isSuspended(): boolean | null;
   /** Returns whether any process of its group is suspended, which the supervisor shows as paused. */

@@ -137,6 +137,8 @@ async function moveLeadership(
 
 class SupervisedFaultProcesses implements FaultProcesses {
   readonly #supervisor: Supervisor;
+  /** How often each process had been started when a fault last killed or stopped it. */
+  readonly #endedAt = new WeakMap<SupervisedProcess, number>();
 
   constructor(supervisor: Supervisor) {
     this.#supervisor = supervisor;
@@ -152,6 +154,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
       ready: process.ready,
       paused: process.paused,
       isWanted: isWanted(process),
+      wasEndedByFault: this.#endedAt.get(process) === process.starts,
       isSuspended: () => isGroupSuspended(process.pid),
       isPartlySuspended: () => isGroupPartlySuspended(process.pid),
       signal: (signal) => void trySignal(-process.pid, signal),
@@ -168,11 +171,13 @@ class SupervisedFaultProcesses implements FaultProcesses {
 
   async kill(name: string): Promise<void> {
     const process = this.#find(name);
+    this.#noteEnd(process);
     process?.kill();
     await process?.until(() => process.over);
   }
 
   async control(command: 'start' | 'stop' | 'restart', name: string): Promise<string | null> {
+    if (command === 'stop') this.#noteEnd(this.#find(name));
     const done = await this.#supervisor.obey({ command, names: [name] });
     return done.ok ? null : done.error;
   }
@@ -209,6 +214,10 @@ class SupervisedFaultProcesses implements FaultProcesses {
 
   note(name: string, text: string): void {
     this.#find(name)?.note(text);
+  }
+
+  #noteEnd(process: SupervisedProcess | undefined): void {
+    if (process !== undefined) this.#endedAt.set(process, process.starts);
   }
 
   #find(name: string): SupervisedProcess | undefined {

@@ -26,6 +26,7 @@ class FakeProcesses implements FaultProcesses {
   /** Whether the cluster is a generated one, whose data faults may change. */
   areGenerated = true;
   onChange: () => void = () => {};
+  readonly #killedAt = new Map<string, number>();
 
   constructor(names: readonly string[]) {
     for (const name of names) this.by.set(name, { state: 'running', paused: false, isWanted: true, starts: 1 });
@@ -47,6 +48,7 @@ class FakeProcesses implements FaultProcesses {
       name,
       state,
       isWanted,
+      wasEndedByFault: this.#killedAt.get(name) === starts,
       ready: state === 'running',
       paused,
       starts,
@@ -69,6 +71,7 @@ class FakeProcesses implements FaultProcesses {
 
   async kill(name: string): Promise<void> {
     this.calls.push(`kill ${name}`);
+    this.#killedAt.set(name, this.of(name).starts);
     this.#change(name, { state: 'stopped', isWanted: false });
   }
 

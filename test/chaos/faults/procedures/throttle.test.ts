@@ -12,6 +12,7 @@ function slowToStop(signals: string[], looks: number): FaultProcess {
     ready: true,
     paused: false,
     isWanted: true,
+    wasEndedByFault: false,
     starts: 1,
     isEtcd: false,
     endpoint: null,
