@@ -295,9 +295,10 @@ export class Run {
     for (const wake of [...this.#waiting]) wake();
   }
 
-  /** Takes over what another run had when this one began, and replaces a socket that is gone. */
+  /** Takes over what another run had when this one began, and replaces sockets that are gone. */
   #look(): void {
     this.#control?.look();
+    if (this.#equipment.admin?.restore() === true) this.faults.rewriteOrders();
     const { takenBy } = this.#history;
     if (takenBy === null || isAlive(takenBy)) return;
     this.#history = openHistory(this.source, this.#plan.options.history, this.#say);

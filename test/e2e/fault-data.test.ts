@@ -1,5 +1,5 @@
 /** Faults on the data, the disks, the clocks and the membership of a generated cluster of bundled members. */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { TestClient } from '../support/client.ts';
 import { FaultRun } from '../support/fault-run.ts';
@@ -58,6 +58,23 @@ describe('a full disk', () => {
     expect(await processState(name)).toBe('stopped');
     await run.do('heal', '--all');
     expect(await processState(name)).toBe('running');
+  });
+});
+
+describe('after a logout has removed all sockets', () => {
+  it('a member that restarts keeps its faults, and one that runs on takes new ones', async () => {
+    const { name, leader } = await aFollower();
+    const isAhead = async (one: string) => {
+      const status = await run.member(one);
+      return status !== null && status.clockMs - status.atMs > 3_000_000;
+    };
+    await run.inject('clock', '--jump', '1h', name);
+    for (const path of [run.adminFolder, run.socket]) rmSync(path, { recursive: true });
+    await run.until('all can be reached', async () => existsSync(run.socket) && (await run.members()).size === 3);
+    await run.control('restart', name);
+    await run.until('the restarted member is ahead', () => isAhead(name));
+    await run.inject('clock', '--jump', '1h', leader);
+    expect(await isAhead(leader)).toBe(true);
   });
 });
 

@@ -212,6 +212,19 @@ export class AdminBackend implements LinkBackend, MemberBackend {
       : err(`${unknown} has not reported its id yet: wait until it has started once`);
   }
 
+  /** A file that cannot be written is reported at the next fault, which writes it again. */
+  rewriteOrders(): void {
+    for (const [name, path] of this.#sockets) writeOrders(path, this.#ordersFor(name));
+  }
+
+  #ordersFor(name: string): AdminOrders {
+    return {
+      links: this.#links.get(name) ?? [],
+      disk: this.#disks.get(name) ?? null,
+      clock: this.#clocks.get(name) ?? null,
+    };
+  }
+
   /** Sends each member its order, and writes all orders to files for members that start later. */
   async #tellAll(orderFor: (name: string) => FaultOrder | null): Promise<Result<void, string>> {
     for (const { name, adminSocket } of this.#processes.all()) {
@@ -224,11 +237,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
         const [kind, text] = [`${order.op} ${name}`, JSON.stringify(order)];
         if (text === (this.#told.get(kind) ?? JSON.stringify(nothingOf(order.op)))) return null;
         // The file comes before the order: a member that is not there yet reads it once it listens.
-        const written = writeOrders(path, {
-          links: this.#links.get(name) ?? [],
-          disk: this.#disks.get(name) ?? null,
-          clock: this.#clocks.get(name) ?? null,
-        });
+        const written = writeOrders(path, this.#ordersFor(name));
         if (!written.ok) return `${name}: ${written.error}`;
         this.#told.set(kind, text);
         const process = this.#process(name);

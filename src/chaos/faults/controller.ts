@@ -122,6 +122,11 @@ export class FaultController {
     }
   }
 
+  /** Call this when the folder of the admin sockets was lost and is there again, so that members that start later get their faults. */
+  rewriteOrders(): void {
+    this.#options.members.rewriteOrders();
+  }
+
   /** Puts in order what an earlier run has left in the middle of a fault. Call this when the processes have been told to start. */
   async settle(): Promise<void> {
     const { processes, procedures } = this.#options;

@@ -8,6 +8,8 @@ export interface MemberBackend {
   setDisk(name: string, rule: DiskRule | null): Promise<Result<void, string>>;
   /** Sets what is wrong with a member's clock. Null means that the clock is right. */
   setClock(name: string, rule: AdminClockRule | null): Promise<Result<void, string>>;
+  /** Writes again what members are to do from their next start on, after the files with it were lost. */
+  rewriteOrders(): void;
   /** Makes a member lose what it has not synced. It has to be killed then. Resolves to the number of bytes. */
   losePower(name: string): Promise<Result<number, string>>;
   /** Resolves to the number of a member's syncs and writes that a rule has touched since the run began, or to null if it cannot be asked. */

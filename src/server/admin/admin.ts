@@ -2,7 +2,8 @@
  * What a supervisor can do to this member beyond etcd's own interfaces, if CLUSTERCTL_ADMIN_SOCKET names a socket: see its state
  * immediately, transfer leadership, and inject faults into its links and its disk. Without the variable none of this is even loaded.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import {
   type AdminAnswer,
   type AdminDiskRule,
@@ -25,6 +26,9 @@ import { LinkFaults, parsePeers, probeMessage } from './link-faults.ts';
 import { MessageFeed } from './message-feed.ts';
 import { parseAdminOrders } from './request.ts';
 import { SyncLatency } from './sync-latency.ts';
+
+/** How often the member looks whether its socket is still there. */
+const lookMs = 1_000;
 
 export interface AdminOptions {
   /** The path of the socket. */
@@ -57,6 +61,8 @@ export class Admin {
   readonly #options: AdminOptions;
   readonly #latency: SyncLatency;
   #server: AdminServer | null = null;
+  #looking: NodeJS.Timeout | undefined;
+  #listening: Promise<void> | null = null;
   #subject: Subject | null = null;
 
   private constructor(options: AdminOptions) {
@@ -66,24 +72,37 @@ export class Admin {
     this.#latency = new SyncLatency(options.clock);
   }
 
-  /**
-   * Listens, then carries out the orders in the file beside the socket. This sequence ensures that no order is missed that arrives
-   * meanwhile. If the member cannot listen, it logs why and continues.
-   */
+  /** Listens, now and whenever the socket is gone. If the member cannot listen at first, it logs why and continues. */
   static async open(options: AdminOptions): Promise<Admin> {
     const admin = new Admin(options);
     const { path, logger } = options;
-    try {
-      admin.#server = await AdminServer.listen(path, {
-        answer: (request) => admin.#answer(request),
-        status: () => admin.#status(),
-      });
-    } catch (error) {
+    await admin.#listen().catch((error: unknown) => {
       logger.warn('cannot listen on the admin socket', { path, error: String(error) });
-      return admin;
-    }
-    admin.#obeyOrders();
+    });
+    admin.#looking = setInterval(() => admin.#look(), lookMs).unref();
     return admin;
+  }
+
+  /** Listens, then carries out the orders in the file beside the socket. This sequence ensures that no order is missed that arrives meanwhile. */
+  async #listen(): Promise<void> {
+    await this.#server?.close();
+    this.#server = null;
+    this.#server = await AdminServer.listen(this.#options.path, {
+      answer: (request) => this.#answer(request),
+      status: () => this.#status(),
+    });
+    this.#obeyOrders();
+  }
+
+  /** The system deletes the socket with its folder when the user logs out. The supervisor makes the folder again. */
+  #look(): void {
+    const { path } = this.#options;
+    if (existsSync(path) || !existsSync(dirname(path))) return;
+    this.#listening ??= this.#listen()
+      .catch(() => {}) // the next look tries again
+      .finally(() => {
+        this.#listening = null;
+      });
   }
 
   #obeyOrders(): void {
@@ -128,6 +147,8 @@ export class Admin {
   readonly raftChanged = (): void => this.#server?.changed();
 
   async close(): Promise<void> {
+    clearInterval(this.#looking);
+    await this.#listening;
     await this.#server?.close();
   }
 

@@ -2,7 +2,7 @@
  * Creates the folder for the admin sockets of a run's bundled members. It is private, beside the control sockets, and removed with the run.
  */
 import { createHash } from 'node:crypto';
-import { mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Result } from '../../base/result.ts';
 import { ok } from '../../base/result.ts';
@@ -17,6 +17,8 @@ const suffix = '.admin';
 export interface AdminFolder {
   /** Returns the socket's path for the process of this name. It is short enough for the kernel and stays the same for the whole run. */
   socketOf(name: string): string;
+  /** Makes the folder again if it is gone, as after a logout. Returns true if it did; the folder is empty then. Never throws. */
+  restore(): boolean;
   /** Removes the folder with everything in it. */
   close(): void;
 }
@@ -33,7 +35,17 @@ export function openAdminFolder(): Result<AdminFolder, string> {
     remove(folder);
     giveUpOwnPath(folder);
   };
-  return ok({ socketOf: (name) => socketIn(folder, name), close });
+  return ok({ socketOf: (name) => socketIn(folder, name), restore: () => restore(folder), close });
+}
+
+function restore(folder: string): boolean {
+  if (existsSync(folder) || !controlFolder().ok) return false;
+  try {
+    mkdirSync(folder, { mode: 0o700 });
+    return true;
+  } catch {
+    return false; // the next look tries again
+  }
 }
 
 function socketIn(folder: string, name: string): string {

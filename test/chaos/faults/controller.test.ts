@@ -167,6 +167,7 @@ function setUp(undo: (procedure: Procedure) => Promise<string | null> = async ()
       },
       setClock: async () => ok(undefined),
       losePower: async () => ok(7),
+      rewriteOrders: () => {},
       syncsHit: async (name) => (disks.has(name) ? 5 : 0),
       clockAheadMs: async () => 0,
     },
