@@ -44,6 +44,21 @@ describe('the checks of reads between members', () => {
     expect(() => checks.sending(answer(1n, 1, 5))).toThrow(tooEarly);
   });
 
+  it('let an answer leave after a change of the voters if a quorum had confirmed it before', () => {
+    const { checks, grow } = asked();
+    checks.received(heard(2n, 1n));
+    grow();
+    checks.sending(answer(1n, 1, 5));
+    expect(() => checks.sending(answer(3n, 2, 5))).toThrow(tooEarly);
+  });
+
+  it('count by the voters of the time when an answer arrives, not when it was sent', () => {
+    const { checks, grow } = asked();
+    grow();
+    checks.received(heard(2n, 1n));
+    expect(() => checks.sending(answer(1n, 1, 5))).toThrow(tooEarly);
+  });
+
   it('notice an answer without a quorum in a later term, from the same leader or another', () => {
     const { checks, grow } = asked();
     checks.sending(answer(1n, 1, 5));

@@ -220,6 +220,7 @@ export class Checks implements MachineWatcher {
 
   received(message: Message): void {
     this.#hearing.received(message);
+    this.#reads.received(message);
   }
 
   /** Checks what a member forwards for its own clients. What it passes on for another member may have lost its client on the way. */

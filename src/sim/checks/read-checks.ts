@@ -29,6 +29,8 @@ export class ReadChecks {
   readonly #asked = new Map<string, Question>();
   /** When each member last answered a heartbeat of another one. */
   readonly #answers = new AnswerTimes();
+  /** For each leader, the voters that it has had, and when it last got an answer to a heartbeat while it had them. */
+  readonly #counted = new Map<bigint, Map<readonly bigint[], number>>();
 
   constructor(ports: ReadCheckPorts) {
     this.#ports = ports;
@@ -46,6 +48,13 @@ export class ReadChecks {
       });
   }
 
+  /** Must be called when a member has processed a message. */
+  received({ type, to }: Message): void {
+    if (type !== messageType.heartbeatResp) return;
+    const counted = this.#counted.get(to) ?? new Map<readonly bigint[], number>();
+    this.#counted.set(to, counted.set(this.#ports.voters(to), this.#ports.nowMs()));
+  }
+
   #check(message: Message): void {
     const asked = this.#asked.get(contextOf(message));
     const { from, index, term } = message;
@@ -55,10 +64,13 @@ export class ReadChecks {
     // The network may repeat a question, and the leader then repeats its answer. That needs no other quorum, even if there are more voters by
     // now: the leader still led after the question was asked, and nothing that happens later changes that.
     if (asked.confirmedIn.has(term)) return;
-    const voters = this.#ports.voters(from);
     const hasAnswered = (voter: bigint) =>
       voter === from || (this.#answers.last(voter, from) ?? Number.NEGATIVE_INFINITY) >= asked.atMs;
-    if (voters.filter(hasAnswered).length * 2 <= voters.length)
+    const isQuorum = (voters: readonly bigint[]) => voters.filter(hasAnswered).length * 2 > voters.length;
+    // The leader decides when an answer arrives. On a slow machine, it may apply a change of the voters before it sends what it has decided.
+    const wasQuorum = ([voters, lastMs]: readonly [readonly bigint[], number]) =>
+      lastMs >= asked.atMs && isQuorum(voters);
+    if (!isQuorum(this.#ports.voters(from)) && ![...(this.#counted.get(from) ?? [])].some(wasQuorum))
       throw new Violation('read index', 'a leader answers a read before a quorum has answered it');
     asked.confirmedIn.add(term);
   }
