@@ -1,5 +1,6 @@
 /** Runs seeds in threads. A seed that ends its thread, or never ends, fails like any other, and a new thread runs the rest. */
 import { Worker } from 'node:worker_threads';
+import { seededRandom } from '../base/prng.ts';
 import type { Mode } from './choices.ts';
 
 export interface Run {
@@ -33,7 +34,7 @@ export interface WorkerOptions {
 /** How often the workers are looked at. */
 const lookMs = 250;
 
-/** Each worker runs every `jobs`-th seed. `take` gets the results as they come, and returns true if no more are wanted. */
+/** Deals the seeds to `jobs` workers. `take` gets the results as they come, and returns true if no more are wanted. */
 export async function runInWorkers(
   { runs, members }: Share,
   { script, jobs, patienceMs }: WorkerOptions,
@@ -42,10 +43,7 @@ export async function runInWorkers(
   const takeOrStop = (result: Result): void => {
     if (take(result)) for (const job of all) job.stop();
   };
-  const all = Array.from(
-    { length: jobs },
-    (_, number) => new Job(script, { runs: runs.filter((_, at) => at % jobs === number), members }, takeOrStop),
-  );
+  const all = deal(runs, jobs).map((own) => new Job(script, { runs: own, members }, takeOrStop));
   let beforeMs = processorMs();
   const looking = setInterval(() => {
     const working = all.filter((job) => !job.isOver);
@@ -59,6 +57,21 @@ export async function runInWorkers(
   } finally {
     clearInterval(looking);
   }
+}
+
+/**
+ * Gives each worker one run of each round, in order. Rounds begin at a random worker, because the number of a seed decides what it has: with
+ * every second seed, one of two workers would get all the long runs.
+ */
+export function deal(runs: readonly Run[], jobs: number): readonly (readonly Run[])[] {
+  const random = seededRandom(0);
+  const shares = Array.from({ length: jobs }, (): Run[] => []);
+  let first = 0;
+  for (const [at, run] of runs.entries()) {
+    if (at % jobs === 0) first = random.below(jobs);
+    shares[(first + at) % jobs]?.push(run);
+  }
+  return shares;
 }
 
 function processorMs(): number {

@@ -1,6 +1,7 @@
 /** The threads that run seeds report every seed, even one that ends its thread or never ends. */
 import { expect, it } from 'vitest';
-import { type Result, runInWorkers } from '../../src/sim/workers.ts';
+import { extrasOf } from '../../src/sim/extras.ts';
+import { deal, type Result, runInWorkers } from '../../src/sim/workers.ts';
 
 /** Seed 2 never ends, seed 3 throws, seed 4 exits, and seed 5 waits for what never comes. All others pass. */
 const source = `
@@ -45,4 +46,12 @@ it('names the seeds that end their threads, and runs all others', async () => {
 
 it('reports nothing after the result that is enough', async () => {
   expect(await resultsOf([1, 6, 7, 2], 1, ({ seed }) => seed === 6)).toMatchObject([{ seed: 1 }, { seed: 6 }]);
+});
+
+it.each([2, 4, 8])('deals each seed once, and each of %i workers about as many full runs', (jobs) => {
+  const runs = Array.from({ length: 8_000 }, (_, seed) => ({ seed, mode: 'quick' as const }));
+  const shares = deal(runs, jobs);
+  expect(shares.flat().sort((a, b) => a.seed - b.seed)).toEqual(runs);
+  const full = shares.map((own) => own.filter(({ seed, mode }) => extrasOf(seed, mode).isFull).length);
+  expect(Math.max(...full)).toBeLessThan((1.3 * 1_000) / jobs);
 });
