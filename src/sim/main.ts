@@ -25,17 +25,19 @@ const usage = `Usage: npm run sim -- [--seed S | --seeds N [--from S] | --list F
   --jobs J       seeds that run at a time (default: one for each processor)`;
 
 /**
- * V8 spends as long on compiling thousands of functions as a few hundred seeds take to run. So workers inline less, and do not optimize
- * small functions early. Nothing outlives a seed, so objects stay in the young generation, which has room for two seeds.
+ * V8 spends as long on compiling thousands of functions as a few hundred seeds take to run. So workers do not optimize small functions
+ * early. Nothing outlives a seed, so objects stay in the young generation, which has room for two seeds. All processors are busy with seeds,
+ * so the collector gains nothing from other threads.
  */
 const workerFlags = [
-  '--max-inlined-bytecode-size-cumulative=300',
   '--max-bytecode-size-for-early-opt=0',
   '--no-allocation-site-pretenuring',
   // Otherwise the turn of the event loop after each seed starts full collections, which cost up to a tenth of the time.
   '--no-incremental-marking-task',
   '--min-semi-space-size=32',
   '--max-semi-space-size=32',
+  '--no-parallel-scavenge',
+  '--no-concurrent-array-buffer-sweeping',
 ];
 
 /** The processor time after which a seed counts as endless. The longest ones take a few seconds while V8 still compiles. */
