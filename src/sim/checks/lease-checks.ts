@@ -46,7 +46,7 @@ export class LeaseChecks {
   /** Checks how many whole seconds a lease has left according to the newest leader. */
   told(id: bigint, ttlSeconds: number): void {
     const promisedMs = (this.#earliestMs.get(id) ?? 0) - this.#world.nowMs;
-    if (promisedMs >= (ttlSeconds + 1) * 1_000)
+    if (promisedMs - this.#clockErrorMs >= (ttlSeconds + 1) * 1_000)
       throw new Violation(
         'leases',
         `lease ${id} has ${ttlSeconds} s left, after ${promisedMs.toFixed(0)} ms were promised`,
