@@ -3,6 +3,8 @@
  * with members except the messages.
  */
 
+import { sortLikeGo } from '../../base/go-sort.ts';
+import { finish } from '../../base/work.ts';
 import { rpcErrors } from '../../grpc/status.ts';
 import {
   type Compare,
@@ -64,7 +66,10 @@ function sorted(found: readonly NamedVersion[], request: RangeRequest): readonly
     if (request.sortTarget === sortTarget.create) return version.createRevision;
     return request.sortTarget === sortTarget.mod ? version.modRevision : version.value;
   };
-  return found.toSorted((a, b) => (rank(a) === rank(b) ? 0 : rank(a) < rank(b) ? -sign : sign));
+  const at = (place: number) => found[place] as NamedVersion;
+  const compare = (a: NamedVersion, b: NamedVersion) => (rank(a) === rank(b) ? 0 : rank(a) < rank(b) ? -sign : sign);
+  // Keys of equal rank come in the order that Go's sort leaves them in.
+  return Array.from(finish(sortLikeGo(found.length, (a, b) => compare(at(a), at(b)))), at);
 }
 
 /** Returns the answer to a transaction that only reads. */
