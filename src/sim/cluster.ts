@@ -160,12 +160,9 @@ export class Cluster {
 
   /** Runs until a given time, or until `isOver` returns true. Ends immediately at a violation. */
   async run(untilMs: number, isOver: () => boolean = () => false): Promise<void> {
-    const isEnough = (): boolean => {
-      this.checks.observe();
-      return this.checks.violation !== null || isOver();
-    };
+    const isEnough = (): boolean => this.checks.violation !== null || isOver();
     try {
-      await this.world.runUntil(untilMs, isEnough);
+      await this.world.runUntil(untilMs, isEnough, () => this.checks.observe());
     } catch (error) {
       this.checks.crashed(error);
     }
@@ -300,7 +297,7 @@ export class Cluster {
       const { term, role } = member.raftView();
       void member.moveLeader(memberId).then((moved) => {
         if (!moved.ok || role !== 'leader' || memberId === from.memberId) return;
-        // The other one may have won its election in the current event, or when all faults were ended before it.
+        // The other one may have won its election in the current event.
         if (!this.checks.raft.hasLed(memberId, term)) this.checks.observe();
         this.checks.verify(() => {
           if (!this.checks.raft.hasLed(memberId, term))

@@ -35,8 +35,11 @@ export class World {
     this.#turnTasks.add(callback, runner);
   }
 
-  /** Runs all events up to `endMs`, or until `isOver` returns true after one. Afterwards that is the current time. */
-  runUntil(endMs: number, isOver: () => boolean = () => false): Promise<void> {
+  /**
+   * Runs all events up to `endMs`, or until `isOver` returns true after one. Afterwards that is the current time. `observe` is called between
+   * events, and also before the first, for what the caller has just caused.
+   */
+  runUntil(endMs: number, isOver: () => boolean, observe: () => void): Promise<void> {
     return new Promise((done, failed) => {
       let turns = 0;
       let isFirst = true;
@@ -46,10 +49,12 @@ export class World {
           if (this.#runTurn()) {
             if (++turns > turnsMax)
               throw new Error(`at ${this.nowMs} ms, one event leads to more than ${turnsMax} turns`);
-          } else if ((!isFirst && isOver()) || !this.#runNext(endMs)) {
-            done();
-            return;
           } else {
+            observe();
+            if ((!isFirst && isOver()) || !this.#runNext(endMs)) {
+              done();
+              return;
+            }
             turns = 0;
             isFirst = false;
           }
