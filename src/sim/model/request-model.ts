@@ -1,6 +1,6 @@
 /**
  * The effects and answers of requests for keys, as etcd's documentation defines them. This code is written to be read. It shares nothing
- * with members except the messages.
+ * with members except the messages and Go's way of sorting.
  */
 
 import { sortLikeGo } from '../../base/go-sort.ts';
