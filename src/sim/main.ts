@@ -11,7 +11,7 @@ import type { Mode } from './choices.ts';
 import { explain } from './explain.ts';
 import { type Outcome, runScenario } from './run.ts';
 import { scenarioOf } from './scenario.ts';
-import { type Result, type Run, runInWorkers, type Share } from './workers.ts';
+import { type Result, type Run, runInWorkers, runsOf, type Share } from './workers.ts';
 
 const usage = `Usage: npm run sim -- [--seed S | --seeds N [--from S] | --list FILE] [--members 3|5] [--busy | --trials] [--until-fail] [--jobs J]
 
@@ -129,9 +129,9 @@ function listed(file: string, mode: Mode): readonly Run[] {
   }));
 }
 
-async function work({ runs, members }: Share): Promise<void> {
-  for (const run of runs)
-    parentPort?.postMessage(resultOf(run, await runScenario(scenarioOf(run.seed, members, run.mode))));
+async function work(share: Share): Promise<void> {
+  for (const run of runsOf(share))
+    parentPort?.postMessage(resultOf(run, await runScenario(scenarioOf(run.seed, share.members, run.mode))));
 }
 
 function resultOf(run: Run, { violation, requests, elections, digest }: Outcome): Result {

@@ -1,6 +1,5 @@
 /** Runs seeds in threads. A seed that ends its thread, or never ends, fails like any other, and a new thread runs the rest. */
 import { Worker } from 'node:worker_threads';
-import { seededRandom } from '../base/prng.ts';
 import type { Mode } from './choices.ts';
 
 export interface Run {
@@ -8,10 +7,35 @@ export interface Run {
   readonly mode: Mode;
 }
 
-/** The task of a worker. */
-export interface Share {
+export interface Task {
   readonly runs: readonly Run[];
   readonly members: number;
+}
+
+/** What a worker gets. Both arrays hold one position in `runs`, in shared memory. */
+export interface Share extends Task {
+  /** The first run that no worker has taken. */
+  readonly next: Int32Array;
+  /** The run that this worker is at. It tells which seed has ended a thread. */
+  readonly current: Int32Array;
+}
+
+/** Yields the runs of a worker. Each is taken only when the one before is over, so no worker is idle while others have seeds left. */
+export function* runsOf(share: Share): Generator<Run> {
+  for (let run = currentRun(share); run !== undefined; run = takeRun(share)) yield run;
+}
+
+function currentRun({ runs, current }: Share): Run | undefined {
+  return runs[Atomics.load(current, 0)];
+}
+
+function takeRun(share: Share): Run | undefined {
+  Atomics.store(share.current, 0, Atomics.add(share.next, 0, 1));
+  return currentRun(share);
+}
+
+function sharedPosition(): Int32Array {
+  return new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
 }
 
 /** The answer of a worker for each seed. */
@@ -24,7 +48,7 @@ export interface Result extends Run {
 }
 
 export interface WorkerOptions {
-  /** The program of the workers. It gets a Share, and posts a Result for each run, in order. */
+  /** The program of the workers. It gets a Share, and posts a Result for each of `runsOf`. */
   readonly script: URL;
   readonly jobs: number;
   /** The processor time that a seed may take. The clock would not do, because other programs may leave the simulator little time. */
@@ -34,16 +58,18 @@ export interface WorkerOptions {
 /** How often the workers are looked at. */
 const lookMs = 250;
 
-/** Deals the seeds to `jobs` workers. `take` gets the results as they come, and returns true if no more are wanted. */
+/** Runs the seeds in `jobs` workers. `take` gets the results as they come, and returns true if no more are wanted. */
 export async function runInWorkers(
-  { runs, members }: Share,
+  task: Task,
   { script, jobs, patienceMs }: WorkerOptions,
   take: (result: Result) => boolean,
 ): Promise<void> {
   const takeOrStop = (result: Result): void => {
     if (take(result)) for (const job of all) job.stop();
   };
-  const all = deal(runs, jobs).map((own) => new Job(script, { runs: own, members }, takeOrStop));
+  const next = sharedPosition();
+  const newJob = () => new Job(script, { ...task, next, current: sharedPosition() }, takeOrStop);
+  const all = Array.from({ length: jobs }, newJob);
   let beforeMs = processorMs();
   const looking = setInterval(() => {
     const working = all.filter((job) => !job.isOver);
@@ -59,21 +85,6 @@ export async function runInWorkers(
   }
 }
 
-/**
- * Gives each worker one run of each round, in order. Rounds begin at a random worker, because the number of a seed decides what it has: with
- * every second seed, one of two workers would get all the long runs.
- */
-export function deal(runs: readonly Run[], jobs: number): readonly (readonly Run[])[] {
-  const random = seededRandom(0);
-  const shares = Array.from({ length: jobs }, (): Run[] => []);
-  let first = 0;
-  for (const [at, run] of runs.entries()) {
-    if (at % jobs === 0) first = random.below(jobs);
-    shares[(first + at) % jobs]?.push(run);
-  }
-  return shares;
-}
-
 function processorMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1000;
@@ -81,14 +92,12 @@ function processorMs(): number {
 
 type Failure = Pick<Result, 'check' | 'message'>;
 
-/** A share of the seeds, and the worker that runs them now. */
+/** One worker after the other, as long as there are seeds. */
 class Job {
   readonly #script: URL;
   readonly #share: Share;
   readonly #take: (result: Result) => void;
   #worker: Worker | null = null;
-  /** The number of runs that have their result. */
-  #done = 0;
   /** The processor time since the last result. */
   #spentMs = 0;
   /** Why the worker ends, if that is known. */
@@ -102,14 +111,14 @@ class Job {
   }
 
   get isOver(): boolean {
-    return this.#isStopped || this.#done === this.#share.runs.length;
+    return this.#isStopped || currentRun(this.#share) === undefined;
   }
 
   /** Resolves when the job is over and its last worker has ended. */
   async run(): Promise<void> {
-    while (!this.isOver) {
+    while (!this.#isStopped && takeRun(this.#share) !== undefined) {
       const code = await this.#runWorker();
-      const run = this.#share.runs[this.#done];
+      const run = currentRun(this.#share);
       const failure = this.#failure ?? { check: 'crash', message: `the run ends its thread with code ${code}` };
       if (run !== undefined) this.#report({ ...run, ...failure, requests: 0, elections: 0, digest: 0 });
     }
@@ -131,9 +140,7 @@ class Job {
 
   /** Resolves to the worker's exit code, after all results that it has posted. */
   #runWorker(): Promise<number> {
-    const { runs, members } = this.#share;
-    const rest: Share = { runs: runs.slice(this.#done), members };
-    const worker = new Worker(this.#script, { workerData: rest });
+    const worker = new Worker(this.#script, { workerData: this.#share });
     this.#worker = worker;
     this.#failure = null;
     worker.on('message', (result: Result) => this.#report(result));
@@ -145,7 +152,6 @@ class Job {
 
   #report(result: Result): void {
     if (this.#isStopped) return;
-    this.#done++;
     this.#spentMs = 0;
     this.#take(result);
   }

@@ -1,19 +1,27 @@
 /** The threads that run seeds report every seed, even one that ends its thread or never ends. */
+import { fileURLToPath } from 'node:url';
+import { buildSync } from 'esbuild';
 import { expect, it } from 'vitest';
-import { extrasOf } from '../../src/sim/extras.ts';
-import { deal, type Result, runInWorkers } from '../../src/sim/workers.ts';
+import { type Result, runInWorkers } from '../../src/sim/workers.ts';
 
-/** Seed 2 never ends, seed 3 throws, seed 4 exits, and seed 5 waits for what never comes. All others pass. */
-const source = `
+/**
+ * Seed 2 never ends, seed 3 throws, seed 4 exits, and seed 5 waits for what never comes. Seed 8 ends when all seeds have been taken. All
+ * others pass at once.
+ */
+const contents = `
   import { parentPort, workerData } from 'node:worker_threads';
-  for (const run of workerData.runs) {
+  import { runsOf } from './workers.ts';
+  for (const run of runsOf(workerData)) {
     while (run.seed === 2);
     if (run.seed === 3) throw new Error('out of luck');
     if (run.seed === 4) process.exit(0);
     if (run.seed === 5) await new Promise(() => {});
+    while (run.seed === 8 && Atomics.load(workerData.next, 0) < workerData.runs.length) Atomics.wait(workerData.current, 0, 0, 1);
     parentPort.postMessage({ ...run, check: null, message: '', requests: 1, elections: 1, digest: 1 });
   }`;
-const script = new URL(`data:text/javascript,${encodeURIComponent(source)}`);
+const stdin = { contents, resolveDir: fileURLToPath(new URL('../../src/sim', import.meta.url)) };
+const [bundle] = buildSync({ stdin, bundle: true, platform: 'node', format: 'esm', write: false }).outputFiles;
+const script = new URL(`data:text/javascript,${encodeURIComponent(bundle?.text ?? '')}`);
 
 async function resultsOf(seeds: readonly number[], jobs: number, isEnough = (_: Result) => false): Promise<Result[]> {
   const results: Result[] = [];
@@ -48,10 +56,7 @@ it('reports nothing after the result that is enough', async () => {
   expect(await resultsOf([1, 6, 7, 2], 1, ({ seed }) => seed === 6)).toMatchObject([{ seed: 1 }, { seed: 6 }]);
 });
 
-it.each([2, 4, 8])('deals each seed once, and each of %i workers about as many full runs', (jobs) => {
-  const runs = Array.from({ length: 8_000 }, (_, seed) => ({ seed, mode: 'quick' as const }));
-  const shares = deal(runs, jobs);
-  expect(shares.flat().sort((a, b) => a.seed - b.seed)).toEqual(runs);
-  const full = shares.map((own) => own.filter(({ seed, mode }) => extrasOf(seed, mode).isFull).length);
-  expect(Math.max(...full)).toBeLessThan((1.3 * 1_000) / jobs);
+it('runs each seed once, and lets other workers go on while one has a long seed', async () => {
+  const seeds = Array.from({ length: 500 }, (_, at) => 8 + at);
+  expect(await resultsOf(seeds, 2)).toMatchObject(seeds.map((seed) => ({ seed, check: null })));
 });
