@@ -249,6 +249,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   /** Handles a message from a peer. */
   step(message: Message): void {
     this.driver.step(isSnapshot(message) ? this.state.asArrived(message) : message);
+    this.elections.received(message);
   }
 
   isLeader(): boolean {

@@ -4,6 +4,7 @@
  */
 import { Duration } from '../../../base/duration.ts';
 import type { Timer } from '../../../base/ports.ts';
+import { type Message, messageType } from '../../../proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Membership } from '../../cluster/membership.ts';
 import type { Environment } from '../ports.ts';
@@ -34,6 +35,8 @@ const hurrySpreadMs = 60;
  * twice as long as the one before.
  */
 const hurryTriesMax = 4;
+/** After a split vote, the members try one after the other, in the order of their ids. Each has this long, which is enough to be elected. */
+const turnMs = 25;
 
 export interface ElectionPorts {
   readonly localId: bigint;
@@ -47,7 +50,10 @@ export class Elections {
   readonly #config: ElectionConfig;
   readonly #ports: ElectionPorts;
   #starter: Timer | null = null;
-  #hurry: Timer | null = null;
+  /** The next try to campaign, if one is planned. */
+  #hurry: { readonly attempt: number; readonly timer: Timer } | null = null;
+  /** The members that have refused their votes in the last term in which any did. */
+  #refusals = { term: 0, from: new Set<bigint>() };
   #hadLeader = false;
   readonly #leaderListeners = new Set<(leader: bigint) => void>();
 
@@ -63,7 +69,8 @@ export class Elections {
 
   stop(): void {
     this.#starter?.cancel();
-    this.#hurry?.cancel();
+    this.#hurry?.timer.cancel();
+    this.#hurry = null;
   }
 
   /** Tells the listeners that a leader was elected, changed or lost (0n). */
@@ -148,17 +155,38 @@ export class Elections {
   }
 
   /**
-   * Campaigns after a random moment, and tries again if there is no leader. A try that finds no votes costs nothing: pre-votes raise no
+   * Must be called when Raft has processed a message. Raft waits for the votes of members that are gone, so it does not notice that an
+   * election is lost. The next try is then moved to this member's turn, because random moments could split the votes again.
+   */
+  received({ type, reject, from, term }: Message): void {
+    if (type !== messageType.voteResp || !reject || this.#hurry === null) return;
+    const { localId, connections, driver, membership } = this.#ports;
+    if (term !== driver.raftTerm) return;
+    if (term !== this.#refusals.term) this.#refusals = { term, from: new Set() };
+    const refusing = this.#refusals.from.add(from);
+    const voters = membership.votingMembers();
+    const running = voters.filter(({ id }) => id === localId || connections.isConnected(id));
+    if (running.filter(({ id }) => !refusing.has(id)).length >= quorumOf(voters.length)) return;
+    // Even the first one waits, because another candidate may have won.
+    this.#campaignAfter(turnMs * (1 + running.filter(({ id }) => id < localId).length), this.#hurry.attempt);
+  }
+
+  #campaignSoon(attempt: number): void {
+    const backOffMs = attempt === 1 ? 0 : hurrySpreadMs * 2 ** (attempt - 2);
+    this.#campaignAfter(backOffMs + this.#environment.random.below(hurrySpreadMs), attempt);
+  }
+
+  /**
+   * Campaigns after `waitMs`, and tries again if there is no leader. A try that finds no votes costs nothing: pre-votes raise no
    * term. A member that has voted since the last try skips one. The candidate that it voted for, itself or another, may lead already, and
    * would be deposed before anyone hears of it. After the last try, Raft's own timer continues.
    */
-  #campaignSoon(attempt: number): void {
-    const { clock, random } = this.#environment;
+  #campaignAfter(waitMs: number, attempt: number): void {
     const { driver } = this.#ports;
     const term = driver.raftTerm;
-    this.#hurry?.cancel();
-    const waitMs = random.below(hurrySpreadMs) + (attempt === 1 ? 0 : hurrySpreadMs * 2 ** (attempt - 2));
-    this.#hurry = clock.after(waitMs, () => {
+    this.#hurry?.timer.cancel();
+    const timer = this.#environment.clock.after(waitMs, () => {
+      this.#hurry = null;
       if (driver.leaderId !== 0n) return;
       driver.update((node) => {
         const { term: now, vote } = node.basicStatus();
@@ -167,6 +195,7 @@ export class Elections {
       });
       if (attempt < hurryTriesMax) this.#campaignSoon(attempt + 1);
     });
+    this.#hurry = { attempt, timer };
   }
 
   /** Calls the listener for each elected leader, including this member. Returns a function that removes the listener. */

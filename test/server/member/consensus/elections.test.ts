@@ -230,3 +230,64 @@ describe('when the process of a peer is gone', () => {
     expect(raft.sentOf(messageType.preVote)).toEqual([]);
   });
 });
+
+describe('when the votes split after the leader has died', () => {
+  /** Makes member 2 a candidate of term 3. All members but the leader are connected. */
+  function candidate(ids: readonly bigint[]) {
+    const one = bench({ preVote: true }, ids);
+    const { raft, elections, active, passMs } = one;
+    const others = ids.filter((id) => id !== 1n && id !== 2n);
+    for (const id of others) active.add(id);
+    one.follow();
+    elections.peerProcessGone(1n);
+    passMs(60);
+    for (const id of others) raft.driver.step(newMessage(messageType.preVoteResp, id, 2n, { term: 3 }));
+    raft.turn();
+    while (raft.saves.length > 0) raft.disk();
+    const refuse = (from: bigint, term = 3): void => {
+      const refusal = newMessage(messageType.voteResp, from, 2n, { term, reject: true });
+      raft.driver.step(refusal);
+      elections.received(refusal);
+    };
+    return { ...one, refuse, campaigns: () => raft.sentOf(messageType.preVote).length / (ids.length - 1) };
+  }
+
+  it('a candidate that has lost tries again soon', () => {
+    const { refuse, passMs, campaigns } = candidate([1n, 2n, 3n]);
+    refuse(3n);
+    passMs(24);
+    expect(campaigns()).toBe(1);
+    passMs(1);
+    expect(campaigns()).toBe(2);
+  });
+
+  it('it lets a running member with a lower id try first', () => {
+    const { refuse, passMs, campaigns, active } = candidate([1n, 2n, 3n]);
+    active.add(1n).delete(3n);
+    refuse(1n);
+    passMs(49);
+    expect(campaigns()).toBe(1);
+    passMs(1);
+    expect(campaigns()).toBe(2);
+  });
+
+  it('it waits as long as it can still win', () => {
+    const { refuse, passMs, campaigns } = candidate([1n, 2n, 3n, 4n, 5n]);
+    refuse(3n);
+    refuse(3n);
+    refuse(4n, 2);
+    passMs(120);
+    expect(campaigns()).toBe(1);
+    refuse(4n);
+    passMs(25);
+    expect(campaigns()).toBe(2);
+  });
+
+  it('it follows a winner that it hears of meanwhile', () => {
+    const { raft, refuse, passMs, campaigns } = candidate([1n, 2n, 3n]);
+    refuse(3n);
+    raft.driver.step(newMessage(messageType.heartbeat, 3n, 2n, { term: 3 }));
+    passMs(900);
+    expect([campaigns(), raft.driver.leaderId]).toEqual([1, 3n]);
+  });
+});
