@@ -172,13 +172,14 @@ describe('the dashboard', () => {
       [80, 24],
     ] as const) {
       terminal.resize(columns, rows);
-      // What was drawn for the size before may still be there.
-      const widest = () => Math.max(...terminal.screen.split('\n').map((row) => [...row].length));
-      await expect.poll(widest).toBeLessThanOrEqual(columns);
-      await terminal.shows(
-        /3\/3 up +★[\s\S]*━━ Members[\s\S]*etcd1[\s\S]*etcd3[\s\S]*── Logs [\s\S]*\d\d:\d\d:\d\d(?:\.\d+)? etcd[\s\S]* quit/,
-      );
-      expect(widest()).toBeLessThanOrEqual(columns);
+      // A frame for the size before may still arrive, and shows the same things.
+      const drawn = () => ({
+        screen: terminal.screen,
+        columns: Math.max(...terminal.screen.split('\n').map((row) => [...row].length)),
+      });
+      const everything =
+        /3\/3 up +★[\s\S]*━━ Members[\s\S]*etcd1[\s\S]*etcd3[\s\S]*── Logs [\s\S]*\d\d:\d\d:\d\d(?:\.\d+)? etcd[\s\S]* quit/;
+      await expect.poll(drawn, { timeout: 20_000 }).toEqual({ screen: expect.stringMatching(everything), columns });
     }
   });
 
