@@ -9,7 +9,7 @@ import { TestClient } from '../support/client.ts';
 import { scratchFolder } from '../support/clusters.ts';
 import { databaseOf } from '../support/database.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
-import { unexpectedOutcomes } from '../support/open-calls.ts';
+import { outcomesWith, unexpectedOutcomes } from '../support/open-calls.ts';
 import { startWritten } from '../support/procfile.ts';
 import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';
 
@@ -65,9 +65,9 @@ async function storedAuth(member: Pick<Member, 'dataDir'>): Promise<unknown> {
   return { auth, authUsers, authRoles };
 }
 
-async function tokenFrom(member: Asked): Promise<string> {
+async function tokenFrom(member: Asked, name = 'ann'): Promise<string> {
   const client = new TestClient(member.endpoint);
-  const login = { name: 'ann', password: 'secret of ann' };
+  const login = { name, password: `secret of ${name}` };
   const outcome = await client.call('etcdserverpb.Auth/Authenticate', login);
   client.close();
   return outcome.ok ? String(outcome.answer['token']) : outcome.message;
@@ -147,7 +147,7 @@ describe.skipIf(etcd === '' || etcdctl === '')('authentication (needs REAL_ETCD_
     await using cluster = await startCluster({ etcd: ['bundled', etcd], flags: { ...flags, 'auth-token': jwt } });
     const { members } = cluster;
     await secure(members);
-    const tokens = await Promise.all(members.map(tokenFrom));
+    const tokens = await Promise.all(members.map((member) => tokenFrom(member)));
     for (const member of members) {
       for (const token of tokens) expect(await readWith(token, member)).toBe('ok');
     }
@@ -159,6 +159,28 @@ describe.skipIf(etcd === '' || etcdctl === '')('authentication (needs REAL_ETCD_
     }
     expect(await ctl(members[0] as Member, asRoot, 'role', 'add', 'x')).toBe('Role x created\n');
     for (const member of members) await expect.poll(() => readWith(tokens[0] ?? '', member)).toMatch(/^etcdserver: /);
+
+    // One login adds many roles. After the password has changed, only real etcd accepts it, and then both members apply the request.
+    const [bundled, real] = members as [Member, Member];
+    const token = await tokenFrom(real, 'root');
+    const addRoles = (member: Member, ...names: string[]) =>
+      outcomesWith(
+        member.endpoint,
+        token,
+        names.map((name) => ({ rpc: 'etcdserverpb.Auth/RoleAdd', request: { name } })),
+      );
+    expect(await addRoles(bundled, 'a', 'b')).toEqual(['ok', 'ok']);
+    const client = new TestClient(real.endpoint);
+    await client.call(
+      'etcdserverpb.Auth/UserChangePassword',
+      { name: 'root', password: 'new' },
+      { metadata: { token } },
+    );
+    client.close();
+    expect(await addRoles(bundled, 'c')).toEqual(['etcdserver: revision of auth store is old']);
+    expect(await addRoles(real, 'd')).toEqual(['ok']);
+    for (const member of members)
+      expect(await ctl(member, '--user=root:new', 'role', 'list')).toBe('a\napp\nb\nd\nx\n');
   });
 
   it('takes the names of users from client certificates', async () => {

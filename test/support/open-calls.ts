@@ -177,6 +177,17 @@ export async function unexpectedOutcomes(url: string, release: '3.6.5' | 'later'
   return unexpected;
 }
 
+/** Makes each call with a token, and returns its outcome. */
+export async function outcomesWith(url: string, token: string, calls = openCalls): Promise<string[]> {
+  const outcomes: string[] = [];
+  for (const call of calls) {
+    const client = clientOf(url, call.rpc.replace(/\/.*/, ''));
+    outcomes.push(await outcomeOf(client, call, token));
+    client.close();
+  }
+  return outcomes;
+}
+
 function clientOf(url: string, service: string): Client {
   let at: unknown = loaded;
   for (const part of service.split('.')) at = Reflect.get(at as object, part);

@@ -12,6 +12,7 @@ import type {
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,
 } from '../../proto/etcdserverpb-auth.ts';
+import type { AuthInfo } from '../../proto/raft-internal.ts';
 import type { Backend } from '../storage/backend/backend.ts';
 import {
   deleteRole,
@@ -52,6 +53,8 @@ export class AuthStore implements AuthFacts {
   #backend: Backend;
   #users = new Map<string, User>();
   #roles = new Map<string, Role>();
+  /** For each user, an auth revision since which the password is the same. etcd's database has no place for this. */
+  #passwordSince = new Map<string, number>();
   #enabled = false;
   #currentRevision = 1;
 
@@ -63,11 +66,17 @@ export class AuthStore implements AuthFacts {
 
   /** Loads the users and roles of a database. Throws ProtoError for data that no etcd wrote. */
   restore(backend: Backend): void {
+    const before = this.#users;
     this.#backend = backend;
     this.#users = new Map(readUsers(backend).map((user) => [textOf(user.name), user]));
     this.#roles = new Map(readRoles(backend).map((role) => [textOf(role.name), role]));
     this.#enabled = readAuthEnabled(backend);
     this.#currentRevision = readAuthRevision(backend);
+    const since = ([name, { password }]: [string, User]): [string, number] => {
+      const isSame = Buffer.compare(password, before.get(name)?.password ?? noPassword) === 0;
+      return [name, (isSame ? this.#passwordSince.get(name) : undefined) ?? this.#currentRevision];
+    };
+    this.#passwordSince = new Map([...this.#users].map(since));
     this.permissions.changed();
   }
 
@@ -81,6 +90,16 @@ export class AuthStore implements AuthFacts {
 
   user(name: string): User | null {
     return this.#users.get(name) ?? null;
+  }
+
+  /**
+   * Returns whether a user may have been deleted, or have got another password, after the login that a token stands for. A member that has
+   * restarted cannot tell, and says so of every login before the last change of users and roles.
+   *
+   * Members differ in this, so it must never decide how an entry is applied.
+   */
+  isOutdated({ username, authRevision }: AuthInfo): boolean {
+    return authRevision < (this.#passwordSince.get(username) ?? this.#currentRevision);
   }
 
   permissionsOf(role: string): readonly Permission[] | null {
@@ -134,6 +153,7 @@ export class AuthStore implements AuthFacts {
     if (hash === null) return rpcErrors.noPasswordUser;
     this.#saveUser({ name: Buffer.from(name), password: hash, roles: [], options: options ?? { noPassword: false } });
     this.#raiseRevision();
+    this.#passwordSince.set(name, this.#currentRevision);
     this.watcher.note('added a user', { 'user-name': name });
     return null;
   }
@@ -143,6 +163,7 @@ export class AuthStore implements AuthFacts {
     const user = this.user(name);
     if (user === null) return rpcErrors.userNotFound;
     this.#users.delete(name);
+    this.#passwordSince.delete(name);
     deleteUser(this.#backend, user.name);
     this.#raiseRevision();
     this.watcher.passwordChanged(name);
@@ -157,6 +178,7 @@ export class AuthStore implements AuthFacts {
     if (hash === null) return rpcErrors.noPasswordUser;
     this.#saveUser({ ...user, password: hash });
     this.#raiseRevision();
+    this.#passwordSince.set(name, this.#currentRevision);
     this.watcher.passwordChanged(name);
     this.watcher.note('changed a password of a user', { 'user-name': name, 'user-roles': user.roles });
     return null;

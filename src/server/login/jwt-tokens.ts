@@ -1,6 +1,6 @@
 /**
  * Signed tokens (--auth-token=jwt,…; etcd server/auth/jwt.go). Every member with the same keys accepts them, also after a restart. They name
- * the auth revision at which they were made. After the next change of users or roles, a client must log in again.
+ * the auth revision at which they were made. After the next change of users or roles, a client must log in again to use keys.
  *
  * Verifying a signature takes 50 µs and more, so the last tokens are remembered.
  */
@@ -66,7 +66,7 @@ export class JwtTokens implements TokenProvider {
     return 0;
   }
 
-  /** A signed token cannot be taken back. It is refused because its auth revision is old. */
+  /** A signed token cannot be taken back. `ownerOf` refuses it because its auth revision is old. */
   forgetUser(): void {}
 
   forgetAll(): void {}

@@ -9,7 +9,7 @@ import type { AuthInfo } from '../../proto/raft-internal.ts';
 import type { Entry, Message } from '../../proto/raftpb.ts';
 import type { AlarmEntry, ApplyResponse } from '../apply/response.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
-import { refuseAdminWith } from '../auth/passed-on-token.ts';
+import { refuseAdminWith } from '../auth/token-owner.ts';
 import type { TokenProvider } from '../auth/token-provider.ts';
 import type { DowngradeInfo, Membership } from '../cluster/membership.ts';
 import type { EtcdConfig } from '../config/config.ts';

@@ -51,7 +51,7 @@ import type { Admission } from './admission.ts';
 import { ResponseHeaders } from './headers.ts';
 import { type InvalidLogin, logIn, type PasswordHasher } from './login.ts';
 import type { MethodRegistry } from './registry.ts';
-import { unary } from './unary.ts';
+import { always, unary } from './unary.ts';
 
 /** Encodes the response to a question. */
 type EncodeAnswer = (answer: AuthAnswer, header: ResponseHeader) => Uint8Array;
@@ -80,6 +80,7 @@ export function registerAuth(
       `/etcdserverpb.Auth/${name}`,
       unary(admission, {
         decode: request.decode,
+        needsLatestUsers: always,
         answer: (_request, call, raw) => propose(call, field, raw, () => response.encode({ header: header() })),
       }),
     );
@@ -88,6 +89,7 @@ export function registerAuth(
       `/etcdserverpb.Auth/${name}`,
       unary(admission, {
         decode: request.decode,
+        needsLatestUsers: always,
         answer: (_request, call, raw) =>
           propose(call, field, raw, (applied) => {
             invariant(applied.type === 'auth', `${name} is not answered with ${applied.type}`);
@@ -146,6 +148,7 @@ export function registerAuth(
     '/etcdserverpb.Auth/RoleAdd',
     unary(admission, {
       decode: authRoleAddRequest.decode,
+      needsLatestUsers: always,
       refuse: (_call, { name }) => refuseLongName(name),
       answer: (_request, call, raw) =>
         propose(call, internalField.authRoleAdd, raw, () => authRoleAddResponse.encode({ header: header() })),
@@ -161,6 +164,7 @@ export function registerAuth(
     '/etcdserverpb.Auth/UserAdd',
     unary(admission, {
       decode: authUserAddRequest.decode,
+      needsLatestUsers: always,
       refuse: (_call, { name }) => refuseLongName(name),
       answer: (request, call) => {
         const add = (hashedPassword: string): void => {
@@ -176,6 +180,7 @@ export function registerAuth(
     '/etcdserverpb.Auth/UserChangePassword',
     unary(admission, {
       decode: authUserChangePasswordRequest.decode,
+      needsLatestUsers: always,
       answer: (request, call) => {
         const encode = () => authUserChangePasswordResponse.encode({ header: header() });
         const change = (hashedPassword: string): void => {

@@ -8,11 +8,12 @@
  */
 import { createHash } from 'node:crypto';
 import type { Caller } from '../../../base/caller.ts';
-import { err, ok, type Result } from '../../../base/result.ts';
+import { ok, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
 import type { AuthInfo } from '../../../proto/raft-internal.ts';
 import type { ApplyResponse } from '../../apply/response.ts';
 import { type KeyUse, nobody, type Permissions } from '../../auth/permissions.ts';
+import { ownerOf } from '../../auth/token-owner.ts';
 import { bareToken } from '../../auth/token-provider.ts';
 import type { MemberApi } from '../../member/api.ts';
 import type { CallContext } from '../call.ts';
@@ -24,7 +25,10 @@ export type InvalidToken = (fingerprint: string) => void;
 /** Returns why a user may not do something, or null if he may. */
 export type Check = (permissions: Permissions, requester: AuthInfo) => RpcError | null;
 
-type CheckedMember = Pick<MemberApi, 'auth' | 'leases' | 'tokens' | 'propose' | 'appliedIndex' | 'whenApplied'>;
+type CheckedMember = Pick<
+  MemberApi,
+  'auth' | 'leases' | 'tokens' | 'propose' | 'appliedIndex' | 'whenApplied' | 'linearizableRead'
+>;
 
 const fingerprintLength = 12;
 
@@ -103,6 +107,11 @@ export class CallerRights {
     this.#member.whenApplied(this.#member.tokens.indexOf(tokenOf(call) ?? ''), done);
   }
 
+  /** Calls back when this member knows of every change of users and roles that any member has confirmed, or with an error. */
+  whenUpToDate(done: (error: RpcError | null) => void): void {
+    this.#member.linearizableRead(done);
+  }
+
   /** Holds back the messages of a stream until `whenKnown`, if that is necessary. */
   holdUntilKnown(call: StreamCall): void {
     if (!this.mayKnowLater(call)) return;
@@ -115,10 +124,10 @@ export class CallerRights {
     const { auth, tokens } = this.#member;
     const token = tokenOf(call);
     if (token === null) return ok(certified(call, auth.revision));
-    const requester = tokens.find(token, auth.revision);
-    if (requester !== null) return ok(requester);
-    this.#invalidToken(createHash('sha256').update(token).digest('hex').slice(0, fingerprintLength));
-    return err(rpcErrors.invalidAuthToken);
+    const owner = ownerOf(token, auth, tokens);
+    if (!owner.ok && owner.error === rpcErrors.invalidAuthToken)
+      this.#invalidToken(createHash('sha256').update(token).digest('hex').slice(0, fingerprintLength));
+    return owner;
   }
 }
 

@@ -20,7 +20,7 @@ import { Admission } from './admission.ts';
 import { tokenOf } from './caller-rights.ts';
 import { ResponseHeaders } from './headers.ts';
 import type { MethodRegistry } from './registry.ts';
-import { unary } from './unary.ts';
+import { always, unary } from './unary.ts';
 
 export function registerCluster(server: MethodRegistry, member: MemberApi, admission = new Admission(member)): void {
   const headers = new ResponseHeaders(member);
@@ -57,12 +57,15 @@ export function registerCluster(server: MethodRegistry, member: MemberApi, admis
       else call.fail(outcome.error);
     });
   };
+  // A member without a leader cannot catch up. It answers at once that the cluster is unhealthy.
+  const hasLeader = (): boolean => member.leaderId() !== 0n;
   const refuseUrls = (call: UnaryCall, { peerUrls }: { readonly peerUrls: readonly string[] }): RpcError | null =>
     parsePeerUrls(peerUrls).ok ? rights.refuseAllButRoot(call) : rpcErrors.memberBadUrls;
   server.addUnary(
     '/etcdserverpb.Cluster/MemberAdd',
     unary(admission, {
       decode: memberAddRequest.decode,
+      needsLatestUsers: hasLeader,
       refuse: refuseUrls,
       answer: ({ peerUrls, isLearner }, call) => {
         const urls = parsePeerUrls(peerUrls);
@@ -81,6 +84,7 @@ export function registerCluster(server: MethodRegistry, member: MemberApi, admis
     '/etcdserverpb.Cluster/MemberRemove',
     unary(admission, {
       decode: memberRemoveRequest.decode,
+      needsLatestUsers: hasLeader,
       refuse: (call) => rights.refuseAllButRoot(call),
       answer: ({ id }, call) => answerMembers(call, member.removeMember(id, call), memberRemoveResponse),
     }),
@@ -89,6 +93,7 @@ export function registerCluster(server: MethodRegistry, member: MemberApi, admis
     '/etcdserverpb.Cluster/MemberUpdate',
     unary(admission, {
       decode: memberUpdateRequest.decode,
+      needsLatestUsers: always,
       refuse: refuseUrls,
       answer: ({ id, peerUrls }, call) =>
         answerMembers(call, member.updateMember(id, peerUrls, call), memberUpdateResponse),

@@ -39,7 +39,7 @@ import { ResponseHeaders } from './headers.ts';
 import type { RangeTimer } from './range-timer.ts';
 import type { MethodRegistry } from './registry.ts';
 import type { SlowReads } from './slow-reads.ts';
-import { unary } from './unary.ts';
+import { always, unary } from './unary.ts';
 
 /** What measures reads. */
 export interface ReadTimers {
@@ -80,6 +80,7 @@ export function registerKv(server: MethodRegistry, member: MemberApi, admission:
     '/etcdserverpb.KV/Compact',
     unary(admission, {
       decode: decodeCompactionRequest,
+      needsLatestUsers: always,
       answer: (request, call, raw) => kv.compact(request.physical, call, raw),
     }),
   );

@@ -32,7 +32,7 @@ import { Admission } from './admission.ts';
 import { ResponseHeaders } from './headers.ts';
 import type { MethodRegistry } from './registry.ts';
 import { type SnapshotEvents, snapshotStream } from './snapshot-stream.ts';
-import { unary } from './unary.ts';
+import { always, unary } from './unary.ts';
 
 /** Events that an operator may want to know about. */
 export interface MaintenanceEvents extends SnapshotEvents {
@@ -136,6 +136,7 @@ export function registerMaintenance(
     '/etcdserverpb.Maintenance/Downgrade',
     unary(admission, {
       decode: downgradeRequest.decode,
+      needsLatestUsers: always,
       refuse,
       answer: ({ action, version }, call) => {
         void changeDowngrade(member, action, version, call).then((outcome) => {
@@ -151,6 +152,7 @@ export function registerMaintenance(
     '/etcdserverpb.Maintenance/Alarm',
     unary(admission, {
       decode: alarmRequest.decode,
+      needsLatestUsers: ({ action }) => action !== alarmAction.get,
       refuse: (call, { action }) => (action === alarmAction.get ? rights.refuseStranger(call) : refuse(call)),
       answer: (request, call, raw) => {
         // This is checked before the request reaches the log, because real members exit when they apply an unknown action.

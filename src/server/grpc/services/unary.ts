@@ -16,18 +16,30 @@ export interface UnaryMethod<Request> {
   readonly learnerMayAnswer?: (request: Request) => boolean;
   /** Whether it does not matter who the caller is. Then a token that this member does not know yet, or never will, holds up nothing. */
   readonly isForAnyone?: boolean;
+  /**
+   * Returns whether the member must catch up before it looks at the caller. This is for changes whose token is not checked again when they
+   * are applied: a member that lags would accept the token of a password that has been changed. Default: no.
+   */
+  readonly needsLatestUsers?: (request: Request) => boolean;
   /** Returns why the caller may not make this request, or null. Default: whatever `answer` checks. */
   readonly refuse?: (call: UnaryCall, request: Request) => RpcError | null;
 }
 
 /** Returns a handler that follows etcd's order: it decodes the request, asks whether the member accepts the call, and then answers. */
 export function unary<Request>(admission: Admission, method: UnaryMethod<Request>): UnaryHandler {
-  const { decode, learnerMayAnswer = never, isForAnyone = false, refuse = nothing } = method;
+  const { decode, learnerMayAnswer = never, isForAnyone = false, needsLatestUsers = never, refuse = nothing } = method;
   const answer: Answer<Request> = (request, call, raw) => {
     const refusal = refuse(call, request);
     if (refusal === null) method.answer(request, call, raw);
     else call.fail(refusal);
   };
+  const answerLater =
+    (call: UnaryCall, raw: Uint8Array) =>
+    (error: RpcError | null = null): void => {
+      if (error === null) answer(decode(raw), call, raw);
+      else call.fail(error);
+    };
+  const { rights } = admission;
   return (raw, call) => {
     let request: Request;
     try {
@@ -38,12 +50,14 @@ export function unary<Request>(admission: Admission, method: UnaryMethod<Request
     }
     const refusal = admission.refuse('unary', call, learnerMayAnswer(request));
     if (refusal !== null) call.fail(refusal);
-    else if (isForAnyone || !admission.rights.mayKnowLater(call)) answer(request, call, raw);
-    else {
-      const kept = Buffer.from(raw);
-      admission.rights.whenKnown(call, () => answer(decode(kept), call, kept));
-    }
+    else if (rights.count && needsLatestUsers(request)) rights.whenUpToDate(answerLater(call, Buffer.from(raw)));
+    else if (!isForAnyone && rights.mayKnowLater(call)) rights.whenKnown(call, answerLater(call, Buffer.from(raw)));
+    else answer(request, call, raw);
   };
+}
+
+export function always(): boolean {
+  return true;
 }
 
 function never(): boolean {

@@ -21,6 +21,7 @@ const promotionFailures = new Map<RpcError, { readonly status: number; readonly 
     { status: 412, text: 'etcdserver: can only promote a learner member which is in sync with leader' },
   ],
   [rpcErrors.invalidAuthToken, { status: 500, text: rpcErrors.invalidAuthToken.message }],
+  [rpcErrors.authOldRevision, { status: 500, text: rpcErrors.authOldRevision.message }],
   [rpcErrors.userEmpty, { status: 500, text: rpcErrors.userEmpty.message }],
 ]);
 
