@@ -9,23 +9,11 @@ import { answerClient, answerMetrics, type HttpOptions } from './gateway/http.ts
 import { http1Pages } from './gateway/http1-exchange.ts';
 import { http2Pages } from './gateway/http2-exchange.ts';
 import { createClientPort } from './grpc/client-port.ts';
-import { LocalServices } from './grpc/local-services.ts';
 import { GrpcServer } from './grpc/server.ts';
-import { Admission } from './grpc/services/admission.ts';
-import { registerAuth } from './grpc/services/auth.ts';
-import { CallerRights } from './grpc/services/caller-rights.ts';
-import { registerCluster } from './grpc/services/cluster.ts';
-import { registerElection } from './grpc/services/election.ts';
-import { registerHealth } from './grpc/services/health.ts';
-import { registerKv } from './grpc/services/kv.ts';
-import { LeaderLoss } from './grpc/services/leader-loss.ts';
-import { registerLease } from './grpc/services/lease.ts';
-import { registerLock } from './grpc/services/lock.ts';
-import { registerMaintenance } from './grpc/services/maintenance.ts';
 import { RangeTimer } from './grpc/services/range-timer.ts';
-import { ServingStatus } from './grpc/services/serving-status.ts';
+import { registerServices, type ServicePorts } from './grpc/services/services.ts';
 import { SlowReads } from './grpc/services/slow-reads.ts';
-import { progressIntervalMs, registerWatch } from './grpc/services/watch.ts';
+import { progressIntervalMs } from './grpc/services/watch.ts';
 import { keepaliveOptions } from './keepalive-options.ts';
 import { type Listener, type Listeners, serveListeners } from './listeners.ts';
 import type { Logger } from './log/logger.ts';
@@ -62,8 +50,13 @@ export function serveClients(
 ): ServedClients {
   const logger = context.logger.at('serve-clients.ts');
   const passwords = openPasswords(context.config, context.clock, context.logger.at('login/open.ts'));
-  const local = new LocalServices();
-  const grpc = grpcServer(context, member, passwords, local);
+  const { maxRequestBytes, maxConcurrentStreams } = context.config;
+  const grpc = new GrpcServer({
+    maxRecvBytes: maxRequestBytes + grpcOverheadBytes,
+    connection: { maxConcurrentStreams, ...keepaliveOptions(context.config) },
+  });
+  const local = registerServices(grpc, member, servicePorts(context, passwords));
+  measureGrpc(context.metrics, grpc);
   logger.info('ready to serve client requests');
   logger.info('grpc service status changed', { service: '', status: 'SERVING' });
   const options = httpOptions(context, member, grpc);
@@ -123,59 +116,26 @@ function logTraffic(logger: Logger, listeners: readonly Listener[], traffic: str
   }
 }
 
-/** Returns a server with all services of the member. */
-function grpcServer(
-  context: ServerContext,
-  member: LocalMember,
-  passwords: Passwords,
-  local: LocalServices,
-): GrpcServer {
+function servicePorts(context: ServerContext, passwords: Passwords): ServicePorts {
   const { config, logger, metrics, clock } = context;
-  const { maxRequestBytes, maxConcurrentStreams } = config;
-  const grpc = new GrpcServer({
-    maxRecvBytes: maxRequestBytes + grpcOverheadBytes,
-    connection: { maxConcurrentStreams, ...keepaliveOptions(config) },
-  });
-  const { clientRequestsTotal } = metrics.etcd.server;
   const authLog = logger.at('grpc/services/auth.ts');
-  const rights = new CallerRights(member, (fingerprint) =>
-    authLog.warn('invalid auth token', { 'token-fingerprint': fingerprint }),
-  );
-  const admission = new Admission(member, (type, version) => clientRequestsTotal.labels(type, version), rights);
-  const leaderLoss = new LeaderLoss(config.electionTimeoutMs, { clock, leaderId: () => member.leaderId() });
-  const status = new ServingStatus();
-  const events = maintenanceEvents(config, logger.at('maintenance-events.ts'), status);
-  const readTimers = {
-    ranges: new RangeTimer(clock, rangeObserver(metrics.etcd)),
-    slow: slowReads(config.warningApplyDurationMs, context),
-  };
-  const watchPorts = {
+  return {
     clock,
     random: nodeRandom,
-    leaderLoss,
+    passwords,
+    electionTimeoutMs: config.electionTimeoutMs,
     progressIntervalMs: watchProgressIntervalMs(config, logger),
     fragmentBytesMax: config.maxRequestBytes + grpcOverheadBytes,
+    readTimers: {
+      ranges: new RangeTimer(clock, rangeObserver(metrics.etcd)),
+      slow: slowReads(config.warningApplyDurationMs, context),
+    },
+    counters: (type, version) => metrics.etcd.server.clientRequestsTotal.labels(type, version),
+    invalidToken: (fingerprint) => authLog.warn('invalid auth token', { 'token-fingerprint': fingerprint }),
+    invalidLogin: (user, error) => authLog.warn('invalid authentication was requested', { user, error }),
     receiveFailed: () => metrics.etcd.network.serverStreamFailuresTotal.labels('receive', 'watch').inc(),
+    maintenanceEvents: (status) => maintenanceEvents(config, logger.at('maintenance-events.ts'), status),
   };
-  // What locks and elections do for a client does not count as more calls of that client.
-  for (const [server, admitted] of [
-    [grpc, admission],
-    [local, new Admission(member, undefined, rights)],
-  ] as const) {
-    registerKv(server, member, admitted, readTimers);
-    registerLease(server, member, admitted, leaderLoss);
-    registerWatch(server, member, admitted, watchPorts);
-  }
-  registerLock(grpc, local, admission);
-  registerElection(grpc, local, admission, leaderLoss);
-  registerCluster(grpc, member, admission);
-  registerMaintenance(grpc, member, serverVersion, admission, events);
-  registerAuth(grpc, member, admission, passwords, (user, error) =>
-    authLog.warn('invalid authentication was requested', { user, error }),
-  );
-  registerHealth(grpc, member, admission, status);
-  measureGrpc(metrics, grpc);
-  return grpc;
 }
 
 /** Logs and counts slow reads together with entries that are slow to apply, as etcd does. */

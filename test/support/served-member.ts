@@ -3,22 +3,11 @@
 import { nodeClock } from '../../src/base/node-ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
 import { createClientPort } from '../../src/server/grpc/client-port.ts';
-import { LocalServices } from '../../src/server/grpc/local-services.ts';
+import type { LocalServices } from '../../src/server/grpc/local-services.ts';
 import { GrpcServer } from '../../src/server/grpc/server.ts';
-import { Admission } from '../../src/server/grpc/services/admission.ts';
-import { registerAuth } from '../../src/server/grpc/services/auth.ts';
-import { registerCluster } from '../../src/server/grpc/services/cluster.ts';
-import { registerElection } from '../../src/server/grpc/services/election.ts';
-import { registerHealth } from '../../src/server/grpc/services/health.ts';
-import { registerKv } from '../../src/server/grpc/services/kv.ts';
-import { LeaderLoss } from '../../src/server/grpc/services/leader-loss.ts';
-import { registerLease } from '../../src/server/grpc/services/lease.ts';
-import { registerLock } from '../../src/server/grpc/services/lock.ts';
-import { registerMaintenance } from '../../src/server/grpc/services/maintenance.ts';
 import { RangeTimer } from '../../src/server/grpc/services/range-timer.ts';
-import { ServingStatus } from '../../src/server/grpc/services/serving-status.ts';
+import { registerServices } from '../../src/server/grpc/services/services.ts';
 import { SlowReads } from '../../src/server/grpc/services/slow-reads.ts';
-import { registerWatch } from '../../src/server/grpc/services/watch.ts';
 import { Passwords } from '../../src/server/login/passwords.ts';
 import { FakeMember } from './fake-member.ts';
 
@@ -46,11 +35,6 @@ export async function serveFakeMember(): Promise<ServedMember> {
   const member = new FakeMember();
   const counted: string[] = [];
   const events: string[] = [];
-  const admission = new Admission(member, (type, version) => ({
-    inc: () => {
-      counted.push(`${type} ${version}`);
-    },
-  }));
   const grpc = new GrpcServer();
   const ranges: string[] = [];
   let looks = 0;
@@ -62,40 +46,31 @@ export async function serveFakeMember(): Promise<ServedMember> {
     schedule: (callback) => void setImmediate(callback),
     report: (type, tookMs, error) => slowReads.push(`${type} ${tookMs} ${error?.message ?? ''}`.trim()),
   });
-  const leaderLoss = new LeaderLoss(1000, { clock: nodeClock, leaderId: () => member.leaderId() });
-  const local = new LocalServices();
-  for (const server of [grpc, local]) {
-    registerKv(server, member, admission, { ranges: timer, slow });
-    registerLease(server, member, admission);
-    registerWatch(server, member, admission, {
-      clock: nodeClock,
-      random: seededRandom(1),
-      leaderLoss,
-      progressIntervalMs: 100,
-      fragmentBytesMax: grpc.maxRecvBytes,
-      receiveFailed: () => events.push('failed to receive'),
-    });
-  }
-  registerLock(grpc, local, admission);
-  registerElection(grpc, local, admission, leaderLoss);
-  registerCluster(grpc, member, admission);
-  const status = new ServingStatus();
-  registerMaintenance(grpc, member, '3.6.5', admission, {
-    defragmenting: () => {
-      events.push('defragmenting');
-      status.set(false);
-    },
-    defragmented: () => {
-      events.push('defragmented');
-      status.set(true);
-    },
-    sendingSnapshot: (bytes, version) => void events.push(`sending ${bytes} bytes of ${version}`),
-    sentSnapshot: (bytes, version) => void events.push(`sent ${bytes} bytes of ${version}`),
+  const local = registerServices(grpc, member, {
+    clock: nodeClock,
+    random: seededRandom(1),
+    passwords: new Passwords(4, nodeClock, null),
+    electionTimeoutMs: 1000,
+    progressIntervalMs: 100,
+    fragmentBytesMax: grpc.maxRecvBytes,
+    readTimers: { ranges: timer, slow },
+    counters: (type, version) => ({ inc: () => void counted.push(`${type} ${version}`) }),
+    invalidToken: () => {},
+    invalidLogin: (user, error) => events.push(`${user} failed: ${error}`),
+    receiveFailed: () => events.push('failed to receive'),
+    maintenanceEvents: (status) => ({
+      defragmenting: () => {
+        events.push('defragmenting');
+        status.set(false);
+      },
+      defragmented: () => {
+        events.push('defragmented');
+        status.set(true);
+      },
+      sendingSnapshot: (bytes, version) => void events.push(`sending ${bytes} bytes of ${version}`),
+      sentSnapshot: (bytes, version) => void events.push(`sent ${bytes} bytes of ${version}`),
+    }),
   });
-  registerAuth(grpc, member, admission, new Passwords(4, nodeClock, null), (user, error) =>
-    events.push(`${user} failed: ${error}`),
-  );
-  registerHealth(grpc, member, admission, status);
   const port = createClientPort({ grpc, http1: null });
   const address = await port.listen('127.0.0.1', 0);
   return {
