@@ -4,8 +4,10 @@
  */
 import { rmSync } from 'node:fs';
 import { startCluster } from 'clusterctl';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { call, put } from '../support/calls.ts';
 import { exitCodeOf, memberOf, scratchFolder, untilLogged } from '../support/clusters.ts';
+import { bundledEtcd, TestMember } from '../support/member.ts';
 import { writeProcfile } from '../support/procfile.ts';
 import { realProgram } from '../support/real-etcd.ts';
 
@@ -29,5 +31,35 @@ describe.skipIf(realEtcd === null)(`a member that lost its data${skipped}`, () =
     await untilLogged(cluster, name, 'has already been bootstrapped', before);
     expect(await exitCodeOf(cluster, name)).toBe(1);
     await cluster.caughtUp();
+  });
+});
+
+describe.skipIf(realEtcd === null)(`a new cluster on the addresses of an old one${skipped}`, () => {
+  it.each([
+    ['real members', [real, real, real]],
+    ['bundled members', [bundledEtcd, bundledEtcd, bundledEtcd]],
+    ['both', [bundledEtcd, real, bundledEtcd]],
+  ])('is built member by member: %s', async (_, programs) => {
+    const members = await Promise.all(programs.map((binary, at) => TestMember.create({ name: `m${at}`, binary })));
+    for (const member of members) onTestFinished(() => member.close());
+    const cluster = `--initial-cluster=${members.map(({ options }) => `${options.name}=${options.peerUrl}`).join()}`;
+    await Promise.all(members.map((member) => member.start([cluster]).ready));
+    await put(members[0] as TestMember, 'old', 'value');
+    const replace = async (member: TestMember) => {
+      await member.kill('SIGKILL');
+      rmSync(member.dataDir, { recursive: true });
+      member.log = '';
+      return member.start([cluster, '--initial-cluster-token=new']);
+    };
+    const [first, second, third] = members as [TestMember, TestMember, TestMember];
+    const { ready } = await replace(first);
+    await first.waitForLog(first.binary === real ? 'cluster ID mismatch' : 'which has another token');
+    await (await replace(second)).ready;
+    await ready;
+    await put(first, 'new', 'value');
+    await (await replace(third)).ready;
+    const all = { key: Buffer.from([0]), range_end: Buffer.from([0]) };
+    expect(await call(third, 'KV/Range', all)).toMatchObject({ kvs: [{ key: Buffer.from('new') }] });
+    await expect((await replace(third)).ready).rejects.toThrow('has already been bootstrapped');
   });
 });

@@ -30,13 +30,17 @@ export interface RunningCluster {
   readonly members: readonly MemberRecord[];
 }
 
+type AnswerFilter = (answers: readonly RunningCluster[]) => readonly RunningCluster[];
+
 /**
  * Asks each member in `peers`, at all of its peer URLs, for GET /members. Returns the answers in the order in which they arrived. Each may
  * be behind what the cluster has agreed on. `refuses` tells whether these answers are enough to refuse the asking member, however few.
+ * `own` picks the answers of its own cluster. The others say nothing about it.
  */
 export type FetchMembers = (
   peers: readonly (readonly string[])[],
   refuses: (answers: readonly RunningCluster[]) => boolean,
+  own?: AnswerFilter,
 ) => Promise<readonly RunningCluster[]>;
 
 export interface BootstrapIdentity {
@@ -80,13 +84,13 @@ export async function bootstrapNewCluster(
   const self = memberNamed(members.value, config.name);
   const known = (cluster: RunningCluster) =>
     cluster.members.find(({ id }) => id === self.id) ?? memberAt(cluster, self.peerUrls);
-  const newestOf = (answers: readonly RunningCluster[]) => newest(answers, members.value, known);
-  const running = newestOf(
-    await fetchMembers(remotePeerUrls(members.value, config.name), (answers) => {
-      const latest = newestOf(answers);
-      return latest !== undefined && hasRun(known(latest));
-    }),
-  );
+  const own = ownAnswers(members.value, self);
+  const newestOf = (answers: readonly RunningCluster[]) => newest(own(answers), members.value, known);
+  const refuses = (answers: readonly RunningCluster[]): boolean => {
+    const latest = newestOf(answers);
+    return latest !== undefined && hasRun(known(latest));
+  };
+  const running = newestOf(await fetchMembers(remotePeerUrls(members.value, config.name), refuses, own));
   const itself = running === undefined ? undefined : known(running);
   // A founder may be asked before it has read its own first entries.
   if (running === undefined || !running.members.some(hasRun)) return ok(newCluster(self.id, members.value));
@@ -95,6 +99,21 @@ export async function bootstrapNewCluster(
   if (itself.id === self.id) return ok(newCluster(self.id, members.value));
   const { clusterId, members: remotes } = running;
   return ok({ memberId: itself.id, clusterId, members: remotes, remotes });
+}
+
+/**
+ * Returns a filter for the answers of a member's own cluster. An old cluster may still run on the same addresses, but its ids were made
+ * from another token. A cluster is also a member's own if it has added that member and waits for it, whatever the token.
+ */
+function ownAnswers(founders: readonly MemberRecord[], self: MemberRecord): AnswerFilter {
+  const ids = founders.map(({ id }) => id);
+  const isOwn = (answer: RunningCluster): boolean =>
+    answer.clusterId === clusterId(ids) ||
+    answer.members.some(({ id }) => ids.includes(id)) ||
+    // A member that was added has no name until it runs.
+    memberAt(answer, self.peerUrls)?.name === '';
+  return (answers) =>
+    answers.filter((one) => answers.some((other) => other.clusterId === one.clusterId && isOwn(other)));
 }
 
 /**
@@ -155,9 +174,12 @@ export async function joinCluster(
   if (hasDuplicateUrl(config.initialCluster)) return err(duplicateUrl(config.initialCluster));
   const local = membersFrom(config);
   if (!local.ok) return local;
-  const { peerUrls } = memberNamed(local.value, config.name);
+  const self = memberNamed(local.value, config.name);
   const answers = await fetchMembers(remotePeerUrls(local.value, config.name), () => false);
-  const running = newest(answers, local.value, (answer) => memberAt(answer, peerUrls));
+  const known = (answer: RunningCluster) => memberAt(answer, self.peerUrls);
+  const own = ownAnswers(local.value, self)(answers);
+  // A joining member need not know the token of its cluster.
+  const running = newest(own, local.value, known) ?? newest(answers, local.value, known);
   if (running === undefined) {
     return err('cannot fetch cluster info from peer urls: could not retrieve cluster information from the given URLs');
   }

@@ -9,6 +9,7 @@ import {
   decodeWalMetadata,
   encodeWalMetadata,
   joinCluster,
+  type RunningCluster,
 } from '../../../src/server/cluster/bootstrap.ts';
 import { formatId, memberId } from '../../../src/server/cluster/ids.ts';
 import type { BootstrapConfig } from '../../../src/server/cluster/initial-members.ts';
@@ -167,6 +168,40 @@ describe('a new cluster', () => {
       expect(await startOf([added, second, third], [started, second, third])).toContain(`member abc ${why}`);
       // A member that has just joined knows nobody yet.
       expect(await startOf([], [started, second, third])).toContain(`member abc ${why}`);
+    });
+
+    describe('beside an old one on the same addresses', () => {
+      const old = { clusterId: 2n, members: members.map((one) => ({ ...one, id: memberId(one.peerUrls, 'old') })) };
+      const own = (...running: readonly MemberRecord[]) => ({ clusterId: 1n, members: running });
+      const idAfter = async (start: typeof bootstrapNewCluster | typeof joinCluster, ...answers: RunningCluster[]) => {
+        const begun = await start(config('infra1', three, urls.slice(0, 1)), async () => answers);
+        return begun.ok ? begun.value.memberId : begun.error;
+      };
+
+      it('is founded, whatever the old one knows about the address', async () => {
+        const [before, ...others] = old.members as [MemberRecord, ...MemberRecord[]];
+        for (const running of [old.members, others, [{ ...before, clientUrls: [] }, ...others]])
+          expect(await idAfter(bootstrapNewCluster, { ...old, members: running })).toBe(first.id);
+      });
+
+      it.each([bootstrapNewCluster, joinCluster])('alone says whether a member has run: %o', async (start) => {
+        expect(await idAfter(start, old, own({ ...first, clientUrls: [] }, second, third))).toBe(first.id);
+        expect(await idAfter(start, old, own(...members))).toContain(`member 8211f1d0f64f3269 ${why}`);
+      });
+
+      it('does not let a member without data into the old one', async () => {
+        expect(await idAfter(joinCluster, old)).toContain(why);
+      });
+
+      it('lets the old one have a member that it has added, unless that has run', async () => {
+        const withFirst = (one: MemberRecord) => ({
+          ...old,
+          members: [{ ...one, id: 0xabcn }, ...old.members.slice(1)],
+        });
+        const waiting = withFirst({ ...first, name: '', clientUrls: [] });
+        expect(await idAfter(bootstrapNewCluster, waiting)).toBe(0xabcn);
+        expect(await idAfter(bootstrapNewCluster, waiting, withFirst(first))).toContain(`member abc ${why}`);
+      });
     });
 
     it('refuses one that it does not know, and says how to add it', async () => {

@@ -88,6 +88,14 @@ describe('asking peers for their members', () => {
     expect(await fetchMembers([[nobody], withTwoDeadUrls], never)).toEqual([]);
   });
 
+  it('of a founder does not count a peer of another cluster', async () => {
+    const reasons: string[] = [];
+    const url = await serve('[]', 'a');
+    const own = <T>(answers: readonly T[]) => (reasons.length === 0 ? [] : answers);
+    await findRunning(asking, (errors) => reasons.push(...errors))([[url]], never, own);
+    expect(reasons).toEqual([`${url} belongs to the cluster a, which has another token`]);
+  });
+
   it('of a founder is over when one of them knows that it has run, although most are gone', async () => {
     const clock: Clock = { ...nodeClock, after: (ms, callback) => nodeClock.after(ms / 100, callback) };
     const gone = ['1', '2', '3'].map((name) => [`unix://${folder}/gone${name}`]);

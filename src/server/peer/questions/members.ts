@@ -2,7 +2,7 @@
 import { goQuote } from '../../../base/go-quote.ts';
 import type { Clock, Timer } from '../../../base/ports.ts';
 import type { FetchMembers, RunningCluster } from '../../cluster/bootstrap.ts';
-import { parseId } from '../../cluster/ids.ts';
+import { formatId, parseId } from '../../cluster/ids.ts';
 import { type MemberRecord, parseMembers } from '../../cluster/member.ts';
 import type { StructuredLogger } from '../logger.ts';
 import type { Requester } from '../requester.ts';
@@ -58,14 +58,15 @@ export function findCluster(asking: Asking, logger: Pick<StructuredLogger, 'warn
  * logged. But if this member has lost its data, the others may just be starting with theirs, so they are waited for.
  *
  * It does not return before half of the peers have said something, if only that they are starting, too. With the founder they are a quorum.
- * Otherwise a member that has lost its data could found its cluster again and vote in it, because it was quicker than the others.
+ * Otherwise a member that has lost its data could found its cluster again and vote in it, because it was quicker than the others. A peer
+ * of another cluster counts as silent.
  */
 export function findRunning(
   { requester, clock }: Asking,
   /** Called once with the reasons if this takes longer than usual. */
   waits: (errors: readonly string[]) => void,
 ): FetchMembers {
-  return async (peers, refuses) => {
+  return async (peers, refuses, own = (all) => all) => {
     let retryMs = founderRetryMs;
     /** The newest answer from each URL. A peer that has gone again still counts. */
     const known = new Map<string, RunningCluster>();
@@ -92,8 +93,14 @@ export function findRunning(
           return answer;
         }
       });
+      const answers = own([...known.values()]);
+      for (const [url, answer] of known) {
+        if (answers.includes(answer)) continue;
+        known.delete(url);
+        heard.delete(url);
+        errors.push(`${url} belongs to the cluster ${formatId(answer.clusterId)}, which has another token`);
+      }
       const silent = peers.filter((urls) => !urls.some((url) => heard.has(url)));
-      const answers = [...known.values()];
       if (2 * silent.length <= peers.length || refuses(answers)) return answers;
       if (retryMs === founderRetryMs) waits(errors);
       retryMs = founderLateRetryMs;
