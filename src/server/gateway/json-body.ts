@@ -9,21 +9,43 @@ import type { Exchange } from './exchange.ts';
 /** The number of characters after which all bodies wait for the next turn. Printing them takes a few milliseconds. */
 const charsPerTurn = 128 * 1024;
 
+/** Copying a text is at least this many times as fast as printing it. */
+const copiesPerPrint = 16;
+
 /** The bodies that have more to print and room for it, the longest waiting first. */
 const waiting = new Set<JsonBody>();
 let isPrinting = false;
 
-/** A text in pieces. It returns the last one, and yields those before it. */
-export type Pieces = Generator<string, string, undefined>;
+/** A text in pieces. It returns the last one, and yields those before it. A number stands for work on that many bytes, with nothing to send. */
+export type Pieces = Generator<Buffer | number, Buffer, undefined>;
 
 /** Returns the text of a message between two others. */
-export function* printedBetween(before: string, printer: JsonPrinter, after: string): Pieces {
+export function* printedBetween(before: string, printer: JsonPrinter, after: string): Generator<Buffer, Buffer> {
   let piece = before + (printer.next() ?? '');
   while (!printer.isDone) {
-    yield piece;
+    yield Buffer.from(piece);
     piece = printer.next() ?? '';
   }
-  return piece + after;
+  return Buffer.from(piece + after);
+}
+
+/** Returns the same text as one piece, which HTTP/1.1 sends as one chunk. It is still made step by step. */
+export function* inOnePiece(pieces: Generator<Buffer, Buffer>): Pieces {
+  const parts: Buffer[] = [];
+  let step = pieces.next();
+  for (; step.done !== true; step = pieces.next()) {
+    parts.push(step.value);
+    yield step.value.length;
+  }
+  if (parts.length === 0) return step.value;
+  parts.push(step.value);
+  const whole = Buffer.allocUnsafe(parts.reduce((sum, part) => sum + part.length, 0));
+  let end = 0;
+  for (const part of parts) {
+    end += part.copy(whole, end);
+    yield part.length / copiesPerPrint;
+  }
+  return whole;
 }
 
 interface Text {
@@ -51,7 +73,7 @@ export class JsonBody {
     return this.#exchange.queuedBytes + this.#unprintedBytes;
   }
 
-  /** Sends a text after those before it. Its first piece is sent at once if nothing waits. Until it is complete, it counts as `bytes`. */
+  /** Sends a text after those before it. Its first step is done at once if nothing waits. Until it is complete, it counts as `bytes`. */
   write(pieces: Pieces, bytes: number): void {
     this.#texts.push({ pieces, bytes });
     this.#unprintedBytes += bytes;
@@ -79,7 +101,7 @@ export class JsonBody {
     this.#unprintedBytes = 0;
   }
 
-  /** Sends the next piece, if there is one. Returns its length. */
+  /** Does the next step, if there is one. Returns the number of bytes that it has printed. */
   continue(): number {
     const texts = this.#texts.length;
     if (texts === 0) return 0;
@@ -97,11 +119,12 @@ export class JsonBody {
     this.#exchange.end();
   }
 
-  /** Sends the next piece, which must exist, and returns its length. */
+  /** Does the next step, which must exist, and returns the number of bytes that it has printed. */
   #print(): number {
     const [{ pieces, bytes }] = this.#texts as [Text];
     const { value, done = false } = pieces.next();
-    this.#exchange.write(Buffer.from(value));
+    if (typeof value === 'number') return value;
+    this.#exchange.write(value);
     if (done) {
       this.#texts.shift();
       this.#unprintedBytes -= bytes;

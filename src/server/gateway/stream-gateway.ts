@@ -9,7 +9,7 @@ import type { StreamHandler } from '../grpc/stream-call.ts';
 import { type ExchangeListener, type Headers, respond } from './exchange.ts';
 import { errorAnswerOf, errorHeaders, errorLineOf, httpStatusOf, messageHeaders } from './gateway-answer.ts';
 import type { GatewayCall } from './gateway-call.ts';
-import { JsonBody, printedBetween } from './json-body.ts';
+import { inOnePiece, JsonBody, printedBetween } from './json-body.ts';
 import type { NextRequest } from './requests.ts';
 
 export class StreamGateway implements ExchangeListener, LocalPeer {
@@ -115,7 +115,8 @@ export class StreamGateway implements ExchangeListener, LocalPeer {
   message(message: Uint8Array): void {
     this.#begin(200, messageHeaders);
     const printer = new JsonPrinter(this.#response, message, quoteForHtml);
-    this.#body.write(printedBetween('{"result":', printer, '}\n'), message.length);
+    // Clients such as etcd3gw parse each chunk on its own.
+    this.#body.write(inOnePiece(printedBetween('{"result":', printer, '}\n')), message.length);
   }
 
   ended(error: RpcError | null): void {

@@ -98,12 +98,12 @@ export class UnaryGateway implements ExchangeListener, Expiring {
     const message = first === undefined || others.length > 0 ? Buffer.concat(outcome.value) : first;
     const pieces = printedBetween('', new JsonPrinter(this.#response, message), '');
     const { value: body, done = false } = pieces.next();
-    if (done && Buffer.byteLength(body) <= exchange.announcedBytesMax) {
-      respond(exchange, { status: 200, headers: messageHeaders, body }, common);
+    if (done && body.length <= exchange.announcedBytesMax) {
+      respond(exchange, { status: 200, headers: messageHeaders, body: body.toString() }, common);
       return;
     }
     exchange.begin(200, { ...common, ...messageHeaders });
-    exchange.write(Buffer.from(body));
+    exchange.write(body);
     if (!done) this.#body.write(pieces, message.length);
     this.#body.end('');
   }

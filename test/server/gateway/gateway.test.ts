@@ -248,7 +248,7 @@ describe('a stream', () => {
   const deletion = { type: eventType.delete, kv: encodeDeletedKeyValue(Buffer.alloc(1_000), 7), prevKv: null };
   const deletions = (count: number) => Buffer.concat(Array(count).fill(encodeEventField(deletion)));
 
-  it('prints long responses in pieces, and what follows them after their end', async () => {
+  it('sends each response as one chunk, however long, and prints only a little in each turn', async () => {
     const clients = Array.from({ length: 20 }, () => begin('/v3/watch'));
     for (const { streams } of clients) {
       streams[0]?.write(deletions(200));
@@ -256,14 +256,14 @@ describe('a stream', () => {
       streams[0]?.fail(rpcErrors.noLeader);
     }
     const printed = () => clients.reduce((sum, { exchange }) => sum + exchange.body.length, 0);
-    expect(printed()).toBeLessThan(clients.length * 50_000);
+    expect(printed()).toBe(0);
     while (clients.some(({ exchange }) => !exchange.hasEnded)) {
       const before = printed();
       await new Promise(setImmediate);
-      expect(printed() - before).toBeLessThan(200_000);
+      expect(printed() - before).toBeLessThan(600_000);
     }
     for (const { exchange } of clients) {
-      const [long, short, error] = exchange.body.split('\n').map((line) => line && JSON.parse(line));
+      const [long, short, error] = exchange.chunks.map((chunk) => JSON.parse(chunk));
       expect(long.result.events).toHaveLength(200);
       expect(short.result.events).toHaveLength(1);
       expect(error.error.code).toBe(rpcErrors.noLeader.code);

@@ -15,6 +15,8 @@ export class MemoryExchange implements Exchange {
   responseHeaders: Headers = {};
   /** What was written. */
   body = '';
+  /** The same, write by write. HTTP/1.1 makes a chunk of each. */
+  readonly chunks: string[] = [];
   hasEnded = false;
   isPaused = false;
   /** While this is false, what is written stays in the queue. */
@@ -68,6 +70,7 @@ export class MemoryExchange implements Exchange {
 
   write(bytes: Buffer): void {
     this.body += bytes.toString();
+    this.chunks.push(bytes.toString());
     if (!this.isRead) this.queuedBytes += bytes.length;
   }
 
