@@ -7,7 +7,6 @@ declare const checked: unique symbol;
 export type JsonText = Uint8Array & { readonly [checked]: true };
 
 export type NextValue =
-  /** `text` is valid until the next call of `push`. */
   | { readonly type: 'value'; readonly text: JsonText }
   /** The rest of the value has not arrived yet. */
   | { readonly type: 'incomplete' }
@@ -39,18 +38,19 @@ export class JsonValues {
     return this.#end - this.#start;
   }
 
-  /** Adds a copy of the bytes. */
+  /** Adds a copy of the bytes. It overwrites nothing, because an earlier value may still be read. */
   push(bytes: Uint8Array): void {
-    const held = this.heldBytes;
-    if (held + bytes.length > this.#buffer.length) {
-      const larger = Buffer.allocUnsafeSlow(Math.max(bufferBytesMin, 2 * held, held + bytes.length));
-      this.#buffer.copy(larger, 0, this.#start, this.#end);
-      this.#buffer = larger;
-    } else if (this.#start > 0) this.#buffer.copyWithin(0, this.#start, this.#end);
-    this.#buffer.set(bytes, held);
-    this.#position -= this.#start;
-    this.#start = 0;
-    this.#end = held + bytes.length;
+    if (this.#end + bytes.length > this.#buffer.length) {
+      const held = this.heldBytes;
+      const next = Buffer.allocUnsafe(Math.max(bufferBytesMin, 2 * held, held + bytes.length));
+      this.#buffer.copy(next, 0, this.#start, this.#end);
+      this.#buffer = next;
+      this.#position -= this.#start;
+      this.#start = 0;
+      this.#end = held;
+    }
+    this.#buffer.set(bytes, this.#end);
+    this.#end += bytes.length;
   }
 
   /** Says that no more bytes will follow. */

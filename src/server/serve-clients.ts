@@ -79,13 +79,14 @@ export function serveClients(
   return {
     drain: async () => {
       for (const { port } of [...listeners.client, ...listeners.clientHttp]) await port.close();
-      pages?.closeIdle();
+      pages?.goAway();
       const isHopeless = () => !member.isQuorumConnected() || member.membership.isRemoved(member.memberId);
       const leaving = context.clock.after(drainMs, () => local.leaveLines());
       await port.drain({ graceMs: drainMs, callsMs: member.requestTimeoutMs, isHopeless });
       leaving.cancel();
     },
     close: async () => {
+      grpc.endGatewayCalls();
       await pages?.close(drainMs);
       await port.close(drainMs);
       await passwords.close();

@@ -1,11 +1,9 @@
 /** Serves HTTP pages on addresses of their own: --listen-client-http-urls and --listen-metrics-urls. */
-import http from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Exchange } from './gateway/exchange.ts';
 import { http1Pages } from './gateway/http1-exchange.ts';
 import { http2Exchanges } from './gateway/http2-exchange.ts';
-import { createClientPort } from './grpc/client-port.ts';
-import { createPageServer } from './grpc/page-server.ts';
+import { type ClientPort, createClientPort } from './grpc/client-port.ts';
 import { GrpcServer } from './grpc/server.ts';
 import { type Listener, serveListeners } from './listeners.ts';
 import type { MemberTls } from './tls/open.ts';
@@ -16,35 +14,20 @@ export interface Pages {
   readonly commonNameOf?: ((duplex: Duplex) => string | null) | undefined;
 }
 
-export interface ServedPages {
-  /** Closes idle connections. */
-  closeIdle(): void;
-  /** Closes all connections. Requests in progress get `drainMs` to finish over TLS. */
-  close(drainMs: number): Promise<void>;
-}
-
 export function servePages(
   { answer, commonNameOf }: Pages,
   listeners: readonly Listener[],
   tls: MemberTls | null,
-): ServedPages {
-  const http1 = http1Pages(answer, commonNameOf);
-  const plain = createPageServer(http, http1);
-  // As in etcd, clients may use HTTP/2 only over TLS. There is no gRPC here, so its server has no methods.
-  const secure = createClientPort({
+): Pick<ClientPort, 'goAway' | 'close'> {
+  const port = createClientPort({
+    // There is no gRPC here, so its server has no methods.
     grpc: new GrpcServer(),
-    http1,
+    http1: http1Pages(answer, commonNameOf),
     http2: http2Exchanges(answer),
+    needsTlsForHttp2: true,
     ...(commonNameOf !== undefined && { commonNameOf }),
   });
-  const accept = (connection: Duplex) =>
-    'encrypted' in connection ? secure.accept(connection) : plain.emit('connection', connection);
+  const accept = (connection: Duplex) => port.accept(connection);
   serveListeners(listeners, { side: 'client', protocols: ['h2', 'http/1.1'], accept }, tls);
-  return {
-    closeIdle: () => plain.closeIdleConnections(),
-    close: async (drainMs) => {
-      plain.closeAllConnections();
-      await secure.close(drainMs);
-    },
-  };
+  return port;
 }

@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { finish } from '../../src/base/work.ts';
 import { ProtoError } from '../../src/proto/codec.ts';
 import { readJson } from '../../src/proto/json.ts';
 import { printEncoded } from '../../src/proto/json-printer.ts';
@@ -63,8 +64,8 @@ describe(`decoders, seed ${seed}, ${seconds} s each`, { timeout: (seconds + 60) 
         for (let from = 0; ; ) {
           const next = values.next();
           if (next.type === 'value') {
-            const read = readJson(message, next.text);
-            if (read.ok) JSON.parse(printEncoded(message, message.encode(read.value)));
+            const read = finish(readJson(message, next.text));
+            if (read.ok) JSON.parse(printEncoded(message, read.value));
             else expect(read.error).not.toBe('');
           } else if (next.type !== 'incomplete') return;
           else if (from >= bytes.length) values.finish();

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { finish } from '../../src/base/work.ts';
 import { type TxnRequestMessage, txnRequest } from '../../src/proto/etcdserverpb-kv-tables.ts';
 import { messageDepthMax, readJson } from '../../src/proto/json.ts';
 import { JsonPrinter, printEncoded, printJson, quoteForHtml } from '../../src/proto/json-printer.ts';
@@ -59,9 +60,11 @@ describe('JSON is read as etcd reads it', () => {
       if (table === undefined) throw new Error(`no table ${message}`);
       const seen = valuesOf(Buffer.from(input, 'latin1'), 3).map((text) => {
         if (typeof text === 'string') return { error: text };
-        const read = readJson(table, text);
+        const read = finish(readJson(table, text));
         if (!read.ok) return { error: read.error };
-        const bytes = table.encode(read.value);
+        // Go writes the fields in the order of their numbers.
+        const bytes = table.encode(table.decode(read.value));
+        expect(read.value).toHaveLength(bytes.length);
         return { bytes: bytes.toString('hex'), json: printEncoded(table, bytes) };
       });
       expect(seen).toEqual(values);
@@ -74,8 +77,8 @@ describe('every message', () => {
     for (const table of tables.values())
       fc.assert(
         fc.property(arbitraryMessage(table), (value) => {
-          const read = readJson(table, only(printJson(table, value)));
-          expect(read.ok && table.encode(read.value).toString('hex')).toBe(table.encode(value).toString('hex'));
+          const read = finish(readJson(table, only(printJson(table, value))));
+          expect(read.ok && read.value.toString('hex')).toBe(table.encode(value).toString('hex'));
         }),
         { numRuns: 10 },
       );
@@ -140,8 +143,8 @@ function nestedTxn(depth: number): string {
 describe('nested transactions', () => {
   it('are read, encoded and printed at the deepest level that is allowed', () => {
     const input = nestedTxn(messageDepthMax / 2 - 1);
-    const read = readJson(txnRequest, only(input));
-    expect(read.ok && printJson(txnRequest, read.value)).toBe(input);
+    const read = finish(readJson(txnRequest, only(input)));
+    expect(read.ok && printEncoded(txnRequest, read.value)).toBe(input);
   });
 
   it('are measured once and written once, whatever their depth', () => {
@@ -162,8 +165,8 @@ describe('nested transactions', () => {
 
   it('are refused below that like those with too many operations, not by a stack overflow', () => {
     const refusal = { ok: false, error: 'etcdserver: too many operations in txn request' };
-    expect(readJson(txnRequest, only(nestedTxn(messageDepthMax / 2)))).toEqual(refusal);
-    expect(readJson(txnRequest, only(nestedTxn(3300)))).toEqual(refusal);
+    expect(finish(readJson(txnRequest, only(nestedTxn(messageDepthMax / 2))))).toEqual(refusal);
+    expect(finish(readJson(txnRequest, only(nestedTxn(3300))))).toEqual(refusal);
   });
 });
 
@@ -171,8 +174,8 @@ describe('a printer', () => {
   it('gives a large message in pieces', () => {
     const put = `{"request_put":{"value":"${'AAAA'.repeat(10)}"}}`;
     const input = `{"success":[${Array(5000).fill(put).join()}]}`;
-    const read = readJson(txnRequest, only(input));
-    const printer = new JsonPrinter(txnRequest, read.ok ? txnRequest.encode(read.value) : Buffer.alloc(0));
+    const read = finish(readJson(txnRequest, only(input)));
+    const printer = new JsonPrinter(txnRequest, read.ok ? read.value : Buffer.alloc(0));
     const pieces: string[] = [];
     for (let piece = printer.next(); piece !== null; piece = printer.next()) pieces.push(piece);
     expect(pieces.length).toBeGreaterThan(5);

@@ -40,6 +40,8 @@ export interface ExchangeListener {
   data(bytes: Uint8Array): void;
   /** The body is complete. */
   finished(): void;
+  /** The client has closed its side of the connection. It may still read. */
+  halfClosed(): void;
   /** `queuedBytes` is smaller than before. */
   drained(): void;
   /** The client has gone before the end of the response. */

@@ -9,8 +9,7 @@ import type { GrpcServer } from '../grpc/server.ts';
 import { callHead } from './call-head.ts';
 import { type Exchange, type Headers, respond } from './exchange.ts';
 import { errorAnswerOf } from './gateway-answer.ts';
-import type { GatewayCall } from './gateway-call.ts';
-import { Requests } from './requests.ts';
+import type { CallParts } from './gateway-call.ts';
 import { routes } from './routes.ts';
 import { StreamGateway } from './stream-gateway.ts';
 import { UnaryGateway } from './unary-gateway.ts';
@@ -40,20 +39,22 @@ export function serveGateway(server: GrpcServer, exchange: Exchange, path: strin
     return;
   }
   const { request, response } = methods[method];
-  const call: GatewayCall = {
+  const { handler, counters } = found;
+  const parts: CallParts = {
     exchange,
     common,
     server,
     // Only a token says who the client is.
     head: { method, commonName: null, ...head.value },
-    requests: new Requests(request, server),
+    counters,
+    request,
+    response,
   };
-  const { handler, counters } = found;
   if (handler.type === 'unary') {
-    exchange.listen(new UnaryGateway(call, counters, response, handler.call));
+    exchange.listen(new UnaryGateway(parts, handler.call));
     return;
   }
-  const stream = new StreamGateway(call, counters, response, handler.call);
+  const stream = new StreamGateway(parts, handler.call);
   if (clientStreams.has(method)) stream.open();
   exchange.listen(stream);
 }

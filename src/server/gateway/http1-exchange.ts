@@ -53,9 +53,14 @@ class Http1Exchange implements Exchange {
     // The loss of the connection is reported by the response.
     request.on('error', () => {});
     response.on('drain', () => listener.drained());
+    const { socket } = request;
+    const halfClosed = () => listener.halfClosed();
     response.once('close', () => {
+      socket.off('end', halfClosed);
       if (!response.writableFinished) listener.gone();
     });
+    if (socket.readableEnded) halfClosed();
+    else socket.on('end', halfClosed);
   }
 
   pause(): void {

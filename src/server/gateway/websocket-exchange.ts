@@ -8,6 +8,8 @@ import type { Duplex } from 'node:stream';
 import { err, ok, type Result } from '../../base/result.ts';
 import { Metadata } from '../grpc/metadata.ts';
 import { queuedBytesMax } from '../grpc/stream-call.ts';
+import { systemClock } from '../http2/clock.ts';
+import { TurnShare } from '../http2/turn-share.ts';
 import { errorAnswer, type HttpAnswer } from './answer.ts';
 import type { Exchange, ExchangeListener } from './exchange.ts';
 import { closeFrame, FrameReader, type FrameSink, frameOf, opcode, protocolError } from './websocket-frames.ts';
@@ -46,6 +48,9 @@ function authorizationOf(protocols: string, cookies: string): string | null {
 
 const lineEnd = Buffer.from('\n');
 
+/** So many bytes are read without a look at the clock. Every six of them may be a ping. */
+const bytesPerStep = 2048;
+
 class WebSocketExchange implements Exchange, FrameSink {
   readonly method = 'POST';
   readonly target = '';
@@ -58,6 +63,9 @@ class WebSocketExchange implements Exchange, FrameSink {
   readonly #socket: Duplex;
   readonly #head: Buffer;
   readonly #reader = new FrameReader(this);
+  readonly #share = new TurnShare(systemClock);
+  /** Whether the input has used up its share of this turn. */
+  #isResting = false;
   #listener: ExchangeListener | null = null;
   #isPaused = false;
   /** Whether the response has ended, or the client has gone. */
@@ -138,13 +146,28 @@ class WebSocketExchange implements Exchange, FrameSink {
   }
 
   #read(chunk: Buffer): void {
-    if (this.#isOver) return;
-    const fault = this.#reader.read(chunk);
-    if (fault !== null) {
+    for (let from = 0; from < chunk.length && !this.#isOver; from += bytesPerStep) {
+      if (this.#share.isSpent()) {
+        this.#rest(chunk.subarray(from));
+        return;
+      }
+      const fault = this.#reader.read(chunk.subarray(from, from + bytesPerStep));
+      if (fault === null) continue;
       if (!this.#isOver) this.#socket.write(closeFrame(protocolError, fault));
       this.#close();
     }
     this.#flow();
+  }
+
+  /** Gives bytes back to the socket until the next turn. */
+  #rest(unread: Buffer): void {
+    this.#isResting = true;
+    this.#flow();
+    this.#socket.unshift(unread);
+    this.#share.wait(() => {
+      this.#isResting = false;
+      this.#flow();
+    });
   }
 
   #sendPiece(isLast: boolean): void {
@@ -156,7 +179,7 @@ class WebSocketExchange implements Exchange, FrameSink {
 
   /** Reads no more while the handler has enough, or while the client does not read what it gets, such as the answers to its pings. */
   #flow(): void {
-    if (this.#isPaused || this.queuedBytes > queuedBytesMax) this.#socket.pause();
+    if (this.#isPaused || this.#isResting || this.queuedBytes > queuedBytesMax) this.#socket.pause();
     else this.#socket.resume();
   }
 

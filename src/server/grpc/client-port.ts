@@ -27,6 +27,8 @@ export interface ClientPortOptions {
   readonly http1: PageHandlers | null;
   /** Creates the stream of a request over HTTP/2 that is not gRPC, or returns null. It is asked only about connections with TLS. */
   readonly http2?: (connection: StreamConnection, id: number, headers: HeaderList) => ServerStream | null;
+  /** Whether HTTP/2 is only for connections with TLS, as on a port without gRPC. Default: false. */
+  readonly needsTlsForHttp2?: boolean;
   readonly hooks?: ClientPortHooks;
   /** Returns the name in the client's certificate, if it says who the client is. Default: null. */
   readonly commonNameOf?: (duplex: Duplex) => string | null;
@@ -51,6 +53,8 @@ export interface ClientPort {
   accept(duplex: Duplex): void;
   /** Returns the number of open connections of both kinds. */
   connectionCount(): number;
+  /** Stops listening, tells HTTP/2 clients to go away, and closes idle connections. */
+  goAway(): void;
   /**
    * Stops listening, tells HTTP/2 clients to go away, and resolves when all calls that end by themselves have ended. The others, such as
    * watches, go on until `close`.
@@ -166,8 +170,12 @@ class SniffingPort implements ClientPort {
     return this.#open.size;
   }
 
-  drain(patience: Patience): Promise<void> {
+  goAway(): void {
     void this.#goAway();
+  }
+
+  drain(patience: Patience): Promise<void> {
+    this.goAway();
     const { clock } = this.#host;
     const begunMs = clock.monotonicMs();
     return new Promise((resolve) => {
@@ -239,7 +247,7 @@ class SniffingPort implements ClientPort {
     };
     const onData = (chunk: Buffer): void => {
       seen = seen.length === 0 ? chunk : Buffer.concat([seen, chunk]);
-      const isHttp2 = startsLikeHttp2(seen);
+      const isHttp2 = startsLikeHttp2(seen) && (this.#options.needsTlsForHttp2 !== true || 'encrypted' in duplex);
       if (isHttp2 && seen.length < prefixThatDecides) return;
       timer.cancel();
       duplex.off('data', onData);
@@ -280,8 +288,14 @@ class SniffingPort implements ClientPort {
   }
 
   async #createHttpServer(handlers: PageHandlers): Promise<HttpServer> {
+    const { upgrade } = handlers;
     return createPageServer(await import('node:http'), {
-      ...handlers,
+      ...(upgrade !== undefined && {
+        upgrade: (request, response, socket, head) => {
+          this.#busyHttp1.add(socket);
+          upgrade(request, response, socket, head);
+        },
+      }),
       request: (request, response) => {
         const { socket } = request;
         this.#busyHttp1.add(socket);

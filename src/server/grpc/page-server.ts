@@ -3,6 +3,8 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { boundRequests } from '../../base/bound-requests.ts';
+import { systemClock } from '../http2/clock.ts';
+import { TurnShare } from '../http2/turn-share.ts';
 
 /** While this many requests of a connection wait for their turn, nothing more is read from it. */
 const heldMax = 16;
@@ -32,6 +34,8 @@ export function createPageServer(http: typeof import('node:http'), handlers: Pag
     },
     inTurn((request, response) => handlers.request(request, response)),
   );
+  // Otherwise Node closes a connection as soon as the client has closed its side, without the answers that are still due.
+  Object.assign(server, { httpAllowHalfOpen: true });
   const { upgrade } = handlers;
   if (upgrade !== undefined)
     server.on('upgrade', (request, socket, head) => {
@@ -45,35 +49,77 @@ export function createPageServer(http: typeof import('node:http'), handlers: Pag
   return server;
 }
 
-/**
- * Handles the requests of each connection one after the other. A client may send the next one before it has the answer (RFC 9112 §9.3.2), and
- * Node would handle both at once, so that a read could miss the write before it.
- */
+/** Handles the requests of each connection one after the other. */
 function inTurn(handle: PageHandlers['request']): PageHandlers['request'] {
-  const lines = new WeakMap<Socket, { last: ServerResponse | null; held: number }>();
+  const lines = new WeakMap<Socket, RequestLine>();
   return (request, response) => {
-    const { socket } = request;
-    const line = lines.get(socket) ?? { last: null, held: 0 };
-    lines.set(socket, line);
-    const { last } = line;
-    line.last = response;
+    const line = lines.get(request.socket) ?? new RequestLine(request.socket, handle);
+    lines.set(request.socket, line);
+    line.add(request, response);
+  };
+}
+
+/**
+ * The requests of one connection. A client may send the next one before it has the answer (RFC 9112 §9.3.2), and Node would handle both at
+ * once, so that a read could miss the write before it.
+ */
+class RequestLine {
+  readonly #socket: Socket;
+  readonly #handle: PageHandlers['request'];
+  readonly #share = new TurnShare(systemClock);
+  #last: ServerResponse | null = null;
+  #held = 0;
+  /** Whether a body has used up the share of this turn. Each of its bytes may be a chunk. */
+  #isResting = false;
+
+  constructor(socket: Socket, handle: PageHandlers['request']) {
+    this.#socket = socket;
+    this.#handle = handle;
+    // Node reads on after each request, whoever has paused the socket.
+    socket.on('resume', () => this.#pauseIfBusy());
+  }
+
+  add(request: IncomingMessage, response: ServerResponse): void {
+    const last = this.#last;
+    this.#last = response;
     response.once('close', () => {
-      if (line.last === response) line.last = null;
+      if (this.#last !== response) return;
+      this.#last = null;
+      if (this.#socket.readableEnded) this.#socket.destroySoon();
     });
     if (last === null) {
-      handle(request, response);
+      this.#begin(request, response);
       return;
     }
-    line.held++;
-    // Node reads on after it has handed out a request, so a pause before that would have no effect.
-    setImmediate(() => {
-      if (line.held >= heldMax) socket.pause();
+    this.#held++;
+    this.#pauseIfBusy();
+    // Each request gets a turn of its own. Otherwise thousands that are answered at once would follow each other without a break.
+    last.once('close', () =>
+      setImmediate(() => {
+        if (this.#held-- === heldMax) this.#socket.resume();
+        if (!this.#socket.destroyed) this.#begin(request, response);
+      }),
+    );
+  }
+
+  #begin(request: IncomingMessage, response: ServerResponse): void {
+    if (request.headers['transfer-encoding'] !== undefined) request.on('data', () => this.#restIfSpent());
+    this.#handle(request, response);
+  }
+
+  #restIfSpent(): void {
+    if (this.#isResting || !this.#share.isSpent()) return;
+    this.#isResting = true;
+    this.#pauseIfBusy();
+    this.#share.wait(() => {
+      this.#isResting = false;
+      this.#socket.resume();
     });
-    last.once('close', () => {
-      if (line.held-- === heldMax) socket.resume();
-      if (!socket.destroyed) handle(request, response);
-    });
-  };
+  }
+
+  #pauseIfBusy(): void {
+    if (this.#isResting || this.#held >= heldMax) this.#socket.pause();
+  }
 }
 
 /**

@@ -1,10 +1,11 @@
 /** The gRPC server. It finds the method of each request from an HTTP/2 connection by its path, and creates a call object. */
 import type { Clock, Timer } from '../../base/ports.ts';
-import type { RpcError } from '../../grpc/status.ts';
+import { type RpcError, statusCode } from '../../grpc/status.ts';
 import { systemClock } from '../http2/clock.ts';
 import { type ConnectionOptions, defaultConnectionOptions } from '../http2/connection-host.ts';
 import type { HeaderList } from '../http2/hpack-decoder.ts';
 import type { ServerStream, StreamConnection } from '../http2/stream.ts';
+import { TurnShare } from '../http2/turn-share.ts';
 import type { CallServer } from './call.ts';
 import { Deadline, DeadlineWheel, type Expiring, tickMs } from './deadline.ts';
 import { type Method, MethodTable, type StreamTraits } from './method-table.ts';
@@ -35,6 +36,9 @@ export interface GrpcServerChoices {
 /** etcd's default: 1.5 MiB for requests, and 512 KiB for what surrounds them. */
 const defaultMaxRecvBytes = 2_097_152;
 
+/** etcd's gateway is a client of its gRPC server, and this is how it sees that server stop. */
+const serverGone: RpcError = { code: statusCode.unavailable, message: 'error reading from server: EOF' };
+
 export class GrpcServer implements CallServer {
   readonly options: GrpcServerOptions;
   readonly maxRecvBytes: number;
@@ -42,6 +46,10 @@ export class GrpcServer implements CallServer {
   receivedBytes = 0;
   sentBytes = 0;
   heldBytes = 0;
+  /** The requests to the JSON gateway that have no answer yet, or an unfinished stream of them. */
+  readonly gatewayCalls = new Set<{ abort(error: RpcError): void }>();
+  /** The time for reading their JSON. */
+  readonly gatewayShare: TurnShare;
   readonly #methods = new MethodTable<UnaryHandler, StreamHandler>();
   #wheelTimer: Timer | null = null;
 
@@ -51,6 +59,7 @@ export class GrpcServer implements CallServer {
     this.options = { maxRecvBytes, connection: { ...defaultConnectionOptions, ...connection }, clock };
     this.maxRecvBytes = maxRecvBytes;
     this.deadlines = new DeadlineWheel(clock.monotonicMs());
+    this.gatewayShare = new TurnShare(clock);
   }
 
   /** Adds a unary method. `fullMethod` has the form "/package.Service/Method". */
@@ -76,6 +85,11 @@ export class GrpcServer implements CallServer {
   get isAnswering(): boolean {
     for (const { endsByItself, counters } of this.#methods.all()) if (endsByItself && counters.open > 0) return true;
     return false;
+  }
+
+  /** Ends the calls of the gateway with an error, so that their HTTP answers are complete. */
+  endGatewayCalls(): void {
+    for (const call of this.gatewayCalls) call.abort(serverGone);
   }
 
   /** Creates the call of a request. Called by HTTP/2 connections. */

@@ -53,7 +53,9 @@ export class StreamServerCall extends Call implements StreamCall {
   #paused = false;
   /** Whether messages are being passed on. A `resume` during that must not overtake them. */
   #reading = false;
-  /** Data that arrived while the call was paused. */
+  /** Whether the messages wait for the next turn, because the connection has had its share of this one. */
+  #resting = false;
+  /** Data that arrived while the call was paused or resting. */
   #unread: Buffer[] = [];
   #unreadBytes = 0;
   #endUnread = false;
@@ -115,14 +117,23 @@ export class StreamServerCall extends Call implements StreamCall {
 
   resume(): void {
     this.#paused = false;
+    this.#readOn();
+  }
+
+  get #waits(): boolean {
+    return this.#paused || this.#resting;
+  }
+
+  #readOn(): void {
     if (this.#reading) return;
-    while (this.#unread.length > 0 && !this.#paused && !this.settled) {
+    while (this.#unread.length > 0 && !this.#waits && !this.settled) {
       const chunk = this.#unread.shift() as Buffer; // not empty
       this.#unreadBytes -= chunk.length;
       this.server.heldBytes -= chunk.length;
       this.#read(chunk, 0, chunk.length);
+      if (this.#unread.length > 0) this.#restIfSpent();
     }
-    if (this.#endUnread && this.#unread.length === 0 && !this.#paused) {
+    if (this.#endUnread && this.#unread.length === 0 && !this.#waits) {
       this.#endUnread = false;
       this.#finishInput();
     }
@@ -134,12 +145,12 @@ export class StreamServerCall extends Call implements StreamCall {
   }
 
   handleData(bytes: Buffer, start: number, end: number): void {
-    if (this.#paused) this.#keep(bytes, start, end);
+    if (this.#waits) this.#keep(bytes, start, end);
     else this.#read(bytes, start, end);
   }
 
   handleRemoteEnd(): void {
-    if (this.#paused && this.#unread.length > 0) this.#endUnread = true;
+    if (this.#waits && this.#unread.length > 0) this.#endUnread = true;
     else this.#finishInput();
   }
 
@@ -157,12 +168,13 @@ export class StreamServerCall extends Call implements StreamCall {
     return true;
   }
 
-  /** Passes on the messages in bytes[start, end) until the handler pauses. */
+  /** Passes on the messages in bytes[start, end) until the handler pauses, or the time is up. */
   #read(bytes: Buffer, start: number, end: number): void {
     let pos = start;
     this.#reading = true;
     while (pos < end && !this.settled) {
-      if (this.#paused) {
+      if (pos > start) this.#restIfSpent();
+      if (this.#waits) {
         this.#keepFirst(bytes, pos, end);
         break;
       }
@@ -187,6 +199,16 @@ export class StreamServerCall extends Call implements StreamCall {
     }
     this.#reading = false;
     if (!this.settled) this.connection.consume(this, pos - start);
+  }
+
+  #restIfSpent(): void {
+    const { share } = this.connection;
+    if (this.#waits || !share.isSpent()) return;
+    this.#resting = true;
+    share.wait(() => {
+      this.#resting = false;
+      this.#readOn();
+    });
   }
 
   #take(flags: number, message: Buffer): void {

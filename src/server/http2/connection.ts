@@ -20,6 +20,7 @@ import { Pace } from './pace.ts';
 import { SendQueue, sendFrameBytesMax } from './send-queue.ts';
 import type { ServerStream, StreamConnection } from './stream.ts';
 import { StreamTable } from './stream-table.ts';
+import { TurnShare } from './turn-share.ts';
 
 /** Ends a response that is not gRPC. */
 export const noTrailers: HeaderTemplate = { fields: [], repeats: false };
@@ -48,6 +49,8 @@ export class Http2Connection implements StreamConnection {
   readonly sendQueue: SendQueue;
   readonly streams: StreamTable;
   readonly pace = new Pace(() => this.#writer.ping(pacePing));
+  /** The time for the frames of this connection, and for the messages in them. */
+  readonly share: TurnShare;
   readonly streamWindow: number;
   /** The name in the peer's certificate, or null if it does not matter. */
   readonly commonName: string | null;
@@ -71,6 +74,7 @@ export class Http2Connection implements StreamConnection {
     this.commonName = commonName;
     this.#duplex = duplex;
     this.#host = host;
+    this.share = new TurnShare(host.clock);
     this.streamWindow = options.streamWindow;
     this.#pings = new PingStrikes(options.pings);
     this.output = new Output(duplex, host.scheduler, this);
@@ -96,8 +100,8 @@ export class Http2Connection implements StreamConnection {
       () => this.#writer.ping(keepalivePing),
       () => this.destroy(),
     );
-    if (firstBytes.length > 0) this.#read(firstBytes);
     duplex.resume();
+    if (firstBytes.length > 0) this.#read(firstBytes);
   }
 
   /** Whether the connection can still accept output. */
@@ -168,14 +172,25 @@ export class Http2Connection implements StreamConnection {
   #read(chunk: Buffer): void {
     if (!this.usable) return;
     this.#keepalive.heard();
+    let unread = chunk.length;
     try {
-      this.#incoming.read(chunk);
+      if (!this.share.isSpent()) unread = this.#incoming.read(chunk);
     } catch (error) {
       if (!(error instanceof ConnectionError)) throw error;
       this.#fail(error);
     }
     this.sendQueue.pump();
-    this.#limitStalledInput(chunk.length);
+    this.#limitStalledInput(chunk.length - unread);
+    if (unread > 0 && this.usable) this.#rest(chunk.subarray(chunk.length - unread));
+  }
+
+  /** Gives bytes back to the socket until the next turn. */
+  #rest(unread: Buffer): void {
+    this.#duplex.pause();
+    this.#duplex.unshift(unread);
+    this.share.wait(() => {
+      if (this.#stalledInputBytes < stalledInputBytesMax) this.#duplex.resume();
+    });
   }
 
   // --- The turn's output, and sockets that do not keep up ---

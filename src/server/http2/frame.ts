@@ -67,6 +67,8 @@ export class ConnectionError extends Error {
 /** Receives frames. The payload is bytes[start, end), which is valid only during the call. May throw ConnectionError. */
 export interface FrameSink {
   frame(type: number, flags: number, streamId: number, bytes: Buffer, start: number, end: number): void;
+  /** Asked between two frames of a chunk. Returns true if the rest must wait. */
+  needsRest?(): boolean;
 }
 
 /** Splits a byte stream, in chunks of any size, into frames. */
@@ -83,18 +85,23 @@ export class FrameDecoder {
     this.#frameBytesMax = frameBytesMax;
   }
 
-  /** Passes on all frames that are complete. Throws what the sink throws, and ConnectionError FRAME_SIZE_ERROR. */
-  push(chunk: Buffer): void {
+  /**
+   * Passes on the frames that are complete, until the sink needs a rest. Returns the number of bytes at the end of the chunk that must be
+   * pushed again. Throws what the sink throws, and ConnectionError FRAME_SIZE_ERROR.
+   */
+  push(chunk: Buffer): number {
     let pos = this.#partialBytes > 0 ? this.#completePartial(chunk) : 0;
     const end = chunk.length;
     while (end - pos >= frameHeaderBytes) {
       const length = this.#checkedLength(chunk, pos);
       const next = pos + frameHeaderBytes + length;
       if (next > end) break;
+      if (pos > 0 && this.#sink.needsRest?.() === true) return end - pos;
       this.#emit(chunk, pos, next);
       pos = next;
     }
     if (pos < end) this.#keep(chunk, pos, end);
+    return 0;
   }
 
   /** Returns the position in `chunk` after the frame that began earlier, or the end of `chunk` if that frame is still not complete. */

@@ -85,9 +85,15 @@ export class IncomingFrames implements FrameSink {
     this.#prefaceTimer = clock.after(prefaceTimeoutMs, () => connection.destroy());
   }
 
-  read(chunk: Buffer): void {
+  /** Returns the number of bytes at the end of the chunk that must wait, because the connection has had its share of this turn. */
+  read(chunk: Buffer): number {
     const rest = this.#prefaceSeen < clientPreface.length ? this.#readPreface(chunk) : chunk;
-    if (rest.length > 0) this.#decoder.push(rest);
+    return this.#decoder.push(rest);
+  }
+
+  /** Called by the frame decoder. */
+  needsRest(): boolean {
+    return this.#connection.share.isSpent();
   }
 
   close(): void {
@@ -199,9 +205,15 @@ export class IncomingFrames implements FrameSink {
       return;
     }
     if ((end - start) % 6 !== 0) throw new ConnectionError(errorCode.frameSizeError, 'SETTINGS of an odd length');
+    let window: number | null = null;
     for (let pos = start; pos < end; pos += 6) {
-      this.#applySetting(bytes.readUInt16BE(pos), bytes.readUInt32BE(pos + 2));
+      const id = bytes.readUInt16BE(pos);
+      const value = bytes.readUInt32BE(pos + 2);
+      this.#applySetting(id, value);
+      if (id === settingId.initialWindowSize) window = value;
     }
+    // This takes a step for each open stream, so only the frame's last value does it.
+    if (window !== null) this.#sendQueue.setInitialWindow(window, this.#streams.open.values());
     this.#writer.settingsAck();
   }
 
@@ -217,7 +229,6 @@ export class IncomingFrames implements FrameSink {
         if (value > windowMax) {
           throw new ConnectionError(errorCode.flowControlError, 'SETTINGS_INITIAL_WINDOW_SIZE above 2^31-1');
         }
-        this.#sendQueue.setInitialWindow(value, this.#streams.open.values());
         break;
       case settingId.maxFrameSize:
         if (value < defaultMaxFrameBytes || value > largestMaxFrameBytes) {

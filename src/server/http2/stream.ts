@@ -6,12 +6,14 @@ import type { ErrorCode } from './frame.ts';
 import type { HeaderTemplate } from './hpack-encoder.ts';
 import type { Output } from './output.ts';
 import type { Pace } from './pace.ts';
+import type { TurnShare } from './turn-share.ts';
 
 /** What streams use of their connection (connection.ts), which describes the methods. */
 export interface StreamConnection {
   readonly usable: boolean;
   readonly output: Output;
   readonly pace: Pace;
+  readonly share: TurnShare;
   readonly sendQueue: {
     readonly initialWindow: number;
     readonly congested: boolean;

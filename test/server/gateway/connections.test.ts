@@ -1,7 +1,8 @@
 /** The gateway over real connections: WebSockets, and HTTP/2 behind TLS. */
-import { once } from 'node:events';
+import { EventEmitter, once } from 'node:events';
 import { type ClientHttp2Session, connect as connectHttp2, type IncomingHttpHeaders } from 'node:http2';
 import { type AddressInfo, connect, createServer } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { afterEach, describe, expect, it } from 'vitest';
 import { rangeResponse } from '../../../src/proto/etcdserverpb-kv-tables.ts';
 import { leaseKeepAliveResponse } from '../../../src/proto/etcdserverpb-lease.ts';
@@ -12,7 +13,7 @@ import { http1Pages } from '../../../src/server/gateway/http1-exchange.ts';
 import { http2Pages } from '../../../src/server/gateway/http2-exchange.ts';
 import { opcode } from '../../../src/server/gateway/websocket-frames.ts';
 import { createClientPort } from '../../../src/server/grpc/client-port.ts';
-import { GrpcServer, type StreamCall } from '../../../src/server/grpc/server.ts';
+import { GrpcServer, type StreamCall, type UnaryCall } from '../../../src/server/grpc/server.ts';
 import { options } from './page-options.ts';
 import { clientFrame } from './websocket-client.ts';
 
@@ -37,6 +38,9 @@ async function serve({ isSecure = false } = {}) {
     streams.push(call);
     call.onMessage(() => call.write(leaseKeepAliveResponse.encode({ header: null, id: 7n, ttl: 5 })));
   });
+  const calls = new EventEmitter();
+  for (const path of ['/etcdserverpb.KV/DeleteRange', '/v3lockpb.Lock/Lock'])
+    grpc.addUnary(path, (_request, call) => calls.emit('call', call));
   const given = options('healthy', { gateway: { server: grpc, hasAuth: () => false } });
   const answer = (exchange: Exchange) => answerClient(given, exchange);
   const client = createClientPort({ grpc, http1: http1Pages(answer), http2: http2Pages(answer) });
@@ -46,7 +50,7 @@ async function serve({ isSecure = false } = {}) {
   );
   await new Promise<void>((listening) => server.listen(0, '127.0.0.1', listening));
   closers.push(() => void server.close());
-  return { port: (server.address() as AddressInfo).port, streams };
+  return { port: (server.address() as AddressInfo).port, streams, calls, grpc, client };
 }
 
 /** Sends a request for a WebSocket. `until` resolves with everything received so far, once that contains a text. */
@@ -152,6 +156,66 @@ it('handles the requests of an HTTP/1.1 connection one after the other', async (
   expect(streams).toHaveLength(1);
   streams[0]?.end();
   while (streams.length < 2) await once(socket, 'data');
+});
+
+/** Sends a request over HTTP/1.1. `answer` resolves with everything received, when the member has closed the connection. */
+function send(port: number, path: string, body: string) {
+  const socket = connect(port, '127.0.0.1');
+  closers.push(() => void socket.destroy());
+  socket.write(`POST ${path} HTTP/1.1\r\nHost: localhost\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+  return { socket, answer: text(socket) };
+}
+
+describe('a client that closes its side of the connection', () => {
+  it('gets an answer that comes later', async () => {
+    const { port, calls } = await serve();
+    const { socket, answer } = send(port, '/v3/kv/deleterange', '{}');
+    const [call] = (await once(calls, 'call')) as [UnaryCall];
+    await once(socket.end(), 'finish');
+    // The member has seen that end when it answers a later connection.
+    const later = send(port, '/v3/kv/put', '{}');
+    later.socket.end();
+    await later.answer;
+    call.respond(Buffer.alloc(0));
+    expect(await answer).toMatch(/^HTTP\/1.1 200 OK\r\n.*\r\n\r\n\{\}$/s);
+  });
+
+  it('does not wait for a lock, because it may be gone', async () => {
+    const { port, calls } = await serve();
+    const { socket, answer } = send(port, '/v3/lock/lock', '{}');
+    const [call] = (await once(calls, 'call')) as [UnaryCall];
+    socket.end();
+    expect(await answer).toMatch(/^HTTP\/1.1 499 .*\{"code":1,"message":"context canceled"\}$/s);
+    expect(call.cancelled).toBe(true);
+  });
+
+  it('gets the responses of a stream, and then its end', async () => {
+    const { port, streams, grpc } = await serve();
+    const { socket, answer } = send(port, '/v3/lease/keepalive', '{"ID":"7"}');
+    socket.end();
+    const cancelled = '{"error":{"code":1,"message":"context canceled"}}';
+    expect(await answer).toContain(`${renewed}\n\r\n32\r\n${cancelled}\n\r\n0\r\n\r\n`);
+    expect([streams[0]?.cancelled, grpc.gatewayCalls.size]).toEqual([true, 0]);
+  });
+});
+
+it('ends streams with an error line and a complete answer when the member stops, whatever carries them', async () => {
+  const { port, grpc, client } = await serve({ isSecure: true });
+  const http1 = send(port, '/v3/lease/keepalive', '{"ID":"7"}');
+  await once(http1.socket, 'readable');
+  const webSocket = ask(port, '/v3/lease/keepalive');
+  await webSocket.until('\r\n\r\n');
+  const session = connectHttp2(`http://127.0.0.1:${port}`);
+  closers.push(() => session.destroy());
+  const http2 = session.request({ ':path': '/v3/lease/keepalive', ':method': 'POST' }).end('{"ID":"7"}');
+  await once(http2, 'response');
+
+  await client.drain({ graceMs: 0, callsMs: 0, isHopeless: () => true });
+  grpc.endGatewayCalls();
+  const line = '{"error":{"code":14,"message":"error reading from server: EOF"}}';
+  expect(await http1.answer).toContain(`\r\n41\r\n${line}\n\r\n0\r\n\r\n`);
+  expect(await webSocket.until('<end>')).toBe(`\x81\x40${line}<end>`);
+  expect(await text(http2)).toBe(`${renewed}\n${line}\n`);
 });
 
 /** Joins the payloads of frames, each with a length of two bytes or fewer. */

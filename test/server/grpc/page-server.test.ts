@@ -17,9 +17,11 @@ it('reads no more of a connection while many of its requests wait, and goes on l
   expect(responses).toHaveLength(1);
   const resumed = once(socket, 'resume');
   for (let answered = 0; answered < requests; answered++) {
-    const response = responses[answered];
-    response?.end();
-    if (response !== undefined) await once(response, 'close');
+    const response = responses[answered] ?? expect.fail('no request');
+    await once(response.end(), 'close');
+    // The next request waits for a turn of its own.
+    expect(responses).toHaveLength(answered + 1);
+    await new Promise(setImmediate);
   }
   await resumed;
   expect([responses.length, socket.isPaused()]).toEqual([requests, false]);
