@@ -1,4 +1,5 @@
 /** Quotes strings as Go's %q does. They occur in error texts that operators and tests compare. */
+import { shortened } from './shortened.ts';
 
 const namedEscapes: Readonly<Record<string, string>> = {
   '\x07': '\\a',
@@ -20,9 +21,9 @@ export function goQuote(text: string): string {
   return `${quoted}"`;
 }
 
-/** Does the same for a text whose characters are octets, such as a header value. Those beyond ASCII are shown in hexadecimal. */
+/** Does the same for a text whose characters are octets, such as a header value. Those beyond ASCII are shown in hexadecimal. A long text is shortened. */
 export function goQuoteOctets(octets: string): string {
-  return `"${octets.replace(/[^\x20\x21\x23-\x5b\x5d-\x7e]/g, (octet) => namedEscapes[octet] ?? hexadecimal(octet))}"`;
+  return `"${shortened(octets).replace(/[^\x20\x21\x23-\x5b\x5d-\x7e]/g, (octet) => namedEscapes[octet] ?? hexadecimal(octet))}"`;
 }
 
 function hexadecimal(character: string): string {

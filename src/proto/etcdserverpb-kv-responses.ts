@@ -193,8 +193,17 @@ function sizeResponseOpBody(op: ResponseOp, origin: HeaderOrigin | null): number
     case 'deleteRange':
       return sizeDeleteRangeResponse(op.response, origin);
     case 'txn':
-      return sizeTxnResponse(op.response, origin);
+      return origin === null ? sizeNestedResponse(op.response) : sizeTxnResponse(op.response, origin);
   }
+}
+
+/** Each level of nesting needs the size of all below it, so these are remembered. */
+const nestedSizes = new WeakMap<TxnResponse, number>();
+
+function sizeNestedResponse(response: TxnResponse): number {
+  const size = nestedSizes.get(response) ?? sizeTxnResponse(response, null);
+  if (response.responses.length > 0) nestedSizes.set(response, size);
+  return size;
 }
 
 const responseOpTags = { range: 0x0a, put: 0x12, deleteRange: 0x1a, txn: 0x22 } as const;

@@ -53,7 +53,8 @@ export function unexpectedField(
 function skipGroup(reader: Reader): void {
   let depth = 1;
   while (depth > 0) {
-    const wire = Number(reader.uint64() & 7n);
+    const wire = (reader.bytes[reader.pos] as number) & 7;
+    reader.skip(wireType.varint);
     if (wire === 3) depth++;
     else if (wire === 4) depth--;
     else if (wire > wireType.fixed32) throw new ProtoError(`proto: illegal wireType ${wire}`);

@@ -27,17 +27,17 @@ export function integerOf(text: string, kind: string): bigint | undefined {
   if (range === undefined || match === null) return undefined;
   const [number, sign, whole = '', fraction = '', exponentSign = '', exponent = ''] = match;
   if (/[-+.\w]/.test(text.charAt(number.length)) || (exponentSign !== '' && exponent === '')) return undefined;
-  const digits = shifted(whole, withoutLastZeros(fraction), Number(exponentSign + exponent));
+  // No exponent that is allowed brings later places before the point.
+  if (/[^0]/.test(fraction.slice(digitsMax))) return undefined;
+  const places = fraction.slice(0, digitsMax).replace(/0+$/, '');
+  const digits = shifted(
+    whole,
+    places,
+    Number(exponentSign + (exponent.replace(/^0+/, '').slice(0, digitsMax) || '0')),
+  );
   if (digits === undefined || digits.length > digitsMax) return undefined;
   const value = sign === '-' ? -BigInt(digits) : BigInt(digits);
   return value >= range[0] && value <= range[1] ? value : undefined;
-}
-
-/** The pattern /0+$/ would try again from each zero. */
-function withoutLastZeros(digits: string): string {
-  let end = digits.length;
-  while (digits.charCodeAt(end - 1) === 0x30) end--;
-  return digits.slice(0, end);
 }
 
 /** Returns the digits of whole.fraction × 10^exponent, or undefined if that is not an integer or has too many of them. */

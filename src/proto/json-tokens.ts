@@ -47,17 +47,13 @@ export class JsonTokens {
   /** Returns the next token, which must exist. Throws JsonError. Commas and colons can be skipped, because the syntax was checked. */
   *next(): Work<Token> {
     const bytes = this.#bytes;
-    let start = this.#position;
-    for (; ; start++) {
-      if (this.#endsStep(start)) yield;
-      const byte = bytes[start] as number;
-      if (!isSpace(byte) && byte !== 0x2c && byte !== 0x3a) break;
-    }
+    let start = this.#skip(this.#position, isBetweenTokens);
+    for (; this.#endsStep(start); start = this.#skip(start, isBetweenTokens)) yield;
     const first = String.fromCharCode(bytes[start] as number);
     if (first === '"') return yield* this.#string(start);
     const isBracket = first === '{' || first === '}' || first === '[' || first === ']';
-    let end = start + 1;
-    for (; !isBracket && isOfWord(bytes[end]); end++) if (this.#endsStep(end)) yield;
+    let end = isBracket ? start + 1 : this.#skip(start, isOfWord);
+    for (; !isBracket && this.#endsStep(end); end = this.#skip(end, isOfWord)) yield;
     this.#position = end;
     const kind = isBracket ? first : (wordKinds[first] ?? 'number');
     return { kind, start, end, text: isBracket ? first : bytes.toString('latin1', start, end) };
@@ -83,6 +79,15 @@ export class JsonTokens {
       if ((position + 1) % bytesPerStep === 0) yield;
     }
     return `proto: ${isOfSyntax ? 'syntax error ' : ''}(line ${line}:${column}): ${message}`;
+  }
+
+  /** Returns the position of the first byte that is not of a kind, or the end of the step. */
+  #skip(from: number, isOfKind: (byte: number) => boolean): number {
+    const bytes = this.#bytes;
+    const end = Math.min(this.#stepEnd, bytes.length);
+    let position = from;
+    while (position < end && isOfKind(bytes[position] as number)) position++;
+    return position;
   }
 
   #endsStep(position: number): boolean {
@@ -157,7 +162,11 @@ function continuesCharacter(byte: number): boolean {
   return (byte & 0xc0) === 0x80;
 }
 
+function isBetweenTokens(byte: number): boolean {
+  return isSpace(byte) || byte === 0x2c || byte === 0x3a;
+}
+
 /** Returns whether a byte belongs to a number or a literal that has begun. */
-function isOfWord(byte: number | undefined): boolean {
-  return byte !== undefined && !isSpace(byte) && byte !== 0x2c && byte !== 0x5d && byte !== 0x7d;
+function isOfWord(byte: number): boolean {
+  return !isSpace(byte) && byte !== 0x2c && byte !== 0x5d && byte !== 0x7d;
 }

@@ -17,12 +17,21 @@ import type { AnyMessageCodec, Row } from './table.ts';
  */
 export const messageDepthMax = 1000;
 
-/** Returns the encoded message, with its fields in the order of the text, or the error in the words of Go. */
-export function* readJson(table: AnyMessageCodec, text: JsonText): Work<Result<Buffer, string>> {
+const tooManyOps = 'etcdserver: too many operations in txn request';
+
+/**
+ * Returns the encoded message, with its fields in the order of the text, or the error in the words of Go. `opsMax` limits the messages in
+ * lists. Among requests, only transactions have those.
+ */
+export function* readJson(
+  table: AnyMessageCodec,
+  text: JsonText,
+  opsMax = Number.POSITIVE_INFINITY,
+): Work<Result<Buffer, string>> {
   const tokens = new JsonTokens(text);
   const builder = new MessageBuilder();
   try {
-    yield* new JsonReader(tokens, builder).message(table, yield* tokens.next());
+    yield* new JsonReader(tokens, builder, opsMax).message(table, yield* tokens.next());
     return ok(yield* builder.finish());
   } catch (error) {
     if (error instanceof JsonError) return err(yield* tokens.explain(error));
@@ -35,15 +44,17 @@ class JsonReader {
   readonly #tokens: JsonTokens;
   readonly #builder: MessageBuilder;
   #depth = 0;
+  #opsLeft: number;
 
-  constructor(tokens: JsonTokens, builder: MessageBuilder) {
+  constructor(tokens: JsonTokens, builder: MessageBuilder, opsMax: number) {
+    this.#opsLeft = opsMax;
     this.#tokens = tokens;
     this.#builder = builder;
   }
 
   *message(table: AnyMessageCodec, first: Token): Work<void> {
     const tokens = this.#tokens;
-    if (++this.#depth > messageDepthMax) throw new JsonError('etcdserver: too many operations in txn request');
+    if (++this.#depth > messageDepthMax) throw new JsonError(tooManyOps);
     this.#expect('{', first);
     const seen: string[] = [];
     for (let name = yield* tokens.next(); name.kind !== '}'; name = yield* tokens.next()) {
@@ -90,6 +101,7 @@ class JsonReader {
   *#value(row: Row, first: Token): Work<void> {
     const { field } = row;
     if (field.codec.message !== undefined) {
+      if (field.cardinality === 'repeated' && --this.#opsLeft < 0) throw new JsonError(tooManyOps);
       const opened = this.#builder.open(field);
       yield* this.message(field.codec.message(), first);
       this.#builder.close(opened);

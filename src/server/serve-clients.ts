@@ -9,6 +9,7 @@ import { answerClient, answerMetrics, type HttpOptions } from './gateway/http.ts
 import { http1Pages } from './gateway/http1-exchange.ts';
 import { http2Pages } from './gateway/http2-exchange.ts';
 import { createClientPort } from './grpc/client-port.ts';
+import { elementsMaxFor } from './grpc/crowded-request.ts';
 import { GrpcServer } from './grpc/server.ts';
 import { RangeTimer } from './grpc/services/range-timer.ts';
 import { registerServices, type ServicePorts } from './grpc/services/services.ts';
@@ -39,6 +40,8 @@ export interface ServedClients {
   /** Accepts no more clients and requests, and waits for the calls in progress, as etcd does. Watches go on until `close`. */
   drain(): Promise<void>;
   close(): Promise<void>;
+  /** Gives the clients of the gateway their last line without waiting for anything, because the process is about to exit. */
+  abandon(): void;
 }
 
 /** Serves the client URLs, and --listen-client-http-urls. */
@@ -53,6 +56,7 @@ export function serveClients(
   const { maxRequestBytes, maxConcurrentStreams } = context.config;
   const grpc = new GrpcServer({
     maxRecvBytes: maxRequestBytes + grpcOverheadBytes,
+    elementsMax: elementsMaxFor(member.maxTxnOps),
     connection: { maxConcurrentStreams, ...keepaliveOptions(context.config) },
   });
   const local = registerServices(grpc, member, servicePorts(context, passwords));
@@ -90,6 +94,11 @@ export function serveClients(
       await pages?.close(drainMs);
       await port.close(drainMs);
       await passwords.close();
+    },
+    abandon: () => {
+      grpc.endGatewayCalls();
+      port.flush();
+      pages?.flush();
     },
   };
 }

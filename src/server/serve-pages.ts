@@ -18,7 +18,7 @@ export function servePages(
   { answer, commonNameOf }: Pages,
   listeners: readonly Listener[],
   tls: MemberTls | null,
-): Pick<ClientPort, 'goAway' | 'close'> {
+): Pick<ClientPort, 'goAway' | 'flush' | 'close'> {
   const port = createClientPort({
     // There is no gRPC here, so its server has no methods.
     grpc: new GrpcServer(),

@@ -12,6 +12,7 @@ import type {
   TxnRequest,
 } from '../../proto/etcdserverpb-kv.ts';
 import { sortOrder, sortTarget } from '../../proto/etcdserverpb-kv.ts';
+import { KeyCover, keyString } from './key-cover.ts';
 
 const sortOrders: readonly number[] = Object.values(sortOrder);
 const sortTargets: readonly number[] = Object.values(sortTarget);
@@ -41,8 +42,7 @@ export function checkDeleteRange(request: DeleteRangeRequest): RpcError | null {
 export function checkTxn(request: TxnRequest, maxOps: number): RpcError | null {
   const malformed = checkLevel(request, maxOps);
   if (malformed !== null) return malformed;
-  if (writesOf(request.success) === null || writesOf(request.failure) === null) return rpcErrors.duplicateKey;
-  return null;
+  return hasConflict(request.success) || hasConflict(request.failure) ? rpcErrors.duplicateKey : null;
 }
 
 function checkLevel(request: TxnRequest, maxOps: number): RpcError | null {
@@ -73,113 +73,100 @@ function checkOp(op: RequestOp, maxOps: number): RpcError | null {
   }
 }
 
-/** Everything that a list of operations may write, including nested transactions. Keys are strings with one character per byte. */
-class Writes {
-  readonly puts = new Set<string>();
-  /** The puts that keep the existing value or lease of their key. */
-  readonly keepers = new Set<string>();
-  readonly deletes = new DeletedRanges();
+/** The keys from `begin` up to but not including `end`. */
+interface KeyRange {
+  readonly begin: string;
+  readonly end: string;
+}
 
-  conflictWith(key: string): boolean {
-    return this.puts.has(key) || this.deletes.covers(key);
-  }
-
-  add(other: Writes): void {
-    for (const key of other.puts) this.puts.add(key);
-    for (const key of other.keepers) this.keepers.add(key);
-    this.deletes.addAll(other.deletes);
-  }
+/** What a list of operations may write. */
+interface Writes {
+  readonly deletes: KeyRange[];
+  /** The two branches of each nested transaction, the smaller one first. */
+  readonly nested: (readonly [Writes, Writes])[];
+  readonly puts: KeyRange[];
+  /** The number of puts and deletes. This and what follows include nested transactions. */
+  count: number;
+  /** The greatest key of a put that keeps its value or lease, or ''. */
+  lastKept: string;
+  /** The smallest start of a delete that is open at its end, or null. */
+  openFrom: string | null;
 }
 
 /**
- * Collects the writes of a list of operations. Returns null if a key is put twice, or both put and deleted. It follows etcd's rule as to
- * which writes of a nested transaction and of those around it are compared, and in which order. There is one additional rule: a put that
- * keeps the value of a key which the same transaction deletes makes every member of etcd panic, so it must not get into the log.
+ * Returns whether a key is put twice, or both put and deleted. It follows etcd's rule as to which writes of a nested transaction and of those
+ * around it are compared, and in which order. As in etcd, a delete that is open at its end ("\0") conflicts with nothing, and operations take
+ * effect in their order. There is one additional rule: a put that keeps the value of a key which such a delete covers makes every member of
+ * etcd panic, so it must not get into the log.
  */
-function writesOf(ops: readonly RequestOp[]): Writes | null {
-  const writes = new Writes();
+function hasConflict(ops: readonly RequestOp[]): boolean {
+  if (ops.length < 2 && ops[0]?.type !== 'txn') return false;
+  const putKeys: string[] = [];
+  const writes = writesOf(ops, putKeys);
+  return writes === null || overlaps(writes, new KeyCover(putKeys));
+}
+
+/** Also adds the keys of all puts to `putKeys`. Returns null if the additional rule is broken. */
+function writesOf(ops: readonly RequestOp[], putKeys: string[]): Writes | null {
+  const writes: Writes = { deletes: [], nested: [], puts: [], count: 0, lastKept: '', openFrom: null };
   for (const op of ops) {
-    if (op.type === 'deleteRange') writes.deletes.add(textOf(op.request.key), textOf(op.request.rangeEnd));
+    let lastKept = '';
+    let openFrom: string | null = null;
+    if (op.type === 'put') {
+      const key = keyString(op.request.key);
+      putKeys.push(key);
+      writes.puts.push({ begin: key, end: `${key}\0` });
+      if (op.request.ignoreValue || op.request.ignoreLease) lastKept = key;
+    } else if (op.type === 'deleteRange') {
+      const begin = keyString(op.request.key);
+      const end = keyString(op.request.rangeEnd);
+      writes.deletes.push({ begin, end: end === '' ? `${begin}\0` : end });
+      if (end === '\0') openFrom = begin;
+    } else if (op.type === 'txn') {
+      const success = writesOf(op.request.success, putKeys);
+      const failure = writesOf(op.request.failure, putKeys);
+      if (success === null || failure === null) return null;
+      writes.nested.push(success.count < failure.count ? [success, failure] : [failure, success]);
+      writes.count += success.count + failure.count;
+      lastKept = later(success.lastKept, failure.lastKept);
+      openFrom = earlier(success.openFrom, failure.openFrom);
+    }
+    if (lastKept !== '' && writes.openFrom !== null && lastKept >= writes.openFrom) return null;
+    if (openFrom !== null && writes.lastKept >= openFrom) return null;
+    writes.lastKept = later(writes.lastKept, lastKept);
+    writes.openFrom = earlier(writes.openFrom, openFrom);
   }
-  for (const op of ops) {
-    if (op.type !== 'txn') continue;
-    const success = writesOf(op.request.success);
-    const failure = writesOf(op.request.failure);
-    if (success === null || failure === null) return null;
-    // Only one of the branches runs, so they may conflict with each other.
-    if (isConflict(writes, success) || isConflict(writes, failure)) return null;
-    writes.add(success);
-    writes.add(failure);
-  }
-  for (const op of ops) {
-    if (op.type !== 'put') continue;
-    const key = textOf(op.request.key);
-    const keeps = op.request.ignoreValue || op.request.ignoreLease;
-    if (writes.conflictWith(key) || (keeps && writes.deletes.coversOpenly(key))) return null;
-    writes.puts.add(key);
-    if (keeps) writes.keepers.add(key);
-  }
+  writes.count += writes.puts.length + writes.deletes.length;
   return writes;
 }
 
-function isConflict(outer: Writes, inner: Writes): boolean {
-  for (const key of inner.puts) if (outer.conflictWith(key)) return true;
-  for (const key of inner.keepers) if (outer.deletes.coversOpenly(key)) return true;
-  for (const key of outer.keepers) if (inner.deletes.coversOpenly(key)) return true;
+function later(a: string, b: string): string {
+  return a > b ? a : b;
+}
+
+function earlier(a: string | null, b: string | null): string | null {
+  return a === null || (b !== null && b < a) ? b : a;
+}
+
+/** Adds writes to those that are `written`. Returns true as soon as a put meets an earlier write. */
+function overlaps({ deletes, nested, puts }: Writes, written: KeyCover): boolean {
+  for (const { begin, end } of deletes) written.add(begin, end);
+  for (const [smaller, larger] of nested) {
+    // Only one branch runs, so the two may conflict. The smaller is set aside: that happens to a write at most log n times, at any depth.
+    if (overlaps(smaller, written)) return true;
+    addAll(smaller, written, -1);
+    if (overlaps(larger, written)) return true;
+    addAll(smaller, written, 1);
+  }
+  for (const { begin, end } of puts) {
+    if (written.covers(begin)) return true;
+    written.add(begin, end);
+  }
   return false;
 }
 
-/**
- * The ranges of keys that are deleted. As in etcd, `covers` ignores a range that is open at its end ("\0"). Such a transaction is accepted,
- * and its operations take effect in their order.
- */
-class DeletedRanges {
-  #ranges: { begin: string; end: string }[] = [];
-  /** For each range, the greatest end up to it. Empty if ranges were added since it was computed. */
-  #ends: string[] = [];
-
-  /** The smallest start of an open range, or null. */
-  #openFrom: string | null = null;
-
-  add(begin: string, end: string): void {
-    if (end === '\0') this.#openFrom = this.#openFrom === null || begin < this.#openFrom ? begin : this.#openFrom;
-    this.#ranges.push({ begin, end: end === '' ? `${begin}\0` : end });
-    this.#ends = [];
-  }
-
-  addAll(other: DeletedRanges): void {
-    for (const range of other.#ranges) this.#ranges.push(range);
-    if (other.#openFrom !== null) this.add(other.#openFrom, '\0');
-    this.#ends = [];
-  }
-
-  coversOpenly(key: string): boolean {
-    return this.#openFrom !== null && key >= this.#openFrom;
-  }
-
-  covers(key: string): boolean {
-    if (this.#ranges.length === 0) return false;
-    if (this.#ends.length === 0) this.#sort();
-    let low = 0;
-    let high = this.#ranges.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#ranges[middle] as { begin: string }).begin <= key) low = middle + 1;
-      else high = middle;
-    }
-    return low > 0 && (this.#ends[low - 1] as string) > key;
-  }
-
-  #sort(): void {
-    this.#ranges.sort((a, b) => (a.begin < b.begin ? -1 : a.begin > b.begin ? 1 : 0));
-    let greatest = '';
-    this.#ends = this.#ranges.map(({ end }) => {
-      if (end > greatest) greatest = end;
-      return greatest;
-    });
-  }
-}
-
-function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+function addAll({ deletes, nested, puts, count }: Writes, written: KeyCover, times: number): void {
+  if (count === 0) return;
+  for (const { begin, end } of [...deletes, ...puts]) written.add(begin, end, times);
+  for (const branch of nested.flat()) addAll(branch, written, times);
 }

@@ -16,6 +16,9 @@ import type { RangeSource } from './range.ts';
 /** The branch that each transaction of a tree takes, in the order in which they are executed. */
 export type TxnPath = readonly boolean[];
 
+/** A step ends after the comparisons of so many nested transactions. */
+const txnsPerStep = 16;
+
 /** Decides all branches by the state before the transaction: comparisons of nested transactions do not see earlier writes. */
 export function* choosePath(source: RangeSource, request: TxnRequest): Work<TxnPath> {
   const path: boolean[] = [];
@@ -30,6 +33,7 @@ function* addToPath(source: RangeSource, request: TxnRequest, path: boolean[]): 
     if (!succeeds) break;
   }
   path.push(succeeds);
+  if (path.length % txnsPerStep === 0) yield;
   for (const op of succeeds ? request.success : request.failure) {
     if (op.type === 'txn') yield* addToPath(source, op.request, path);
   }

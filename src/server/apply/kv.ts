@@ -23,12 +23,13 @@ import {
 } from '../../proto/etcdserverpb-kv.ts';
 import { decodeKeyValue, type EncodedKeyValue } from '../../proto/mvccpb.ts';
 import { keyValueTag } from '../../proto/packed-field.ts';
-import { compareKeys, isOpenEnd } from '../mvcc/key-range.ts';
+import { isOpenEnd } from '../mvcc/key-range.ts';
 import type { KvStore } from '../mvcc/store.ts';
 import type { ReadMoment } from '../mvcc/store-types.ts';
 import type { WriteTxn } from '../mvcc/write-txn.ts';
 import { choosePath, type TxnPath } from './compare.ts';
 import { CountedReads } from './counted-reads.ts';
+import { KeyCover, keyString } from './key-cover.ts';
 import { packAll, readMany } from './long-range.ts';
 import { type RangeSource, readFew, revisionErrors } from './range.ts';
 
@@ -171,9 +172,10 @@ function refusalOf(
   leaseExists: LeaseExists,
   path: TxnPath,
 ): RpcError | null {
-  const deletes: DeleteRangeRequest[] = [];
-  for (const op of opsOnPath(request, path, { position: 0 })) {
-    if (op.type === 'deleteRange') deletes.push(op.request);
+  const ops = opsOnPath(request, path, { position: 0 }, []);
+  const deleted = keptKeys(ops);
+  for (const op of ops) {
+    if (op.type === 'deleteRange') deleted?.add(keyString(op.request.key), endOf(op.request));
     else if (op.type === 'range') {
       const { revision } = op.request;
       if (revision > store.revision) return rpcErrors.futureRevision;
@@ -182,7 +184,7 @@ function refusalOf(
       const { key, lease, ignoreValue, ignoreLease } = op.request;
       if (ignoreValue || ignoreLease) {
         // etcd panics on every member if the transaction itself has deleted the key before.
-        const isGone = readKey(store, key) === null || deletes.some((request) => covers(request, key));
+        const isGone = readKey(store, key) === null || deleted?.covers(keyString(key)) === true;
         if (isGone) return rpcErrors.keyNotFound;
       }
       if (lease !== 0n && !leaseExists(lease)) return rpcErrors.leaseNotFound;
@@ -191,17 +193,26 @@ function refusalOf(
   return null;
 }
 
-function covers(request: DeleteRangeRequest, key: Uint8Array): boolean {
-  const { key: begin, rangeEnd } = request;
-  if (rangeEnd.length === 0) return compareKeys(key, begin) === 0;
-  return compareKeys(key, begin) >= 0 && (isOpenEnd(rangeEnd) || compareKeys(key, rangeEnd) < 0);
+/** Returns the keys of the puts that keep their value or lease, or null if there are none. */
+function keptKeys(ops: readonly RequestOp[]): KeyCover | null {
+  const keys: string[] = [];
+  for (const op of ops)
+    if (op.type === 'put' && (op.request.ignoreValue || op.request.ignoreLease)) keys.push(keyString(op.request.key));
+  return keys.length === 0 ? null : new KeyCover(keys);
 }
 
-function* opsOnPath(request: TxnRequest, path: TxnPath, at: { position: number }): Generator<RequestOp> {
+function endOf({ key, rangeEnd }: DeleteRangeRequest): string | null {
+  if (rangeEnd.length === 0) return `${keyString(key)}\0`;
+  return isOpenEnd(rangeEnd) ? null : keyString(rangeEnd);
+}
+
+/** Appends the operations that will run to `ops`, and returns that. */
+function opsOnPath(request: TxnRequest, path: TxnPath, at: { position: number }, ops: RequestOp[]): RequestOp[] {
   for (const op of path[at.position++] ? request.success : request.failure) {
-    if (op.type === 'txn') yield* opsOnPath(op.request, path, at);
-    else yield op;
+    if (op.type === 'txn') opsOnPath(op.request, path, at, ops);
+    else ops.push(op);
   }
+  return ops;
 }
 
 interface TxnRun {

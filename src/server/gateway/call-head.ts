@@ -1,5 +1,6 @@
 /** Derives a call's metadata and deadline from the headers of an HTTP request, as grpc-gateway does. */
 import { err, ok, type Result } from '../../base/result.ts';
+import { shortened } from '../../base/shortened.ts';
 import { type RpcError, statusCode } from '../../grpc/status.ts';
 import { binaryValueFault, isBinaryValue, Metadata } from '../grpc/metadata.ts';
 import { unitMs } from '../grpc/timeout.ts';
@@ -24,7 +25,7 @@ export function callHead(headers: Metadata): Result<CallHead, RpcError> {
     if (key.endsWith('-bin')) {
       if (!isBinaryValue(value)) {
         const fault = `illegal base64 data at input byte ${binaryValueFault(value)}`;
-        return err(invalid(`invalid binary header ${canonical(name)}: ${fault}`));
+        return err(invalid(`invalid binary header ${canonical(shortened(name))}: ${fault}`));
       }
     } else if (!/^[\x20-\x7e]*$/.test(value)) continue;
     fields.push(key, value);

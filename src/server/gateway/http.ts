@@ -1,5 +1,5 @@
 /** The HTTP endpoints of the client port: health, version, metrics and the JSON gateway, with CORS for browsers. */
-import { ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import type { GrpcServer } from '../grpc/server.ts';
 import type { MemberApi } from '../member/api.ts';
 import { type AccessRules, corsHeaders, hostRefusal, refusedHost } from './access.ts';
@@ -61,23 +61,23 @@ export function answerClient(options: HttpOptions, exchange: Exchange): void {
     return;
   }
   const question = questionOf(exchange);
-  if (question === null) {
-    respond(exchange, malformed, cors);
+  if (!question.ok) {
+    respond(exchange, question.error, cors);
     return;
   }
   const { gateway } = options;
-  const { path, query } = question;
+  const { path, query } = question.value;
   const served = path === '/v3' && gateway !== null ? '/v3/' : cleanPath(path);
   if (path !== served) respond(exchange, redirectTo(served, query), cors);
   else if (path.startsWith('/v3/') && gateway !== null) answerGateway(gateway, exchange, path, cors);
-  else answerPage(options, question, (answer) => respond(exchange, answer, cors));
+  else answerPage(options, question.value, (answer) => respond(exchange, answer, cors));
 }
 
 /** Answers a request to a --listen-metrics-urls URL. It serves metrics and health to everyone. */
 export function answerMetrics(options: MonitoringOptions, exchange: Exchange): void {
   const question = questionOf(exchange);
-  if (question === null) respond(exchange, malformed, {});
-  else answerMonitoring(options, question, (answer) => respond(exchange, answer, {}));
+  if (question.ok) answerMonitoring(options, question.value, (answer) => respond(exchange, answer, {}));
+  else respond(exchange, question.error, {});
 }
 
 const malformed: HttpAnswer = {
@@ -86,14 +86,18 @@ const malformed: HttpAnswer = {
   body: '400 Bad Request',
 };
 
-function questionOf({ method, target }: Exchange): HttpQuestion | null {
+/** The longest path with its query. Splitting a megabyte of them would take a quarter of a second. */
+export const targetCharsMax = 64 * 1024;
+
+function questionOf({ method, target }: Exchange): Result<HttpQuestion, HttpAnswer> {
+  if (target.length > targetCharsMax) return err(errorAnswer(414, 'Request URI Too Long'));
   const mark = target.indexOf('?');
   try {
     // Old clients say /v3beta.
     const path = decodeURIComponent(mark < 0 ? target : target.slice(0, mark)).replace(/^\/v3beta\//, '/v3/');
-    return { method, path, query: new URLSearchParams(mark < 0 ? '' : target.slice(mark + 1)) };
+    return ok({ method, path, query: new URLSearchParams(mark < 0 ? '' : target.slice(mark + 1)) });
   } catch {
-    return null; // not a percent-encoding
+    return err(malformed); // not a percent-encoding
   }
 }
 

@@ -115,7 +115,7 @@ export class Requests {
     const next = this.#values.next();
     switch (next.type) {
       case 'value': {
-        const read = yield* readJson(this.#table, next.text);
+        const read = yield* readJson(this.#table, next.text, this.#server.elementsMax);
         return read.ok ? { type: 'request', message: read.value } : refused(statusCode.invalidArgument, read.error);
       }
       case 'malformed':

@@ -49,7 +49,7 @@ function authorizationOf(protocols: string, cookies: string): string | null {
 const lineEnd = Buffer.from('\n');
 
 /** So many bytes are read without a look at the clock. Every six of them may be a ping. */
-const bytesPerStep = 2048;
+const bytesPerStep = 1024;
 
 class WebSocketExchange implements Exchange, FrameSink {
   readonly method = 'POST';

@@ -8,6 +8,8 @@ import { MessageAssembler, prefixBytes, writePrefix } from '../../grpc/framing.t
 import { type RpcError, rpcErrors, statusCode } from '../../grpc/status.ts';
 import { frameFlag, frameHeaderBytes, frameType } from '../http2/frame.ts';
 import { ServerStream, type StreamConnection } from '../http2/stream.ts';
+import { decodeMessage } from './compression.ts';
+import { refuseCrowded } from './crowded-request.ts';
 import type { Deadline, DeadlineWheel, Expiring } from './deadline.ts';
 import type { Metadata } from './metadata.ts';
 import type { MethodCounters } from './method-table.ts';
@@ -41,6 +43,8 @@ export interface CallContext {
 /** What calls need from their server. */
 export interface CallServer {
   readonly maxRecvBytes: number;
+  /** The most elements of a request: see crowded-request.ts. */
+  readonly elementsMax: number;
   /** The sum of all message sizes in bytes, without prefixes. */
   receivedBytes: number;
   sentBytes: number;
@@ -181,6 +185,24 @@ export abstract class Call extends ServerStream implements CallContext, Caller, 
   protected failTooLarge(length: number): void {
     const message = `grpc: received message larger than max (${length} vs. ${this.server.maxRecvBytes})`;
     this.abort({ code: statusCode.resourceExhausted, message });
+  }
+
+  /** Returns a message as its handler gets it. Ends the call and returns null if it cannot be read. */
+  protected unpack(flags: number, message: Buffer): Buffer | null {
+    const { server, head } = this;
+    let request = message;
+    if (flags !== 0) {
+      const decoded = decodeMessage(flags, head.encoding, message, server.maxRecvBytes);
+      if (!decoded.ok) {
+        this.abort(decoded.error);
+        return null;
+      }
+      request = decoded.value;
+    }
+    const refusal = refuseCrowded(head.path, request, server.elementsMax);
+    if (refusal === null) return request;
+    this.abort(refusal);
+    return null;
   }
 
   protected failHeldTooMuch(): void {

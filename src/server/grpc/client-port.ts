@@ -55,6 +55,8 @@ export interface ClientPort {
   connectionCount(): number;
   /** Stops listening, tells HTTP/2 clients to go away, and closes idle connections. */
   goAway(): void;
+  /** Hands what HTTP/2 connections have written to their sockets now, instead of at the end of the turn. */
+  flush(): void;
   /**
    * Stops listening, tells HTTP/2 clients to go away, and resolves when all calls that end by themselves have ended. The others, such as
    * watches, go on until `close`.
@@ -172,6 +174,10 @@ class SniffingPort implements ClientPort {
 
   goAway(): void {
     void this.#goAway();
+  }
+
+  flush(): void {
+    for (const kind of this.#open.values()) if (kind instanceof Http2Connection) kind.output.endTurn();
   }
 
   drain(patience: Patience): Promise<void> {

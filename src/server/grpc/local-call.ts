@@ -6,6 +6,7 @@ import { type Caller, type CancelListener, joinListeners } from '../../base/call
 import { err, ok, type Result } from '../../base/result.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../grpc/status.ts';
 import type { CallContext, CallServer } from './call.ts';
+import { refuseCrowded } from './crowded-request.ts';
 import type { Deadline, Expiring } from './deadline.ts';
 import type { Metadata } from './metadata.ts';
 import type { MethodCounters } from './method-table.ts';
@@ -107,8 +108,10 @@ abstract class LocalCall implements CallContext, Caller, Expiring {
       this.abort({ code: statusCode.resourceExhausted, message: text });
       return false;
     }
-    this.server.receivedBytes += message.length;
-    return true;
+    const refusal = refuseCrowded(this.method, message, this.server.elementsMax);
+    if (refusal === null) this.server.receivedBytes += message.length;
+    else this.abort(refusal);
+    return refusal === null;
   }
 
   protected countSent(bytes: number): void {

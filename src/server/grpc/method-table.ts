@@ -1,4 +1,5 @@
 /** The methods of a server with their counters, from which the `grpc_server_*` metrics are derived. */
+import { shortened } from '../../base/shortened.ts';
 import { type RpcError, statusCode } from '../../grpc/status.ts';
 
 /** Times calls from their start to their end. */
@@ -92,5 +93,5 @@ function splitPath(path: string): { readonly service: string; readonly name: str
 }
 
 function unimplemented(message: string): RpcError {
-  return { code: statusCode.unimplemented, message };
+  return { code: statusCode.unimplemented, message: shortened(message) };
 }

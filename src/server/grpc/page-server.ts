@@ -21,6 +21,12 @@ export interface PageHandlers {
 
 /** Returns a server that gets its connections as 'connection' events. Node's module is a parameter, so that it can be loaded late. */
 export function createPageServer(http: typeof import('node:http'), handlers: PageHandlers): Server {
+  const lines = new WeakMap<Socket, RequestLine>();
+  const enter = (request: IncomingMessage, response: ServerResponse, handle: () => void): void => {
+    const line = lines.get(request.socket) ?? new RequestLine(request.socket);
+    lines.set(request.socket, line);
+    line.add(request, response, handle);
+  };
   const server = http.createServer(
     {
       // Go's server never closes an idle connection. If a connection is closed just when a client uses it, the request fails.
@@ -31,9 +37,16 @@ export function createPageServer(http: typeof import('node:http'), handlers: Pag
       // This is Go's limit. Node's default of 16 KiB is less than the cookies that browsers collect for localhost.
       maxHeaderSize: 1024 * 1024,
       IncomingMessage: webSocketAware(http),
+      requireHostHeader: false,
     },
-    inTurn((request, response) => handlers.request(request, response)),
+    (request, response) => {
+      const lacksHost = request.httpVersion === '1.1' && request.headers.host === undefined;
+      if (lacksHost) enter(request, response, () => response.writeHead(400, { Connection: 'close' }).end());
+      else enter(request, response, () => handlers.request(request, response));
+    },
   );
+  // Node would refuse these and those without a host by itself, and any number of them in one turn.
+  server.on('checkExpectation', (request, response) => enter(request, response, () => response.writeHead(417).end()));
   // Otherwise Node closes a connection as soon as the client has closed its side, without the answers that are still due.
   Object.assign(server, { httpAllowHalfOpen: true });
   const { upgrade } = handlers;
@@ -49,37 +62,25 @@ export function createPageServer(http: typeof import('node:http'), handlers: Pag
   return server;
 }
 
-/** Handles the requests of each connection one after the other. */
-function inTurn(handle: PageHandlers['request']): PageHandlers['request'] {
-  const lines = new WeakMap<Socket, RequestLine>();
-  return (request, response) => {
-    const line = lines.get(request.socket) ?? new RequestLine(request.socket, handle);
-    lines.set(request.socket, line);
-    line.add(request, response);
-  };
-}
-
 /**
- * The requests of one connection. A client may send the next one before it has the answer (RFC 9112 §9.3.2), and Node would handle both at
+ * Handles the requests of a connection one after the other. A client may send the next one before it has the answer (RFC 9112 §9.3.2), and Node would handle both at
  * once, so that a read could miss the write before it.
  */
 class RequestLine {
   readonly #socket: Socket;
-  readonly #handle: PageHandlers['request'];
   readonly #share = new TurnShare(systemClock);
   #last: ServerResponse | null = null;
   #held = 0;
   /** Whether a body has used up the share of this turn. Each of its bytes may be a chunk. */
   #isResting = false;
 
-  constructor(socket: Socket, handle: PageHandlers['request']) {
+  constructor(socket: Socket) {
     this.#socket = socket;
-    this.#handle = handle;
     // Node reads on after each request, whoever has paused the socket.
     socket.on('resume', () => this.#pauseIfBusy());
   }
 
-  add(request: IncomingMessage, response: ServerResponse): void {
+  add(request: IncomingMessage, response: ServerResponse, handle: () => void): void {
     const last = this.#last;
     this.#last = response;
     response.once('close', () => {
@@ -88,7 +89,7 @@ class RequestLine {
       if (this.#socket.readableEnded) this.#socket.destroySoon();
     });
     if (last === null) {
-      this.#begin(request, response);
+      this.#begin(request, handle);
       return;
     }
     this.#held++;
@@ -97,14 +98,14 @@ class RequestLine {
     last.once('close', () =>
       setImmediate(() => {
         if (this.#held-- === heldMax) this.#socket.resume();
-        if (!this.#socket.destroyed) this.#begin(request, response);
+        if (!this.#socket.destroyed) this.#begin(request, handle);
       }),
     );
   }
 
-  #begin(request: IncomingMessage, response: ServerResponse): void {
+  #begin(request: IncomingMessage, handle: () => void): void {
     if (request.headers['transfer-encoding'] !== undefined) request.on('data', () => this.#restIfSpent());
-    this.#handle(request, response);
+    handle();
   }
 
   #restIfSpent(): void {

@@ -7,6 +7,7 @@ import type { HeaderList } from '../http2/hpack-decoder.ts';
 import type { ServerStream, StreamConnection } from '../http2/stream.ts';
 import { TurnShare } from '../http2/turn-share.ts';
 import type { CallServer } from './call.ts';
+import { defaultElementsMax } from './crowded-request.ts';
 import { Deadline, DeadlineWheel, type Expiring, tickMs } from './deadline.ts';
 import { type Method, MethodTable, type StreamTraits } from './method-table.ts';
 import { RefusedCall } from './refused-call.ts';
@@ -29,6 +30,7 @@ export interface GrpcServerOptions {
 /** Options that differ from etcd's defaults. */
 export interface GrpcServerChoices {
   readonly maxRecvBytes?: number;
+  readonly elementsMax?: number;
   readonly connection?: Partial<ConnectionOptions>;
   readonly clock?: Clock;
 }
@@ -42,6 +44,7 @@ const serverGone: RpcError = { code: statusCode.unavailable, message: 'error rea
 export class GrpcServer implements CallServer {
   readonly options: GrpcServerOptions;
   readonly maxRecvBytes: number;
+  readonly elementsMax: number;
   readonly deadlines: DeadlineWheel;
   receivedBytes = 0;
   sentBytes = 0;
@@ -58,6 +61,7 @@ export class GrpcServer implements CallServer {
     const { maxRecvBytes = defaultMaxRecvBytes, connection = {}, clock = systemClock } = options;
     this.options = { maxRecvBytes, connection: { ...defaultConnectionOptions, ...connection }, clock };
     this.maxRecvBytes = maxRecvBytes;
+    this.elementsMax = options.elementsMax ?? defaultElementsMax;
     this.deadlines = new DeadlineWheel(clock.monotonicMs());
     this.gatewayShare = new TurnShare(clock);
   }

@@ -4,7 +4,6 @@ import { declaredLength, prefixBytes } from '../../grpc/framing.ts';
 import { type RpcError, statusCode } from '../../grpc/status.ts';
 import type { StreamConnection } from '../http2/stream.ts';
 import { Call, type CallContext, type CallServer, heldBytesMax } from './call.ts';
-import { decodeMessage } from './compression.ts';
 import type { MethodCounters } from './method-table.ts';
 import type { RequestHead } from './request-head.ts';
 import { okTrailers, trailersOnly } from './response.ts';
@@ -212,15 +211,8 @@ export class StreamServerCall extends Call implements StreamCall {
   }
 
   #take(flags: number, message: Buffer): void {
-    let request = message;
-    if (flags !== 0) {
-      const decoded = decodeMessage(flags, this.head.encoding, message, this.server.maxRecvBytes);
-      if (!decoded.ok) {
-        this.abort(decoded.error);
-        return;
-      }
-      request = decoded.value;
-    }
+    const request = this.unpack(flags, message);
+    if (request === null) return;
     this.counters.messagesReceived++;
     this.server.receivedBytes += request.length;
     this.#messageCallback(request);

@@ -5,7 +5,6 @@ import { declaredLength, prefixBytes } from '../../grpc/framing.ts';
 import { type RpcError, statusCode } from '../../grpc/status.ts';
 import type { StreamConnection } from '../http2/stream.ts';
 import { Call, type CallContext, type CallServer, heldBytesMax } from './call.ts';
-import { decodeMessage } from './compression.ts';
 import type { MethodCounters } from './method-table.ts';
 import type { RequestHead } from './request-head.ts';
 
@@ -103,15 +102,8 @@ export class UnaryServerCall extends Call implements UnaryCall {
 
   #take(flags: number, message: Buffer): void {
     this.#taken = true;
-    let request = message;
-    if (flags !== 0) {
-      const decoded = decodeMessage(flags, this.head.encoding, message, this.server.maxRecvBytes);
-      if (!decoded.ok) {
-        this.fail(decoded.error);
-        return;
-      }
-      request = decoded.value;
-    }
+    const request = this.unpack(flags, message);
+    if (request === null) return;
     this.server.receivedBytes += request.length;
     if (this.connection.sendQueue.congested) {
       this.#parked = Buffer.from(request);

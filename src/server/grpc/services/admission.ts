@@ -22,6 +22,9 @@ const invalidClientVersion: RpcError = {
 /** The most client versions that are counted separately. Clients may send any text, and a counter is never forgotten. */
 const versionsMax = 1000;
 
+/** The longest version that is counted separately. Each is printed in every answer to /metrics. */
+const versionCharsMax = 128;
+
 /** Stands for all further versions. */
 const otherVersion = 'other';
 
@@ -67,7 +70,7 @@ export class Admission {
     if (last?.metadata !== metadata) {
       const version = metadata.get('client-api-version') ?? 'unknown';
       if (!isUtf8(Buffer.from(version, 'latin1'))) return false;
-      if (this.#versions.size < versionsMax) this.#versions.add(version);
+      if (this.#versions.size < versionsMax && version.length <= versionCharsMax) this.#versions.add(version);
       last = { metadata, counter: this.#counters(type, this.#versions.has(version) ? version : otherVersion) };
       this.#last.set(type, last);
     }

@@ -22,6 +22,9 @@ import { ResponseHeaders } from './headers.ts';
 import type { MethodRegistry } from './registry.ts';
 import { always, unary } from './unary.ts';
 
+/** The most characters of all peer URLs of a member. They are parsed and sorted before anybody asks who the caller is. */
+const urlCharsMax = 8192;
+
 export function registerCluster(server: MethodRegistry, member: MemberApi, admission = new Admission(member)): void {
   const headers = new ResponseHeaders(member);
   const { rights } = admission;
@@ -60,7 +63,9 @@ export function registerCluster(server: MethodRegistry, member: MemberApi, admis
   // A member without a leader cannot catch up. It answers at once that the cluster is unhealthy.
   const hasLeader = (): boolean => member.leaderId() !== 0n;
   const refuseUrls = (call: UnaryCall, { peerUrls }: { readonly peerUrls: readonly string[] }): RpcError | null =>
-    parsePeerUrls(peerUrls).ok ? rights.refuseAllButRoot(call) : rpcErrors.memberBadUrls;
+    peerUrls.join().length <= urlCharsMax && parsePeerUrls(peerUrls).ok
+      ? rights.refuseAllButRoot(call)
+      : rpcErrors.memberBadUrls;
   server.addUnary(
     '/etcdserverpb.Cluster/MemberAdd',
     unary(admission, {

@@ -6,6 +6,7 @@
 import { invariant } from '../../../base/assert.ts';
 import type { Caller } from '../../../base/caller.ts';
 import { err, type Result } from '../../../base/result.ts';
+import { shortened } from '../../../base/shortened.ts';
 import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
 import { type AuthenticateRequest, internalAuthenticateRequest } from '../../../proto/etcdserverpb-auth.ts';
 import { internalField } from '../../../proto/raft-internal.ts';
@@ -42,7 +43,7 @@ export async function logIn(
     if (!isEnabled) return err(rpcErrors.authNotEnabled);
     const refusal = await refuse(member.auth, passwords, name, password, caller);
     if (refusal !== null) {
-      if (refusal !== rpcErrors.canceled) invalidLogin(name, refusal.message);
+      if (refusal !== rpcErrors.canceled) invalidLogin(shortened(name), refusal.message);
       return err(refusal);
     }
     const request = internalAuthenticateRequest.encode({ name, password: '', simpleToken: member.tokens.newPrefix() });
