@@ -1,4 +1,5 @@
 /** Cuts a stream of bytes into JSON values. As in Go's encoding/json, a value ends with its last bracket, whatever follows it. */
+import type { Work } from '../base/work.ts';
 import { isSpace, JsonSyntax } from './json-syntax.ts';
 
 declare const checked: unique symbol;
@@ -17,6 +18,7 @@ export type NextValue =
   | { readonly type: 'malformed'; readonly error: string };
 
 const bufferBytesMin = 1024;
+const bytesPerStep = 4096;
 
 export class JsonValues {
   readonly #bytesMax: number;
@@ -59,19 +61,22 @@ export class JsonValues {
   }
 
   /** Returns the next value. It must not be called again after an error. */
-  next(): NextValue {
-    if (this.#position === this.#start) this.#skipSpace();
+  *next(): Work<NextValue> {
     const syntax = this.#syntax;
-    const start = this.#start;
-    const end = this.#end;
-    const valueEnd = syntax.check(this.#buffer, this.#position, end);
-    if (syntax.error !== null) return { type: 'malformed', error: syntax.error };
-    this.#position = end;
-    if (valueEnd >= 0) return this.#take(valueEnd);
-    if (end - start > this.#bytesMax) return { type: 'tooLarge' };
+    for (;;) {
+      const stepEnd = Math.min(this.#end, this.#position + bytesPerStep);
+      if (this.#position === this.#start) this.#skipSpace(stepEnd);
+      const valueEnd = syntax.check(this.#buffer, this.#position, stepEnd);
+      if (syntax.error !== null) return { type: 'malformed', error: syntax.error };
+      if (valueEnd >= 0) return this.#take(valueEnd);
+      this.#position = stepEnd;
+      if (stepEnd - this.#start > this.#bytesMax) return { type: 'tooLarge' };
+      if (stepEnd === this.#end) break;
+      yield;
+    }
     if (!this.#isFinished) return { type: 'incomplete' };
-    if (start === end) return { type: 'end' };
-    return syntax.endsHere() ? this.#take(end) : { type: 'malformed', error: 'unexpected EOF' };
+    if (this.#start === this.#end) return { type: 'end' };
+    return syntax.endsHere() ? this.#take(this.#end) : { type: 'malformed', error: 'unexpected EOF' };
   }
 
   #take(valueEnd: number): NextValue {
@@ -83,8 +88,8 @@ export class JsonValues {
     return { type: 'value', text: text as Uint8Array as JsonText }; // the syntax was checked
   }
 
-  #skipSpace(): void {
-    while (this.#start < this.#end && isSpace(this.#buffer[this.#start] as number)) this.#start++;
+  #skipSpace(end: number): void {
+    while (this.#start < end && isSpace(this.#buffer[this.#start] as number)) this.#start++;
     this.#position = this.#start;
   }
 }

@@ -62,7 +62,7 @@ describe(`decoders, seed ${seed}, ${seconds} s each`, { timeout: (seconds + 60) 
       fc.property(json, chunkBytes, table, (bytes, length, message) => {
         const values = new JsonValues(1000);
         for (let from = 0; ; ) {
-          const next = values.next();
+          const next = finish(values.next());
           if (next.type === 'value') {
             const read = finish(readJson(message, next.text));
             if (read.ok) JSON.parse(printEncoded(message, read.value));

@@ -1,8 +1,10 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { err, ok } from '../../src/base/result.ts';
 import { finish } from '../../src/base/work.ts';
-import { type TxnRequestMessage, txnRequest } from '../../src/proto/etcdserverpb-kv-tables.ts';
+import { authUserGetRequest } from '../../src/proto/etcdserverpb-auth.ts';
+import { putRequest, type TxnRequestMessage, txnRequest } from '../../src/proto/etcdserverpb-kv-tables.ts';
 import { messageDepthMax, readJson } from '../../src/proto/json.ts';
 import { JsonPrinter, printEncoded, printJson, quoteForHtml } from '../../src/proto/json-printer.ts';
 import { type JsonText, JsonValues } from '../../src/proto/json-values.ts';
@@ -37,7 +39,7 @@ function valuesOf(input: Uint8Array, chunkBytes: number, limit = bytesMax): (Jso
   const values: (JsonText | string)[] = [];
   let from = 0;
   for (;;) {
-    const next = stream.next();
+    const next = finish(stream.next());
     if (next.type === 'value') values.push(Buffer.from(next.text) as Uint8Array as JsonText);
     else if (next.type === 'end') return values;
     else if (next.type !== 'incomplete') return [...values, next.type === 'malformed' ? next.error : next.type];
@@ -167,6 +169,34 @@ describe('nested transactions', () => {
     const refusal = { ok: false, error: 'etcdserver: too many operations in txn request' };
     expect(finish(readJson(txnRequest, only(nestedTxn(messageDepthMax / 2))))).toEqual(refusal);
     expect(finish(readJson(txnRequest, only(nestedTxn(3300))))).toEqual(refusal);
+  });
+});
+
+describe('a long text', () => {
+  const read = (table: AnyMessageCodec, json: string) => finish(readJson(table, only(json)));
+
+  it('is read alike wherever a step ends', () => {
+    for (let length = 4060; length < 4100; length++) {
+      const json = `{"name":"${'a'.repeat(length)}é\\ud83d\\ude00😀\\n\\\\\\u00e9"}`;
+      expect(read(authUserGetRequest, json)).toEqual(ok(authUserGetRequest.encode(JSON.parse(json))));
+    }
+    for (let length = 12_280; length < 12_295; length++) {
+      const value = Buffer.alloc(length, length);
+      const json = JSON.stringify({ value: `\r\n\r\n${value.toString('base64')}` });
+      expect(read(putRequest, json)).toEqual(ok(putRequest.encode(putRequest.create({ value }))));
+    }
+  });
+
+  it('has its errors at their lines and columns, and shows only the start of a token', () => {
+    const text = `proto: (line 9001:9007): invalid value for bytes field key: "${'!'.repeat(65_535)}...`;
+    const json = `{${'\n'.repeat(9000)}${' '.repeat(9000)}"key":"${'!'.repeat(70_000)}"}`;
+    expect(read(putRequest, json)).toEqual(err(text));
+  });
+
+  it('is refused as soon as it has too many operations', () => {
+    const json = only('{"compare":[{}],"success":[{},{"request_txn":{"failure":[{}]}}]}');
+    expect(finish(readJson(txnRequest, json, 4)).ok).toBe(true);
+    expect(finish(readJson(txnRequest, json, 3))).toEqual(err('etcdserver: too many operations in txn request'));
   });
 });
 

@@ -112,7 +112,7 @@ export class Requests {
   *#next(): Work<NextRequest | null> {
     if (this.#server.heldBytes > heldBytesMax)
       return refused(statusCode.resourceExhausted, `unfinished requests take more than ${heldBytesMax} bytes`);
-    const next = this.#values.next();
+    const next = yield* this.#values.next();
     switch (next.type) {
       case 'value': {
         const read = yield* readJson(this.#table, next.text, this.#server.elementsMax);

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { createServer, request, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { answerClient, answerMetrics, type HttpOptions } from '../../../src/server/gateway/http.ts';
+import { answerClient, answerMetrics, type HttpOptions, targetCharsMax } from '../../../src/server/gateway/http.ts';
 import { http1Pages } from '../../../src/server/gateway/http1-exchange.ts';
 import { GrpcServer } from '../../../src/server/grpc/server.ts';
 import { silentLogger } from '../../../src/sim/world/silent-logger.ts';
@@ -64,6 +64,15 @@ function ask(path: string, method = 'GET', headers: Readonly<Record<string, stri
     call.end();
   });
 }
+
+it('refuses a path and query above the limit', () => {
+  const statuses = [targetCharsMax, targetCharsMax + 1].map((length) => {
+    const exchange = Object.assign(new MemoryExchange({}, 'GET'), { target: '/livez?'.padEnd(length, 'a&') });
+    answerClient(options('healthy'), exchange);
+    return exchange.status;
+  });
+  expect(statuses).toEqual([200, 414]);
+});
 
 /** Sorts the checks of /readyz, which etcd lists in random order. */
 function sortedLines(body: string): string[] {

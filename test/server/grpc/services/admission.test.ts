@@ -44,6 +44,17 @@ describe('admission', () => {
     expect(2 * labels.size).toBeLessThan(childrenMax);
   });
 
+  it('keeps no long version, because /metrics would print it for ever', () => {
+    const versions: string[] = [];
+    const admission = new Admission(new FakeMember(), (_type, version) => {
+      versions.push(version);
+      return { inc: () => {} };
+    });
+    for (const length of [128, 129])
+      admission.refuse('unary', callWith('client-api-version', '3'.repeat(length)), false);
+    expect(versions).toEqual(['3'.repeat(128), 'other']);
+  });
+
   it('refuses a client version that is no text', () => {
     const admission = new Admission(new FakeMember());
     expect(admission.refuse('unary', callWith('client-api-version', '\xff'), false)).toEqual({
