@@ -47,7 +47,7 @@ export function parsePeerUrls(texts: readonly string[]): Result<readonly string[
 function parsePeerUrl(text: string): Result<string, string> {
   const malformed = goUrlProblem(text);
   if (malformed !== null) return err(`parse ${goQuote(text)}: ${malformed}`);
-  const parts = /^([a-zA-Z][a-zA-Z0-9+.-]*):(?:\/\/([^/?#]*))?([^?#]*)(.*)$/.exec(text);
+  const parts = /^([a-zA-Z][a-zA-Z0-9+.-]*):(?:\/\/([^/?#]*))?([^?#]*)/.exec(text);
   const scheme = parts?.[1]?.toLowerCase() ?? '';
   const host = (parts?.[2] ?? '').replace(/^.*@/, '');
   switch (scheme) {

@@ -14,6 +14,9 @@ import type { JwtSigner } from './jwt-method.ts';
 /** Above this many, the token that was verified first is forgotten. It is verified again when it is used. */
 const verifiedMax = 10_000;
 
+/** A token with a longer header is not valid. The header is parsed before the signature is checked, so anybody can write it. */
+const headerCharsMax = 16 * 1024;
+
 const verifyOnly: RpcError = {
   code: statusCode.unknown,
   message: 'auth: token signing attempted with verify-only key',
@@ -72,8 +75,9 @@ export class JwtTokens implements TokenProvider {
   forgetAll(): void {}
 
   #verify(token: string): Claims | null {
-    const [header = '', payload = '', signature = '', ...rest] = token.split('.');
-    if (rest.length > 0 || decode(header)?.['alg'] !== this.#signer.method.name) return null;
+    const [header = '', payload = '', signature = '', ...rest] = token.split('.', 4);
+    if (rest.length > 0 || header.length > headerCharsMax) return null;
+    if (decode(header)?.['alg'] !== this.#signer.method.name) return null;
     if (!this.#signer.verify(`${header}.${payload}`, Buffer.from(signature, 'base64url'))) return null;
     const claims = claimsOf(decode(payload));
     if (claims === null) return null;

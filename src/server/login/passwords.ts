@@ -57,7 +57,7 @@ export class Passwords {
 
   /** Resolves to the hash that etcd stores for a password. */
   async hash(password: string): Promise<Result<string, RpcError>> {
-    if (bytesOfText(password).length > passwordBytesMax) return err(tooLong);
+    if (bytesOfText(password.slice(0, passwordBytesMax + 1)).length > passwordBytesMax) return err(tooLong);
     const answer = await this.#ask({ type: 'hash', password, cost: this.#cost, salt: randomBytes(saltBytes) });
     return answer.ok ? ok(String(answer.value)) : answer;
   }

@@ -1,4 +1,4 @@
-import { generateKeyPairSync, type KeyObject } from 'node:crypto';
+import { createHmac, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -82,6 +82,17 @@ describe('signed tokens', () => {
     expect(tokens.find(`${token}.x`)).toBeNull();
     time.ms += 30_000;
     expect(tokens.find(token)).toBeNull();
+  });
+
+  it('have a header of at most 16 KiB', () => {
+    const tokens = open(`sign-method=HS256,priv-key=${secret}`);
+    const withHeader = (bytes: number) => {
+      const parts = ['{"alg":"HS256"}'.padEnd(bytes), '{"revision":7,"username":"ann"}'];
+      const text = parts.map((part) => Buffer.from(part).toString('base64url')).join('.');
+      return `${text}.${createHmac('sha256', readFileSync(secret)).update(text).digest('base64url')}`;
+    };
+    expect(tokens.find(withHeader(12_288))?.username).toBe('ann');
+    expect(tokens.find(withHeader(12_289))).toBeNull();
   });
 
   it('count only with the method of this member', () => {
