@@ -159,7 +159,10 @@ async function open(config: EtcdConfig, logger: Logger, opened: Opened): Promise
   };
   return ok({
     ready: serving,
-    ended,
+    ended: ended.then((reason) => {
+      if (reason.type === 'failed') clients?.abandon();
+      return reason;
+    }),
     stop: () => {
       stopping ??= stop();
       return stopping;
