@@ -34,6 +34,7 @@ func main() {
 	defer client.Close()
 	first := keys(client)
 	watches(client, first)
+	large(client)
 	leases(client)
 	locksAndElections(client)
 	wrappers(client)
@@ -148,6 +149,28 @@ func watches(client *v3.Client, first int64) {
 	tell("watch what is compacted", take(one.Watch(ctx, "kv/a", v3.WithRev(first)), 1))
 	_, err := one.Get(ctx, "kv/a", v3.WithRev(first))
 	tell("read what is compacted", err)
+}
+
+// large writes large values, and then enough small ones for a long replay.
+func large(client *v3.Client) {
+	sizes := append([]int{30_000, 300_000, 1_000_000}, slices.Repeat([]int{300}, 150)...)
+	start := must(client.Put(ctx, "bulk", "")).Header.Revision + 1
+	for i, size := range sizes {
+		must(client.Put(ctx, fmt.Sprint("bulk/", i), strings.Repeat("x", size)))
+	}
+	tell("a large value", len(must(client.Get(ctx, "bulk/2")).Kvs[0].Value))
+	watching, stop := context.WithCancel(ctx)
+	defer stop()
+	var seen []int
+	for response := range client.Watch(watching, "bulk/", v3.WithPrefix(), v3.WithRev(start)) {
+		for _, event := range response.Events {
+			seen = append(seen, len(event.Kv.Value))
+		}
+		if len(seen) >= len(sizes) {
+			break
+		}
+	}
+	tell("a long replay", slices.Equal(seen, sizes))
 }
 
 func leases(client *v3.Client) {

@@ -35,6 +35,7 @@ class UseJetcd {
   public static void main(String[] args) throws Exception {
     long first = keys();
     watches(first);
+    large();
     leases();
     locksAndElections();
     users();
@@ -156,6 +157,23 @@ class UseJetcd {
       var compacted = new Seen();
       one.getWatchClient().watch(bytes("kv/a"), WatchOption.builder().withRevision(first).build(), compacted);
       tell("watch what is compacted", compacted.next(1));
+    }
+  }
+
+  /** Writes large values, and then enough small ones for a long replay. */
+  static void large() throws Exception {
+    var kv = CLIENT.getKVClient();
+    int[] largeSizes = {30_000, 300_000, 1_000_000};
+    int count = 153;
+    long start = get(kv.put(bytes("bulk"), bytes(""))).getHeader().getRevision() + 1;
+    for (int i = 0; i < count; i++) {
+      get(kv.put(bytes("bulk/" + i), bytes("x".repeat(i < largeSizes.length ? largeSizes[i] : 300))));
+    }
+    tell("a large value", get(kv.get(bytes("bulk/2"))).getKvs().get(0).getValue().size());
+    var seen = new Seen();
+    var past = WatchOption.builder().isPrefix(true).withRevision(start).build();
+    try (var watcher = CLIENT.getWatchClient().watch(bytes("bulk/"), past, seen)) {
+      tell("a long replay", seen.next(count).toString().length());
     }
   }
 

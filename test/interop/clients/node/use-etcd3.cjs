@@ -59,6 +59,22 @@ async function keys() {
   return first;
 }
 
+/** Writes large values, and then enough small ones for a long replay. */
+async function large() {
+  const values = [30_000, 300_000, 1_000_000, ...Array(100).fill(300)].map((size) => 'x'.repeat(size));
+  const revisions = [];
+  for (const [i, value] of values.entries())
+    revisions.push((await client.put(`bulk/${i}`).value(value)).header.revision);
+  tell('a large value', (await client.get('bulk/2')).length);
+  const replay = client.watch().prefix('bulk/').startRevision(revisions[0]).watcher();
+  const events = await collect(replay)(values.length);
+  tell(
+    'a long replay',
+    events.every(([, key, value], i) => key === `bulk/${i}` && value === values[i]),
+  );
+  await replay.cancel();
+}
+
 async function watches(first) {
   const past = client.watch().prefix('kv/').withPreviousKV().startRevision(`${first}`).watcher();
   tell('watch from the past', await collect(past)(9));
@@ -171,6 +187,7 @@ async function loss() {
 
 async function main() {
   await watches(await keys());
+  await large();
   await leases();
   await locksAndElections();
   await users();

@@ -9,6 +9,9 @@ endpoints = [(host, int(port)) for host, port in (one.split(":") for one in os.e
 # Written while the leader is lost. Each key is created once.
 written = [f"loss/{i:02}" for i in range(40)]
 
+# Large values, and then enough small ones for a replay of more than 32 KiB. Each is written on its own.
+bulk = [(f"bulk/{i:03}", "x" * size) for i, size in enumerate([30_000, 300_000, 1_000_000] + [300] * 100)]
+
 # A write that was on its way to the lost leader is answered after 7 s. The programs give up earlier.
 lost_after_seconds = 2
 
@@ -25,6 +28,11 @@ def plain(value):
     if isinstance(value, (list, tuple)):
         return "[" + ", ".join(plain(one) for one in value) + "]"
     return str(value)
+
+
+def tell_bulk(what, events):
+    """Tells whether events, each a list of its type, key and value, are those of `bulk`."""
+    tell(what, [len(events), [(plain(key), plain(value)) for _, key, value, *_ in events] == bulk])
 
 
 def tell_error(what, call):

@@ -3,7 +3,7 @@ import asyncio
 
 import aetcd
 from aetcd import rpc
-from story import endpoints, error_text, field, lost_after_seconds, message, note, order, tell, written
+from story import bulk, endpoints, error_text, field, lost_after_seconds, message, note, order, tell, tell_bulk, written
 
 
 async def connect(**login):
@@ -48,6 +48,14 @@ async def keys(client):
     tell("transaction", [done, answers[1][0][0], len(answers)])
     await tell_error("no key", client.put(b"", b"x"))
     return first
+
+
+async def large(client):
+    start = [(await client.put(key.encode(), value.encode())).header.revision for key, value in bulk][0]
+    tell("a large value", len((await client.get(b"bulk/002")).value))
+    replay = await client.watch_prefix(b"bulk/", start_revision=start)
+    tell_bulk("a long replay", await take(replay, len(bulk)))
+    await replay.cancel()
 
 
 async def watches(client, first):
@@ -152,6 +160,7 @@ async def loss(client):
 async def main():
     client = await connect()
     await watches(client, await keys(client))
+    await large(client)
     await leases_and_locks(client)
     await elections(client)
     await users(client)

@@ -7,12 +7,14 @@ import etcd3
 from etcd3 import etcdrpc
 from etcd3.events import PutEvent
 from story import (
+    bulk,
     endpoints,
     field,
     lost_after_seconds,
     message,
     retry,
     tell,
+    tell_bulk,
     tell_error,
     write_while_the_leader_is_lost,
     written,
@@ -75,6 +77,13 @@ tell("watch once", client.watch_once("kv/once", timeout=10).value)
 client.compact(first + 2, physical=True)
 compacted, cancel = client.watch("kv/a", start_revision=first)
 tell_error("watch what is compacted", lambda: next(compacted))
+cancel()
+
+# Large values and long replays
+start = [client.put(key, value).header.revision for key, value in bulk][0]
+tell("a large value", len(client.get("bulk/002")[0]))
+replay, cancel = client.watch_prefix("bulk/", start_revision=start)
+tell_bulk("a long replay", take(replay, len(bulk)))
 cancel()
 
 # Leases

@@ -5,7 +5,7 @@ import warnings
 
 import etcd3
 from etcd3.models import RangeRequestSortOrder, authpbPermissionType
-from story import endpoints, lost_after_seconds, retry, tell, tell_error, write_while_the_leader_is_lost, written
+from story import bulk, endpoints, lost_after_seconds, retry, tell, tell_error, write_while_the_leader_is_lost, written
 
 warnings.simplefilter("ignore")
 
@@ -63,6 +63,13 @@ try:
     take(client.Watcher(key="kv/a", start_revision=first), 1)
 except etcd3.errors.Etcd3WatchCanceled as error:
     tell("watch what is compacted", error.args[1].compact_revision - first)
+
+# Large values and long replays
+revisions = [client.put(key, value).header.revision for key, value in bulk]
+tell("a large value", len(client.range("bulk/002").kvs[0].value))
+# The package cannot read what follows a response of more than 64 KiB, so this replays only the small values.
+replay = take(client.Watcher(key="bulk/", prefix=True, start_revision=revisions[3]), len(bulk) - 3)
+tell("a long replay", [(key.decode(), value.decode()) for _, key, value, _ in replay] == bulk[3:])
 
 # Leases
 with client.Lease(ttl=60) as lease:

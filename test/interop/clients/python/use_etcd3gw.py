@@ -4,7 +4,7 @@ import threading
 from base64 import b64decode, b64encode
 
 import etcd3gw
-from story import endpoints, lost_after_seconds, tell, tell_error, write_while_the_leader_is_lost, written
+from story import bulk, endpoints, lost_after_seconds, tell, tell_bulk, tell_error, write_while_the_leader_is_lost, written
 
 
 def connect(name=None, password=None):
@@ -77,6 +77,18 @@ tell("watch deletions", take(deletes, 1))
 cancel()
 threading.Timer(0.1, lambda: client.put("kv/once", "now")).start()
 tell("watch once", take([client.watch_once("kv/once", timeout=10)], 1))
+
+# Large values and long replays
+start = int(post("/kv/put", key=base64("bulk"))["header"]["revision"]) + 1
+live, cancel_live = client.watch_prefix("bulk/", start_revision=start)
+for key, value in bulk:
+    client.put(key, value)
+tell("a large value", len(client.get("bulk/002")[0]))
+tell_bulk("watch large values", take(live, len(bulk)))
+cancel_live()
+replay, cancel = client.watch_prefix("bulk/", start_revision=start)
+tell_bulk("a long replay", take(replay, len(bulk)))
+cancel()
 
 # Leases
 lease = client.lease(60)

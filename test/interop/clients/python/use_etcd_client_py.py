@@ -2,7 +2,7 @@
 import asyncio
 
 from etcd_client import Client, ClientError, Compare, CompareOp, CondVar, ConnectOptions, EtcdLockOption, Txn, TxnOp
-from story import endpoints, error_text, lost_after_seconds, note, order, tell, written
+from story import bulk, endpoints, error_text, lost_after_seconds, note, order, tell, tell_bulk, written
 
 host, port = endpoints[0]
 client = Client([f"http://{host}:{port}"])
@@ -45,6 +45,14 @@ async def watched(etcd, watch, changes):
     for change in changes:
         await change()
     return await seeing
+
+
+async def large(etcd):
+    """The package cannot watch from the past."""
+    puts = [lambda key=key, value=value: etcd.put(key.encode(), value.encode()) for key, value in bulk]
+    events = await watched(etcd, lambda ready: etcd.watch_prefix(b"bulk/", ready_event=ready), puts)
+    tell_bulk("watch large values", events)
+    tell("a large value", len(await etcd.get(b"bulk/002")))
 
 
 async def hold(name):
@@ -124,6 +132,7 @@ async def loss(etcd):
 async def main():
     async with client.connect() as etcd:
         await keys(etcd)
+        await large(etcd)
         changes = [lambda: etcd.put(b"w/a", b"1"), lambda: etcd.put(b"w/a", b"2"), lambda: etcd.delete(b"w/a")]
         seen = await watched(etcd, lambda ready: etcd.watch_prefix(b"w/", ready_event=ready), changes)
         tell("watch", seen)
