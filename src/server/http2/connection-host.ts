@@ -7,6 +7,7 @@ import type { HeaderList } from './hpack-decoder.ts';
 import type { KeepalivePolicy } from './keepalive.ts';
 import type { OutputScheduler } from './output.ts';
 import type { ServerStream, StreamConnection } from './stream.ts';
+import { defaultShareMs } from './turn-share.ts';
 
 /**
  * `maxConcurrentStreams` is the most open streams; further ones are refused. The windows are the bytes that a peer may send before we have
@@ -16,6 +17,8 @@ export interface ConnectionOptions extends KeepalivePolicy, OwnSettings {
   /** The largest decoded header list, in bytes as counted by RFC 9113 §6.5.2. */
   readonly headerListBytesMax: number;
   readonly pings: PingPolicy;
+  /** The time for a connection's input in one turn of the event loop. */
+  readonly shareMs: number;
 }
 
 export const defaultConnectionOptions: ConnectionOptions = {
@@ -24,6 +27,7 @@ export const defaultConnectionOptions: ConnectionOptions = {
   connectionWindow: 1 << 22,
   headerListBytesMax: 1 << 18,
   pings: { minTimeMs: 5000, permitWithoutStream: false },
+  shareMs: defaultShareMs,
   keepaliveMs: 2 * 3600 * 1000,
   keepaliveTimeoutMs: 20_000,
 };

@@ -74,7 +74,7 @@ export class Http2Connection implements StreamConnection {
     this.commonName = commonName;
     this.#duplex = duplex;
     this.#host = host;
-    this.share = new TurnShare(host.clock);
+    this.share = new TurnShare(host.clock, options.shareMs);
     this.streamWindow = options.streamWindow;
     this.#pings = new PingStrikes(options.pings);
     this.output = new Output(duplex, host.scheduler, this);

@@ -5,24 +5,26 @@
 import type { Clock } from '../../base/ports.ts';
 
 /** An ordinary request takes a few turns, so it waits for a few shares. */
-export const shareMs = 4;
+export const defaultShareMs = 4;
 
 export class TurnShare {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
-  /** When the share of this turn ends. Infinite until it begins. */
-  #endMs = Number.POSITIVE_INFINITY;
+  readonly #shareMs: number;
+  /** When the share of this turn ends. Null until it begins. */
+  #endMs: number | null = null;
   /** The longest waiting is the first. */
   readonly #waiting = new Set<() => void>();
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(clock: Pick<Clock, 'monotonicMs'>, shareMs = defaultShareMs) {
+    this.#shareMs = shareMs;
     this.#clock = clock;
   }
 
   /** Returns whether the share is used up. It begins with the first call in each turn. */
   isSpent(): boolean {
     const nowMs = this.#clock.monotonicMs();
-    if (this.#endMs !== Number.POSITIVE_INFINITY) return nowMs >= this.#endMs;
-    this.#endMs = nowMs + shareMs;
+    if (this.#endMs !== null) return nowMs >= this.#endMs;
+    this.#endMs = nowMs + this.#shareMs;
     setImmediate(this.#renew);
     return false;
   }
@@ -33,11 +35,12 @@ export class TurnShare {
   }
 
   readonly #renew = (): void => {
-    this.#endMs = Number.POSITIVE_INFINITY;
+    this.#endMs = null;
     for (const callback of this.#waiting) {
-      if (this.isSpent()) return;
       this.#waiting.delete(callback);
       callback();
+      // A callback that has not looked at the clock has only asked for input, which must find the share unused.
+      if (this.#endMs !== null && this.isSpent()) return;
     }
   };
 }

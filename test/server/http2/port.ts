@@ -35,7 +35,8 @@ export async function startPort(
 ): Promise<TestPort> {
   const lenientPings = { minTimeMs: 0, permitWithoutStream: true };
   const grpc = new GrpcServer({
-    connection: { pings: lenientPings, ...connection },
+    // Tests expect everything before a ping to be handled when it is answered, however slow the machine is.
+    connection: { pings: lenientPings, shareMs: Number.POSITIVE_INFINITY, ...connection },
     ...options,
   });
   const held: UnaryCall[] = [];
