@@ -34,8 +34,8 @@ function escaped(bytes: Uint8Array): string {
       add(length === 0 ? 0xdc00 + lead : lead);
       continue;
     }
-    let code = lead & (0x7f >> length);
-    for (const next = at + length - 1; at < next; at++) code = (code << 6) | ((bytes[at] ?? 0) & 0x3f);
+    const code = sequenceCode(bytes, at - 1, length);
+    at += length - 1;
     if (code > 0xffff) add(0xd7c0 + (code >> 10));
     add(code > 0xffff ? 0xdc00 + (code & 0x3ff) : code);
   }
@@ -56,7 +56,7 @@ function unescaped(text: string): Buffer {
 }
 
 /** Returns the length of the character that begins at `at`, or 0 if there is none (table 3-7 of the Unicode Standard). */
-function sequenceBytes(bytes: Uint8Array, at: number): number {
+export function sequenceBytes(bytes: Uint8Array, at: number): number {
   const lead = bytes[at] ?? 0;
   if (lead < 0x80) return 1;
   const length = lead < 0xc2 || lead > 0xf4 ? 0 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : 4;
@@ -66,4 +66,11 @@ function sequenceBytes(bytes: Uint8Array, at: number): number {
   if (length === 0 || second < least || second > most) return 0;
   for (let next = at + 2; next < at + length; next++) if (((bytes[next] ?? 0) & 0xc0) !== 0x80) return 0;
   return length;
+}
+
+/** Returns the code point of the character of 2 to 4 bytes that begins at `at`. */
+export function sequenceCode(bytes: Uint8Array, at: number, length: number): number {
+  let code = (bytes[at] ?? 0) & (0x7f >> length);
+  for (let next = at + 1; next < at + length; next++) code = (code << 6) | ((bytes[next] ?? 0) & 0x3f);
+  return code;
 }

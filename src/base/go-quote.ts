@@ -1,4 +1,6 @@
 /** Quotes strings as Go's %q does. They occur in error texts that operators and tests compare. */
+import { sequenceBytes, sequenceCode } from './byte-text.ts';
+import { isPrintable } from './go-printable.ts';
 import { shortened } from './shortened.ts';
 
 const namedEscapes: Readonly<Record<string, string>> = {
@@ -26,6 +28,45 @@ export function goQuoteOctets(octets: string): string {
   return `"${shortened(octets).replace(/[^\x20\x21\x23-\x5b\x5d-\x7e]/g, (octet) => namedEscapes[octet] ?? hexadecimal(octet))}"`;
 }
 
+/**
+ * Does what `goQuote` does, from bytes to bytes. It is for values, which have megabytes: it makes no string for each byte, and takes a
+ * tenth of the time.
+ */
+export function goQuoteBytes(bytes: Uint8Array): Buffer {
+  // No byte becomes more than four, and each is written as four at once.
+  const quoted = Buffer.allocUnsafe(4 * bytes.length + 2);
+  const words = new DataView(quoted.buffer, quoted.byteOffset, quoted.length);
+  byteEscapes ??= tableOfByteEscapes();
+  const { texts, lengths } = byteEscapes;
+  let end = quoted.write('"');
+  for (let at = 0; at < bytes.length; ) {
+    const byte = bytes[at] ?? 0;
+    const length = byte < 0xc2 ? 0 : sequenceBytes(bytes, at);
+    if (length === 0) {
+      words.setUint32(end, texts[byte] ?? 0);
+      end += lengths[byte] ?? 0;
+      at++;
+      continue;
+    }
+    const code = sequenceCode(bytes, at, length);
+    if (isPrintable(code)) for (let next = at; next < at + length; next++) quoted[end++] = bytes[next] ?? 0;
+    else end += quoted.write(escaped(String.fromCodePoint(code)), end, 'latin1');
+    at += length;
+  }
+  return quoted.subarray(0, end + quoted.write('"', end));
+}
+
+/** How each byte is shown that is not part of a longer character: up to four bytes of text, and how many of them count. */
+let byteEscapes: { readonly texts: Uint32Array; readonly lengths: Uint8Array } | undefined;
+
+function tableOfByteEscapes(): NonNullable<typeof byteEscapes> {
+  const shown = Array.from({ length: 256 }, (_, byte) => goQuoteOctets(String.fromCharCode(byte)).slice(1, -1));
+  return {
+    texts: Uint32Array.from(shown, (text) => Buffer.from(text.padEnd(4)).readUInt32BE()),
+    lengths: Uint8Array.from(shown, (text) => text.length),
+  };
+}
+
 function hexadecimal(character: string): string {
   return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
 }
@@ -33,8 +74,8 @@ function hexadecimal(character: string): string {
 function escaped(character: string): string {
   const named = namedEscapes[character];
   if (named !== undefined) return named;
-  if (/^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u.test(character)) return character;
   const code = character.codePointAt(0) ?? 0;
+  if (isPrintable(code)) return character;
   if (code >= 0xdc80 && code <= 0xdcff) return `\\x${(code & 0xff).toString(16)}`; // a byte that is not UTF-8, see byte-text.ts
   if (code < 0x80) return hexadecimal(character);
   if (code < 0x10000) return `\\u${code.toString(16).padStart(4, '0')}`;

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesOfText, textOfBytes } from '../../src/base/byte-text.ts';
-import { goQuote } from '../../src/base/go-quote.ts';
+import { goQuote, goQuoteBytes } from '../../src/base/go-quote.ts';
 
 describe('bytes as text', () => {
   it('loses none', () => {
@@ -30,5 +30,20 @@ describe('bytes as text', () => {
   it('is quoted as Go quotes it', () => {
     expect(goQuote(textOfBytes(Buffer.from('a\xff\xc3(é', 'latin1')))).toBe('"a\\xff\\xc3(\\xe9"');
     expect(goQuote('é\ufffd')).toBe('"é\ufffd"');
+  });
+
+  it('is quoted by the Unicode of Go, whichever Node runs', () => {
+    // The first emoji came with Unicode 15.0, the second with 16.0.
+    expect(goQuote('\u{1fae8}\u{1fae9}\u00ad')).toBe('"\u{1fae8}\\U0001fae9\\u00ad"');
+  });
+
+  it('is quoted as its bytes are', () => {
+    const characters = fc.string({ unit: 'binary' }).map((text) => Buffer.from(text));
+    fc.assert(
+      fc.property(fc.array(fc.oneof(fc.uint8Array(), characters)), (parts) => {
+        const bytes = Buffer.concat(parts);
+        expect(goQuoteBytes(bytes).toString()).toBe(goQuote(textOfBytes(bytes)));
+      }),
+    );
   });
 });

@@ -1,9 +1,9 @@
 /** Prints answers as lines of names and values. Pure. */
-import { goQuote } from '../../base/go-quote.ts';
+import { goQuote, goQuoteBytes } from '../../base/go-quote.ts';
 import type { ResponseHeader } from '../../proto/etcdserverpb-kv.ts';
 import type { ResponseOf } from '../../proto/methods.ts';
 import type { KeyValue } from '../../proto/mvccpb.ts';
-import type { AnswerPrinter, Style } from './answer-printer.ts';
+import type { AnswerPrinter, Pieces, Style } from './answer-printer.ts';
 import { alarmNames, eventNames, hex16, nameOfValue, permissionNames, quoted } from './text.ts';
 
 /** An answer of which only the header is shown. */
@@ -12,22 +12,23 @@ const onlyHeader = ({ header }: { readonly header: ResponseHeader | null }, _req
 
 export const fields: AnswerPrinter = {
   '/etcdserverpb.KV/Range': rangePieces,
-  '/etcdserverpb.KV/Put': putText,
-  '/etcdserverpb.KV/DeleteRange': deleteText,
-  '/etcdserverpb.KV/Txn': ({ header, succeeded, responses }, _request, style) => {
-    const parts = responses.map(({ responseRange, responsePut, responseDeleteRange }) => {
-      if (responseRange !== null) return [...rangePieces(responseRange, null, style)].join('');
-      if (responsePut !== null) return putText(responsePut, null, style);
-      return responseDeleteRange === null ? '' : deleteText(responseDeleteRange, null, style);
-    });
-    return headerText(header, style) + line('Succeeded', succeeded) + parts.join('');
+  '/etcdserverpb.KV/Put': putPieces,
+  '/etcdserverpb.KV/DeleteRange': deletePieces,
+  *'/etcdserverpb.KV/Txn'({ header, succeeded, responses }, _request, style) {
+    yield headerText(header, style) + line('Succeeded', succeeded);
+    for (const { responseRange, responsePut, responseDeleteRange } of responses) {
+      if (responseRange !== null) yield* rangePieces(responseRange, null, style);
+      else if (responsePut !== null) yield* putPieces(responsePut, null, style);
+      else if (responseDeleteRange !== null) yield* deletePieces(responseDeleteRange, null, style);
+    }
   },
-  '/etcdserverpb.Watch/Watch': ({ header, events }, _request, style) => {
-    const shown = events.map(({ type, kv, prevKv }) => {
-      const before = prevKv === null ? '' : keyValueText('Prev', prevKv, style);
-      return line('Type', nameOfValue(eventNames, type)) + before + (kv === null ? '' : keyValueText('', kv, style));
-    });
-    return headerText(header, style) + shown.join('');
+  *'/etcdserverpb.Watch/Watch'({ header, events }, _request, style) {
+    yield headerText(header, style);
+    for (const { type, kv, prevKv } of events) {
+      yield line('Type', nameOfValue(eventNames, type));
+      if (prevKv !== null) yield* keyValuePieces('Prev', prevKv, style);
+      if (kv !== null) yield* keyValuePieces('', kv, style);
+    }
   },
 
   '/etcdserverpb.Lease/LeaseGrant': ({ header, id, ttl }, _request, style) =>
@@ -108,36 +109,36 @@ function leaseText(id: bigint, { isHex }: Style): string {
   return line('ID', isHex ? hex16(id) : id);
 }
 
-function keyValueText(before: string, kv: KeyValue, { isHex }: Style): string {
-  return (
-    line(`${before}Key`, quoted(kv.key)) +
+function* keyValuePieces(before: string, kv: KeyValue, { isHex }: Style): Pieces {
+  yield line(`${before}Key`, quoted(kv.key)) +
     line(`${before}CreateRevision`, kv.createRevision) +
     line(`${before}ModRevision`, kv.modRevision) +
     line(`${before}Version`, kv.version) +
-    line(`${before}Value`, quoted(kv.value)) +
-    line(`${before}Lease`, isHex ? hex16(kv.lease) : kv.lease)
-  );
+    `"${before}Value" : `;
+  yield goQuoteBytes(kv.value);
+  yield `\n${line(`${before}Lease`, isHex ? hex16(kv.lease) : kv.lease)}`;
 }
 
 function* rangePieces(
   { header, kvs, more, count }: ResponseOf<'/etcdserverpb.KV/Range'>,
   _request: unknown,
   style: Style,
-): Iterable<string> {
+): Pieces {
   yield headerText(header, style);
-  for (const kv of kvs) yield keyValueText('', kv, style);
+  for (const kv of kvs) yield* keyValuePieces('', kv, style);
   yield line('More', more) + line('Count', count);
 }
 
-function putText({ header, prevKv }: ResponseOf<'/etcdserverpb.KV/Put'>, _request: unknown, style: Style): string {
-  return headerText(header, style) + (prevKv === null ? '' : keyValueText('Prev', prevKv, style));
+function* putPieces({ header, prevKv }: ResponseOf<'/etcdserverpb.KV/Put'>, _request: unknown, style: Style): Pieces {
+  yield headerText(header, style);
+  if (prevKv !== null) yield* keyValuePieces('Prev', prevKv, style);
 }
 
-function deleteText(
+function* deletePieces(
   { header, deleted, prevKvs }: ResponseOf<'/etcdserverpb.KV/DeleteRange'>,
   _request: unknown,
   style: Style,
-): string {
-  const shown = prevKvs.map((kv) => keyValueText('Prev', kv, style)).join('');
-  return headerText(header, style) + line('Deleted', deleted) + shown;
+): Pieces {
+  yield headerText(header, style) + line('Deleted', deleted);
+  for (const kv of prevKvs) yield* keyValuePieces('Prev', kv, style);
 }

@@ -109,7 +109,7 @@ function* deletePieces(
 
 /** Returns a line for each, with the bytes as they are. */
 function keyAndValue({ key, value }: KeyValue, { isHex, isValueOnly }: Style): Uint8Array {
-  const shown = (isValueOnly ? [value] : [key, value]).map((bytes) => (isHex ? Buffer.from(hexEscaped(bytes)) : bytes));
+  const shown = (isValueOnly ? [value] : [key, value]).map((bytes) => (isHex ? hexEscaped(bytes) : bytes));
   return Buffer.concat(shown.flatMap((bytes) => [bytes, lineFeed]));
 }
 
