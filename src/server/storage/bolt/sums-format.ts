@@ -9,7 +9,7 @@
  * before it was durable when `done` was written. The CRC of a record continues that of the one before, so that leftovers of an earlier
  * run are never mistaken for a continuation.
  */
-import { crc32 } from 'node:zlib';
+import { crc32 } from '../../../base/crc32.ts';
 import type { PageSums } from './page-sums.ts';
 
 const signature = [0x746c6f62, 0x736d7573, 1] as const;
