@@ -1,6 +1,7 @@
 // Builds dist/. Everything is bundled, because one file loads faster than a tree of modules:
-// - clusterctl.js is the command line, host.js runs clusters for other programs, and etcd.js is the member. Each runs its bundle with its
-//   compiled code, and loads some files only when it needs them. The threads of database, passwords and fabric are separate files.
+// - clusterctl.js is the command line, host.js runs clusters for other programs, and etcd.js is the member. Each is a launcher (src/launch)
+//   that runs its bundle with compiled code, and loads some files only when it needs them. The threads of database, passwords and fabric are
+//   separate files.
 // - etcdctl.js and etcdutl.js run etcd's tools in the same way.
 // - index.js is what programs import.
 // - shims/ has these programs under their usual names, for people and for the end of the PATH of supervised processes, so that the tools
@@ -14,6 +15,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { build } from 'esbuild';
+import { writeLaunchers } from './launcher.mjs';
 import { licencesOf } from './licences.mjs';
 
 const require = createRequire(import.meta.url);
@@ -43,8 +45,8 @@ const late = {
   'load-dashboard': 'src/cli/load-dashboard.ts',
 };
 const dashboard = 'src/dashboard/open.ts';
-/** Modules of Node that most runs never use. Each takes up to a millisecond to load, so that happens at the first use of what they export. */
-const lateBuiltins = /^node:(?:dns\/promises|https|tls|worker_threads)$/;
+/** Modules of Node that many runs never use. Each takes milliseconds to load, so that happens at the first use of what they export. */
+const lateBuiltins = /^node:(?:crypto|dns\/promises|https|tls|worker_threads)$/;
 /** How long a program may run during the build. */
 const warmUpMs = 60_000;
 const loadLate = {
@@ -105,7 +107,11 @@ const common = {
   // The licence texts go into a file of their own.
   legalComments: 'none',
   metafile: true,
-  define: { 'process.env.CLUSTERCTL_VERSION': JSON.stringify(version) },
+  define: {
+    'process.env.CLUSTERCTL_VERSION': JSON.stringify(version),
+    // Node 21 to 22.2 lack this function.
+    'process.getBuiltinModule': 'require',
+  },
   logLevel: 'warning',
 };
 const library = await build({
@@ -159,13 +165,13 @@ for (const shim of ['path-first/etcd', 'shims/etcd', 'shims/etcdctl', 'shims/etc
   await copyFile(join(root, 'scripts', 'shim.sh'), join(dist, shim));
   await chmod(join(dist, shim), 0o755);
 }
-const loader = join(root, 'scripts', 'code-cache-loader.cjs');
-for (const program of ['clusterctl', 'host', 'etcd', 'etcdctl', 'etcdutl']) {
-  await copyFile(loader, join(dist, `${program}.js`));
+const programs = ['clusterctl', 'host', 'etcd', 'etcdctl', 'etcdutl'];
+await writeLaunchers(dist, programs);
+for (const program of programs) {
   // esbuild escapes other characters everywhere but in regular expressions.
   const [, found] = /([^\0-\x7f].{0,20})/.exec(await readFile(join(dist, `${program}.bundle.js`), 'utf8')) ?? [];
   if (found !== undefined)
-    throw new Error(`${program} has characters that its loader misreads: write ${found} as \\u…`);
+    throw new Error(`${program} has characters that its launcher misreads: write ${found} as \\u…`);
 }
 // Each program writes down what V8 compiles while it does its usual work. For member and host, that is a cluster of three, from its start to
 // its end. Between those, etcdctl writes to it.

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { editedSources } from './edited-sources.mjs';
+import { writeLaunchers } from './launcher.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -22,13 +23,14 @@ export async function bundleMember(folder, edits) {
     platform: 'node',
     target: 'node20.19',
     format: 'cjs',
+    supported: { 'dynamic-import': false },
     define: { 'process.env.CLUSTERCTL_VERSION': '"planted"' },
     logLevel: 'error',
     plugins: [edited.plugin],
   });
   edited.finish();
   await writeFile(join(folder, 'package.json'), '{"type":"commonjs"}\n');
-  await copyFile(join(root, 'scripts', 'code-cache-loader.cjs'), join(folder, 'etcd.js'));
+  await writeLaunchers(folder, ['etcd']);
   await mkdir(join(folder, 'shims'), { recursive: true });
   await copyFile(join(root, 'scripts', 'shim.sh'), join(folder, 'shims', 'etcd'));
   await chmod(join(folder, 'shims', 'etcd'), 0o755);

@@ -1,20 +1,40 @@
 #!/bin/sh
 # The bundled etcd, etcdctl and etcdutl under their usual names: finds its own file through any symlinks, then becomes node, which runs the
-# program of that name.
-self=$0
-while [ -L "$self" ]; do
-  link=$(readlink "$self")
-  case $link in
-    /*) self=$link ;;
-    *) self=${self%/*}/$link ;;
+# program of that name. The variables have a prefix, because a shell passes on its changes to those that the caller has exported.
+shim_file=$0
+while [ -L "$shim_file" ]; do
+  shim_link=$(readlink "$shim_file")
+  case $shim_link in
+    /*) shim_file=$shim_link ;;
+    *) shim_file=${shim_file%/*}/$shim_link ;;
   esac
 done
-case $self in
-  */*) folder=${self%/*} ;;
-  *) folder=. ;;
+case $shim_file in
+  */*) shim_folder=${shim_file%/*} ;;
+  *) shim_folder=. ;;
 esac
+shim_program=${shim_file##*/}
+
 # Node would read these certificates at every start, which takes longer than all else. Programs in Go do not know the variable, but those
 # that they start may.
 [ -z "${NODE_EXTRA_CA_CERTS+set}" ] || export CLUSTERCTL_NODE_EXTRA_CA_CERTS="$NODE_EXTRA_CA_CERTS"
 unset NODE_EXTRA_CA_CERTS
-exec node "$(CDPATH= cd -P -- "$folder/.." && pwd)/${self##*/}.js" "$@"
+
+# Node forgets which signals were ignored, so src/launch/signals.ts is told. Without /proc, a child tries whether it survives SIGHUP.
+if [ -r /proc/self/status ]; then
+  while read -r shim_field shim_mask && [ "$shim_field" != SigIgn: ]; do :; done < /proc/self/status
+  # Go ignores the real-time signals. Node cannot, but leaves them as they are. The commands that etcdctl runs would inherit that.
+  [ "$shim_program" = etcdctl ] ||
+    trap '' 35 36 37 38 39 40 41 42 43 44 45 46 47 48 49 50 51 52 53 54 55 56 57 58 59 60 61 62 63 64 2> /dev/null
+else
+  /bin/sh -c 'trap "exit 0" HUP; kill -HUP $$; exit 1'
+  shim_mask=$?
+fi
+export CLUSTERCTL_IGNORED_SIGNALS="$shim_mask"
+
+set -- "$(CDPATH= cd -P -- "$shim_folder/.." && pwd)/$shim_program.js" "$@"
+# Unless the user asks for the debugger, it gets an address on which it cannot listen: see src/launch/debugger.ts.
+case "${NODE_OPTIONS-} " in
+  *--inspect[!-]* | *--inspect-[!p]* | *--inspect-publish*) exec node "$@" ;;
+  *) exec node '--inspect-port=[ff00::]:0' "$@" ;;
+esac

@@ -40,18 +40,14 @@ describe('the package', () => {
       expect(resolve(`clusterctl/${file}`)).toBe(join(root, file));
   });
 
-  it.each([
-    ['clusterctl', './bin/clusterctl'],
-    // Its copies have the names of the programs that they run.
-    ['code-cache-loader', './scripts/code-cache-loader.cjs'],
-  ])('tells an old Node which version %s needs', (program, file) => {
-    const oldNode = `Object.defineProperty(process, 'versions', { value: { node: '18.20.8' } }); require('${file}');`;
+  it('tells an old Node which version it needs', () => {
+    const oldNode = `Object.defineProperty(process, 'versions', { value: { node: '18.20.8' } }); require('./bin/clusterctl');`;
     const { exitCode, stdout, stderr } = execaSync(process.execPath, ['-e', oldNode], { cwd: root, reject: false });
     const needed = manifest.engines.node.replace('>=', '');
     expect([exitCode, stdout, stderr]).toEqual([
       1,
       '',
-      `${program}: needs Node ${needed} or newer, this is 18.20.8 (${process.execPath})`,
+      `clusterctl: needs Node ${needed} or newer, this is 18.20.8 (${process.execPath})`,
     ]);
   });
 });

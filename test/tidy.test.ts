@@ -26,6 +26,7 @@ const sharedByMember = ['api', 'member-metrics', 'paths', 'peers', 'ports', 'ser
 /** The longest matching prefix decides a file's layer. A layer may import itself and the layers listed for it. */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/base': [],
+  'src/launch': ['src/base'],
   'src/certificates': ['src/base'],
   // Both a member and the supervisor read files that people write.
   'src/files': ['src/base'],
@@ -151,7 +152,16 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/proto',
     'src/base',
   ],
-  'src/server': ['src/server', 'src/certificates', 'src/raft', 'src/grpc', 'src/proto', 'src/files', 'src/base'],
+  'src/server': [
+    'src/server',
+    'src/launch',
+    'src/certificates',
+    'src/raft',
+    'src/grpc',
+    'src/proto',
+    'src/files',
+    'src/base',
+  ],
   'src/sim': ['src/server', 'src/raft', 'src/grpc', 'src/proto', 'src/base'],
   'src/supervisor': ['src/client/member-probe.ts', 'src/files', 'src/base'],
   'src/client': ['src/grpc', 'src/proto', 'src/files', 'src/base'],
@@ -162,13 +172,16 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/chaos/load': ['src/chaos/clock.ts', 'src/client', 'src/grpc', 'src/proto', 'src/base'],
   // etcd's tools: what they share, the one for files, which uses the member's own code for them, and the client.
   'src/cobra': [
+    'src/launch',
     'src/server/log',
     'src/server/member/server-version.ts',
     'src/supervisor/output/display-width.ts',
+    'src/supervisor/process/direct-command.ts',
     'src/base',
   ],
   'src/etcdutl': ['src/cobra', 'src/server', 'src/proto', 'src/base'],
   'src/etcdctl': [
+    'src/launch',
     'src/cobra',
     'src/client',
     'src/server/concurrency',
@@ -182,6 +195,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/dashboard': ['src/supervisor', 'src/chaos', 'src/base'],
   // Whoever runs something calls this: the command line, and the host of the library.
   'src/run': [
+    'src/launch',
     'src/server/restore/restore.ts',
     'src/certificates',
     'src/chaos/fabric',
@@ -195,6 +209,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/chaos-run': ['src/run', 'src/chaos', 'src/supervisor', 'src/client', 'src/files', 'src/base'],
   // Programs import this. It asks a supervisor, as the commands do.
   'src/library': [
+    'src/launch',
     'src/chaos/check/time-axis.ts',
     ...['cast', 'command', 'parse-links', 'parse-resources', 'view'].map((file) => `src/chaos/faults/${file}.ts`),
     'src/chaos/load',
@@ -210,6 +225,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base',
   ],
   'src/cli': [
+    'src/launch',
     'src/chaos-run',
     'src/run',
     'src/dashboard',

@@ -29,6 +29,7 @@ const texts: Readonly<Record<string, string>> = {
   EPIPE: 'broken pipe',
   EROFS: 'read-only file system',
   ETIMEDOUT: 'connection timed out',
+  ETXTBSY: 'text file busy',
 };
 
 /** Returns the text of Go's syscall.Errno for an error that Node threw, or the error's own message if its code is not known. */

@@ -7,6 +7,8 @@ import type { ChildProcess } from 'node:child_process';
 import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { shellWord } from '../base/shell-word.ts';
+import { closedDebuggerFlags, nodeFlags } from '../launch/debugger.ts';
+import { launch } from '../launch/handover.ts';
 import { sourceOf } from '../run/options.ts';
 import { readyPatienceMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
@@ -49,7 +51,8 @@ export async function startDetached(request: RunRequest, from: string): Promise<
   const file = socketPath(folder.value, source).replace(/\.sock$/, '.said');
   const said = openSync(file, 'w', 0o600);
   const [program = '', ...args] = process.argv.slice(1);
-  const child = spawn(process.execPath, [...process.execArgv, program, ...args], {
+  const flags = [...process.execArgv, ...closedDebuggerFlags(nodeFlags())];
+  const child = spawn(process.execPath, [...flags, program, ...args], {
     cwd: from,
     env: { ...process.env, [variable]: file },
     detached: true,
@@ -88,6 +91,7 @@ function outcomeOf(child: ChildProcess): Promise<Ready | number> {
   return new Promise((resolve) => {
     let interrupted: NodeJS.Signals | null = null;
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+      if (launch().ignoredSignals.includes(signal)) continue;
       process.on(signal, () => {
         interrupted ??= signal;
         child.kill('SIGTERM');

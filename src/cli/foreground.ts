@@ -2,6 +2,8 @@
 
 import { execa } from 'execa';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { launch } from '../launch/handover.ts';
+import { ignoring } from '../launch/ignoring.ts';
 import { complain } from './complain.ts';
 import { signalCode } from './exit-codes.ts';
 
@@ -21,7 +23,7 @@ export function runInForeground(
   env: EnvironmentVariables,
   cwd = process.cwd(),
 ): ForegroundCommand {
-  const child = execa(program, args, {
+  const child = execa(...ignoring(launch().ignoredSignals, program, args), {
     stdio: 'inherit',
     env,
     cwd,

@@ -1,4 +1,5 @@
 /** What signals mean for a run in this terminal. */
+import { launch } from '../launch/handover.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
 import { hasTerminal } from './terminal-use.ts';
 
@@ -6,15 +7,15 @@ import { hasTerminal } from './terminal-use.ts';
 const sameSignalMs = 150;
 
 /**
- * The first signal stops the run and the second one kills it. SIGHUP reloads, unless the terminal is gone. Keys that mean a signal call the
- * returned function.
+ * The first signal stops the run and the second one kills it. SIGHUP reloads, unless it says that the terminal is gone. That stops the run,
+ * except under `nohup`. Keys that mean a signal call the returned function.
  */
 export function listenForSignals(
   stop: (signal: Signal) => void,
   kill: () => void,
   reload: () => void,
 ): (signal: Signal) => void {
-  const hadTerminal = hasTerminal();
+  let hadTerminal = hasTerminal();
   let firstMs: number | null = null;
   const heard = (signal: Signal) => {
     const nowMs = performance.now();
@@ -24,6 +25,10 @@ export function listenForSignals(
     } else if (nowMs - firstMs > sameSignalMs) kill();
   };
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => heard(signal));
-  process.on('SIGHUP', () => (hadTerminal && !hasTerminal() ? heard('SIGHUP') : reload()));
+  process.on('SIGHUP', () => {
+    if (!hadTerminal || hasTerminal()) reload();
+    else if (launch().ignoredSignals.includes('SIGHUP')) hadTerminal = false;
+    else heard('SIGHUP');
+  });
   return heard;
 }

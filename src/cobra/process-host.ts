@@ -5,7 +5,9 @@ import { bytesOfText, textOfBytes } from '../base/byte-text.ts';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { errnoCode, errnoText } from '../base/go-errno.ts';
 import { slowVariable, slowVariableAside } from '../base/slow-variable.ts';
+import { launch } from '../launch/handover.ts';
 import type { CommandEnd, Host } from './host.ts';
+import { inheritedDescriptors, type OpenFiles, openFiles } from './inherited-descriptors.ts';
 import { InputLines } from './input-lines.ts';
 import { type Program, runProgram } from './program.ts';
 import { catchRequests, firstRequest, sameRequestMs } from './signals.ts';
@@ -15,6 +17,8 @@ const [input, output, errors] = [0, 1, 2];
 const exitCodes = { SIGINT: 130, SIGPIPE: 141, SIGTERM: 143 };
 /** The exit code of a Go program after a panic. */
 const exitPanic = 2;
+/** The commands that call `run`. */
+const runners = ['lock', 'watch'];
 
 /** Runs the program, then ends the process with its exit code. */
 export function runInProcess(program: Program): void {
@@ -46,6 +50,9 @@ class ProcessHost implements Host {
   readonly #lines = new InputLines(() => (isatty(input) ? new ReadStream(input) : process.stdin));
   /** True until the last report is written. */
   #isReporting = false;
+  /** Looking takes half a millisecond, which only the commands that can run others spend. */
+  readonly #filesAtStart: OpenFiles = this.words.some((word) => runners.includes(word)) ? openFiles('self') : new Map();
+  #ignoredSignals = launch().ignoredSignals;
 
   print(text: string | Uint8Array): void {
     write(output, text);
@@ -56,7 +63,7 @@ class ProcessHost implements Host {
     this.#isReporting = true;
     writeInBackground(output, bytesOf(text), (error) => {
       this.#isReporting = false;
-      if (error !== null && errnoCode(error) === 'EPIPE') process.exit(exitCodes.SIGPIPE);
+      if (error !== null && errnoCode(error) === 'EPIPE') dieOfBrokenPipe();
     });
   }
 
@@ -78,7 +85,8 @@ class ProcessHost implements Host {
 
   async run(command: readonly string[], env: Readonly<Record<string, string>>): Promise<CommandEnd> {
     const { runCommand } = await import('./run-command.ts');
-    return runCommand(command, env);
+    const descriptors = inheritedDescriptors(this.#filesAtStart);
+    return runCommand(command, env, { descriptors, ignoredSignals: this.#ignoredSignals });
   }
 
   runToEnd(command: readonly string[], env: Readonly<Record<string, string>>): Promise<CommandEnd> {
@@ -92,6 +100,8 @@ class ProcessHost implements Host {
   }
 
   interruption(): AbortSignal {
+    // A signal that a program catches is no longer ignored, so its commands do not ignore it either.
+    this.#ignoredSignals = this.#ignoredSignals.filter((signal) => signal !== 'SIGINT');
     return firstRequest();
   }
 
@@ -133,7 +143,7 @@ function write(fd: number, text: string | Uint8Array): void {
       at += writeSync(fd, bytes, at);
     } catch (error) {
       const code = errnoCode(error);
-      if (code === 'EPIPE') process.exit(exitCodes.SIGPIPE);
+      if (code === 'EPIPE') dieOfBrokenPipe();
       if (code !== 'EAGAIN') {
         if (fd !== errors) write(errors, `Error: write /dev/stdout: ${errnoText(error)}\n`);
         process.exit(1);
@@ -141,6 +151,14 @@ function write(fd: number, text: string | Uint8Array): void {
       pause();
     }
   }
+}
+
+/** Ends the process by SIGPIPE, as Go does when nobody reads its output any more. */
+function dieOfBrokenPipe(): never {
+  // Node ignores the signal. Removing its last listener brings back the default.
+  process.on('SIGPIPE', () => {}).removeAllListeners('SIGPIPE');
+  process.kill(process.pid, 'SIGPIPE');
+  process.exit(exitCodes.SIGPIPE); // the first process of a container is still there
 }
 
 function bytesOf(text: string | Uint8Array): Uint8Array {

@@ -13,12 +13,29 @@ export function commandProblem(end: CommandEnd): string | null {
   }
 }
 
+/** What Go calls the signals that end a process, on Linux. */
 const signalTexts: Partial<Record<NodeJS.Signals, string>> = {
   SIGABRT: 'aborted',
+  SIGALRM: 'alarm clock',
+  SIGBUS: 'bus error',
+  SIGFPE: 'floating point exception',
   SIGHUP: 'hangup',
+  SIGILL: 'illegal instruction',
   SIGINT: 'interrupt',
+  SIGIO: 'I/O possible',
   SIGKILL: 'killed',
+  SIGPIPE: 'broken pipe',
+  SIGPROF: 'profiling timer expired',
+  SIGPWR: 'power failure',
   SIGQUIT: 'quit',
   SIGSEGV: 'segmentation fault',
+  SIGSTKFLT: 'stack fault',
+  SIGSYS: 'bad system call',
   SIGTERM: 'terminated',
+  SIGTRAP: 'trace/breakpoint trap',
+  SIGUSR1: 'user defined signal 1',
+  SIGUSR2: 'user defined signal 2',
+  SIGVTALRM: 'virtual timer expired',
+  SIGXCPU: 'CPU time limit exceeded',
+  SIGXFSZ: 'file size limit exceeded',
 };

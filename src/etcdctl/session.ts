@@ -10,6 +10,7 @@ import type { Host } from '../cobra/host.ts';
 import { Log } from '../cobra/log.ts';
 import type { ParsedFlags } from '../cobra/parse-flags.ts';
 import type { Call } from '../cobra/program.ts';
+import { launch } from '../launch/handover.ts';
 import type { MethodPath, RequestOf, ResponseOf } from '../proto/methods.ts';
 import { keepAliveOf } from './keep-alive.ts';
 import type { Style } from './printers/answer-printer.ts';
@@ -126,6 +127,7 @@ export class Session {
   /** Ends all connections. */
   close(): void {
     for (const client of this.#clients) client.close();
+    if (this.#clients.size > 0) launch().warmedUp();
   }
 }
 

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { clearTimeout, setTimeout } from 'node:timers'; // those of jsdom, in which tests may run, return numbers
 import { slowVariable, slowVariableAside } from '../base/slow-variable.ts';
+import { closedDebuggerFlags } from '../launch/debugger.ts';
 import type { ClusterRequest, HostReply, HostRequest } from './host-protocol.ts';
 
 /** Only this many characters from the end of the host's standard error are kept. */
@@ -45,7 +46,8 @@ export class HostProcess {
   /** Only `takeHost` calls this. */
   constructor(kind: string, { [slowVariable]: slow, ...environment }: NodeJS.ProcessEnv) {
     this.kind = kind;
-    const child = spawn(process.execPath, [join(__dirname, 'host.js')], {
+    const flags = closedDebuggerFlags([environment['NODE_OPTIONS'] ?? '']);
+    const child = spawn(process.execPath, [...flags, join(__dirname, 'host.js')], {
       env: slow === undefined ? environment : { ...environment, [slowVariableAside]: slow },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });

@@ -160,6 +160,8 @@ function say(message: string): void {
   process.stderr.write(plainText(`${message.trimEnd()}\n`));
 }
 
+// When the terminal is closed, the program decides whether it ends, and its clusters follow.
+process.on('SIGHUP', () => {});
 const slow = process.env[slowVariableAside];
 delete process.env[slowVariableAside];
 if (slow !== undefined) process.env[slowVariable] = slow;

@@ -2,11 +2,13 @@
  * A run: processes under a supervisor, with their log, their remote control and their faults. Whoever opens a run also starts and closes
  * it. It knows no terminal and no signals.
  */
+
 import { setMaxListeners } from 'node:events';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
 import type { FaultController } from '../chaos/faults/controller.ts';
 import { healBeforeEnd, newRunFaults } from '../chaos/faults/run-faults.ts';
+import { launch } from '../launch/handover.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import { controlFolder } from '../supervisor/control/path.ts';
 import { Observer } from '../supervisor/observe/observer.ts';
@@ -204,6 +206,7 @@ export class Run {
     this.#looking = setInterval(() => this.#look(), lookMs).unref();
     this.supervisor.run();
     void this.faults.settle();
+    launch().warmedUp();
   }
 
   /**

@@ -1,6 +1,7 @@
 /** The `etcd` command: reads its flags, runs a member, and ends the process in the way that fits the reason. */
 import { nodeClock } from '../base/node-ports.ts';
 import { readTextFile, yamlBytesMax } from '../files/text-file.ts';
+import { launch } from '../launch/handover.ts';
 import { parseCommand } from './config/command.ts';
 import type { EtcdConfig } from './config/config.ts';
 import { logAndExit, startLogging } from './config/startup.ts';
@@ -66,6 +67,7 @@ async function run(config: EtcdConfig, logger: RootLogger): Promise<void> {
   });
   outlive();
   void server.ready.then(() => notifyInit(process.env, log));
+  void server.ready.then(() => launch().warmedUp());
   collectWhenIdle(nodeClock);
   const reason = await server.ended;
   if (reason.type === 'removed') {

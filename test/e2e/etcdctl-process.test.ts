@@ -103,6 +103,36 @@ it('the command of a lock gets the whole environment', async () => {
   expect(stdout).toBe(env.NODE_EXTRA_CA_CERTS);
 });
 
+describe('the command of a lock inherits', () => {
+  /** Runs a script, in which `lock COMMAND` runs the command under a lock. Resolves to its output. */
+  async function output(script: string, program = [etcdctl]): Promise<string> {
+    const server = await grpcServer(grant);
+    closers.push(server.close);
+    const lock = `lock() { "${program.join('" "')}" --endpoints ${server.address} lock name -- "$@"; }`;
+    return (await execa('bash', ['-c', `${lock}; ${script}`])).stdout;
+  }
+
+  it.each([[etcdctl], [clusterctl, 'etcdctl']])(
+    'the open files of its caller, and none of Node (%#)',
+    async (...program) => {
+      const list = `sh -c 'ls /proc/$$/fd; true'`;
+      const script = `exec 3>&1 5< <(echo piped) 9</dev/null 44>/dev/null; lock sh -c 'cat <&5 >&3'; lock ${list}; echo; ${list}`;
+      const [locked, direct] = (await output(script, program)).split('\n\n');
+      expect(locked).toBe(`piped\n${direct}`);
+    },
+  );
+
+  it('ignored signals, but for those that etcdctl catches', async () => {
+    const show = 'lock grep SigIgn /proc/self/status';
+    const masks = await output(`${show}; trap '' HUP INT QUIT USR1 TSTP; ${show}`);
+    expect(masks).toBe('SigIgn:\t0000000000000000\nSigIgn:\t0000000000080001');
+  });
+
+  it('no variable of the shim', async () => {
+    expect(await output(`folder=mine lock sh -c 'echo $folder $CLUSTERCTL_IGNORED_SIGNALS'`)).toBe('mine');
+  });
+});
+
 it('a value that is not text takes little memory', async () => {
   const server = await grpcServer((stream) => {
     stream.resume();
@@ -116,6 +146,17 @@ it('a value that is not text takes little memory', async () => {
     reject: false,
   });
   expect({ exitCode, stdout }).toEqual({ exitCode: 0, stdout: 'OK' });
+});
+
+it.each([['--hex'], ['--write-out=fields']])('%s shows a binary value without a string for each byte', async (flag) => {
+  const kvs = [keyValue.create({ value: Buffer.alloc(3_000_000, 0xff) })];
+  const env = { NODE_OPTIONS: '--max-old-space-size=32' };
+  const { exitCode, stdout } = await runBefore(
+    (stream) => answerWith(stream, '/etcdserverpb.KV/Range', { kvs }),
+    ['get', 'key', flag],
+    env,
+  );
+  expect([exitCode, stdout.includes('\\xff'.repeat(3_000_000))]).toEqual([0, true]);
 });
 
 it('a backup that does not fit is not saved', async () => {

@@ -352,7 +352,7 @@ processes:
 
 describe('the built command', () => {
   it('starts without the parsers of files that there are not', () => {
-    const built = readFileSync(new URL('../../dist/clusterctl.js', import.meta.url), 'utf8');
+    const built = readFileSync(new URL('../../dist/clusterctl.bundle.js', import.meta.url), 'utf8');
     for (const mark of ['ZodError', 'LineCounter', 'BLOCK_FOLDED']) expect(built).not.toContain(mark);
     const parsers = readFileSync(new URL('../../dist/config.js', import.meta.url), 'utf8');
     expect(parsers).toContain('ZodError');

@@ -200,6 +200,24 @@ describe('in a terminal, clusterctl', () => {
     await expect.poll(running, { timeout: 10_000 }).toEqual([]);
   });
 
+  it('goes on under nohup when the window is closed', async () => {
+    writeFileSync(join(cwd, 'Procfile'), 'a: echo $PPID > pid.new; mv pid.new pid; exec sleep 60\n');
+    const terminal = new Terminal();
+    terminal.type('nohup $CLUSTERCTL start\r');
+    await until(() => existsSync(join(cwd, 'pid')));
+    const pid = Number(readFileSync(join(cwd, 'pid'), 'latin1'));
+    try {
+      await terminal.close();
+      // The first SIGHUP that finds the terminal gone is taken for its end. A later one reloads.
+      const reloads = () =>
+        process.kill(pid, 'SIGHUP') && readFileSync(join(cwd, 'nohup.out'), 'utf8').includes('reloaded');
+      await until(reloads, { everyMs: 50 });
+    } finally {
+      process.kill(pid, 'SIGTERM');
+    }
+    await expect.poll(running, { timeout: 10_000 }).toEqual([]);
+  });
+
   it('ends when the reader of its output goes away', async () => {
     writeFileSync(join(cwd, 'Procfile'), 'a: while :; do echo tick; sleep 0.05; done\nb: exec sleep 60\n');
     const pipeline = '"$0" start | head -1';

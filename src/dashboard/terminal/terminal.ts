@@ -25,9 +25,6 @@ const stopPatienceMs = 50;
 /** How often to look whether we are in the foreground again. A shell sends no signal to a job that runs already. */
 const lookMs = 250;
 
-/** These signals end a process immediately, and nobody else here handles them. */
-const endingSignals = ['SIGQUIT', 'SIGALRM', 'SIGXCPU', 'SIGUSR2'] as const;
-
 type Output = WriteStream & { readonly fd: number };
 
 export interface TerminalEvents {
@@ -101,7 +98,8 @@ export class Terminal {
     process.on('exit', this.#leave);
     // This comes before Node prints the error.
     process.on('uncaughtExceptionMonitor', this.#leave);
-    for (const signal of endingSignals) process.on(signal, this.#onEnding);
+    // This signal ends a process immediately, and nobody else here handles it.
+    process.on('SIGQUIT', this.#onEnding);
     process.on('SIGTSTP', this.#onStop);
     process.on('SIGCONT', this.#onContinue);
     this.#events.onTaken(leaveSequence);
@@ -120,7 +118,7 @@ export class Terminal {
     this.#output.off('resize', this.#onResize);
     process.off('exit', this.#leave);
     process.off('uncaughtExceptionMonitor', this.#leave);
-    for (const signal of endingSignals) process.off(signal, this.#onEnding);
+    process.off('SIGQUIT', this.#onEnding);
     process.off('SIGTSTP', this.#onStop);
     process.off('SIGCONT', this.#onContinue);
     this.#send(Buffer.from(leaveSequence));

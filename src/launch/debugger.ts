@@ -1,0 +1,31 @@
+/** Keeps SIGUSR1 from opening Node's debugger, through which every user of the machine could run code in this process. */
+
+/** Gives the debugger a multicast address, on which nothing can listen. `scripts/shim.sh` has the same flag. */
+const noAddress = '--inspect-port=[ff00::]:0';
+/** Node opens the debugger from another thread, so a signal that came before the listener may take effect this much later. */
+const lateMs = 100;
+
+/** Takes SIGUSR1 away from Node. If the signal came while Node started, closes the debugger again. */
+export function keepDebuggerClosed(): void {
+  process.on('SIGUSR1', () => {});
+  if (process.execArgv.includes(noAddress) || asksForDebugger(nodeFlags())) return;
+  // This is `inspector.close()`, whose module takes more than a millisecond to load.
+  const close = () => Reflect.get(process, '_debugEnd')?.();
+  close();
+  setTimeout(close, lateMs).unref();
+}
+
+/** Returns the flags with which a new Node that has these options cannot open the debugger even while it starts. */
+export function closedDebuggerFlags(options: readonly string[]): readonly string[] {
+  return asksForDebugger(options) ? [] : [noAddress];
+}
+
+/** Returns the flags of this Node, from its environment and its command line. */
+export function nodeFlags(): readonly string[] {
+  return [...(process.env['NODE_OPTIONS']?.match(/\S+/g) ?? []), ...process.execArgv];
+}
+
+/** Editors that open the debugger from a preloaded script set `--inspect-publish-uid`, which counts too. */
+function asksForDebugger(options: readonly string[]): boolean {
+  return options.some((option) => /--inspect(?!-port)/.test(option));
+}

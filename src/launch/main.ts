@@ -1,0 +1,30 @@
+/**
+ * The launcher, which the build writes to dist/etcd.js, clusterctl.js and the like. It makes the process behave as a program in Go does, and
+ * runs the bundle of the same name. It is compiled at every start, so it must stay small.
+ */
+import { join, parse } from 'node:path';
+import { CachedScript } from './code-cache.ts';
+import { keepDebuggerClosed } from './debugger.ts';
+import { handOver } from './handover.ts';
+import { nameProcess } from './process-name.ts';
+import { ignoreSignals, inheritedIgnoredSignals } from './signals.ts';
+
+const program = parse(__filename).name;
+// A process may have an older Node on its PATH than its supervisor.
+const [major = 0, minor = 0] = process.versions.node.split('.').map(Number);
+if (major < 20 || (major === 20 && minor < 19)) {
+  process.stderr.write(
+    `${program}: needs Node 20.19 or newer, this is ${process.versions.node} (${process.execPath})\n`,
+  );
+  process.exit(1);
+}
+
+keepDebuggerClosed();
+const ignoredSignals = inheritedIgnoredSignals();
+ignoreSignals(ignoredSignals);
+nameProcess(program === 'host' ? 'clusterctl-host' : program);
+
+const bundle = join(__dirname, `${program}.bundle.js`);
+const script = new CachedScript(bundle, program);
+handOver({ ignoredSignals, warmedUp: () => script.warmedUp() });
+script.run()(exports, require, module, bundle, __dirname);
