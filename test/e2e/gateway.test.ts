@@ -23,6 +23,18 @@ it.for([
   expect(JSON.parse(body.trim().split('\n').at(-1) ?? '')).toMatchObject({ error: { code: 14 } });
 });
 
+it('a large nested transaction is checked and carried out', async () => {
+  await using cluster = await startCluster({ members: 1 });
+  const put = (key: number) => ({ request_put: { key: Buffer.from(`key ${key}`).toString('base64') } });
+  const sixty = <T>(make: (at: number) => T) => Array.from({ length: 60 }, (_, at) => make(at));
+  const nested = sixty((outer) => ({ request_txn: { success: sixty((inner) => put(60 * outer + inner)) } }));
+  const twice = await post(cluster, 'kv/txn', { success: [...nested, put(1234)] });
+  expect(await twice.json()).toMatchObject({ message: 'etcdserver: duplicate key given in txn request' });
+  expect(await (await post(cluster, 'kv/txn', { success: nested })).json()).toMatchObject({ succeeded: true });
+  const counted = await post(cluster, 'kv/range', { key: 'AA==', range_end: 'AA==', count_only: true });
+  expect(await counted.json()).toMatchObject({ count: '3600' });
+});
+
 it('peer URLs above their limit are refused before they are parsed', async () => {
   await using cluster = await startCluster({ members: 1 });
   const update = async (chars: number) =>

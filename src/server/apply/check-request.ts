@@ -3,6 +3,8 @@
  * client's error, or null. Only requests that pass may be proposed.
  */
 
+import { sortLikeGo } from '../../base/go-sort.ts';
+import { finish, type Work } from '../../base/work.ts';
 import { type RpcError, rpcErrors } from '../../grpc/status.ts';
 import type {
   DeleteRangeRequest,
@@ -40,9 +42,18 @@ export function checkDeleteRange(request: DeleteRangeRequest): RpcError | null {
  * around it leave.
  */
 export function checkTxn(request: TxnRequest, maxOps: number): RpcError | null {
+  return finish(checkTxnInSteps(request, maxOps));
+}
+
+/** Does the same with a step for each nested transaction. */
+export function* checkTxnInSteps(request: TxnRequest, maxOps: number): Work<RpcError | null> {
   const malformed = checkLevel(request, maxOps);
   if (malformed !== null) return malformed;
-  return hasConflict(request.success) || hasConflict(request.failure) ? rpcErrors.duplicateKey : null;
+  for (const ops of [request.success, request.failure]) {
+    const hasSeveral = ops.length > 1 || ops[0]?.type === 'txn';
+    if (hasSeveral && (yield* hasConflict(ops))) return rpcErrors.duplicateKey;
+  }
+  return null;
 }
 
 function checkLevel(request: TxnRequest, maxOps: number): RpcError | null {
@@ -99,15 +110,18 @@ interface Writes {
  * effect in their order. There is one additional rule: a put that keeps the value of a key which such a delete covers makes every member of
  * etcd panic, so it must not get into the log.
  */
-function hasConflict(ops: readonly RequestOp[]): boolean {
-  if (ops.length < 2 && ops[0]?.type !== 'txn') return false;
+function* hasConflict(ops: readonly RequestOp[]): Work<boolean> {
   const putKeys: string[] = [];
-  const writes = writesOf(ops, putKeys);
-  return writes === null || overlaps(writes, new KeyCover(putKeys));
+  const writes = yield* writesOf(ops, putKeys);
+  if (writes === null) return true;
+  const keyAt = (at: number) => putKeys[at] as string;
+  // The cover sorts its keys at once, which is quick if they are in order.
+  const order = yield* sortLikeGo(putKeys.length, (a, b) => (keyAt(a) < keyAt(b) ? -1 : Number(keyAt(a) > keyAt(b))));
+  return yield* overlaps(writes, new KeyCover(Array.from(order, keyAt)));
 }
 
 /** Also adds the keys of all puts to `putKeys`. Returns null if the additional rule is broken. */
-function writesOf(ops: readonly RequestOp[], putKeys: string[]): Writes | null {
+function* writesOf(ops: readonly RequestOp[], putKeys: string[]): Work<Writes | null> {
   const writes: Writes = { deletes: [], nested: [], puts: [], count: 0, lastKept: '', openFrom: null };
   for (const op of ops) {
     let lastKept = '';
@@ -123,13 +137,14 @@ function writesOf(ops: readonly RequestOp[], putKeys: string[]): Writes | null {
       writes.deletes.push({ begin, end: end === '' ? `${begin}\0` : end });
       if (end === '\0') openFrom = begin;
     } else if (op.type === 'txn') {
-      const success = writesOf(op.request.success, putKeys);
-      const failure = writesOf(op.request.failure, putKeys);
+      const success = yield* writesOf(op.request.success, putKeys);
+      const failure = yield* writesOf(op.request.failure, putKeys);
       if (success === null || failure === null) return null;
       writes.nested.push(success.count < failure.count ? [success, failure] : [failure, success]);
       writes.count += success.count + failure.count;
       lastKept = later(success.lastKept, failure.lastKept);
       openFrom = earlier(success.openFrom, failure.openFrom);
+      yield;
     }
     if (lastKept !== '' && writes.openFrom !== null && lastKept >= writes.openFrom) return null;
     if (openFrom !== null && writes.lastKept >= openFrom) return null;
@@ -149,14 +164,15 @@ function earlier(a: string | null, b: string | null): string | null {
 }
 
 /** Adds writes to those that are `written`. Returns true as soon as a put meets an earlier write. */
-function overlaps({ deletes, nested, puts }: Writes, written: KeyCover): boolean {
+function* overlaps({ deletes, nested, puts }: Writes, written: KeyCover): Work<boolean> {
   for (const { begin, end } of deletes) written.add(begin, end);
   for (const [smaller, larger] of nested) {
     // Only one branch runs, so the two may conflict. The smaller is set aside: that happens to a write at most log n times, at any depth.
-    if (overlaps(smaller, written)) return true;
-    addAll(smaller, written, -1);
-    if (overlaps(larger, written)) return true;
-    addAll(smaller, written, 1);
+    if (yield* overlaps(smaller, written)) return true;
+    yield* addAll(smaller, written, -1);
+    if (yield* overlaps(larger, written)) return true;
+    yield* addAll(smaller, written, 1);
+    yield;
   }
   for (const { begin, end } of puts) {
     if (written.covers(begin)) return true;
@@ -165,8 +181,9 @@ function overlaps({ deletes, nested, puts }: Writes, written: KeyCover): boolean
   return false;
 }
 
-function addAll({ deletes, nested, puts, count }: Writes, written: KeyCover, times: number): void {
+function* addAll({ deletes, nested, puts, count }: Writes, written: KeyCover, times: number): Work<void> {
   if (count === 0) return;
   for (const { begin, end } of [...deletes, ...puts]) written.add(begin, end, times);
-  for (const branch of nested.flat()) addAll(branch, written, times);
+  for (const branch of nested.flat()) yield* addAll(branch, written, times);
+  yield;
 }

@@ -3,7 +3,8 @@
  * through the log with the client's original bytes. Hot path: one closure per call, and no promise.
  */
 import { invariant, unreachable } from '../../../base/assert.ts';
-import type { Result } from '../../../base/result.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
+import type { Work } from '../../../base/work.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../../grpc/status.ts';
 import { ProtoError } from '../../../proto/codec.ts';
 import type { PutRequest, RangeRequest, RangeResponse, TxnRequest } from '../../../proto/etcdserverpb-kv.ts';
@@ -23,7 +24,7 @@ import {
   encodeTxnResponse,
 } from '../../../proto/etcdserverpb-kv-responses.ts';
 import { internalField } from '../../../proto/raft-internal.ts';
-import { checkDeleteRange, checkPut, checkRange, checkTxn } from '../../apply/check-request.ts';
+import { checkDeleteRange, checkPut, checkRange, checkTxn, checkTxnInSteps } from '../../apply/check-request.ts';
 import { isReadOnly, isSerializable, readTxn } from '../../apply/kv.ts';
 import { readMany } from '../../apply/long-range.ts';
 import { putCostBytes, txnCostBytes } from '../../apply/quota.ts';
@@ -90,6 +91,21 @@ export function registerKv(server: MethodRegistry, member: MemberApi, admission:
 function fail(call: UnaryCall, error: RpcError | null): boolean {
   if (error !== null) call.fail(error);
   return error !== null;
+}
+
+/** A larger transaction is checked in slices, unless it has few operations. */
+const checkedAtOnceBytesMax = 16 * 1024;
+const fewOpsMax = 1024;
+
+function isShortAndFlat(ops: TxnRequest['success']): boolean {
+  return ops.length <= fewOpsMax && ops.every(({ type }) => type !== 'txn');
+}
+
+function* checkedTxn(raw: Uint8Array, maxOps: number): Work<Result<TxnRequest, RpcError>> {
+  const request = decodeTxnRequest(raw);
+  yield;
+  const refusal = yield* checkTxnInSteps(request, maxOps);
+  return refusal === null ? ok(request) : err(refusal);
 }
 
 class KvService {
@@ -176,9 +192,20 @@ class KvService {
 
   txn(request: TxnRequest, call: UnaryCall, raw: Uint8Array): void {
     if (this.#member.refuseForSpace(txnCostBytes(request), (error) => call.fail(error))) return;
-    const refusal = checkTxn(request, this.#member.maxTxnOps);
-    if (refusal !== null) call.fail(refusal);
-    else if (!isReadOnly(request)) this.#proposeTxn(request, call, raw);
+    if (raw.length <= checkedAtOnceBytesMax || [request.success, request.failure].every(isShortAndFlat)) {
+      if (!fail(call, checkTxn(request, this.#member.maxTxnOps))) this.#carryOutTxn(request, call, raw);
+      return;
+    }
+    const kept = Buffer.from(raw);
+    this.#member.read(
+      () => checkedTxn(kept, this.#member.maxTxnOps),
+      call,
+      (checked) => (checked.ok ? this.#carryOutTxn(checked.value, call, kept) : call.fail(checked.error)),
+    );
+  }
+
+  #carryOutTxn(request: TxnRequest, call: UnaryCall, raw: Uint8Array): void {
+    if (!isReadOnly(request)) this.#proposeTxn(request, call, raw);
     else if (isSerializable(request)) this.#answerReadOnlyTxn(request, call);
     else {
       const kept = decodeTxnRequest(Buffer.from(raw));
