@@ -130,8 +130,9 @@ export class WatchableStore {
     else cohort.group.delete(cohort);
   }
 
-  /** Returns whether a cohort has got everything. `deliver` must be called before. */
+  /** Returns whether a cohort has got everything. `deliver` must be called before. After a stop, that is not known of any. */
   isSynced(cohort: Cohort): boolean {
+    if (this.#isStopped) return false;
     return cohort.group === this.#synced;
   }
 
@@ -178,12 +179,11 @@ export class WatchableStore {
     this.#wake();
   }
 
-  /** Sends nothing more. */
+  /** Sends what is due, if that can be done at once. Streams stay open for a while, but get no further events and no progress. */
   stop(): void {
     this.#isStopped = true;
+    this.deliver();
     this.#store.observer = null;
-    this.#due?.close();
-    this.#due = null;
     for (const stop of this.#catchingUp.values()) stop();
     this.#catchingUp.clear();
     this.#behind.clear();

@@ -332,6 +332,35 @@ describe('the writes of one turn', () => {
   });
 });
 
+describe('a member that stops', () => {
+  it('sends the events that are due', () => {
+    const watched = new WatchedStore(many);
+    const client = watched.connect();
+    client.watch('a');
+    watched.write({ puts: ['a'], deletes: [] });
+    watched.watchable.stop();
+    expect(client.responses).toEqual(['0 created (1)', '0 a@2 (2)']);
+  });
+
+  it.each([
+    ['few events are due', ['a'], []],
+    ['more events are due than it sends at once', ['a', 'b', 'c', 'd'], []],
+    ['it applies another entry', [], ['a']],
+  ])('tells of no progress beyond the events that it has sent if %s', (_, before, after) => {
+    const watched = new WatchedStore(many);
+    const client = watched.connect();
+    client.watch('a', 'z', { progressNotify: true });
+    watched.write({ puts: before, deletes: [] });
+    watched.watchable.stop();
+    watched.write({ puts: after, deletes: [] });
+    client.stream.requestProgress();
+    client.stream.notifyProgress();
+    client.stream.notifyProgress();
+    watched.settle();
+    expect(client.faults).toEqual([]);
+  });
+});
+
 describe('a large transaction', () => {
   it('comes whole, and counts as progress only then', () => {
     const watched = new WatchedStore(many);
