@@ -7,18 +7,7 @@ import type { ResponseHeader } from '../../proto/etcdserverpb-kv.ts';
 import { eventType, type KeyValue } from '../../proto/mvccpb.ts';
 import type { CampaignResponse, LeaderKey } from '../../proto/v3electionpb.ts';
 import type { ApiError, EtcdApi } from './etcd-api.ts';
-import {
-  enter,
-  failure,
-  firstOf,
-  leaseOrNew,
-  leave,
-  leaveIfUnknown,
-  leavingOnAbort,
-  placesOf,
-  waitForTurn,
-  write,
-} from './queue.ts';
+import { failure, firstOf, leaseOrNew, leave, placesOf, takeTurn, write } from './queue.ts';
 
 /** The leader's key-value, as a response says it. */
 export interface Leader {
@@ -40,26 +29,10 @@ export async function campaign(
   value: Uint8Array,
   signal: AbortSignal,
 ): Promise<Result<CampaignResponse, ApiError>> {
-  const lease = await leaseOrNew(api, givenLease, signal);
-  if (!lease.ok) return lease;
-  const place = await enter(api, name, lease.value, value);
-  if (!place.ok) return place;
-  const { key, createRevision, header, earlier, isFirst } = place.value;
-  const leader = { name, key, rev: createRevision, lease: lease.value };
-  if (earlier !== null && !Buffer.from(earlier.value).equals(value)) {
-    const proclaimed = await proclaim(api, leader, value, signal);
-    if (!proclaimed.ok) {
-      await leave(api, place.value);
-      return proclaimed;
-    }
-  }
-  if (isFirst) await leaveIfUnknown(api, place.value, givenLease, signal);
-  else {
-    const wait = () => waitForTurn(api, name, place.value, signal);
-    const failed = await leavingOnAbort(api, place.value, signal, wait);
-    if (failed !== null) return err(failed);
-  }
-  return ok({ header, leader });
+  const turn = await takeTurn(api, { name, lease: givenLease, value, lost: notLeader }, signal);
+  if (!turn.ok) return turn;
+  const { key, createRevision: rev, lease, entered: header } = turn.value;
+  return ok({ header, leader: { name, key, rev, lease } });
 }
 
 /** Changes what the leader says. */

@@ -2,8 +2,13 @@
  * The queue for a lock or an election (etcd client/v3/concurrency): a place in it is a key below the queue's prefix, which lives as long as
  * a lease. The client with the oldest key is first. The others wait until the key before theirs is deleted, so that only one of them wakes
  * when a place is given up.
+ *
+ * All requests of one lease share its place. A client may give up at one member and win at another, and the first member may hear of that
+ * at any later time. So that no request deletes a place which another one has reported as won:
+ * - A request deletes the place only if it was the last to write to it, and the place was not first at that write.
+ * - A request reports the place as won only if it was the last to write to it, or if the place was first from its creation on.
  */
-import { ok, type Result } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { statusCode } from '../../grpc/status.ts';
 import {
   compareResult,
@@ -27,19 +32,38 @@ export interface Place {
   readonly createRevision: number;
 }
 
-export interface EnteredPlace extends Place {
-  /** The revision of the last write to it. It tells the requests of one lease apart, which all have the same key. */
+/** A place as one request has written or found it. */
+interface EnteredPlace extends Place {
+  /** The revision of the last write to it. It tells the requests of one lease apart. */
   readonly modRevision: number;
-  readonly header: ResponseHeader | null;
-  /** The key-value that the lease had in the queue already. Null if the place was created now. */
-  readonly earlier: KeyValue | null;
-  /** Whether it is the first in the queue. */
   readonly isFirst: boolean;
+  /** The header of the answer that has told all this. */
+  readonly header: ResponseHeader | null;
+}
+
+/** What a client asks of a queue. */
+export interface Candidacy {
+  readonly name: Uint8Array;
+  /** 0n asks for a new lease, which lasts a minute. */
+  readonly lease: bigint;
+  /** The value of the place. Null leaves it as it is, which is empty at first. */
+  readonly value: Uint8Array | null;
+  /** The error if the place is gone when its turn comes. */
+  readonly lost: ApiError;
+}
+
+/** The first place in a queue. */
+export interface Turn extends Place {
+  readonly lease: bigint;
+  /** The headers of the request's first answer, and of the one that has confirmed that the place is first. */
+  readonly entered: ResponseHeader | null;
+  readonly confirmed: ResponseHeader | null;
 }
 
 /** The time to live of a lease, in seconds, for those who give none. */
 const newLeaseTtl = 60;
 const noBytes = new Uint8Array(0);
+const cancelled: ApiError = { code: statusCode.canceled, message: 'context canceled' };
 
 export function failure(message: string): ApiError {
   return { code: statusCode.unknown, message };
@@ -62,47 +86,66 @@ export function firstOf(name: Uint8Array): RangeRequest {
   return newRangeRequest({ ...placesOf(name), sortOrder: sortOrder.ascend, sortTarget: sortTarget.create, limit: 1 });
 }
 
+/** Enters a queue, and resolves when the lease is first in it. If the signal aborts before that, or waiting fails, it leaves the queue. */
+export async function takeTurn(api: EtcdApi, asked: Candidacy, signal: AbortSignal): Promise<Result<Turn, ApiError>> {
+  const lease = await leaseOrNew(api, asked.lease, signal);
+  if (!lease.ok) return lease;
+  const candidacy = { ...asked, lease: lease.value };
+  const entered = await enter(api, candidacy, signal);
+  if (!entered.ok) return entered;
+  const { place, header } = entered.value;
+  const first = place.isFirst ? ok(place) : await waitOrLeave(api, candidacy, place, signal);
+  if (!first.ok) return first;
+  if (signal.aborted && asked.lease === 0n) {
+    // Nobody else knows a new lease, so nobody else could give its place up.
+    await leave(api, place);
+    return err(cancelled);
+  }
+  const { key, createRevision } = place;
+  return ok({ key, createRevision, lease: lease.value, entered: header, confirmed: first.value.header });
+}
+
 /**
- * Enters a queue. A lease has one place in it, which it keeps if it enters again. The answer always arrives, so that the place can be given
- * up whatever happens.
+ * Creates the lease's place, or takes over the one that it has. `header` is that of the first answer. Writes are not cancelled: their
+ * answers must arrive, so that the place can be given up whatever happens.
  */
-export async function enter(
+async function enter(
   api: EtcdApi,
-  name: Uint8Array,
-  lease: bigint,
-  value: Uint8Array,
-): Promise<Result<EnteredPlace, ApiError>> {
+  candidacy: Candidacy,
+  signal: AbortSignal,
+): Promise<Result<{ readonly place: EnteredPlace; readonly header: ResponseHeader | null }, ApiError>> {
+  const { name, lease, value } = candidacy;
+  const key = Buffer.concat([placesOf(name).key, Buffer.from(lease.toString(16))]);
+  const first = operation({ requestRange: firstOf(name) });
   for (;;) {
-    const place = await create(api, name, lease, value);
-    if (!place.ok || place.value.earlier === null || (await neverWaited(api, name, place.value))) return place;
-    const taken = await takeOver(api, place.value, lease, value);
+    const answer = await api.call('/etcdserverpb.KV/Txn', {
+      ...ifWrittenAt({ key, createRevision: 0 }),
+      success: [put({ key, value: value ?? noBytes, lease }), first],
+      failure: [operation({ requestRange: newRangeRequest({ key }) }), first],
+    });
+    if (!answer.ok) return answer;
+    const { header, succeeded } = answer.value;
+    const earlier = succeeded ? null : readBy(answer.value, 0);
+    const place = placeAfter(answer.value, key, earlier ?? {});
+    if (earlier === null) return ok({ place, header });
+    // etcd writes nothing if a holder asks again, and neither must this, where that is safe.
+    const hasValue = value === null || Buffer.from(earlier.value).equals(value);
+    if (hasValue && place.isFirst && (await neverWaited(api, name, place))) return ok({ place, header });
+    // The place belongs to another request, on which the client may be waiting.
+    if (signal.aborted) return err(cancelled);
+    const taken = await takeOver(api, candidacy, place);
     if (!taken.ok) return taken;
-    // If the request before this one has just given the place up, there is room for another.
-    if (taken.value !== null) return ok(taken.value);
+    // If the other request has just given the place up, there is room for a new one.
+    if (taken.value !== null) return ok({ place: taken.value, header });
   }
 }
 
-/** Creates a place, or finds the one that the lease has. */
-async function create(
-  api: EtcdApi,
-  name: Uint8Array,
-  lease: bigint,
-  value: Uint8Array,
-): Promise<Result<EnteredPlace, ApiError>> {
-  const key = Buffer.concat([placesOf(name).key, Buffer.from(lease.toString(16))]);
-  const first = operation({ requestRange: firstOf(name) });
-  const answer = await api.call('/etcdserverpb.KV/Txn', {
-    ...ifWrittenAt({ key, createRevision: 0 }),
-    success: [put({ key, value, lease }), first],
-    failure: [operation({ requestRange: newRangeRequest({ key }) }), first],
-  });
-  if (!answer.ok) return answer;
-  const { header, succeeded } = answer.value;
-  const earlier = succeeded ? null : readBy(answer.value, 0);
+/** Returns a place after a transaction whose second operation has read the first place. It has made the revisions that are not given. */
+function placeAfter(answer: TxnResponseMessage, key: Uint8Array, known: Partial<KeyValue>): EnteredPlace {
+  const { header } = answer;
   const revision = header?.revision ?? 0;
-  const { createRevision, modRevision } = earlier ?? { createRevision: revision, modRevision: revision };
-  const isFirst = readBy(answer.value, 1)?.createRevision === createRevision;
-  return ok({ key, createRevision, modRevision, header, earlier, isFirst });
+  const { createRevision = revision, modRevision = revision } = known;
+  return { key, createRevision, modRevision, header, isFirst: readBy(answer, 1)?.createRevision === createRevision };
 }
 
 /** Resolves to whether the place was the first when it was created. False if that can no longer be found out. */
@@ -112,27 +155,68 @@ async function neverWaited(api: EtcdApi, name: Uint8Array, { createRevision }: P
   return answer.ok && answer.value.kvs.length === 0;
 }
 
-/**
- * Makes an earlier place that of this request, by writing to it. A request that waits gives its place up when its client leaves. If the
- * client has asked again meanwhile, through another member, that would take the place from the second request, even if it holds the lock by
- * then. (It does in etcd.) Resolves to null if the place is given up already.
- */
+/** Writes to a place, after which no earlier request can delete it. Resolves to null if it is gone. */
 async function takeOver(
   api: EtcdApi,
-  place: EnteredPlace,
-  lease: bigint,
-  value: Uint8Array,
+  { name, lease, value }: Candidacy,
+  { key, createRevision }: Place,
 ): Promise<Result<EnteredPlace | null, ApiError>> {
-  const written = await write(api, place, { value, lease });
-  if (!written.ok) return written;
-  const header = written.value;
-  if (header === null) return ok(null);
-  const { revision: modRevision } = header;
-  return ok({ ...place, header, modRevision, earlier: place.earlier && { ...place.earlier, value, modRevision } });
+  const answer = await api.call('/etcdserverpb.KV/Txn', {
+    ...ifWrittenAt({ key, createRevision }),
+    success: [
+      put({ key, lease, value: value ?? noBytes, ignoreValue: value === null }),
+      operation({ requestRange: firstOf(name) }),
+    ],
+  });
+  if (!answer.ok) return answer;
+  return ok(answer.value.succeeded ? placeAfter(answer.value, key, { createRevision }) : null);
 }
 
-/** Resolves to null once this place is the first, or to the reason why that cannot be found out. */
-export async function waitForTurn(
+/**
+ * Waits for the turn of a place, and gives the place up if that fails. After an abort that happens in the same turn of the event loop, so
+ * that the client's next request at this member finds it given up.
+ */
+async function waitOrLeave(
+  api: EtcdApi,
+  candidacy: Candidacy,
+  place: EnteredPlace,
+  signal: AbortSignal,
+): Promise<Result<EnteredPlace, ApiError>> {
+  let left: Promise<unknown> | null = null;
+  const giveUp = (): void => {
+    left ??= leave(api, place);
+  };
+  if (signal.aborted) giveUp();
+  else signal.addEventListener('abort', giveUp);
+  const first = await waitForTurn(api, candidacy, place, signal);
+  signal.removeEventListener('abort', giveUp);
+  if (first.ok && left === null) return first;
+  giveUp();
+  await left;
+  return first.ok ? err(cancelled) : first;
+}
+
+/** Resolves once a quorum has confirmed that no older place exists, and after that, that this very one still does. */
+async function waitForTurn(
+  api: EtcdApi,
+  candidacy: Candidacy,
+  place: EnteredPlace,
+  signal: AbortSignal,
+): Promise<Result<EnteredPlace, ApiError>> {
+  const failed = await waitForOlder(api, candidacy.name, place, signal);
+  if (failed !== null) return err(failed);
+  const answer = await api.call('/etcdserverpb.KV/Range', { key: place.key }, { signal });
+  if (!answer.ok) return answer;
+  const [found] = answer.value.kvs;
+  if (found?.createRevision !== place.createRevision) return err(candidacy.lost);
+  if (found.modRevision === place.modRevision) return ok({ ...place, isFirst: true, header: answer.value.header });
+  const taken = await takeOver(api, candidacy, place);
+  if (!taken.ok) return taken;
+  return taken.value === null ? err(candidacy.lost) : ok(taken.value);
+}
+
+/** Resolves to null once all older places are gone, or to the reason why that cannot be found out. */
+async function waitForOlder(
   api: EtcdApi,
   name: Uint8Array,
   { createRevision }: Place,
@@ -168,11 +252,11 @@ export async function write(
   api: EtcdApi,
   place: Place,
   fields: Pick<PutRequest, 'value' | 'lease'>,
-  signal?: AbortSignal,
+  signal: AbortSignal,
 ): Promise<Result<ResponseHeader | null, ApiError>> {
   const success = [put({ key: place.key, ...fields })];
   const condition = ifWrittenAt({ key: place.key, createRevision: place.createRevision });
-  const answer = await api.call('/etcdserverpb.KV/Txn', { ...condition, success }, signal && { signal });
+  const answer = await api.call('/etcdserverpb.KV/Txn', { ...condition, success }, { signal });
   return answer.ok ? ok(answer.value.succeeded ? answer.value.header : null) : answer;
 }
 
@@ -182,49 +266,12 @@ export async function write(
  */
 export async function leave(
   api: EtcdApi,
-  place: Place & Partial<Pick<EnteredPlace, 'modRevision'>>,
+  place: Place & { readonly modRevision?: number },
 ): Promise<Result<ResponseHeader | null, ApiError>> {
   const requestDeleteRange = { key: place.key, rangeEnd: noBytes, prevKv: false };
   const success = [operation({ requestDeleteRange })];
   const answer = await api.call('/etcdserverpb.KV/Txn', { ...ifWrittenAt(place), success });
   return answer.ok ? ok(answer.value.header) : answer;
-}
-
-/**
- * Does something that waits, and gives up the place as soon as the signal aborts. A later request of the same client must find it given up,
- * so this does not wait for another turn of the event loop. Resolves when it is given up.
- */
-export async function leavingOnAbort<T>(
-  api: EtcdApi,
-  place: Place,
-  signal: AbortSignal,
-  wait: () => Promise<T>,
-): Promise<T> {
-  let left: Promise<unknown> | null = null;
-  const giveUp = (): void => {
-    left = leave(api, place);
-  };
-  if (signal.aborted) giveUp();
-  else signal.addEventListener('abort', giveUp);
-  try {
-    return await wait();
-  } finally {
-    signal.removeEventListener('abort', giveUp);
-    await left;
-  }
-}
-
-/**
- * Gives up a first place that nobody waits for any more, if its lease is new: then nobody else can give it up. With a lease of its own, the
- * client may have asked for the place again meanwhile, and must not lose it.
- */
-export async function leaveIfUnknown(
-  api: EtcdApi,
-  place: Place,
-  givenLease: bigint,
-  signal: AbortSignal,
-): Promise<void> {
-  if (signal.aborted && givenLease === 0n) await leave(api, place);
 }
 
 /** Returns the condition that a place is the one with these revisions. */

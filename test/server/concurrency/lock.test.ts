@@ -134,7 +134,8 @@ describe('a lock', () => {
       await settled();
       const next = new Attempt(name, await etcd.grant());
       await settled();
-      expect(next.outcome?.ok, String(name)).toBe(true);
+      // A member that stops ends such calls, too. Their clients are still listening.
+      expect([left.outcome, next.outcome], String(name)).toMatchObject([{ ok: false }, { ok: true }]);
     }
   });
 });
