@@ -131,9 +131,11 @@ export class WatchStream implements CohortStream {
   /** Sends progress for the watchers that want it and have had no events since the last call. */
   notifyProgress(): void {
     this.#store.deliver();
+    // The stream may become full on the way. If that counted, the same watchers would be left out each time.
+    const hasRoom = !this.isFull;
     for (const watcher of this.#watchers.values()) {
       if (!watcher.wantsProgress) continue;
-      if (!watcher.hadEvents && !this.isFull && this.#isUpToDate(watcher))
+      if (!watcher.hadEvents && hasRoom && this.#isUpToDate(watcher))
         this.#respond(this.#store.revision, { watchId: watcher.id });
       watcher.hadEvents = false;
     }

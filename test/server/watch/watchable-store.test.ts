@@ -408,6 +408,15 @@ describe('a large transaction', () => {
 });
 
 describe('a slow client', () => {
+  it('is told the progress of its last watcher, even if that of the first fills its stream', () => {
+    const watched = new WatchedStore(many);
+    const client = watched.connect(1);
+    for (const key of ['a', 'b']) client.watch(key, '', { progressNotify: true });
+    watched.settle();
+    client.stream.notifyProgress();
+    expect(client.responses.slice(2)).toEqual(['0 (1)', '1 (1)']);
+  });
+
   it('makes nobody else wait, and reads again what it could not take', () => {
     const watched = new WatchedStore(many);
     const slow = watched.connect(2);
