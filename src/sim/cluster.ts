@@ -47,6 +47,9 @@ export class Cluster {
   readonly onSnapshot = new Map<Machine, () => void>();
   /** What happens to a machine when it has opened its data directory the next time. */
   readonly onOpened = new Map<Machine, () => void>();
+  /** Called when clients have begun a burst of requests, and when a member begins to stop or gets a snapshot. More clients join in then. */
+  readonly onBurst = new Set<() => void>();
+  readonly onUpheaval = new Set<(machine: Machine) => void>();
   /** Called for each message after it was sent. */
   readonly sent = new Set<(machine: Machine, message: Message) => void>();
   readonly #scenario: Scenario;
@@ -106,6 +109,7 @@ export class Cluster {
       keysAtOnce: this.#scenario.keysAtOnce,
       segmentBytes: this.#scenario.segmentBytes,
       databaseBytesMax: this.#scenario.databaseBytesMax,
+      signsTokens: this.#scenario.logins === 'jwt',
       hardware: {
         lateOperations: this.#scenario.hasLateOperations ? seededRandom(this.#scenario.seed + 20 + number) : null,
         slowProcessor: this.#scenario.hasSlowProcessors ? seededRandom(this.#scenario.seed + 30 + number) : null,
@@ -119,6 +123,14 @@ export class Cluster {
         this.onOpened.delete(machine);
       },
       failed: (_, problem) => this.#failed(machine, problem),
+      stopping: () => {
+        this.tell(machine, () => 'stops');
+        for (const join of this.onUpheaval) join(machine);
+      },
+      stopped: () => {
+        this.tell(machine, () => 'has stopped');
+        this.#gone(machine);
+      },
       peersOf: () =>
         peersOf(machine, {
           world: this.world,
@@ -129,6 +141,7 @@ export class Cluster {
           receiving: (receiver) => {
             this.onSnapshot.get(receiver)?.();
             this.onSnapshot.delete(receiver);
+            for (const join of this.onUpheaval) join(receiver);
           },
           sending: (message) => {
             this.#addToDigest(message);
@@ -281,14 +294,13 @@ export class Cluster {
     }
   }
 
-  /** Writes at the member of a machine, if it is running. `done` is called if that succeeds. */
+  /** Writes as root at the member of a machine, if it is running. `done` is called while the entry is applied, if that succeeds. */
   put(machine: Machine, key: string, value: string, done: () => void = () => undefined): void {
     const request = encodePutRequest(newPutRequest({ key: Buffer.from(key), value: Buffer.from(value) }));
-    machine.runMember((member) =>
-      member.propose(internalField.put, request, (outcome) => {
-        if (outcome.ok) done();
-      }),
-    );
+    machine.runMember((member) => {
+      const root = member.auth.isEnabled ? { username: 'root', authRevision: member.auth.revision } : undefined;
+      member.propose(internalField.put, request, (outcome) => outcome.ok && done(), undefined, root);
+    });
   }
 
   /** Asks a leader to hand over. If it says that it has, the other one must have led. */

@@ -1,8 +1,8 @@
 /** What only some runs have. The number of a run decides, so that everything comes in its turn, alone and with other things. [pure] */
 import type { Mode } from './choices.ts';
 
-/** `operators` change the members and the leader, `tenants` hold leases, and `watchers` watch keys. */
-export type Visitors = 'operators' | 'tenants' | 'watchers';
+/** `operators` change the members and the leader, and `tenants` hold leases. */
+export type Visitors = 'operators' | 'tenants';
 
 export type Trial = 'handovers' | 'crashes' | 'members' | 'logs';
 
@@ -31,8 +31,10 @@ export interface Extras {
   readonly losesPower: boolean;
   /** Whether the run continues until all leases have ended. */
   readonly outlivesLeases: boolean;
-  /** Whether clients watch keys. */
-  readonly hasWatchers: boolean;
+  /** Whether clients compete for a lock. */
+  readonly hasLocks: boolean;
+  /** The kind of tokens that users get, or null if authentication stays off. Trials need it off. */
+  readonly logins: 'simple' | 'jwt' | null;
   /** Who uses the cluster when it has recovered from all faults, or null. */
   readonly visitors: Visitors | null;
   /** Whether the operators do more, while something else changes. */
@@ -67,10 +69,11 @@ export function extrasOf(seed: number, mode: Mode): Extras {
     fallsAtFounding: isOneOf(16, isFull ? 9 : 8),
     keyBytes: isFull && isOneOf(8, 3, 7) ? 280 : 0,
     hoards: isFull && isOneOf(4, 3),
-    strands: isFull && isOneOf(8, 2, 7),
+    strands: isFull ? isOneOf(8, 2, 7) : isOneOf(7, 0, 3),
     losesPower: isFull && isOneOf(2, 0),
     outlivesLeases: isFull && isOneOf(4, 1),
-    hasWatchers: isFull && isOneOf(8, 7),
+    hasLocks: isOneOf(3, 0),
+    logins: isFull || !isOneOf(5, 0) ? null : isOneOf(2, 0) ? 'jwt' : 'simple',
     visitors: isFull ? visitorsOf(number) : null,
     operatorsReturn: isFull && isOneOf(8, 2),
     hasMaintenance: isFull && isOneOf(32, 2),
@@ -82,6 +85,5 @@ export function extrasOf(seed: number, mode: Mode): Extras {
 
 function visitorsOf(number: number): Visitors | null {
   if (number % 4 === 2) return 'operators';
-  if (number % 16 === 1) return 'tenants';
-  return number % 16 === 5 ? 'watchers' : null;
+  return number % 16 === 1 ? 'tenants' : null;
 }

@@ -4,7 +4,9 @@ import type { Random } from '../base/ports.ts';
 import { seededRandom } from '../base/prng.ts';
 import { hasCompacted } from './checks/state-checks.ts';
 import { Clients } from './clients/clients.ts';
+import { LockClients } from './clients/lock-clients.ts';
 import { MaintenanceClients } from './clients/maintenance-clients.ts';
+import { UserClients } from './clients/user-clients.ts';
 import { WatchClients } from './clients/watch-clients.ts';
 import { Cluster } from './cluster.ts';
 import { planFaults } from './faults/faults.ts';
@@ -19,7 +21,6 @@ import { tryOperators, tryOperatorsAgain } from './trials/operators-trial.ts';
 import { tryReplacement } from './trials/replacement-trial.ts';
 import { tryTenants } from './trials/tenant-trial.ts';
 import { tryTornLogs } from './trials/torn-log-trial.ts';
-import { tryWatches } from './trials/watch-trial.ts';
 import { Violation } from './violation.ts';
 
 export interface Outcome {
@@ -36,6 +37,9 @@ export interface Outcome {
   readonly reads: number;
   /** The events that watchers got. */
   readonly watched: number;
+  /** How often a client has got a lock, and how many requests have succeeded with a token. */
+  readonly locks: number;
+  readonly authorized: number;
 }
 
 /**
@@ -81,7 +85,10 @@ export async function runScenario(scenario: Scenario, trace: Cluster['trace'] = 
   }
 }
 
-async function play(cluster: Cluster, scenario: Scenario): Promise<Pick<Outcome, 'requests' | 'watched'>> {
+async function play(
+  cluster: Cluster,
+  scenario: Scenario,
+): Promise<Pick<Outcome, 'requests' | 'watched' | 'locks' | 'authorized'>> {
   if (scenario.fallsAtFounding)
     fallAtFounding(cluster, seededRandom(scenario.seed + 10), seededRandom(scenario.seed + 12));
   const clients = new Clients(cluster, seededRandom(scenario.seed + 3), scenario);
@@ -89,21 +96,23 @@ async function play(cluster: Cluster, scenario: Scenario): Promise<Pick<Outcome,
   const watches = new WatchClients(cluster, seededRandom(scenario.seed + 5), scenario.keyBytes);
   const maintenance = new MaintenanceClients(cluster, seededRandom(scenario.seed + 8));
   if (scenario.hasMaintenance) maintenance.begin(scenario.durationMs, choreGapMaxMs);
-  let isOver = false;
-  if (scenario.hasWatchers) watches.begin(() => isOver);
+  const locks = new LockClients(cluster, seededRandom(scenario.seed + 14));
+  if (scenario.hasLocks) locks.begin();
+  const users = new UserClients(cluster, seededRandom(scenario.seed + 15));
+  if (scenario.logins !== null) users.begin();
   planFaults(cluster, scenario.faults);
   await cluster.run(scenario.durationMs);
   if (scenario.losesPower && cluster.checks.violation === null)
     await losePower(cluster, seededRandom(scenario.seed + 4));
-  clients.stop();
-  isOver = true;
+  for (const group of [clients, watches, locks, users]) group.stop();
   const withinMs = recoveryMs + recoveryElections * scenario.elections.timeoutMs;
   /** Waits until all agree after this, unless there is a violation. */
   const settle = async (stage?: () => Promise<void>): Promise<void> => {
     if (cluster.checks.violation === null) await stage?.();
-    if (cluster.checks.violation === null) await agree(cluster, watches, withinMs);
+    if (cluster.checks.violation === null) await agree(cluster, watches, locks, withinMs);
   };
   await settle();
+  watches.close();
   if (scenario.trial !== null)
     await settle(async () => {
       await tryOut(cluster, clients, scenario);
@@ -113,18 +122,14 @@ async function play(cluster: Cluster, scenario: Scenario): Promise<Pick<Outcome,
   if (scenario.outlivesLeases) await outliveLeases(cluster, scenario.elections.timeoutMs);
   if (scenario.triesLateEffects)
     await settle(() => tryLateEffects(cluster, seededRandom(scenario.seed + 13), scenario.elections.timeoutMs));
-  return { requests: clients.requests, watched: watches.events };
+  return { requests: clients.requests, watched: watches.events, locks: locks.wins, authorized: users.accepted };
 }
 
 /** Lets people do in some runs what they do every day, in a healthy cluster, where everything must happen in time. */
-async function visit(
-  cluster: Cluster,
-  { visitors, operatorsReturn, seed, elections, keyBytes }: Scenario,
-): Promise<void> {
+async function visit(cluster: Cluster, { visitors, operatorsReturn, seed, elections }: Scenario): Promise<void> {
   const random = seededRandom(seed + 7);
   if (visitors === 'operators') await tryOperators(cluster, random, elections.timeoutMs);
   else if (visitors === 'tenants') await tryTenants(cluster, random, elections.timeoutMs);
-  else if (visitors === 'watchers') await tryWatches(cluster, random, keyBytes);
   if (operatorsReturn) await tryOperatorsAgain(cluster, seededRandom(seed + 11), elections.timeoutMs);
 }
 
@@ -163,22 +168,28 @@ async function losePower(cluster: Cluster, random: Random): Promise<void> {
 }
 
 /** Checks liveness after all faults have ended: a write through every member is acknowledged, and then all members have the same state. */
-async function agree(cluster: Cluster, watches: WatchClients, withinMs: number): Promise<void> {
+async function agree(
+  cluster: Cluster,
+  watches: WatchClients, locks: LockClients,
+  withinMs: number,
+): Promise<void> {
   cluster.tell(null, () => 'all is healed');
   const { world } = cluster;
   const written = new Set<string>();
   // Only members are promised events and answers. One that was removed while nobody reached it does not know that, and gets no further
   // entries. Its peers tell it to stop when it dials them (`server/peer/stream-reader.ts`), but the simulated links do not dial.
-  const isOver = (): boolean => {
-    if (written.size === 0) return false;
+  const missing = (): string | null => {
+    if (written.size === 0) return 'no member accepts a write';
     const index = cluster.checks.raft.appliedIndex;
     const members = cluster.memberMachines();
-    return (
-      members.every(({ name }) => written.has(name)) &&
-      members.every(({ member }) => member !== null && member.appliedIndex() === index && hasCompacted(member)) &&
-      watches.areUpToDate(members)
-    );
+    for (const { name, member, services } of members) {
+      if (!written.has(name) || services?.isOpen !== true) return `${name} accepts no write`;
+      if (member?.appliedIndex() !== index || !hasCompacted(member)) return `${name} does not catch up`;
+    }
+    if (!locks.areDone()) return 'clients wait for a lock';
+    return watches.areDone(members) ? null : 'watchers wait for events or progress';
   };
+  const isOver = (): boolean => missing() === null;
   let hasAgreed = false;
   const retry = (): void => {
     if (hasAgreed || isOver()) return;
@@ -194,7 +205,7 @@ async function agree(cluster: Cluster, watches: WatchClients, withinMs: number):
   await cluster.run(world.nowMs + withinMs, isOver);
   hasAgreed = true;
   cluster.checks.verify(() => {
-    if (!isOver()) throw new Violation('progress', `the healed cluster does not agree after ${withinMs} ms`);
+    if (!isOver()) throw new Violation('progress', `${withinMs} ms after all is healed, ${missing()}`);
     cluster.checks.clients.checkSettled(
       world.nowMs,
       cluster.memberMachines().map(({ member }) => member),

@@ -28,7 +28,7 @@ export type Target = 'leader' | 'follower' | number;
 export type PromiseMoment = 'candidate' | 'vote' | 'acknowledgement' | 'append' | 'handover';
 
 /** How a member drops out of its cluster for a while. */
-export type Fall = 'kill' | 'losePower' | 'pause' | 'isolate';
+export type Fall = 'kill' | 'losePower' | 'stop' | 'pause' | 'isolate';
 
 /** A fault. `forMs` is the time after which it is undone. */
 export type Fault =
@@ -44,14 +44,16 @@ export type Fault =
       readonly again: number | null;
       readonly forMs: number;
     }
+  /** The process gets SIGTERM. `forMs` counts from its end. */
+  | { readonly type: 'stop'; readonly target: Target; readonly forMs: number }
   /**
-   * The machine is down for so long that it needs a snapshot. `steps` steps after that has arrived, it is ended again, or its disk fails. The
-   * others write this many values shortly before it returns.
+   * The machine is down for so long that it needs a snapshot. `steps` steps after that has arrived, it is ended or stopped, or its disk fails.
+   * The others write this many values shortly before it returns.
    */
   | {
       readonly type: 'killInstalling';
       readonly target: Target;
-      readonly by: 'kill' | 'losePower' | 'failDisk';
+      readonly by: 'kill' | 'losePower' | 'stop' | 'failDisk';
       readonly steps: number;
       readonly writes: number;
       readonly forMs: number;
@@ -260,6 +262,8 @@ export function scenarioOf(seed: number, members = 3, mode: Mode = 'quick', dura
 const faultKinds = [
   'kill',
   'losePower',
+  'stop',
+  'stop',
   'killInstalling',
   'fallWhen',
   'split',
@@ -321,6 +325,8 @@ function faultOf(
     }
     case 'blackout':
       return { type: 'blackout', forMs };
+    case 'stop':
+      return { type: 'stop', target: machine(), forMs };
     case 'pause':
       return { type: 'pause', target, forMs };
     case 'isolate':
@@ -345,8 +351,8 @@ function faultOf(
 }
 
 const moments = ['candidate', 'vote', 'acknowledgement', 'append', 'handover', 'handover'] as const;
-const interruptions = ['kill', 'losePower', 'failDisk'] as const;
-const falls = ['kill', 'losePower', 'pause', 'isolate', 'isolate'] as const;
+const interruptions = ['kill', 'losePower', 'stop', 'failDisk'] as const;
+const falls = ['kill', 'losePower', 'stop', 'pause', 'isolate', 'isolate'] as const;
 
 function memberChangeOf(target: Target, random: Random): Fault {
   const choice = random.below(5);

@@ -8,8 +8,8 @@ describe('a simulated cluster', () => {
   const outcomes: Outcome[] = [];
 
   beforeAll(async () => {
-    // The last three have watchers.
-    for (const seed of [3, 57, 121, 185]) outcomes.push(await runScenario(scenarioOf(seed)));
+    // The first three have a lock, and the last two have users.
+    for (const seed of [3, 57, 30, 35]) outcomes.push(await runScenario(scenarioOf(seed)));
   }, 60_000);
 
   it('keeps its promises under faults, and goes on when they are over', () => {
@@ -24,6 +24,8 @@ describe('a simulated cluster', () => {
     expect(sum(({ reads }) => reads)).toBeGreaterThan(200);
     expect(sum(({ elections }) => elections)).toBeGreaterThan(7);
     expect(sum(({ watched }) => watched)).toBeGreaterThan(150);
+    expect(sum(({ locks }) => locks)).toBeGreaterThan(5);
+    expect(sum(({ authorized }) => authorized)).toBeGreaterThan(5);
   });
 
   it('meets at least five faults', () => {

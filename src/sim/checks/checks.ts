@@ -90,8 +90,10 @@ export class Checks implements MachineWatcher {
       nowMs,
       applied: (entry) => {
         const effect = this.model.apply(entry);
-        if (effect?.type === 'leaseEnded') this.leases.ended(effect.id);
-        else if (effect?.type === 'published') this.raft.members.publish(entry.index, effect.attributes);
+        if (effect?.type === 'published') this.raft.members.publish(entry.index, effect.attributes);
+        else if (effect?.type === 'leaseGranted') this.leases.begun(effect.id);
+        else if (effect?.type === 'leaseRevoked') this.leases.revoked(effect.id);
+        else if (effect?.type === 'leaseExpired') this.leases.expired(effect.id);
       },
       appliedIndex,
       membership: (id) => machineOf(id)?.member?.membership ?? null,
@@ -240,7 +242,7 @@ export class Checks implements MachineWatcher {
     const appliedIndex = member.appliedIndex();
     this.raft.observe(memberId, view, appliedIndex);
     this.states.observe(member, name, this.#ports.world.nowMs);
-    if (member.membership.isRemoved(memberId)) this.#checkRemoved(machine);
+    if (member.membership.isRemoved(memberId) && !machine.isStopping) this.#checkRemoved(machine);
     else if (this.#removedMs.size > 0) this.#removedMs.delete(machine);
     const voters = this.raft.members.votersAfter(appliedIndex);
     this.#candidates.observe(memberId, name, view, voters, this.raft.members.votersAfter(view.committed));
@@ -249,7 +251,7 @@ export class Checks implements MachineWatcher {
     this.#leadership.observe(memberId, name, view, voters);
   }
 
-  /** Checks that a member that knows of its removal ends. Before that, it may answer the client that asked for its removal. */
+  /** Checks that a member that knows of its removal stops. Before that, it may answer the client that asked for its removal. */
   #checkRemoved(machine: Machine): void {
     const { nowMs } = this.#ports.world;
     const sinceMs = Math.max(this.#removedMs.get(machine) ?? nowMs, machine.steadySinceMs);

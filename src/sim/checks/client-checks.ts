@@ -4,6 +4,8 @@
  * older than what any client had been told before the request.
  */
 import type { LocalMember } from '../../server/member/member.ts';
+import { answerText } from '../model/answers.ts';
+import type { Revisions } from '../model/request-model.ts';
 import type { StateModel } from '../model/state-model.ts';
 import { Violation } from '../violation.ts';
 
@@ -18,6 +20,8 @@ export interface Asked {
   readonly leastRevision: number;
   /** The newest entry that any leader had committed. */
   readonly committedIndex: number;
+  /** The last entry that the member had applied. */
+  readonly appliedIndex: number;
 }
 
 export class ClientChecks {
@@ -46,6 +50,7 @@ export class ClientChecks {
       atMs,
       leastRevision: this.toldRevision,
       committedIndex: this.#committedIndex(),
+      appliedIndex: member.appliedIndex(),
     };
     this.#waiting.set(asked.number, { atMs, member });
     return asked;
@@ -83,9 +88,9 @@ export class ClientChecks {
         throw new Violation('progress', `request ${number} has no answer after ${Math.round(nowMs - atMs)} ms`);
   }
 
-  /** Checks the answer to a request that goes through the log. This includes errors that can only come from the log. */
-  answered({ number, leastRevision }: Asked, text: string): void {
-    const answers = this.#model.answersTo(number);
+  /** Checks the answer to a request that goes through the log. This includes errors that can only come from the log. A grant names its lease. */
+  answered({ number, leastRevision, committedIndex }: Asked, text: string, lease?: bigint): void {
+    const answers = this.#model.answersTo(lease ?? number).filter(({ index }) => index > committedIndex);
     const answer = answers.find((one) => one.text === text);
     if (answer === undefined) {
       const expected = answers.length === 0 ? 'it was not carried out' : answers.map((one) => one.text).join(', or ');
@@ -107,13 +112,30 @@ export class ClientChecks {
       );
   }
 
-  /** Checks a read that was answered with the state of a revision. */
-  read({ leastRevision }: Asked, isLinearizable: boolean, revision: number, text: string, expected: string): void {
+  /** Checks a read: it must show the state after one of the entries that its member has applied during the call, up to `lastIndex`. */
+  read(
+    asked: Asked,
+    lastIndex: number,
+    isLinearizable: boolean,
+    text: string,
+    expected: (now: Revisions) => string,
+  ): void {
+    const model = this.#model;
+    let index = lastIndex;
+    while (index >= asked.appliedIndex && expected(model.after(index)) !== text) index--;
+    if (index < asked.appliedIndex)
+      throw new Violation('reads', `a client reads ${text}, where there is ${expected(model.after(lastIndex))}`);
     this.reads++;
-    if (isLinearizable && revision < leastRevision)
-      throw new Violation('linearizable reads', `a read saw revision ${revision}, after ${leastRevision} was told`);
-    if (text !== expected) throw new Violation('reads', `a client reads ${text}, where there is ${expected}`);
-    if (isLinearizable) this.#told(revision);
+    if (!isLinearizable) return;
+    const { revision } = model.after(index);
+    if (revision < asked.leastRevision)
+      throw new Violation(
+        'linearizable reads',
+        `a read saw revision ${revision}, after ${asked.leastRevision} was told`,
+      );
+    this.released(asked, index);
+    // An error names no revision.
+    if (!text.startsWith(answerText.error(''))) this.#told(revision);
   }
 
   #told(revision: number): void {

@@ -13,7 +13,7 @@ export class LeaseChecks {
   readonly #earliestMs = new Map<bigint, number>();
   /** When the log ended leases although no client asked for it. */
   readonly #endedMs = new Map<bigint, number>();
-  /** When leases had ended in any way, as far as anybody knows. */
+  /** When the log ended leases in any way. */
   readonly #goneMs = new Map<bigint, number>();
 
   /** `electionMs` is the time for which a leader may believe that it still leads. Members' clocks may be wrong by `clockErrorMs`. */
@@ -53,16 +53,22 @@ export class LeaseChecks {
       );
   }
 
-  /** Called when the log ended a lease although no client asked for it. */
-  ended(id: bigint): void {
+  /** Called when the log grants a lease. An earlier one may have had its id. */
+  begun(id: bigint): void {
+    this.#endedMs.delete(id);
+    this.#goneMs.delete(id);
+  }
+
+  /** Called when the log ends a lease although no client has asked for it. */
+  expired(id: bigint): void {
     this.#endedMs.set(id, this.#world.nowMs);
     this.revoked(id);
     this.#check(id, this.#world.nowMs);
   }
 
-  /** Called when a client was told that it has ended a lease. */
+  /** Called when the log ends a lease. */
   revoked(id: bigint): void {
-    if (!this.#goneMs.has(id)) this.#goneMs.set(id, this.#world.nowMs);
+    this.#goneMs.set(id, this.#world.nowMs);
   }
 
   #check(id: bigint, endedMs: number): void {

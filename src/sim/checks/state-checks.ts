@@ -1,9 +1,10 @@
 /**
- * Compares the whole state of a member with what its log leads to. Keys, leases and compactions are compared with the model, everything
+ * Compares the whole state of a member with what its log leads to. Keys, leases, users and compactions are compared with the model, everything
  * else with what other members had after the same entries.
  */
 import { finish } from '../../base/work.ts';
 import { newRangeRequest } from '../../proto/etcdserverpb-kv.ts';
+import { decodeKeyValue } from '../../proto/mvccpb.ts';
 import { readRange } from '../../server/apply/range.ts';
 import { compareIds, formatId } from '../../server/cluster/ids.ts';
 import { membersJson } from '../../server/cluster/member.ts';
@@ -82,7 +83,7 @@ export class StateChecks {
   }
 
   check(state: MemberState, who: string): void {
-    const { applied, store, lessor, alarms, membership } = state;
+    const { applied, store, lessor, alarms, membership, auth } = state;
     const { index } = applied;
     const expected = this.#model.after(index);
     const compare = (what: string, found: unknown, wanted: unknown): void => {
@@ -94,12 +95,21 @@ export class StateChecks {
     for (const revision of new Set([0, Math.max(0, expected.compactRevision)])) {
       const request = newRangeRequest({ key: zero, rangeEnd: zero, revision });
       const read = readRange(store, request);
-      const found = read.ok ? rangeText(read.value) : answerText.error(read.error.message);
+      const found = read.ok
+        ? rangeText({ ...read.value, kvs: (read.value.packed?.unpack() ?? read.value.kvs).map(decodeKeyValue) })
+        : answerText.error(read.error.message);
       compare(`keys at revision ${revision}`, found, readAnswer(this.#model.keys, request, expected));
     }
     const raised = alarms.list().map(({ memberId }) => memberId);
     compare('alarms of', idsText(raised), idsText(expected.spaceAlarms));
     compare('cluster version', membership.version(), expected.clusterVersion);
+    const { isEnabled, revision: authRevision, accounts } = expected.users;
+    const stored = auth.userNames().map((name) => {
+      const { password = zero, roles = [] } = auth.user(name) ?? {};
+      return [name, textOf(password), roles.includes('root')];
+    });
+    const modelledUsers = [...accounts].map(([name, { hash, isRoot }]) => [name, hash, isRoot]).sort();
+    compare('users', `${[auth.isEnabled, auth.revision, stored]}`, `${[isEnabled, authRevision, modelledUsers]}`);
     const difference = this.#differenceTo(membership, index);
     if (difference !== null) throw new Violation('members', `after entry ${index}, ${who} ${difference}`);
     const leases = (ids: readonly bigint[], keysOf: (id: bigint) => readonly string[]): string =>

@@ -60,19 +60,20 @@ export class WatchChecks {
 
   /** What a client asks for that connects again: the same watchers, each from the first revision that it may lack. */
   get continued(): readonly WatchCreateRequest[] {
-    return [...this.#watchers.values()]
+    const created = [...this.#watchers.values()]
       .filter(({ hasEnded }) => !hasEnded)
       .map(({ request, firstRevision, lastRevision, toldRevision }) => ({
         ...request,
         startRevision: Math.max(firstRevision, lastRevision + 1, toldRevision + 1),
       }));
+    return [...created, ...this.#asked];
   }
 
-  /** Whether all watchers were told that they have everything up to a revision. With `regularly`, only those count that want to know it. */
-  haveReached(revision: number, regularly: boolean): boolean {
-    return [...this.#watchers.values()].every(
-      ({ request, toldRevision }) => toldRevision >= revision || (regularly && !request.progressNotify),
-    );
+  /** Whether all watchers exist, and those that want to know their progress were told that they have everything up to a revision. */
+  haveReached(revision: number): boolean {
+    const isOwed = ({ request, hasEnded, toldRevision }: Watched): boolean =>
+      request.progressNotify && !hasEnded && request.startRevision <= revision && toldRevision < revision;
+    return this.#asked.length === 0 && ![...this.#watchers.values()].some(isOwed);
   }
 
   /** Whether every watcher has got everything. */

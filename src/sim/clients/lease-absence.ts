@@ -13,11 +13,11 @@ export interface KnownLog {
 /**
  * Must be called after a member has answered that a lease does not exist, of which its client had been told. The entry that ends the lease
  * must be committed by then. Nobody needs to have applied it: the leader answers as soon as the lease is gone, and may lose power before it
- * has finished the entry.
+ * has finished the entry. If clients use the id again, `askedIndex` is the entry that was committed when the client asked.
  */
-export function checkGone({ model, raft }: KnownLog, id: bigint): void {
+export function checkGone({ model, raft }: KnownLog, id: bigint, askedIndex = model.appliedIndex): void {
   const { appliedIndex } = model;
-  if (!model.leasesAfter(appliedIndex).includes(id)) return;
+  if (!model.hasLease(id, askedIndex)) return;
   if (!raft.committedAfter(appliedIndex).some((entry) => isEnd(entry, id)))
     throw new Violation('leases', `a client is told that there is no lease ${id}, which has not ended`);
 }

@@ -1,18 +1,14 @@
 /** The requests of clients in trials of leases. Their answers are checked. */
 import type { Result } from '../../base/result.ts';
 import type { RpcError } from '../../grpc/status.ts';
-import { leaseGrantRequest, leaseRevokeRequest, leaseTimeToLiveResponse } from '../../proto/etcdserverpb-lease.ts';
-import { internalField } from '../../proto/raft-internal.ts';
-import type { ApplyResponse } from '../../server/apply/response.ts';
+import { leaseTimeToLiveResponse } from '../../proto/etcdserverpb-lease.ts';
 import type { LeaseLife } from '../../server/member/api.ts';
 import type { Cluster } from '../cluster.ts';
-import { answerText, responseText } from '../model/answers.ts';
 import { textOf } from '../model/key-history.ts';
 import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
-import { decidingErrors } from './deciding-errors.ts';
+import { grant, write } from './checked-calls.ts';
 import { checkGone } from './lease-absence.ts';
-import { numbered } from './request-number.ts';
 
 export class LeaseCalls {
   readonly #cluster: Cluster;
@@ -108,38 +104,14 @@ export class LeaseCalls {
 
   /** `done` gets the id of the lease, when it ends at the earliest, and the seconds that it has. */
   grant(machine: Machine, ttl: number, done: (id: bigint, endsMs: number, ttl: number) => void): void {
-    const { world } = this.#cluster;
-    const { leases } = this.#cluster.checks;
-    machine.runMember((member) => {
-      const id = member.leases.newId();
-      const askedMs = world.nowMs;
-      this.write(machine, internalField.leaseGrant, leaseGrantRequest.encode({ id, ttl }), (response) => {
-        if (response.type !== 'leaseGrant') return;
-        leases.granted(id, askedMs, response.ttl);
-        done(id, askedMs + response.ttl * 1_000, response.ttl);
-      });
+    grant(this.#cluster, machine, { id: 0n, ttl }, {}, (reply) => {
+      if (reply?.outcome.ok !== true) return;
+      const granted = reply.outcome.value;
+      done(granted.id, reply.asked.atMs + granted.ttl * 1_000, granted.ttl);
     });
   }
 
   revoke(machine: Machine, id: bigint): void {
-    const request = leaseRevokeRequest.encode({ id });
-    this.write(machine, internalField.leaseRevoke, request, () => this.#cluster.checks.leases.revoked(id));
-  }
-
-  write(machine: Machine, field: number, request: Uint8Array, done: (response: ApplyResponse) => void): void {
-    const { world } = this.#cluster;
-    const { clients } = this.#cluster.checks;
-    machine.runMember((member) => {
-      const asked = clients.ask(world.nowMs, member);
-      member.propose(field, numbered(request, asked.number), (outcome) => {
-        clients.settled(asked);
-        if (!outcome.ok && !decidingErrors.has(outcome.error)) return;
-        const text = outcome.ok ? responseText(outcome.value) : answerText.error(outcome.error.message);
-        this.#cluster.compare(member, () => {
-          clients.answered(asked, text);
-          if (outcome.ok) done(outcome.value);
-        });
-      });
-    });
+    write(this.#cluster, machine, '/etcdserverpb.Lease/LeaseRevoke', { id });
   }
 }

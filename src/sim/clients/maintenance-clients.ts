@@ -15,7 +15,7 @@ import type { Cluster } from '../cluster.ts';
 import { oneOf } from '../one-of.ts';
 import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
-import { rangeQuestion } from './questions.ts';
+import { read } from './checked-calls.ts';
 import { numbered } from './request-number.ts';
 import { openSaved } from './saved-database.ts';
 
@@ -79,6 +79,10 @@ export class MaintenanceClients {
 
   ask(machine: Machine, chore: Chore): void {
     const { checks, world } = this.#cluster;
+    if (chore === 'read') {
+      this.#read(machine);
+      return;
+    }
     machine.runMember((member) => {
       const asked = checks.clients.ask(world.nowMs, member);
       this.#cluster.tell(machine, () => `is asked to ${chore}`);
@@ -95,33 +99,38 @@ export class MaintenanceClients {
         case 'save':
           void this.#save(machine, member, asked);
           return;
-        case 'read':
-          this.#read(machine, member, asked);
-          return;
         case 'defragment':
           void member.defragment().then(this.#answered(machine, member, asked));
       }
     });
   }
 
-  /**
-   * Returns what must be called with the answer. A request may fail only because another database takes the place of the member's, or because
-   * the disk was made to fail.
-   */
+  /** Returns what must be called with the answer. */
   #answered(
     machine: Machine,
     member: LocalMember,
     asked: Asked,
   ): (outcome: Result<unknown, { readonly message: string }>) => void {
+    const failed = this.#failed(machine, member);
+    return (outcome) => {
+      this.#cluster.checks.clients.settled(asked);
+      if (!outcome.ok) failed(outcome.error.message);
+    };
+  }
+
+  /**
+   * Returns what must be called if a request fails that is made now. It may fail only because another database takes the place of the
+   * member's, because the member stops, or because the disk was made to fail.
+   */
+  #failed(machine: Machine, member: LocalMember): (problem: string) => void {
     const { checks, world } = this.#cluster;
     const state = member.appliedState;
-    return (outcome) => {
-      checks.clients.settled(asked);
-      if (outcome.ok || outcome.error.message.includes('injected failure')) return;
+    return (problem) => {
+      if (problem.includes('injected failure')) return;
       world.after(replacementMs, () =>
         checks.verify(() => {
           if (machine.member === member && !machine.isPaused && member.appliedState === state)
-            throw new Violation('maintenance', `${machine.name} fails: ${outcome.error.message}`);
+            throw new Violation('maintenance', `${machine.name} fails: ${problem}`);
         }),
       );
     };
@@ -157,38 +166,14 @@ export class MaintenanceClients {
   }
 
   /** Reads all keys, but often gives up in the middle. */
-  #read(machine: Machine, member: LocalMember, asked: Asked): void {
-    const { checks, world } = this.#cluster;
-    const question = rangeQuestion(newRangeRequest(allKeys));
-    const givesUpMs = this.#random.below(2) === 0 ? this.#random.below(patienceMs) : null;
-    const caller = {
-      tellOfCancel: (listener: { callCancelled(): void }) => {
-        if (givesUpMs === null) return;
-        world.after(givesUpMs, () => {
-          if (machine.member !== member || !checks.clients.isWaiting(asked)) return;
-          checks.clients.settled(asked);
-          machine.run(() => listener.callCancelled());
-        });
-      },
-    };
-    let index = 0;
-    member.read(
-      (store) => {
-        index = member.appliedIndex();
-        return question.read(store);
-      },
-      caller,
-      (result) => {
-        if (!checks.clients.isWaiting(asked)) return;
-        this.#answered(machine, member, asked)(result);
-        if (!result.ok) return;
-        this.#cluster.compare(member, () => {
-          const { keys } = checks.model;
-          const now = checks.model.after(index);
-          checks.clients.read(asked, false, now.revision, result.value, question.expected(keys, now));
-        });
-      },
-    );
+  #read(machine: Machine): void {
+    const { member } = machine;
+    if (member === null) return;
+    const failed = this.#failed(machine, member);
+    const timeoutMs = this.#random.below(2) === 0 ? this.#random.below(patienceMs) : undefined;
+    read(this.#cluster, machine, newRangeRequest({ ...allKeys, serializable: true }), { timeoutMs }, (reply) => {
+      if (reply?.outcome.ok === false) failed(reply.outcome.error.message);
+    });
   }
 
   /** Saves the database like `etcdctl snapshot save`. It must hold everything that the member had applied. */

@@ -13,6 +13,7 @@ import {
   type TxnRequest,
 } from '../../proto/etcdserverpb-kv.ts';
 import { checkTxn } from '../../server/apply/check-request.ts';
+import { isReadOnly } from '../../server/apply/kv.ts';
 import { type KeyVersion, textOf } from '../model/key-history.ts';
 
 const keysMax = 8;
@@ -60,7 +61,7 @@ export class Requests {
     return { key: this.key(), rangeEnd: this.#chance(3) ? this.#rangeEnd() : noBytes, prevKv: this.#chance(3) };
   }
 
-  range({ revision }: KnownCluster): RangeRequest {
+  range({ revision }: KnownCluster, serializable = false): RangeRequest {
     const earlier = (): number => Math.max(0, revision - this.#random.below(40));
     const key = this.key();
     const rangeEnd = this.#chance(2) ? this.#rangeEnd() : noBytes;
@@ -73,6 +74,7 @@ export class Requests {
       rangeEnd,
       limit,
       revision: asOf,
+      serializable,
       sortOrder: isSorted ? 1 + this.#random.below(2) : 0,
       sortTarget: isSorted ? this.#random.below(5) : 0,
       keysOnly: this.#chance(8),
@@ -82,8 +84,9 @@ export class Requests {
   }
 
   /** Returns a transaction that only reads. */
-  readTxn(known: KnownCluster): TxnRequest {
-    const ranges = (count: number): RequestOp[] => listOf(count, () => ({ type: 'range', request: this.range(known) }));
+  readTxn(known: KnownCluster, serializable: boolean): TxnRequest {
+    const ranges = (count: number): RequestOp[] =>
+      listOf(count, () => ({ type: 'range', request: this.range(known, serializable) }));
     return {
       compare: listOf(this.#random.below(2), () => this.#compare(known)),
       success: ranges(2 + this.#random.below(3)),
@@ -91,7 +94,7 @@ export class Requests {
     };
   }
 
-  /** Returns a transaction. It contains nested ones if `depth` allows it. */
+  /** Returns a transaction that goes through the log. It contains nested ones if `depth` allows it. */
   txn(known: KnownCluster, depth = 1): TxnRequest {
     for (;;) {
       const request = {
@@ -99,7 +102,7 @@ export class Requests {
         success: this.#operations(known, 1 + this.#random.below(3), depth),
         failure: this.#operations(known, this.#random.below(3), depth),
       };
-      if (checkTxn(request, opsMax) === null) return request;
+      if (checkTxn(request, opsMax) === null && (depth === 0 || !isReadOnly(request))) return request;
     }
   }
 

@@ -1,72 +1,116 @@
-/** A client that reads the stream of its watchers at its own pace. Everything that it is told is checked. */
-import { watchResponse } from '../../proto/etcdserverpb-watch.ts';
-import type { LocalMember } from '../../server/member/member.ts';
-import { WatchStream } from '../../server/watch/watch-stream.ts';
-import { WatchChecks, type WatchedHistory } from '../checks/watch-checks.ts';
+/** One call of Watch, whose client reads at its own pace. Everything that it is told is checked. */
+import type { Random } from '../../base/ports.ts';
+import {
+  type WatchCreateRequest,
+  type WatchRequest,
+  type WatchResponse,
+  watchRequest,
+  watchResponse,
+} from '../../proto/etcdserverpb-watch.ts';
+import type { KvStore } from '../../server/mvcc/store.ts';
+import { WatchChecks } from '../checks/watch-checks.ts';
 import type { Cluster } from '../cluster.ts';
 import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
+import type { Call, CallListener, Services } from '../world/services.ts';
 
-/** Responses with at least this many bytes are divided. */
-const fragmentBytesMax = 200;
+/** How long a slow client takes at most for what it has got. */
+const readMaxMs = 400;
 
-/** How fast a client reads. It may change at any time. */
-export interface Pace {
-  /** The stream is full when the client has yet to read this many responses. */
-  readonly unreadMax: number;
-  /** Returns how long the client then takes to read them all, in milliseconds. */
-  pauseMs(): number;
+export interface WatchReaderPorts {
+  /** Called with the number of events in each response. */
+  received(events: number): void;
+  ended(): void;
 }
 
-export interface WatchReader {
-  readonly stream: WatchStream;
+export class WatchReader implements CallListener {
+  readonly machine: Machine;
   readonly checks: WatchChecks;
-  /** Ends the connection. The client must get nothing after that. */
-  close(): void;
-}
+  isFull = false;
+  readonly #cluster: Cluster;
+  readonly #random: Random;
+  readonly #services: Services;
+  readonly #ports: WatchReaderPorts;
+  readonly #call: Call;
+  /** The stream is full when the client has yet to read this many responses. */
+  readonly #unreadMax: number;
+  /** For each watcher, the store that had all its events when it was created. */
+  readonly #promised = new Map<bigint, KvStore | null>();
+  /** The start revision of the watcher that the member is creating. */
+  #startRevision = 0;
+  #unread = 0;
+  #isClosed = false;
 
-/** Opens a stream at a member. `received` is called with the number of events in each response. */
-export function openStream(
-  cluster: Cluster,
-  machine: Machine,
-  member: LocalMember,
-  pace: Pace,
-  received: (events: number) => void = () => undefined,
-): WatchReader {
-  const checks = new WatchChecks(historyOf(cluster), (broken) => {
-    throw new Violation('watches', `${machine.name}: ${broken}`);
-  });
-  let unread = 0;
-  let isFull = false;
-  let isClosed = false;
-  const read = (): void => {
-    unread = 0;
-    isFull = false;
-    if (machine.member === member && !isClosed) machine.run(() => stream.drained());
-  };
-  const write = (parts: readonly Uint8Array[]): boolean => {
-    if (isClosed) throw new Violation('watches', `${machine.name} goes on with a stream that is closed`);
-    const response = watchResponse.decode(Buffer.concat(parts));
-    received(response.events.length);
-    cluster.compare(member, () => checks.receive(response));
-    if (++unread < pace.unreadMax) return true;
-    if (!isFull) cluster.world.after(pace.pauseMs(), read);
-    isFull = true;
-    return false;
-  };
-  const stream = new WatchStream(member.watchable, { write }, fragmentBytesMax);
-  const close = (): void => {
-    if (machine.member === member) machine.run(() => stream.close());
-    isClosed = true;
-  };
-  return { stream, checks, close };
-}
+  constructor(cluster: Cluster, random: Random, machine: Machine, services: Services, ports: WatchReaderPorts) {
+    const { model } = cluster.checks;
+    const history = {
+      changes: model.keys.changes,
+      get compactRevision() {
+        return model.after(model.appliedIndex).compactRevision;
+      },
+    };
+    this.machine = machine;
+    this.checks = new WatchChecks(history, (broken) => this.#breaks(broken));
+    this.#cluster = cluster;
+    this.#random = random;
+    this.#services = services;
+    this.#ports = ports;
+    this.#unreadMax = random.below(3) === 0 ? Number.POSITIVE_INFINITY : 1 + random.below(6);
+    this.#call = services.call('/etcdserverpb.Watch/Watch', null, this);
+  }
 
-function historyOf({ checks: { model } }: Cluster): WatchedHistory {
-  return {
-    changes: model.keys.changes,
-    get compactRevision() {
-      return model.after(model.appliedIndex).compactRevision;
-    },
-  };
+  get store(): KvStore {
+    return this.#services.member.store;
+  }
+
+  create(createRequest: WatchCreateRequest): void {
+    this.checks.asks(createRequest);
+    this.send({ createRequest });
+  }
+
+  send(request: Partial<WatchRequest>): void {
+    if (this.#isClosed) return;
+    this.#call.send(() => {
+      this.#startRevision = request.createRequest?.startRevision ?? 0;
+      return watchRequest.encode(watchRequest.create(request));
+    });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#call.cancel();
+  }
+
+  message(message: Uint8Array): void {
+    if (this.#isClosed) return;
+    const { world, checks } = this.#cluster;
+    const response = watchResponse.decode(message);
+    this.#ports.received(response.events.length);
+    checks.verify(() => this.#checkCompaction(response));
+    checks.compare(() => this.checks.receive(response));
+    if (++this.#unread < this.#unreadMax || this.isFull) return;
+    this.isFull = true;
+    world.after(this.#random.below(readMaxMs), () => {
+      this.#unread = 0;
+      this.isFull = false;
+      this.#call.drained();
+    });
+  }
+
+  ended(): void {
+    if (!this.#isClosed) this.#ports.ended();
+  }
+
+  /** So little is written here that every stream has room for what a compaction deletes. Only a snapshot may take events away. */
+  #checkCompaction({ watchId, created, compactRevision }: WatchResponse): void {
+    const { store } = this;
+    const isInTime = this.#startRevision === 0 || this.#startRevision >= store.compactRevision;
+    if (created) this.#promised.set(watchId, isInTime ? store : null);
+    else if (compactRevision > 0 && this.#promised.get(watchId) === store)
+      this.#breaks(`a compaction ends watcher ${watchId}, which had come in time`);
+  }
+
+  #breaks(promise: string): never {
+    throw new Violation('watches', `${this.machine.name}: ${promise}`);
+  }
 }

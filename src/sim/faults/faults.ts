@@ -33,6 +33,9 @@ export function carryOut(cluster: Cluster, fault: Fault): void {
         }),
       );
       return;
+    case 'stop':
+      onTarget(cluster, fault, (machine) => stopFor(cluster, machine, fault.forMs));
+      return;
     case 'killInstalling':
       onTarget(cluster, fault, (machine) => {
         const power = fault.by === 'losePower';
@@ -41,6 +44,7 @@ export function carryOut(cluster: Cluster, fault: Fault): void {
         world.after(fault.forMs, () => cluster.start(machine));
         cluster.onSnapshot.set(machine, () => {
           if (fault.by === 'failDisk') machine.after(fault.steps, () => cluster.failDisk(machine, 'EIO'));
+          else if (fault.by === 'stop') machine.after(fault.steps, () => stopFor(cluster, machine, restMs));
           else endIn(cluster, machine, fault.steps, power);
         });
       });
@@ -165,7 +169,7 @@ function putMany(cluster: Cluster, count: number, machine = cluster.leader() ?? 
 }
 
 function fall(cluster: Cluster, { number: target }: Machine, by: Fall, forMs: number): void {
-  if (by === 'pause') carryOut(cluster, { type: 'pause', target, forMs });
+  if (by === 'pause' || by === 'stop') carryOut(cluster, { type: by, target, forMs });
   else if (by === 'isolate') carryOut(cluster, { type: 'isolate', target, ways: 'both', forMs });
   else carryOut(cluster, { type: 'kill', target, power: by === 'losePower', steps: 0, again: null, forMs });
 }
@@ -173,6 +177,10 @@ function fall(cluster: Cluster, { number: target }: Machine, by: Fall, forMs: nu
 /** Describes a fault, such as "kill target=leader power=true forMs=300". */
 function describe({ type, ...rest }: Fault): string {
   return [type, ...Object.entries(rest).map(([name, value]) => `${name}=${value}`)].join(' ');
+}
+
+function stopFor(cluster: Cluster, machine: Machine, forMs: number): void {
+  machine.stop(() => cluster.world.after(forMs, () => cluster.start(machine)));
 }
 
 /** Ends the machine for a moment, after `steps` steps. */

@@ -1,16 +1,16 @@
 /** Formats answers to clients as texts, so that those of members can be compared with those of the model. */
 
-import type { RangeResponse, ResponseHeader, ResponseOp, TxnResponse } from '../../proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, type EncodedKeyValue } from '../../proto/mvccpb.ts';
-import type { ApplyResponse } from '../../server/apply/response.ts';
+import type { ResponseHeader } from '../../proto/etcdserverpb-kv.ts';
+import type { ResponseOpMessage, TxnResponseMessage } from '../../proto/etcdserverpb-kv-tables.ts';
+import type { ResponseOf } from '../../proto/methods.ts';
+import type { KeyValue } from '../../proto/mvccpb.ts';
 import { type KeyVersion, textOf } from './key-history.ts';
 
 export function versionText(key: string, { value, createRevision, modRevision, version, lease }: KeyVersion): string {
   return `${key}=${value}@${createRevision}/${modRevision}/${version}/${lease === 0n ? 0 : lease}`;
 }
 
-function keyValueText(encoded: EncodedKeyValue): string {
-  const { key, value, createRevision, modRevision, version, lease } = decodeKeyValue(encoded);
+function keyValueText({ key, value, createRevision, modRevision, version, lease }: KeyValue): string {
   return versionText(textOf(key), { value: textOf(value), createRevision, modRevision, version, lease });
 }
 
@@ -29,46 +29,27 @@ export const answerText = {
   error: (message: string) => `error: ${message}`,
 };
 
-export function responseText(answer: ApplyResponse): string {
-  switch (answer.type) {
-    case 'compaction':
-      return answerText.compaction(revisionOf(answer.response.header));
-    case 'leaseGrant':
-      return answerText.lease(answer.id);
-    case 'alarm':
-      return answerText.alarms(answer.alarms.length);
-    // The simulation makes no requests about users.
-    case 'auth':
-    case 'empty':
-      return answerText.empty;
-    default:
-      return operationText(answer);
-  }
+export function rangeText({ header, kvs, more, count }: ResponseOf<'/etcdserverpb.KV/Range'>): string {
+  return answerText.range(revisionOf(header), count, more, kvs.map(keyValueText));
 }
 
-export function rangeText({ header, kvs, packed, more, count }: RangeResponse): string {
-  return answerText.range(revisionOf(header), count, more, (packed?.unpack() ?? kvs).map(keyValueText));
+export function putText({ header, prevKv }: ResponseOf<'/etcdserverpb.KV/Put'>): string {
+  return answerText.put(revisionOf(header), prevKv === null ? '' : keyValueText(prevKv));
 }
 
-function operationText(answer: ResponseOp): string {
-  switch (answer.type) {
-    case 'range':
-      return rangeText(answer.response);
-    case 'put': {
-      const { header, prevKv } = answer.response;
-      return answerText.put(revisionOf(header), prevKv === null ? '' : keyValueText(prevKv));
-    }
-    case 'deleteRange': {
-      const { header, deleted, prevKvs, packed } = answer.response;
-      return answerText.delete(revisionOf(header), deleted, (packed?.unpack() ?? prevKvs).map(keyValueText));
-    }
-    case 'txn':
-      return txnText(answer.response);
-  }
+export function deleteText({ header, deleted, prevKvs }: ResponseOf<'/etcdserverpb.KV/DeleteRange'>): string {
+  return answerText.delete(revisionOf(header), deleted, prevKvs.map(keyValueText));
 }
 
-export function txnText({ header, succeeded, responses }: TxnResponse): string {
+export function txnText({ header, succeeded, responses }: TxnResponseMessage): string {
   return answerText.txn(revisionOf(header), succeeded, responses.map(operationText));
+}
+
+function operationText({ responseRange, responsePut, responseDeleteRange, responseTxn }: ResponseOpMessage): string {
+  if (responseRange !== null) return rangeText(responseRange);
+  if (responsePut !== null) return putText(responsePut);
+  if (responseDeleteRange !== null) return deleteText(responseDeleteRange);
+  return responseTxn === null ? 'nothing' : txnText(responseTxn);
 }
 
 function revisionOf(header: ResponseHeader | null): number {

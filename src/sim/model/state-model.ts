@@ -6,7 +6,7 @@
 import { rpcErrors } from '../../grpc/status.ts';
 import { alarmAction, alarmType } from '../../proto/etcdserverpb-maintenance.ts';
 import type { V2Request } from '../../proto/etcdserverpb-v2.ts';
-import { decodeInternalRequest, type InternalBody, requestIdOf } from '../../proto/raft-internal.ts';
+import { type AuthInfo, decodeInternalRequest, type InternalBody, requestIdOf } from '../../proto/raft-internal.ts';
 import { type Entry, entryType } from '../../proto/raftpb.ts';
 import { parseAttributes } from '../../server/cluster/member.ts';
 import { requestNumberOf } from '../clients/request-number.ts';
@@ -14,18 +14,20 @@ import { Violation } from '../violation.ts';
 import { answerText } from './answers.ts';
 import { KeyHistory } from './key-history.ts';
 import { type Revisions, WriteModel } from './request-model.ts';
+import { isAdmin, mayWrite, noUsers, type Users, usersAfter } from './users-model.ts';
 
 /** The answer to the request in an entry. */
 export interface ModelAnswer {
+  readonly index: number;
   readonly text: string;
   /** The revision after the entry, and whether the entry itself created it. */
   readonly revision: number;
   readonly hasChanged: boolean;
 }
 
-/** What an entry did that concerns others: it ended a lease without a client's request, or a member published its name. */
+/** What an entry did that concerns others. A lease has expired if it has ended without a client's request. */
 export type Effect =
-  | { readonly type: 'leaseEnded'; readonly id: bigint }
+  | { readonly type: 'leaseGranted' | 'leaseRevoked' | 'leaseExpired'; readonly id: bigint }
   | { readonly type: 'published'; readonly attributes: Attributes };
 
 /** What a member publishes of itself. */
@@ -36,6 +38,7 @@ export interface Attributes {
 }
 
 interface Lease {
+  readonly id: bigint;
   readonly grantedBy: number;
   endedBy: number;
 }
@@ -47,17 +50,26 @@ interface Moment extends Revisions {
   /** The members that are out of space. */
   readonly spaceAlarms: readonly bigint[];
   readonly clusterVersion: string | null;
+  readonly users: Users;
 }
 
-const beginning: Moment = { revision: 1, compactRevision: -1, lastOther: 0, spaceAlarms: [], clusterVersion: null };
+const beginning: Moment = {
+  revision: 1,
+  compactRevision: -1,
+  lastOther: 0,
+  spaceAlarms: [],
+  clusterVersion: null,
+  users: noUsers,
+};
 
 export class StateModel {
   readonly keys = new KeyHistory();
   #now: Moment = beginning;
   readonly #moments: Moment[] = [beginning];
-  readonly #leases = new Map<bigint, Lease>();
-  /** By the numbers of the clients' requests. If the network repeats a message, a request may be in the log twice. */
-  readonly #answers = new Map<number, ModelAnswer[]>();
+  /** All leases that there have been. Clients may use an id again. */
+  readonly #leases: Lease[] = [];
+  /** By the numbers of the clients' requests. Members write grants anew, without the number, so these are kept by the id of the lease. */
+  readonly #answers = new Map<number | bigint, ModelAnswer[]>();
   readonly #requestIds = new Map<bigint, number>();
 
   /** Applies the entry that follows the last one. */
@@ -74,18 +86,21 @@ export class StateModel {
     const number = requestNumberOf(data);
     this.#checkId(requestIdOf(request), number);
     const { revision } = this.#now;
-    const text = this.#refusal(request.body) ?? this.#applyBody(index, request.body);
+    const { body, header } = request;
+    const text = this.#refusal(body, header) ?? this.#applyBody(index, body, header);
     if (this.keys.newest > revision) this.#change({ revision: this.keys.newest });
     this.#moments[index] = this.#now;
-    if (number !== null) {
-      const answer = { text, revision: this.#now.revision, hasChanged: this.#now.revision > revision };
-      this.#answers.set(number, [...(this.#answers.get(number) ?? []), answer]);
+    const key = body.type === 'leaseGrant' ? body.request.id : number;
+    if (key !== null) {
+      const answer = { index, text, revision: this.#now.revision, hasChanged: this.#now.revision > revision };
+      this.#answers.set(key, [...this.answersTo(key), answer]);
     }
-    const { body } = request;
     const attributes = attributesIn(body);
     if (attributes !== null) return { type: 'published', attributes };
-    const isEnd = number === null && body.type === 'leaseRevoke' && text === answerText.empty;
-    return isEnd ? { type: 'leaseEnded', id: body.request.id } : null;
+    if (body.type === 'leaseGrant' && text === answerText.lease(body.request.id))
+      return { type: 'leaseGranted', id: body.request.id };
+    if (body.type !== 'leaseRevoke' || text !== answerText.empty) return null;
+    return { type: number === null ? 'leaseExpired' : 'leaseRevoked', id: body.request.id };
   }
 
   #change(changed: Partial<Moment>): void {
@@ -96,6 +111,7 @@ export class StateModel {
       lastOther: changed.lastOther ?? now.lastOther,
       spaceAlarms: changed.spaceAlarms ?? now.spaceAlarms,
       clusterVersion: changed.clusterVersion ?? now.clusterVersion,
+      users: changed.users ?? now.users,
     };
   }
 
@@ -107,9 +123,9 @@ export class StateModel {
     this.#requestIds.set(id, number ?? 0);
   }
 
-  /** Returns the possible answers to a client's request. Empty if it was not applied. */
-  answersTo(number: number): readonly ModelAnswer[] {
-    return this.#answers.get(number) ?? [];
+  /** Returns the possible answers to a client's request, or to those for a lease. Empty if none was applied. */
+  answersTo(key: number | bigint): readonly ModelAnswer[] {
+    return this.#answers.get(key) ?? [];
   }
 
   get appliedIndex(): number {
@@ -121,9 +137,13 @@ export class StateModel {
   }
 
   leasesAfter(index: number): bigint[] {
-    return [...this.#leases]
-      .filter(([, { grantedBy, endedBy }]) => grantedBy <= index && index < endedBy)
-      .map(([id]) => id);
+    return this.#leases.filter(({ grantedBy, endedBy }) => grantedBy <= index && index < endedBy).map(({ id }) => id);
+  }
+
+  /** Returns whether a lease exists, and has existed without a break since an entry. */
+  hasLease(id: bigint, sinceIndex = Number.POSITIVE_INFINITY): boolean {
+    const lease = this.#liveLease(id);
+    return lease !== undefined && lease.grantedBy <= sinceIndex;
   }
 
   /** Returns the keys of a lease, in order. */
@@ -138,18 +158,23 @@ export class StateModel {
     return this.#now.spaceAlarms.length > 0;
   }
 
-  #refusal(body: InternalBody): string | null {
-    if (!this.hasSpaceAlarm) return null;
+  #refusal(body: InternalBody, requester: AuthInfo | null): string | null {
     const { type } = body;
+    const { users, revision } = this.#now;
     const grows =
       type === 'put' ||
       type === 'leaseGrant' ||
       (type === 'txn' && [...body.request.success, ...body.request.failure].some((op) => op.type === 'put'));
-    return grows ? answerText.error(rpcErrors.noSpace.message) : null;
+    if (grows && this.hasSpaceAlarm) return answerText.error(rpcErrors.noSpace.message);
+    const isPermitted =
+      type === 'leaseRevoke'
+        ? isAdmin(users, requester) || this.keysOfLease(body.request.id, revision).length === 0
+        : mayWrite(users, requester) || (type !== 'put' && type !== 'deleteRange' && type !== 'txn');
+    return isPermitted ? null : answerText.error(rpcErrors.permissionDenied.message);
   }
 
-  #applyBody(index: number, body: InternalBody): string {
-    const write = new WriteModel(this.keys, this.#now, (id) => this.#isLease(id));
+  #applyBody(index: number, body: InternalBody, requester: AuthInfo | null): string {
+    const write = new WriteModel(this.keys, this.#now, (id) => this.hasLease(id));
     switch (body.type) {
       case 'put':
         return write.put(body.request);
@@ -161,8 +186,8 @@ export class StateModel {
         return this.#compact(body.request.revision);
       case 'leaseGrant':
         this.#change({ lastOther: index });
-        if (this.#isLease(body.request.id)) return answerText.error(rpcErrors.leaseExists.message);
-        this.#leases.set(body.request.id, { grantedBy: index, endedBy: Number.POSITIVE_INFINITY });
+        if (this.hasLease(body.request.id)) return answerText.error(rpcErrors.leaseExists.message);
+        this.#leases.push({ id: body.request.id, grantedBy: index, endedBy: Number.POSITIVE_INFINITY });
         return answerText.lease(body.request.id);
       case 'leaseRevoke':
         this.#change({ lastOther: index });
@@ -177,13 +202,13 @@ export class StateModel {
         return answerText.empty;
       }
       default:
-        this.#change({ lastOther: index });
+        this.#change({ lastOther: index, users: usersAfter(this.#now.users, body, requester) });
         return answerText.empty;
     }
   }
 
-  #isLease(id: bigint): boolean {
-    return this.#leases.get(id)?.endedBy === Number.POSITIVE_INFINITY;
+  #liveLease(id: bigint): Lease | undefined {
+    return this.#leases.findLast((lease) => lease.id === id && lease.endedBy === Number.POSITIVE_INFINITY);
   }
 
   #compact(compactRevision: number): string {
@@ -194,8 +219,8 @@ export class StateModel {
   }
 
   #revoke(index: number, id: bigint): string {
-    const lease = this.#leases.get(id);
-    if (lease === undefined || !this.#isLease(id)) return answerText.error(rpcErrors.leaseNotFound.message);
+    const lease = this.#liveLease(id);
+    if (lease === undefined) return answerText.error(rpcErrors.leaseNotFound.message);
     lease.endedBy = index;
     const { revision } = this.#now;
     for (const key of this.keysOfLease(id, revision)) this.keys.change(revision + 1, key, null);

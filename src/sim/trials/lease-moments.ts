@@ -5,8 +5,9 @@
 import type { Random } from '../../base/ports.ts';
 import { newRangeRequest, type RequestOp } from '../../proto/etcdserverpb-kv.ts';
 import { encodeTxnRequest } from '../../proto/etcdserverpb-kv-requests.ts';
-import { decodeInternalRequest, internalField } from '../../proto/raft-internal.ts';
+import { decodeInternalRequest } from '../../proto/raft-internal.ts';
 import { type Entry, entryType, type Message, messageType } from '../../proto/raftpb.ts';
+import { write } from '../clients/checked-calls.ts';
 import { LeaseCalls } from '../clients/lease-calls.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../world/machine.ts';
@@ -34,7 +35,7 @@ export async function tryEarlyRenewals(cluster: Cluster): Promise<void> {
     const follower = cluster.target('follower');
     if (leader === null || follower === null) return;
     let isGranted = false;
-    calls.write(leader, internalField.txn, slowTxn(), () => undefined);
+    write(cluster, leader, '/etcdserverpb.KV/Txn', slowTxn());
     await cluster.run(cluster.world.nowMs + momentMs);
     calls.grant(follower, ttlSeconds, (id) => {
       isGranted = true;
@@ -101,5 +102,7 @@ function isCheckpoint({ type, data }: Entry, lease: bigint | null): boolean {
 function slowTxn(): Uint8Array {
   const request = newRangeRequest({ key: allKeys, rangeEnd: allKeys });
   const success = Array.from({ length: readsAtOnce }, (): RequestOp => ({ type: 'range', request }));
-  return encodeTxnRequest({ compare: [], success, failure: [] });
+  // The branch that is not taken makes it go through the log.
+  const failure: RequestOp[] = [{ type: 'deleteRange', request: { key: allKeys, rangeEnd: allKeys, prevKv: false } }];
+  return encodeTxnRequest({ compare: [], success, failure });
 }

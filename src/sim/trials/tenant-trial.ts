@@ -3,10 +3,7 @@
  * that is in use is granted to nobody else. A lease that nobody renews any more ends at its time, and not much later.
  */
 import type { Random } from '../../base/ports.ts';
-import { newPutRequest } from '../../proto/etcdserverpb-kv.ts';
-import { encodePutRequest } from '../../proto/etcdserverpb-kv-requests.ts';
-import { leaseGrantRequest } from '../../proto/etcdserverpb-lease.ts';
-import { internalField } from '../../proto/raft-internal.ts';
+import { grant, write } from '../clients/checked-calls.ts';
 import { LeaseCalls } from '../clients/lease-calls.ts';
 import type { Cluster } from '../cluster.ts';
 import { oneOf } from '../one-of.ts';
@@ -122,15 +119,14 @@ class TenantTrial {
       const tenant = { id, ttl, endsMs: 0 };
       this.#tenants.push(tenant);
       this.#expectEnd(tenant);
-      const put = newPutRequest({ key: Buffer.from(`tenant ${this.#tenants.length}`), lease: id });
-      this.#calls.write(machine, internalField.put, encodePutRequest(put), () => undefined);
+      const key = Buffer.from(`tenant ${this.#tenants.length}`);
+      write(this.#cluster, machine, '/etcdserverpb.KV/Put', { key, lease: id });
     });
   }
 
   /** Asks for a lease that is there already, like a client that got no answer the first time. */
   #grantAgain({ id, ttl }: Tenant): void {
-    const request = leaseGrantRequest.encode({ id, ttl });
-    this.#calls.write(this.#anyMachine(), internalField.leaseGrant, request, () => undefined);
+    grant(this.#cluster, this.#anyMachine(), { id, ttl });
   }
 
   #revoke(tenant: Tenant): void {

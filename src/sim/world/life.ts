@@ -23,6 +23,8 @@ export class Life implements Runner {
   #ended = false;
   /** Callbacks that arrived while the process was stopped, in order. Null while it is running. */
   #postponed: (() => void)[] | null = null;
+  /** Called after each callback of the process. */
+  #afterRun: (() => void) | null = null;
 
   constructor(ports: LifePorts) {
     this.#ports = ports;
@@ -60,6 +62,7 @@ export class Life implements Runner {
       if (!this.#ended) throw error;
     }
     this.#ports.ran();
+    this.#afterRun?.();
   }
 
   /** Stops the process, like SIGSTOP. Time continues meanwhile. */
@@ -89,6 +92,17 @@ export class Life implements Runner {
   /** Resolves at the end of the turn. */
   turn(): Promise<void> {
     return new Promise((done) => this.schedule(done));
+  }
+
+  /**
+   * Resolves as soon as a callback of the process has made something true, or after `maxMs`. This stands for a timer of a busy process: it
+   * fires between two turns that follow from one event, which simulated timers never do.
+   */
+  betweenTurns(isDue: () => boolean, maxMs: number): Promise<void> {
+    return new Promise((done) => {
+      this.#afterRun = () => isDue() && done();
+      this.clock.after(maxMs, done);
+    });
   }
 
   #every(intervalMs: number, callback: () => void): Timer {

@@ -67,6 +67,8 @@ export class SimLinks implements PeerLinks {
   activeSince(id: bigint): number | null {
     const peer = this.#net.machineOf(id);
     if (peer === null || peer.member === null || peer.isPaused) return null;
+    // Members close their connections to one that they have removed.
+    if (peer.member.membership.isRemoved(this.#local.memberId)) return null;
     return this.#net.network.connectedSince(this.#local.number, peer.number);
   }
 

@@ -1,12 +1,16 @@
 /**
- * A machine with a disk that runs a member. This is the released code, including the opening of its data directory. The process may end at
- * any disk operation or message, with or without losing the page cache. It may also be paused, and is started again.
+ * A machine with a disk that runs a member. This is the released code, including the opening of its data directory and its services. The
+ * process may end at any disk operation or message, with or without losing the page cache. It may also be paused or stopped, and is started
+ * again.
  */
-import type { Random } from '../../base/ports.ts';
+import { createSecretKey } from 'node:crypto';
+import type { Clock, Random } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
 import type { Message } from '../../proto/raftpb.ts';
 import type { EtcdConfig } from '../../server/config/config.ts';
 import type { Logger } from '../../server/log/logger.ts';
+import { findMethod, JwtSigner } from '../../server/login/jwt-method.ts';
+import { JwtTokens } from '../../server/login/jwt-tokens.ts';
 import type { RaftLimits } from '../../server/member/consensus/raft-config.ts';
 import { LocalMember } from '../../server/member/member.ts';
 import { openMember } from '../../server/member/open.ts';
@@ -18,6 +22,7 @@ import { SimDisk } from './disk.ts';
 import { Life } from './life.ts';
 import { LifeDisk } from './life-disk.ts';
 import { OperationDelays } from './operation-delays.ts';
+import { Services } from './services.ts';
 import { unmeasured } from './unmeasured.ts';
 import { type WalWatcher, watchWal } from './watched-wal.ts';
 import type { World } from './world.ts';
@@ -36,6 +41,7 @@ const shortPurgeMs = 500;
 /** The most that watchers are sent at once while they catch up. */
 const smallBatches = { revisions: 3, bytes: 1_000 };
 const databaseOptions = { pageSize: 1024, cacheBytesMax: 64 * 1024, initialMapBytes: 0 };
+const tokenTtlMs = 300_000;
 
 /** The duration of the disk's syncs, in milliseconds. */
 export interface DiskSpeed {
@@ -79,12 +85,16 @@ export interface MachineOptions {
   opened(machine: Machine, opened: OpenedMember): void;
   /** Called when the process has ended by itself. */
   failed(machine: Machine, problem: string): void;
+  /** Called when the member begins to stop, and when the process has ended after that. */
+  stopping(machine: Machine): void;
+  stopped(machine: Machine): void;
   readonly raftLimits: RaftLimits | undefined;
   /** See Scenario. */
   readonly longRestOneIn: number;
   readonly keysAtOnce: number;
   readonly segmentBytes: number;
   readonly databaseBytesMax: number;
+  readonly signsTokens: boolean;
   readonly hardware: Hardware;
   peersOf(machine: Machine): Peers;
 }
@@ -104,8 +114,12 @@ export class Machine {
   /** What slows the disk down at the moment. The worst of it counts. */
   readonly slowDisks = new Set<SlowDisk>();
   wallAheadMs = 0;
-  /** The member that takes part in its cluster. Null while the process opens its directory, or if there is no process. */
+  /** The member that takes part in its cluster. Null while the process opens or closes its directory, or if there is no process. */
   member: LocalMember | null = null;
+  /** What clients call. Null until the member has published itself, and if there is no process. */
+  services: Services | null = null;
+  /** Whether the process has begun to stop. */
+  isStopping = false;
   memberId = 0n;
   /** When its member began to take part, or continued after a pause. */
   steadySinceMs = 0;
@@ -116,6 +130,10 @@ export class Machine {
   readonly #options: MachineOptions;
   readonly #delays: OperationDelays | null;
   #life: Life | null = null;
+  /** Lets the member stop. Null until it has started. */
+  #stop: (() => void) | null = null;
+  /** Called when the process has stopped. */
+  #whenStopped: (() => void)[] = [];
   #failsSync = false;
   /** An action that happens after a number of further changes of the disk or sent messages. */
   #fuse: { steps: number; readonly action: () => void } | null = null;
@@ -174,21 +192,46 @@ export class Machine {
     });
     this.#life = life;
     this.#runProcess(life, disk, config).catch((error: unknown) => {
-      if (life.hasEnded) return;
-      this.kill();
-      this.#options.failed(this, error instanceof Error ? (error.stack ?? error.message) : String(error));
+      this.#fail(life, error instanceof Error ? (error.stack ?? error.message) : String(error));
     });
   }
 
   /** Ends the process, like SIGKILL. What was written is still in the page cache. */
   kill(): void {
-    if (this.member !== null) this.#options.watcher.ending(this);
+    this.#leave();
     this.#life?.end();
     this.#life = null;
     this.#delays?.complete();
-    this.member = null;
+    this.services?.disconnect();
+    this.services = null;
+    this.isStopping = false;
+    this.#stop = null;
+    this.#whenStopped = [];
     this.#fuse = null;
     this.#failsSync = false;
+  }
+
+  /** Ends the process, like SIGTERM. `stopped` is called when that is done, unless it has ended in another way. */
+  stop(stopped: () => void = () => undefined): void {
+    this.run(() => {
+      this.#whenStopped.push(stopped);
+      // A member that is still starting does not catch the signal.
+      if (this.#stop === null) this.#exit();
+      else this.#stop();
+    });
+  }
+
+  #exit(): void {
+    const waiting = this.#whenStopped;
+    this.kill();
+    this.#options.stopped(this);
+    for (const stopped of waiting) stopped();
+  }
+
+  /** Ends the member's part in its cluster. */
+  #leave(): void {
+    if (this.member !== null) this.#options.watcher.ending(this);
+    this.member = null;
   }
 
   losePower(): void {
@@ -286,10 +329,11 @@ export class Machine {
           return this.#linksOf(life, peers.connect());
         },
       },
-      failed: (error) => this.#end(life, error.message),
-      removed: () => this.#end(life, null),
+      failed: (error) => this.#fail(life, error.message),
+      removed: () => life.run(() => this.stop()),
       disk,
       openDatabase,
+      ...(this.#options.signsTokens && { signedTokens: signedTokens(life.clock) }),
       raftLimits: this.#options.raftLimits,
       intervals: this.#delays === null ? intervals : { ...intervals, purgeMs: shortPurgeMs },
       // Pauses are long enough for anything to happen during them.
@@ -305,14 +349,39 @@ export class Machine {
       },
     });
     await member.start();
-    await member.publish();
+    if (life.hasEnded) return;
+    await this.#serve(life, member, config);
+    await member.closeState();
+    await opened.value.state.backend.close();
+    await opened.value.wal.close();
+    life.run(() => this.#exit());
+  }
+
+  /** Serves clients until the member is told to stop, and then takes the steps of etcd-server.ts. */
+  async #serve(life: Life, member: LocalMember, { electionTimeoutMs }: EtcdConfig): Promise<void> {
+    const random = seededRandom(this.#options.random.below(2 ** 31));
+    const told = new Promise<'stop'>((done) => {
+      this.#stop = () => done('stop');
+    });
+    const isServing = (await life.wait(Promise.race([told, member.publish()]))) !== 'stop';
+    if (life.hasEnded) return;
+    const services = isServing ? new Services(member, life, random, electionTimeoutMs) : null;
+    this.services = services;
+    await life.wait(told);
+    this.isStopping = true;
+    this.#options.stopping(this);
+    if (services !== null) await life.wait(services.drain());
+    await life.wait(member.transferLeadership());
+    this.#leave();
+    member.stop();
+    await services?.close();
   }
 
   /** Called when the process ends by itself. */
-  #end(life: Life, problem: string | null): void {
+  #fail(life: Life, problem: string): void {
     if (life.hasEnded) return;
     this.kill();
-    if (problem !== null) this.#options.failed(this, problem);
+    this.#options.failed(this, problem);
   }
 
   /** Wraps the links. Sending is a step of the process, and reaches nobody once the process has ended. */
@@ -333,4 +402,10 @@ export class Machine {
       sendSnapshot: (snapshot) => (life.hasEnded ? Promise.resolve() : links.sendSnapshot(snapshot)),
     };
   }
+}
+
+function signedTokens(clock: Clock): JwtTokens {
+  const method = findMethod('HS256');
+  if (method === null) throw new Error('members do not know HS256');
+  return new JwtTokens(new JwtSigner(method, createSecretKey('simulated', 'utf8')), tokenTtlMs, clock);
 }
