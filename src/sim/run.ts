@@ -168,11 +168,7 @@ async function losePower(cluster: Cluster, random: Random): Promise<void> {
 }
 
 /** Checks liveness after all faults have ended: a write through every member is acknowledged, and then all members have the same state. */
-async function agree(
-  cluster: Cluster,
-  watches: WatchClients, locks: LockClients,
-  withinMs: number,
-): Promise<void> {
+async function agree(cluster: Cluster, watches: WatchClients, locks: LockClients, withinMs: number): Promise<void> {
   cluster.tell(null, () => 'all is healed');
   const { world } = cluster;
   const written = new Set<string>();

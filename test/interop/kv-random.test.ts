@@ -49,8 +49,8 @@ type Request =
   | { readonly type: 'compact'; readonly revision: number }
   | { readonly type: 'hashKv'; readonly revision: number };
 
-/** There are few keys, so that requests affect each other, but more than 12, because Go's sort is stable up to that number. */
-const keyTexts = ['a', 'b', 'ba', 'bb', 'c', 'c\0', 'd', 'e', 'f', 'g', 'h', 'i', 'j', 'k', 'l', 'm', 'n', 'z'];
+/** There are few keys, so that requests affect each other. With more than 12, etcd would shuffle keys that sort equally. */
+const keyTexts = ['a', 'b', 'ba', 'bb', 'c', 'c\0', 'd', 'e', 'f', 'g', 'h', 'z'];
 
 class Generator {
   readonly #random: Random;

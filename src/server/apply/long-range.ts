@@ -1,7 +1,7 @@
 /** Filters, sorts and limits a range of many keys, with pauses. range.ts does the same for few keys at once. */
 
-import { sortLikeGo } from '../../base/go-sort.ts';
 import { ok, type Result } from '../../base/result.ts';
+import { sortInSteps } from '../../base/sort.ts';
 import type { Work } from '../../base/work.ts';
 import type { RpcError } from '../../grpc/status.ts';
 import {
@@ -116,7 +116,7 @@ function* orderPlaces(scan: Scan, request: RangeRequest): Work<Uint32Array | nul
   const passed = places.subarray(0, count);
   if (column === null) return descends ? passed.reverse() : passed;
   const sign = descends ? -1 : 1;
-  const order = yield* sortLikeGo(count, (a, b) => sign * column.compare(a, b));
+  const order = yield* sortInSteps(count, (a, b) => sign * column.compare(a, b));
   for (let at = 0; at < count; at++) order[at] = passed[order[at] as number] as number;
   return order;
 }

@@ -1,7 +1,5 @@
 /** The Range request: reading, filtering, sorting and limiting (etcd server/etcdserver/txn/txn.go, executeRange). */
-import { sortLikeGo } from '../../base/go-sort.ts';
 import { ok, type Result } from '../../base/result.ts';
-import { finish } from '../../base/work.ts';
 import { type RpcError, rpcErrors } from '../../grpc/status.ts';
 import {
   type RangeRequest,
@@ -87,18 +85,18 @@ export function passesFilter(
 }
 
 /**
- * Sorts key-values, which arrive in key order. Without a sort order, any target except the key sorts ascending. Equal elements get the order
- * that real etcd gives them, because a limit cuts some of them off.
+ * Sorts key-values, which arrive in key order. Without a sort order, any target except the key sorts ascending. Equal elements stay in key
+ * order.
  */
 function sort(kvs: EncodedKeyValue[], request: RangeRequest): EncodedKeyValue[] {
   const descends = request.sortOrder === sortOrder.descend;
   const order = orders[request.sortTarget];
   if (order === undefined) return descends ? kvs.reverse() : kvs;
   const sign = descends ? -1 : 1;
-  const decoded = kvs.map(decodeKeyValue);
-  const at = (place: number) => decoded[place] as KeyValue;
-  const places = finish(sortLikeGo(kvs.length, (a, b) => sign * order(at(a), at(b))));
-  return kvs.map((_, rank) => kvs[places[rank] as number] as EncodedKeyValue);
+  return kvs
+    .map((encoded) => ({ encoded, decoded: decodeKeyValue(encoded) }))
+    .sort((a, b) => sign * order(a.decoded, b.decoded))
+    .map(({ encoded }) => encoded);
 }
 
 const orders: Readonly<Record<number, (a: KeyValue, b: KeyValue) => number>> = {

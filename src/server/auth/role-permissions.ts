@@ -1,6 +1,4 @@
 /** The permissions of a role, in the order in which etcd stores them: by their keys. */
-import { sortLikeGo } from '../../base/go-sort.ts';
-import { finish } from '../../base/work.ts';
 import type { Permission } from '../../proto/authpb.ts';
 import { compareKeys, isOpenEnd } from '../mvcc/key-range.ts';
 import type { ApiRange } from './key-ranges.ts';
@@ -20,11 +18,7 @@ export function withPermission(permissions: readonly Permission[], granted: Perm
   const place = first < 0 ? permissions.length : first;
   const existing = permissions[place];
   if (existing !== undefined && isSameRange(existing, granted)) return permissions.with(place, granted);
-  // The order of those with the same key decides which one a later grant changes, so it must be that of real members.
-  const all = [...permissions, granted];
-  const keyAt = (at: number) => (all[at] as Permission).key;
-  const order = finish(sortLikeGo(all.length, (a, b) => compareKeys(keyAt(a), keyAt(b))));
-  return Array.from(order, (at) => all[at] as Permission);
+  return [...permissions, granted].sort((a, b) => compareKeys(a.key, b.key));
 }
 
 /** Removes every permission for a range. The result has the same length if there was none. */

@@ -5,7 +5,7 @@
  *
  * Times are in milliseconds of the caller's monotonic clock, which is never read here.
  */
-import { sortLikeGo } from '../../base/go-sort.ts';
+import { sortInSteps } from '../../base/sort.ts';
 import type { Work } from '../../base/work.ts';
 import type { LeaseTerm } from './lessor.ts';
 import { TimeQueue } from './time-queue.ts';
@@ -84,7 +84,7 @@ export class PrimaryLessor {
   ): Work<void> {
     const ends = new Float64Array(leases.length);
     for (const [place, lease] of leases.entries()) ends[place] = nowMs + extensionMs + secondsLeft(lease) * 1_000;
-    const order = yield* sortLikeGo(leases.length, (a, b) => (ends[a] as number) - (ends[b] as number));
+    const order = yield* sortInSteps(leases.length, (a, b) => (ends[a] as number) - (ends[b] as number));
     if (leases.length >= revocationsPerSecond) spread(ends, order);
     let count = 0;
     for (const place of order) {
@@ -190,7 +190,7 @@ export class PrimaryLessor {
   *byExpiry(): Work<readonly bigint[]> {
     const ids = [...this.#lives.keys()];
     const ends = Float64Array.from(this.#lives.values(), ({ expiryMs }) => expiryMs);
-    const order = yield* sortLikeGo(ids.length, (a, b) => (ends[a] as number) - (ends[b] as number));
+    const order = yield* sortInSteps(ids.length, (a, b) => (ends[a] as number) - (ends[b] as number));
     return Array.from(order, (place) => ids[place] as bigint);
   }
 

@@ -1,10 +1,8 @@
 /**
  * The effects and answers of requests for keys, as etcd's documentation defines them. This code is written to be read. It shares nothing
- * with members except the messages and Go's way of sorting.
+ * with members except the messages.
  */
 
-import { sortLikeGo } from '../../base/go-sort.ts';
-import { finish } from '../../base/work.ts';
 import { rpcErrors } from '../../grpc/status.ts';
 import {
   type Compare,
@@ -66,10 +64,8 @@ function sorted(found: readonly NamedVersion[], request: RangeRequest): readonly
     if (request.sortTarget === sortTarget.create) return version.createRevision;
     return request.sortTarget === sortTarget.mod ? version.modRevision : version.value;
   };
-  const at = (place: number) => found[place] as NamedVersion;
   const compare = (a: NamedVersion, b: NamedVersion) => (rank(a) === rank(b) ? 0 : rank(a) < rank(b) ? -sign : sign);
-  // Keys of equal rank come in the order that Go's sort leaves them in.
-  return Array.from(finish(sortLikeGo(found.length, (a, b) => compare(at(a), at(b)))), at);
+  return found.toSorted(compare);
 }
 
 /** Returns the answer to a transaction that only reads. */

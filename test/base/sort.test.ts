@@ -1,18 +1,15 @@
-import { readFileSync } from 'node:fs';
+import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { sortLikeGo } from '../../src/base/go-sort.ts';
+import { sortInSteps } from '../../src/base/sort.ts';
 import { finish } from '../../src/base/work.ts';
 
-/** Keys, and where each of them was before Go's sort.Sort. The last list makes Go change to a heap sort. */
-const recorded: { keys: number[]; order: number[] }[] = JSON.parse(
-  readFileSync(new URL('../testdata/etcd/go-sort.json', import.meta.url), 'utf8'),
-);
-
-it('equal items are in the order that Go gives them', () => {
-  for (const { keys, order } of recorded) {
-    const sorted = finish(sortLikeGo(keys.length, (a, b) => (keys[a] as number) - (keys[b] as number)));
-    expect([...sorted]).toEqual(order);
-  }
+it('sorts like Array.prototype.sort, which keeps the order of equal items', () => {
+  fc.assert(
+    fc.property(fc.array(fc.nat(20), { maxLength: 300, size: 'max' }), (keys) => {
+      const compare = (a: number, b: number) => (keys[a] ?? 0) - (keys[b] ?? 0);
+      expect([...finish(sortInSteps(keys.length, compare))]).toEqual([...keys.keys()].sort(compare));
+    }),
+  );
 });
 
 const count = 50_000;
@@ -23,7 +20,7 @@ it.each<readonly [string, (place: number) => number]>([
 ])('a long sort%s pauses often', (_which, keyOf) => {
   let comparisons = 0;
   const most = { comparisons: 0 };
-  const steps = sortLikeGo(count, (a, b) => {
+  const steps = sortInSteps(count, (a, b) => {
     comparisons++;
     return keyOf(a) - keyOf(b);
   });
