@@ -1,8 +1,8 @@
 /**
  * Runs transcripts of Raft, in which the same commands must give the same text. Ours are in this repository. Those of etcd-io/raft have the
- * same format, and are read from the folder that RAFT_TRACES names, or from one beside this repository.
+ * same format, and are read from the folder that RAFT_TRACES names.
  */
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../src/base/prng.ts';
@@ -10,10 +10,7 @@ import { runTrace } from './harness/trace-file.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const ours = join(root, 'test/testdata/raft-scenarios');
-const theirs = resolve(process.env['RAFT_TRACES'] ?? join(root, '../shared/raft-traces'));
-const hasTheirs = existsSync(theirs);
-
-test.skipIf(hasTheirs)('transcripts of etcd-io/raft are not here: RAFT_TRACES names their folder', () => {});
+const theirs = process.env['RAFT_TRACES'] ?? '';
 
 function traceFiles(path: string): string[] {
   if (!statSync(path).isDirectory()) return [path];
@@ -22,7 +19,13 @@ function traceFiles(path: string): string[] {
   return files.map((entry) => join(entry.parentPath, entry.name)).sort();
 }
 
-describe.each(hasTheirs ? [ours, theirs] : [ours])('the transcripts in %s', (folder) => {
+describe('our transcripts', () => reproduce(ours));
+
+if (theirs === '')
+  test('the transcripts of etcd-io/raft', ({ skip }) => skip('RAFT_TRACES does not name their folder'));
+else describe('the transcripts of etcd-io/raft', () => reproduce(resolve(theirs)));
+
+function reproduce(folder: string): void {
   const files = traceFiles(folder);
 
   test('are there', () => {
@@ -37,4 +40,4 @@ describe.each(hasTheirs ? [ours, theirs] : [ours])('the transcripts in %s', (fol
       expect(difference, difference ?? '').toBeNull();
     });
   }
-});
+}
