@@ -1,6 +1,7 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { QuietReporter } from './test/support/quiet-reporter.ts';
+import { isFull } from './test/support/sweep.ts';
 
 // unit: pure cores and in-process shells. e2e: the built binaries, only what this repository holds.
 // interop: real etcd, etcdctl and friends; long: soaks and sweeps. Both run behind named scripts and in CI, bounded.
@@ -48,11 +49,16 @@ const slow = [
   'supervisor-terminal',
   'tour',
 ].map((name) => `test/e2e/${name}.test.ts`);
-const areAllWanted = process.env['TEST_SWEEPS'] === 'full' || process.argv.some((word) => word.includes('test/'));
+const areFilesNamed = process.argv.some((word) => word.includes('test/'));
+const areAllWanted = isFull || areFilesNamed;
+const elsewhere = 'the tests with real etcd, the long tests and the simulations (.ci/run)';
+const leftOut = isFull
+  ? elsewhere
+  : `${slow.length} slow end-to-end files and 7/8 of each sweep (TEST_SWEEPS=full); ${elsewhere}`;
 
 export default defineConfig({
   test: {
-    reporters: [new QuietReporter()],
+    reporters: [new QuietReporter(process.env['npm_lifecycle_event'] === 'test' && !areFilesNamed ? leftOut : '')],
     projects: [
       {
         test: {

@@ -1,6 +1,6 @@
 /**
- * Prints only what fails, with the reasons at the end, then the slowest files and a last line with the counts. A terminal also shows what
- * is running. `--reporter=default` lists all files instead.
+ * Prints only what fails, with the reasons at the end, then the slowest files and a last line with the counts and with what was left out.
+ * A terminal also shows what is running. `--reporter=default` lists all files instead.
  */
 import { DefaultReporter, type TestCase, type TestModule, type TestModuleState } from 'vitest/node';
 
@@ -9,6 +9,14 @@ const slowFilesMax = 5;
 const slowMs = 10_000;
 
 export class QuietReporter extends DefaultReporter {
+  readonly #leftOut: string;
+
+  /** `leftOut` names the tests that this run does not include. Empty if whoever runs it has chosen them. */
+  constructor(leftOut: string) {
+    super();
+    this.#leftOut = leftOut;
+  }
+
   protected override printTestModule(testModule: TestModule): void {
     // Whoever runs a single file in a terminal wants to see its tests.
     if (this.renderSucceed || testModule.state() === 'failed') super.printTestModule(testModule);
@@ -25,11 +33,11 @@ export class QuietReporter extends DefaultReporter {
     super.onTestRunEnd(...end);
     const [modules, unhandled] = end;
     if (modules.length === 0) return; // vitest has said so
-    for (const line of lastLines(modules, unhandled.length, this.end - this.start)) this.log(line);
+    for (const line of lastLines(modules, unhandled.length, this.end - this.start, this.#leftOut)) this.log(line);
   }
 }
 
-function lastLines(modules: readonly TestModule[], unhandled: number, tookMs: number): string[] {
+function lastLines(modules: readonly TestModule[], unhandled: number, tookMs: number, leftOut: string): string[] {
   const count = { passed: 0, failed: unhandled, skipped: 0, pending: 0 };
   for (const testModule of modules) {
     for (const test of testModule.children.allTests()) count[test.result().state]++;
@@ -46,7 +54,7 @@ function lastLines(modules: readonly TestModule[], unhandled: number, tookMs: nu
   const counted = counts.map(([state, number]) => `${number} ${state}`).join(', ');
   return [
     ...(slow.length === 0 ? [] : [`slowest: ${slow.join(', ')}`]),
-    `${counted} in ${modules.length} ${modules.length === 1 ? 'file' : 'files'} (${seconds(tookMs)})`,
+    `${counted} in ${modules.length} ${modules.length === 1 ? 'file' : 'files'} (${seconds(tookMs)})${leftOut === '' ? '' : `; left out: ${leftOut}`}`,
   ];
 }
 
