@@ -1,4 +1,5 @@
 /** What a scenario expects of the cluster and of the application, at the end of a fault. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -16,6 +17,7 @@ import { Program } from '../../src/chaos-run/program.ts';
 import { statusCode } from '../../src/grpc/status.ts';
 import type { FaultFacts } from '../../src/supervisor/observe/model.ts';
 import { calm, facts } from '../dashboard/observations.ts';
+import { cutLinks } from '../support/fault-links.ts';
 import { answerWith, fail, grpcServer } from '../support/grpc-answers.ts';
 
 const nothing: StepExpectations = { majority: null, minority: null, http: new Map(), commands: [] };
@@ -30,10 +32,7 @@ const bridge: FaultFacts = {
   command: 'partition --bridge etcd2',
   text: '',
   targets: ['etcd1', 'etcd2', 'etcd3'],
-  links: [
-    { from: 'etcd1', to: 'etcd3' },
-    { from: 'etcd3', to: 'etcd1' },
-  ],
+  links: cutLinks('etcd1>etcd3', 'etcd3>etcd1'),
   injectedMs: 0,
   bitMs: 0,
   healsMs: null,

@@ -2,6 +2,7 @@
  * A run of three members and a web server, observed at four moments: all is calm, the leader was killed, the leader is cut off, all is
  * healed.
  */
+
 import type {
   FaultFacts,
   LinkFacts,
@@ -12,6 +13,7 @@ import type {
   RunEvent,
 } from '../../src/supervisor/observe/model.ts';
 import { leaderless } from '../../src/supervisor/observe/model.ts';
+import { cutLinks } from '../support/fault-links.ts';
 
 /** 2026-11-22 12:00:00 UTC. */
 export const startMs = Date.UTC(2026, 10, 22, 12, 0, 0);
@@ -164,12 +166,7 @@ const cut: FaultFacts = {
   command: 'partition --isolate etcd2',
   text: 'etcd2 is cut off from etcd1, etcd3',
   targets: ['etcd2'],
-  links: [
-    { from: 'etcd2', to: 'etcd1' },
-    { from: 'etcd1', to: 'etcd2' },
-    { from: 'etcd2', to: 'etcd3' },
-    { from: 'etcd3', to: 'etcd2' },
-  ],
+  links: cutLinks('etcd2>etcd1', 'etcd1>etcd2', 'etcd2>etcd3', 'etcd3>etcd2'),
   injectedMs: startMs + 70_000,
   bitMs: startMs + 70_009,
   healsMs: null,

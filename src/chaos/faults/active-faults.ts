@@ -82,7 +82,7 @@ export class ActiveFaults {
   /** Adds a fault that is about to be applied. One that is over as soon as it is done is not listed. */
   add(plan: FaultPlan, request: PlannedCommand, before: Baseline): ActiveFault {
     const { type, command, delayMs, text, targets, effect, forMs, flapMs } = plan;
-    const links = effect.type === 'links' ? effect.rules.map(({ from, to }) => ({ from, to })) : [];
+    const links = effect.type === 'links' ? effect.rules.map(({ mode, jitterMs, ...link }) => link) : [];
     const id = `f${++this.#lastId}`;
     const injectedMs = this.#options.now();
     const healsMs = forMs === null ? null : injectedMs + forMs;

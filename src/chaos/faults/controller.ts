@@ -7,6 +7,7 @@
 import type { Random } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { Turns } from '../../base/turns.ts';
+import { isSevered } from '../../supervisor/observe/links.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
 import { type ActiveFault, ActiveFaults } from './active-faults.ts';
 import { applyEffect, type EffectTargets, liftEffects, refusalOf, startAgain } from './apply-effect.ts';
@@ -178,7 +179,7 @@ export class FaultController {
 
   /** Returns who runs, who leads, and who is cut off from whom. */
   async #views(): Promise<readonly ProcessView[]> {
-    const cuts = composeLinks(this.#active.effects).filter(({ cut, messages }) => cut && messages === undefined);
+    const cuts = composeLinks(this.#active.effects).filter(isSevered);
     const cutFrom = (name: string) =>
       new Set(cuts.flatMap(({ from, to }) => (from === name ? [to] : to === name ? [from] : [])));
     return (await this.#options.views()).map((view) => ({ ...view, cutFrom: cutFrom(view.name) }));

@@ -6,7 +6,7 @@
  * not know, so both can be added. Pure.
  */
 import * as z from 'zod';
-import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
+import type { FaultFacts, FaultLink, RunEvent } from '../../supervisor/observe/model.ts';
 import { parseFault } from '../faults/parse.ts';
 
 export const recordingVersion = 1;
@@ -16,27 +16,54 @@ const number = z.number();
 const names = z.array(text).readonly();
 const outcome = z.enum(['passed', 'failed', 'inconclusive']);
 
+const faultLink = z.object({
+  from: text,
+  to: text,
+  cut: z.boolean().optional(),
+  loss: number.optional(),
+  delayMs: number.optional(),
+  messages: names.optional(),
+});
+
 const fault = z
   .object({
     id: text,
-    // Early recordings have the command only in words.
+    // Earlier recordings have these two, and what happens to the links, only in the words of the command.
     type: text.optional(),
     delayMs: number.nullable().optional(),
     command: text,
     text,
     targets: names,
-    links: z.array(z.object({ from: text, to: text }).readonly()).readonly(),
+    links: z.array(faultLink),
     injectedMs: number,
     bitMs: number.nullable(),
     healsMs: number.nullable(),
   })
-  .transform(({ type, delayMs, ...facts }): FaultFacts => {
-    if (type !== undefined && delayMs !== undefined) return { ...facts, type, delayMs };
+  .transform(({ type, delayMs, links, ...facts }): FaultFacts => {
     const words = facts.command.split(' ');
-    const parsed = parseFault(words);
-    const isDelay = parsed.ok && parsed.value.type === 'delay';
-    return { ...facts, type: words[0] ?? '', delayMs: isDelay ? parsed.value.delayMs : null };
+    const rule = ruleIn(words);
+    return {
+      ...facts,
+      type: type ?? words[0] ?? '',
+      delayMs: delayMs === undefined ? rule.delayMs || null : delayMs,
+      links: links.map(({ from, to, cut, loss = 0, delayMs = 0, messages }) =>
+        cut === undefined ? { from, to, ...rule } : { from, to, cut, loss, delayMs, ...(messages && { messages }) },
+      ),
+    };
   });
+
+/** Returns what a command does to its links. */
+function ruleIn(words: readonly string[]): Omit<FaultLink, 'from' | 'to'> {
+  const parsed = parseFault(words);
+  const command = parsed.ok ? parsed.value : null;
+  const messages = command !== null && 'messages' in command ? command.messages : null;
+  return {
+    cut: words[0] === 'partition',
+    loss: command?.type === 'loss' ? command.share : 0,
+    delayMs: command?.type === 'delay' ? command.delayMs : 0,
+    ...(messages !== null && { messages }),
+  };
+}
 
 const event = z.discriminatedUnion('type', [
   z.object({

@@ -1,6 +1,6 @@
 /** Finds out which members can still agree on something, given who runs and which links are cut. Pure. */
+import { isCut } from '../../supervisor/observe/links.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
-import { cutsLinks } from '../../supervisor/observe/run-events.ts';
 
 export interface Sides {
   /** The largest group of running members that reach each other. */
@@ -15,9 +15,7 @@ export interface Sides {
 export function sidesOf({ processes, faults }: Pick<Observation, 'processes' | 'faults'>): Sides {
   const members = processes.filter(({ member }) => member !== null);
   const running = members.flatMap(({ name, state }) => (state === 'running' ? [name] : []));
-  const cut = faults.flatMap((fault) => (cutsLinks(fault) ? fault.links : []));
-  const isWhole = (a: string, b: string) =>
-    !cut.some(({ from, to }) => (from === a && to === b) || (from === b && to === a));
+  const isWhole = (a: string, b: string) => !isCut(faults, a, b) && !isCut(faults, b, a);
   const groups: string[][] = [];
   const left = new Set(running);
   for (const first of running) {

@@ -1,9 +1,9 @@
 /** Says in a few words whether a cluster can take writes now, and how many of its members take part. Pure. */
 import type { Etcd } from '../../supervisor/observe/cluster-progress.ts';
 import { clustersOf, quorumOf, votersOf } from '../../supervisor/observe/cluster-progress.ts';
+import { isCut } from '../../supervisor/observe/links.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { StyleName } from '../theme.ts';
-import { isCut } from './roles.ts';
 
 export interface Ability {
   readonly text: string;
@@ -31,11 +31,9 @@ function abilityOfCluster(members: readonly Etcd[], observation: Observation): A
 }
 
 /** Counts the members that run and hear this one, and that it hears, with itself. A member that does not run has no company. */
-function companyOf(one: Etcd, voters: readonly Etcd[], { links, faults }: Observation): number {
+function companyOf(one: Etcd, voters: readonly Etcd[], { faults }: Observation): number {
   if (one.state !== 'running') return 0;
-  const isWhole = (from: string, to: string) =>
-    !links.some((link) => link.from === from && link.to === to && isCut(link, faults));
   const hears = ({ name, state }: Etcd) =>
-    state === 'running' && (name === one.name || (isWhole(one.name, name) && isWhole(name, one.name)));
+    state === 'running' && (name === one.name || !(isCut(faults, one.name, name) || isCut(faults, name, one.name)));
   return voters.filter(hears).length;
 }

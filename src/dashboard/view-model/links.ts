@@ -1,12 +1,12 @@
 /** Shows the links between members, with a row for each sender and a column for each receiver, and the active faults. Pure. */
 
 import { elapsedText, latencyText } from '../../supervisor/observe/format.ts';
+import { isCut } from '../../supervisor/observe/links.ts';
 import type { FaultFacts, LinkFacts, Observation } from '../../supervisor/observe/model.ts';
 import { displayWidth } from '../../supervisor/output/display-width.ts';
 import { processStyle } from '../theme.ts';
 import type { Line, Span } from './line.ts';
 import { clipLine, clipStart, lineWidth, padTo, printable, shortName, span } from './line.ts';
-import { isCut } from './roles.ts';
 
 const wideCell = 15;
 /** A cell of this width has room for two faults. */
@@ -72,7 +72,7 @@ function cell(link: LinkFacts, faults: readonly FaultFacts[], isWide: boolean): 
         ? span(isWide && link.rttMs !== null ? `● ${latencyText(link.rttMs)}` : '●', 'good')
         : span(isWide ? '✗ down' : '✗', 'bad');
   // For a link that is cut, nothing else matters.
-  const shown = isCut(link, faults) && link.up !== true ? span('≠ cut', 'fault') : state;
+  const shown = isCut(faults, link.from, link.to) && link.up !== true ? span('≠ cut', 'fault') : state;
   return signs.length === 0 ? [shown] : [shown, span(` ${signs.join(' ')}`, 'fault')];
 }
 

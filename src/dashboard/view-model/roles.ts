@@ -1,5 +1,6 @@
 /** Describes the state of a process with a word and a sign. The sign works without colours, and the word without knowing the sign. Pure. */
-import type { FaultFacts, LinkFacts, Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
+import { isCut } from '../../supervisor/observe/links.ts';
+import type { Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
 import type { StyleName } from '../theme.ts';
 import { printable } from './line.ts';
 
@@ -74,11 +75,7 @@ function cutOffRole({ badge, text }: RoleView): string {
 /** Returns whether faults cut all directions of all links of a member, some of them, or none. */
 export function reachOf(name: string, { links, faults }: Pick<Observation, 'links' | 'faults'>): Reach {
   const mine = links.filter((link) => link.from === name || link.to === name);
-  const cut = mine.filter((link) => isCut(link, faults)).length;
+  const cut = mine.filter((link) => isCut(faults, link.from, link.to)).length;
   if (cut === 0) return 'whole';
   return cut === mine.length ? 'cut-off' : 'partly';
-}
-
-export function isCut(link: LinkFacts, faults: readonly FaultFacts[]): boolean {
-  return faults.some((fault) => link.faults.includes(fault.id) && fault.type === 'partition');
 }

@@ -1,5 +1,5 @@
-/** Lists the links between the etcds of a run, as the sending sides see them. Pure. */
-import type { FaultFacts, LinkFacts } from './model.ts';
+/** Lists the links between the etcds of a run, as the sending sides see them, and says which ones faults have cut. Pure. */
+import type { FaultFacts, FaultLink, LinkFacts } from './model.ts';
 
 export interface LinkEnd {
   /** The name of the process. */
@@ -21,4 +21,14 @@ export function linksOf(members: readonly LinkEnd[], faults: readonly FaultFacts
       return [{ from: from.name, to: to.name, up: view?.up ?? null, rttMs: view?.rttMs ?? null, faults: ids }];
     }),
   );
+}
+
+/** Returns whether no message gets through in this direction. This is the only definition of a cut link. */
+export function isSevered({ cut, loss, messages }: FaultLink): boolean {
+  return (cut || loss >= 1) && messages === undefined;
+}
+
+/** Returns whether any of the faults severs the direction from one process to another. */
+export function isCut(faults: readonly FaultFacts[], from: string, to: string): boolean {
+  return faults.some(({ links }) => links.some((link) => link.from === from && link.to === to && isSevered(link)));
 }

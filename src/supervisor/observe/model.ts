@@ -78,6 +78,18 @@ export interface LinkFacts {
   readonly faults: readonly string[];
 }
 
+/** What a fault does to one direction of a link, whose ends are named by their processes. */
+export interface FaultLink {
+  readonly from: string;
+  readonly to: string;
+  readonly cut: boolean;
+  /** The share of lost messages, from 0 to 1. */
+  readonly loss: number;
+  readonly delayMs: number;
+  /** The types of Raft messages that all this applies to, or all if absent. */
+  readonly messages?: readonly string[] | undefined;
+}
+
 /** A fault that has been injected and not healed yet. */
 export interface FaultFacts {
   /** A short and stable id such as "f1", for `fault heal ID`. */
@@ -92,8 +104,8 @@ export interface FaultFacts {
   readonly text: string;
   /** Names of processes. */
   readonly targets: readonly string[];
-  /** The directions of links that the fault touches, by names of processes. */
-  readonly links: readonly { readonly from: string; readonly to: string }[];
+  /** The directions of links that the fault touches. */
+  readonly links: readonly FaultLink[];
   readonly injectedMs: number;
   /** When the effect of the fault was first observed. Null if it has not been yet. */
   readonly bitMs: number | null;

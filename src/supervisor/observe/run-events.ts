@@ -1,6 +1,7 @@
 /** Keeps what has happened in a run: its events, the faults that are active, and who leads. Pure. */
 import type { LeadershipInput } from './leadership.ts';
 import { noLeadership, stepLeadership } from './leadership.ts';
+import { isCut, isSevered } from './links.ts';
 import type { FaultFacts, RunEvent } from './model.ts';
 import { eventsMax } from './model.ts';
 
@@ -74,17 +75,12 @@ export class RunEvents {
 /** Returns the processes that can lose the leadership the moment the fault begins. Others lead on until that is seen to end. */
 function deposedBy(fault: FaultFacts): readonly string[] {
   const { type, targets, links } = fault;
-  if (type === 'kill' || type === 'pause' || type === 'partition') return targets;
-  if (!cutsLinks(fault)) return [];
+  if (type === 'kill' || type === 'pause') return targets;
+  if (!links.some(isSevered)) return [];
+  if (type === 'partition') return targets;
   // The targets are both ends of each link. Whoever reaches one of the others is not cut off.
-  const isCut = (a: string, b: string) =>
-    links.some(({ from, to }) => (from === a && to === b) || (from === b && to === a));
-  return targets.filter((name) => targets.every((other) => other === name || isCut(name, other)));
-}
-
-/** Whether a fault lets nothing through its links. */
-export function cutsLinks({ type, command }: FaultFacts): boolean {
-  return type === 'partition' || command.startsWith('loss 100%');
+  const areApart = (a: string, b: string) => a === b || isCut([fault], a, b) || isCut([fault], b, a);
+  return targets.filter((name) => targets.every((other) => areApart(name, other)));
 }
 
 /** Returns the faults that are active after an event. */

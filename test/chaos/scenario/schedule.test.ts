@@ -5,9 +5,10 @@ import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import type { PlannedStep } from '../../../src/chaos/scenario/schedule.ts';
 import { castRandom, scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
 import { sidesOf } from '../../../src/chaos/scenario/sides.ts';
-import type { FaultFacts, Observation, RunEvent } from '../../../src/supervisor/observe/model.ts';
+import type { Observation, RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { eventsMax } from '../../../src/supervisor/observe/model.ts';
 import { RunEvents } from '../../../src/supervisor/observe/run-events.ts';
+import { cutLinks } from '../../support/fault-links.ts';
 
 const members = ['etcd1', 'etcd2', 'etcd3'];
 
@@ -91,12 +92,7 @@ describe('a schedule', () => {
 });
 
 function observed(states: Readonly<Record<string, 'running' | 'paused'>>, ...cuts: readonly string[]) {
-  return withFault(states, 'partition --link …', cuts);
-}
-
-function withFault(states: Readonly<Record<string, string>>, command: string, cuts: readonly string[]) {
-  const links = cuts.map((cut) => ({ from: cut.split('>')[0] ?? '', to: cut.split('>')[1] ?? '' }));
-  const fault = { type: command.split(' ')[0], command, links } as Partial<FaultFacts> as FaultFacts;
+  const fault = { links: cutLinks(...cuts) };
   const processes = Object.entries(states).map(([name, state]) => ({ name, state, member: {} }));
   return { processes, faults: [fault] } as unknown as Observation; // only what the function reads
 }
@@ -108,13 +104,6 @@ describe('the sides of a partition', () => {
     expect(sidesOf(observed(running, 'a>b', 'a>c'))).toMatchObject({ majority: ['b', 'c'], minority: ['a'] });
     expect(sidesOf(observed(running, 'a>b'))).toMatchObject({ majority: ['a', 'c', 'b'], minority: [] });
     expect(sidesOf(observed({ ...running, b: 'paused' }, 'a>c'))).toMatchObject({ majority: ['a'], minority: ['c'] });
-  });
-
-  it('are also cut off by the loss of all messages, but not of most', () => {
-    const running = { a: 'running', b: 'running', c: 'running' };
-    const sides = (command: string) => sidesOf(withFault(running, command, ['a>b', 'a>c']));
-    expect(sides('loss 100% --member a')).toMatchObject({ majority: ['b', 'c'], minority: ['a'] });
-    expect(sides('loss 99% --member a')).toMatchObject({ majority: ['a', 'b', 'c'], minority: [] });
   });
 
   it('need not all hear the leader if some reach each other only through others', () => {

@@ -1,5 +1,7 @@
 /** Three members at moments of the tour. */
+
 import type { FaultFacts, Observation } from '../../../src/supervisor/observe/model.ts';
+import { cutLinks } from '../../support/fault-links.ts';
 import { calm, facts, member, startMs } from '../observations.ts';
 
 /** All run and follow one of them. Members count from 0. */
@@ -26,7 +28,7 @@ export function changed(
 }
 
 export function fault(command: string, target: string): FaultFacts {
-  const links = command.startsWith('partition') ? [{ from: target, to: 'etcd3' }] : [];
+  const links = command.startsWith('partition') ? cutLinks(`${target}>etcd3`) : [];
   const times = { injectedMs: startMs, bitMs: startMs, healsMs: null };
   const [type = ''] = command.split(' ');
   return { id: 'f1', type, delayMs: null, command, text: command, targets: [target], links, ...times };

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
 import { abilityOf } from '../../../src/dashboard/view-model/ability.ts';
 import type { FaultFacts, Observation } from '../../../src/supervisor/observe/model.ts';
+import { cutLinks } from '../../support/fault-links.ts';
 import { calm, facts, leaderCutOff, leaderKilled, links, member, nothingRuns } from '../observations.ts';
 
 const said = (observation: Observation) => abilityOf(observation)?.text;
@@ -22,7 +23,8 @@ const fault: FaultFacts = {
 /** The calm cluster with these directions of links cut. */
 function withCut(...cut: readonly string[]): Observation {
   const isCut = (from: string, to: string) => cut.includes(`${from}>${to}`);
-  return { ...calm, faults: [fault], links: links((from, to) => (isCut(from, to) ? { faults: ['f1'] } : {})) };
+  const faults = [{ ...fault, links: cutLinks(...cut) }];
+  return { ...calm, faults, links: links((from, to) => (isCut(from, to) ? { faults: ['f1'] } : {})) };
 }
 
 it('says that writes work, and how many members take part', () => {

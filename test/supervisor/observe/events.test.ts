@@ -5,6 +5,7 @@ import { linksOf } from '../../../src/supervisor/observe/links.ts';
 import type { FaultFacts, RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { sameFields, sharing } from '../../../src/supervisor/observe/sharing.ts';
 import { runEventRecord } from '../../../src/supervisor/output/ndjson-format.ts';
+import { cutLinks } from '../../support/fault-links.ts';
 
 const fault: FaultFacts = {
   id: 'f1',
@@ -13,7 +14,7 @@ const fault: FaultFacts = {
   command: 'partition --isolate etcd1',
   text: 'etcd1 is cut off from etcd2',
   targets: ['etcd1'],
-  links: [{ from: 'etcd1', to: 'etcd2' }],
+  links: cutLinks('etcd1>etcd2'),
   injectedMs: 5,
   bitMs: null,
   healsMs: null,

@@ -1,4 +1,5 @@
 /** Tests the observer with etcds that exist only in the tests' answers. */
+
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import type { Server, Socket } from 'node:net';
@@ -17,6 +18,7 @@ import { ObservedMember } from '../../../src/supervisor/observe/observed-member.
 import { Observer } from '../../../src/supervisor/observe/observer.ts';
 import { defaultRestart } from '../../../src/supervisor/process/restart-policy.ts';
 import type { ProcessSpec } from '../../../src/supervisor/process/spec.ts';
+import { cutLinks } from '../../support/fault-links.ts';
 import { until } from '../../support/until.ts';
 import { adminStatus } from './admin-status.ts';
 
@@ -194,7 +196,7 @@ describe('Observer', () => {
         command: 'partition --link a=b',
         text: 'cut',
         targets: ['a'],
-        links: [{ from: 'a', to: 'b' }],
+        links: cutLinks('a>b'),
         injectedMs: Date.now(),
         bitMs: null,
         healsMs: null,
