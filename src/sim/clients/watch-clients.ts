@@ -36,7 +36,7 @@ export class WatchClients {
     return this.#clients.reduce((sum, { events }) => sum + events, 0);
   }
 
-  /** Lets the clients do nothing more than read, and connect again. */
+  /** Lets the clients do nothing more than read at once, and connect again. */
   stop(): void {
     for (const client of this.#clients) client.isStopped = true;
   }
@@ -107,6 +107,7 @@ class WatchClient {
         this.events += events;
       },
       ended: () => this.#move(stream),
+      isIdle: () => this.isStopped,
     });
     this.#stream = stream;
     for (const request of requests) stream.create(request);

@@ -21,6 +21,8 @@ export interface WatchReaderPorts {
   /** Called with the number of events in each response. */
   received(events: number): void;
   ended(): void;
+  /** Returns whether the client has nothing else to do than to read. */
+  isIdle(): boolean;
 }
 
 export class WatchReader implements CallListener {
@@ -88,7 +90,7 @@ export class WatchReader implements CallListener {
     this.#ports.received(response.events.length);
     checks.verify(() => this.#checkCompaction(response));
     checks.compare(() => this.checks.receive(response));
-    if (++this.#unread < this.#unreadMax || this.isFull) return;
+    if (++this.#unread < this.#unreadMax || this.isFull || this.#ports.isIdle()) return;
     this.isFull = true;
     world.after(this.#random.below(readMaxMs), () => {
       this.#unread = 0;
