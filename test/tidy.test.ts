@@ -29,7 +29,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/launch': ['src/base'],
   'src/certificates': ['src/base'],
   // Both a member and the supervisor read files that people write.
-  'src/files': ['src/base'],
+  'src/files': ['src/certificates', 'src/base'],
   'src/proto': ['src/base'],
   // Both ends of a call share gRPC's framing and codes.
   'src/grpc': ['src/base'],
@@ -125,7 +125,16 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base',
   ],
   // Implements what a member asks the others over the network (member/peers.ts).
-  'src/server/peer': ['src/server/member', 'src/server/cluster', 'src/server/log', 'src/grpc', 'src/proto', 'src/base'],
+  'src/server/peer': [
+    'src/server/member',
+    'src/certificates',
+    'src/files/authorities.ts',
+    'src/server/cluster',
+    'src/server/log',
+    'src/grpc',
+    'src/proto',
+    'src/base',
+  ],
   // Recipes on top of the API, which the services offer them in process.
   'src/server/concurrency': ['src/grpc', 'src/proto', 'src/base'],
   'src/server/grpc/services': [
@@ -164,7 +173,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/sim': ['src/server', 'src/raft', 'src/grpc', 'src/proto', 'src/base'],
   'src/supervisor': ['src/client/member-probe.ts', 'src/files', 'src/base'],
-  'src/client': ['src/grpc', 'src/proto', 'src/files', 'src/base'],
+  'src/client': ['src/certificates', 'src/grpc', 'src/proto', 'src/files', 'src/base'],
   // Faults that change a cluster tell etcd's errors apart.
   'src/chaos': ['src/supervisor', 'src/client', 'src/grpc/status.ts', 'src/files', 'src/base'],
   'src/chaos/check': ['src/files/problem.ts', 'src/base'],
@@ -182,6 +191,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/etcdutl': ['src/cobra', 'src/server', 'src/proto', 'src/base'],
   'src/etcdctl': [
     'src/launch',
+    'src/certificates',
     'src/cobra',
     'src/client',
     'src/server/concurrency',

@@ -1,6 +1,7 @@
 /** Makes X.509 v3 certificates (RFC 5280). */
 import { createHash, type KeyObject, randomBytes, sign } from 'node:crypto';
-import { isIP, isIPv6 } from 'node:net';
+import { isIP } from 'node:net';
+import { addressBytes } from './addresses.ts';
 import {
   bitString,
   boolean,
@@ -99,7 +100,7 @@ export function alternativeNames(hosts: readonly string[]): Buffer {
   return extension(oid.subjectAltName, false, sequence(...hosts.map(alternativeName)));
 }
 
-function extension(id: string, critical: boolean, value: Buffer): Buffer {
+export function extension(id: string, critical: boolean, value: Buffer): Buffer {
   return sequence(objectId(id), ...(critical ? [boolean(true)] : []), octetString(value));
 }
 
@@ -109,26 +110,7 @@ function alternativeName(host: string): Buffer {
     : tagged(7, 'implicit', addressBytes(host));
 }
 
-function addressBytes(address: string): Buffer {
-  if (!isIPv6(address)) return Buffer.from(address.split('.').map(Number));
-  const [head = '', tail = ''] = address.replace(/%.*$/, '').split('::');
-  const groupsOf = (text: string): number[] =>
-    text === ''
-      ? []
-      : text.split(':').flatMap((group) => {
-          if (!group.includes('.')) return [Number.parseInt(group, 16)];
-          const [a = 0, b = 0, c = 0, d = 0] = group.split('.').map(Number);
-          return [a * 256 + b, c * 256 + d];
-        });
-  const first = groupsOf(head);
-  const last = groupsOf(tail);
-  const zeros = new Array<number>(8 - first.length - last.length).fill(0);
-  const bytes = Buffer.alloc(16);
-  for (const [index, group] of [...first, ...zeros, ...last].entries()) bytes.writeUInt16BE(group, index * 2);
-  return bytes;
-}
-
-function pem(label: string, der: Buffer): string {
+export function pem(label: string, der: Buffer): string {
   const lines = der.toString('base64').match(/.{1,64}/g) ?? [];
   return `-----BEGIN ${label}-----\n${lines.join('\n')}\n-----END ${label}-----\n`;
 }

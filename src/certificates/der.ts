@@ -1,19 +1,25 @@
 /** Encodes ASN.1 in DER (X.690). Only what certificates need is here. [pure] */
 
-const tag = {
+export const tag = {
   boolean: 0x01,
   integer: 0x02,
   bitString: 0x03,
   octetString: 0x04,
+  null: 0x05,
   objectId: 0x06,
   utcTime: 0x17,
   generalizedTime: 0x18,
+  utf8String: 0x0c,
+  numericString: 0x12,
   printableString: 0x13,
+  teletexString: 0x14,
+  ia5String: 0x16,
+  bmpString: 0x1e,
   sequence: 0x30,
   set: 0x31,
 } as const;
 
-function element(type: number, ...contents: readonly Uint8Array[]): Buffer {
+export function element(type: number, ...contents: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(contents);
   return Buffer.concat([Buffer.from([type]), lengthOf(content.length), content]);
 }

@@ -1,5 +1,6 @@
 /** Words the failure of a connection attempt as Go's gRPC does, because etcdctl shows it. */
 import { errnoCode, errnoText } from '../base/go-errno.ts';
+import { remoteAlertText } from '../certificates/alerts.ts';
 import { authorityOf, type DialTarget, textOf } from './socket.ts';
 
 export function dialErrorText(error: unknown, { address, tls }: DialTarget): string {
@@ -13,7 +14,10 @@ export function dialErrorText(error: unknown, { address, tls }: DialTarget): str
     if (first.syscall === 'getaddrinfo' && 'host' in address)
       return `transport: Error while dialing: dial tcp: lookup ${address.host}: ${code === 'ENOTFOUND' ? 'no such host' : textOf(first)}`;
   }
+  const alert = remoteAlertText(first);
+  // In TLS 1.3 a client has finished its handshake when the server judges its certificate.
+  if (alert !== null && /certificate|decoding/.test(alert)) return `error reading server preface: ${alert}`;
   return tls === null
     ? `error reading server preface: ${errnoText(first)}`
-    : `transport: authentication handshake failed: ${textOf(first)}`;
+    : `transport: authentication handshake failed: ${alert ?? textOf(first)}`;
 }

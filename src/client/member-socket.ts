@@ -1,6 +1,7 @@
 /** Reaches the etcds that the supervisor knows. If that fails, says why, and how to mend it in clusterctl.yaml. */
 import type { MemberEndpoint } from '../base/member-endpoint.ts';
 import { isSecure } from '../base/member-endpoint.ts';
+import { RefusedCertificate } from '../certificates/handshake.ts';
 import type { DialTarget, SocketAddress } from './socket.ts';
 import { textOf } from './socket.ts';
 
@@ -40,7 +41,7 @@ export function failureText(error: unknown, endpoint: MemberEndpoint): string {
       : `it refuses the client certificate ${cert} (${alertOf(code)})`;
   }
   if (brokenOff.includes(code)) return silenceText(text, endpoint);
-  const isOfAuthority = /CERT|SIGNATURE|ISSUER/.test(code);
+  const isOfAuthority = error instanceof RefusedCertificate;
   return isOfAuthority && cacert !== null ? `its certificate is not accepted with ${cacert}: ${text}` : text;
 }
 

@@ -2,8 +2,9 @@
 import type { Socket } from 'node:net';
 import { createConnection, isIP } from 'node:net';
 import { basename } from 'node:path';
-import type { SecureContext, SecureContextOptions } from 'node:tls';
-import { readAuthorities, systemAuthorities } from '../files/authorities.ts';
+import { guardDialled, judgedContext } from '../certificates/handshake.ts';
+import type { Authorities } from '../certificates/verify.ts';
+import { authoritiesOf, readAuthorities, systemAuthorities } from '../files/authorities.ts';
 import { readBytes } from '../files/text-file.ts';
 
 /** Where a server listens. A `fault` is the reason why the address cannot be dialled. */
@@ -39,49 +40,34 @@ export function openSocket({ address, tls }: DialTarget, protocol: 'h2' | 'http/
   if ('fault' in address) throw new Error(address.fault);
   if (tls === null) return createConnection(address);
   const { cacert, cert, key, isVerified, serverName } = tls;
+  const named = cacert === null ? null : read('the authority', cacert, readAuthorities);
+  const trusted = isVerified ? authoritiesOf(named, trustedBySystem) : null;
   const files = {
-    ...(cacert !== null && trusting(read('the authority', cacert, readAuthorities))),
     ...(cert !== null && { cert: read('the client certificate', cert, readBytes) }),
     ...(key !== null && { key: read('the key of the client certificate', key, readBytes) }),
   };
   const name = serverName ?? ('host' in address ? address.host : basename(address.path).replace(/:\d+$/, ''));
   const { connect } = process.getBuiltinModule('node:tls'); // plain connections do not pay for loading it
   try {
-    return connect({
-      host: name, // what the certificate is checked against
+    const socket = connect({
       ...address,
-      ...(cacert === null && isVerified ? { secureContext: systemContext(files) } : files),
+      ...judgedContext(files),
       ...(isIP(name) === 0 && { servername: name }), // TLS takes no IP addresses there
-      rejectUnauthorized: isVerified,
+      rejectUnauthorized: false,
       ALPNProtocols: [protocol],
     });
+    return guardDialled(socket, name, { trusted });
   } catch (error) {
     throw new Error(`cannot use ${[cert, key, cacert].filter((file) => file !== null).join(', ')}: ${textOf(error)}`);
   }
 }
 
-/** As in Go, the server's own certificate can stand in the place of an authority. */
-function trusting(ca: string | string[]): SecureContextOptions {
-  return { ca, allowPartialTrustChain: true };
-}
+let system: Authorities | null = null;
 
-/** The last context that `systemContext` has made, and for which client certificate and key. */
-let lastContext: { readonly pair: string; readonly context: SecureContext } | null = null;
-
-/**
- * Returns a context that trusts the system's authorities. They are so many that it takes 0.1 s to make one, so connections with the same
- * client certificate share it. As in Go, the authorities are those that the system had at the first connection.
- */
-function systemContext({ cert, key }: SecureContextOptions): SecureContext {
-  const pair = `${cert}${key}`;
-  if (lastContext?.pair !== pair) {
-    // Node adds these only to its own list.
-    const { NODE_EXTRA_CA_CERTS: extra = '' } = process.env;
-    const ca = systemAuthorities(extra);
-    const { createSecureContext } = process.getBuiltinModule('node:tls');
-    lastContext = { pair, context: createSecureContext({ cert, key, ...(ca !== null && trusting(ca)) }) };
-  }
-  return lastContext.context;
+/** As in Go, the authorities are those that the system had at the first connection. Those that all programs of Node trust count, too. */
+function trustedBySystem(): Authorities {
+  system ??= systemAuthorities(process.env['NODE_EXTRA_CA_CERTS'] ?? '');
+  return system;
 }
 
 /** Returns `host:port` for the headers of a request. */

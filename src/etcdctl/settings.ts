@@ -1,6 +1,7 @@
 /** What the global flags and the environment say about how to reach the cluster, and how to print its answers. */
 import { errnoText } from '../base/go-errno.ts';
 import { goQuote } from '../base/go-quote.ts';
+import { MalformedCertificate } from '../certificates/der-reader.ts';
 import type { User } from '../client/login.ts';
 import type { TlsSettings } from '../client/socket.ts';
 import { inheritedFlags } from '../cobra/command.ts';
@@ -9,6 +10,7 @@ import type { FlagValues } from '../cobra/flags.ts';
 import type { Host } from '../cobra/host.ts';
 import { Log } from '../cobra/log.ts';
 import type { Call } from '../cobra/program.ts';
+import { readAuthorities } from '../files/authorities.ts';
 import { readBytes } from '../files/text-file.ts';
 import { variableOf, withEnvironment } from './environment.ts';
 import { type clusterFlags, type GlobalFlags, type OutputFormat, outputFormats } from './flags.ts';
@@ -98,19 +100,20 @@ export function tlsOf({ cert, key, cacert, serverName, isPlain, isVerified }: Tl
     const message = `KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`;
     throw new Failure(exitCode.badArguments, message);
   }
-  const problem = cert === '' ? null : keyPairProblem(contentOf(cert), contentOf(key));
+  const problem = cert === '' ? null : keyPairProblem(read(cert, readBytes), read(key, readBytes));
   if (problem !== null) throw new Failure(exitCode.badArguments, problem);
-  if (cacert !== '') contentOf(cacert);
+  if (cacert !== '') read(cacert, readAuthorities);
   const names = [cert, key, cacert, serverName];
   if (isPlain && isVerified && names.every((name) => name === '')) return null;
   const named = (text: string) => (text === '' ? null : text);
   return { cert: named(cert), key: named(key), cacert: named(cacert), isVerified, serverName: named(serverName) };
 }
 
-function contentOf(file: string): Buffer {
+function read<T>(file: string, reader: (file: string) => T): T {
   try {
-    return readBytes(file);
+    return reader(file);
   } catch (error) {
-    throw new Failure(exitCode.badArguments, `open ${file}: ${errnoText(error)}`);
+    const what = error instanceof MalformedCertificate ? '' : `open ${file}: `;
+    throw new Failure(exitCode.badArguments, `${what}${errnoText(error)}`);
   }
 }

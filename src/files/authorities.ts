@@ -1,53 +1,30 @@
 /** Reads the certificates of trusted authorities. */
-import { X509Certificate } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { MalformedCertificate } from '../certificates/der-reader.ts';
+import { type Certificate, parseCertificate } from '../certificates/parse.ts';
+import type { Authorities } from '../certificates/verify.ts';
 import { readBytes } from './text-file.ts';
 
-/** To vouch for servers, and for clients: as text and in DER. */
-const purposes = [
-  { id: '1.3.6.1.5.5.7.3.1', der: '06082b06010505070301' },
-  { id: '1.3.6.1.5.5.7.3.2', der: '06082b06010505070302' },
-];
-const sequence = 0x30;
-const anyPurpose = '2.5.29.37.0';
+/** Clients read their file again for each connection. */
+let last: { readonly pem: string; readonly certificates: readonly Certificate[] } = { pem: '', certificates: [] };
 
-/**
- * Reads a PEM file for the option `ca` of Node's TLS. Each certificate in it is trusted, as in Go, also that of an intermediate authority.
- * Node would want the root above it, too. Throws the same errors as `readBytes`.
- */
-export function readAuthorities(file: string): string {
-  return trustEach(readBytes(file).toString('latin1'));
+/** Reads a PEM file. Throws the same errors as `readBytes`, and MalformedCertificate if a block is no certificate. */
+export function readAuthorities(file: string): readonly Certificate[] {
+  const pem = readBytes(file).toString('latin1');
+  if (pem !== last.pem) last = { pem, certificates: blocksIn(pem).map(certificateIn) };
+  return last.certificates;
 }
 
-/** Marks each certificate of a PEM text as trusted by itself. */
-export function trustEach(pem: string): string {
-  const certificates = /-----BEGIN (?:X509 )?CERTIFICATE-----([\w+/=\s]*)-----END (?:X509 )?CERTIFICATE-----/g;
-  return pem.replace(certificates, (original, base64: string) => {
-    const certificate = Buffer.from(base64, 'base64');
-    const uses = purposesOf(certificate);
-    if (uses.length === 0) return original;
-    // OpenSSL reads what a certificate is trusted for from behind it (X509_CERT_AUX), and then ignores what that itself allows.
-    const list = Buffer.from(uses.map(({ der }) => der).join(''), 'hex');
-    const trusted = [certificate, Buffer.from([sequence, list.length + 2, sequence, list.length]), list];
-    const lines =
-      Buffer.concat(trusted)
-        .toString('base64')
-        .match(/.{1,64}/g) ?? [];
-    return ['-----BEGIN TRUSTED CERTIFICATE-----', ...lines, '-----END TRUSTED CERTIFICATE-----'].join('\n');
-  });
+function certificateIn(der: Buffer): Certificate {
+  const parsed = parseCertificate(der);
+  if (!parsed.ok) throw new MalformedCertificate(parsed.error);
+  return parsed.value;
 }
 
-/** Returns what a certificate may vouch for by its extended key usage. Nothing, if it cannot be read: whoever uses it says why. */
-function purposesOf(certificate: Buffer): typeof purposes {
-  try {
-    const { keyUsage: allowed } = new X509Certificate(certificate);
-    // Without this extension, a certificate may be used for everything.
-    if (allowed === undefined || allowed.includes(anyPurpose)) return purposes;
-    return purposes.filter(({ id }) => allowed.includes(id));
-  } catch {
-    return [];
-  }
+function blocksIn(pem: string): Buffer[] {
+  const blocks = pem.matchAll(/-----BEGIN ([^-\n]+)-----([\w+/=\s]*)-----END \1-----/g);
+  return Array.from(blocks, ([, , base64 = '']) => Buffer.from(base64, 'base64'));
 }
 
 /** The files in which Go looks for the system's authorities. */
@@ -61,14 +38,12 @@ const systemFiles = [
 ];
 
 /**
- * Returns the system's authorities as Go finds them (crypto/x509/root_unix.go), for the option `ca` of Node's TLS. Returns null if there are
- * none: Node then uses its own list.
+ * Returns the system's authorities as Go finds them (crypto/x509/root_unix.go). If there are none, returns Node's own list.
  *
  * Go reads a file and some folders. SSL_CERT_FILE and SSL_CERT_DIR each replace one of them, and leave the other. The usual folders hold the
- * same certificates as the usual file, so that is read in their place. If there are any, those in `more` files count as well.
- * They are so many that they are not marked by `trustEach`, which would take longer than the rest of a start.
+ * same certificates as the usual file, so that is read in their place. Those in `more` files count as well.
  */
-export function systemAuthorities(...more: readonly string[]): string[] | null {
+export function systemAuthorities(...more: readonly string[]): Authorities {
   const { SSL_CERT_FILE: file = '', SSL_CERT_DIR: folders = '' } = process.env;
   const usual = systemFiles.filter((one) => existsSync(one)).slice(0, 1);
   const files = new Set([
@@ -77,7 +52,21 @@ export function systemAuthorities(...more: readonly string[]): string[] | null {
   ]);
   const certificatesIn = (one: string): string[] => readIfPossible(() => [readBytes(one).toString('latin1')]);
   const found = [...files].flatMap(certificatesIn);
-  return found.length === 0 ? null : [...found, ...more.flatMap(certificatesIn)];
+  const texts = found.length === 0 ? process.getBuiltinModule('node:tls').rootCertificates : found;
+  const all = [...texts, ...more.flatMap(certificatesIn)].flatMap(blocksIn);
+  // They are so many that each is parsed only when it is needed.
+  const parsed = new Map<Buffer, Certificate[]>();
+  const parse = (der: Buffer): Certificate[] => {
+    const certificates = parsed.get(der) ?? readIfPossible(() => [certificateIn(der)]);
+    parsed.set(der, certificates);
+    return certificates;
+  };
+  return (subject) => all.filter((der) => der.includes(subject)).flatMap(parse);
+}
+
+/** Returns the authorities of a file, or the system's if there is none. */
+export function authoritiesOf(named: readonly Certificate[] | null, system = systemAuthorities): Authorities {
+  return named === null ? system() : () => named;
 }
 
 function filesIn(folder: string): string[] {
@@ -85,7 +74,7 @@ function filesIn(folder: string): string[] {
 }
 
 /** Like Go, takes what can be read. */
-function readIfPossible(read: () => string[]): string[] {
+function readIfPossible<T>(read: () => T[]): T[] {
   try {
     return read();
   } catch {

@@ -94,7 +94,7 @@ async function open(config: EtcdConfig, logger: Logger, opened: Opened): Promise
     if (!isMonitored) opened.add(serveMetrics(context, () => monitored, listeners, tls));
     isMonitored = true;
   };
-  const toPeers = tls?.toPeers ?? (() => ({}));
+  const toPeers = tls?.toPeers;
   const removed = () => end({ type: 'removed' });
   const peers = networkPeers({
     clock,

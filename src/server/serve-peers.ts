@@ -10,12 +10,12 @@ import type { Logger } from './log/logger.ts';
 import type { LocalMember } from './member/member.ts';
 import { serverVersion } from './member/server-version.ts';
 import { peerMetrics } from './metric-hooks.ts';
+import type { TlsSource } from './peer/agent.ts';
 import { EarlyRequests } from './peer/early-requests.ts';
 import { createPeerPort, type PeerPort } from './peer/peer-port.ts';
 import { peerRoutes } from './peer/questions/routes.ts';
 import { PeerTransport } from './peer/transport.ts';
 import type { ServerContext } from './server-context.ts';
-import type { ClientTls } from './tls/credentials.ts';
 import type { MemberTls } from './tls/open.ts';
 
 const minClusterVersion = '3.0.0';
@@ -43,7 +43,7 @@ export class PeerTraffic {
   }
 
   /** Creates the transport of a starting member. `removed` is called when the cluster turns out to have removed the member. */
-  connect(context: ServerContext, member: LocalMember, tls: () => ClientTls, removed: () => void): PeerTransport {
+  connect(context: ServerContext, member: LocalMember, tls: TlsSource | undefined, removed: () => void): PeerTransport {
     const { config, logger, metrics, clock, admin } = context;
     const transport = new PeerTransport({
       localId: member.memberId,

@@ -6,8 +6,13 @@
 import http from 'node:http';
 import https from 'node:https';
 import { connect, type Socket } from 'node:net';
+import { basename } from 'node:path';
 import type { Duplex } from 'node:stream';
+import type { SecureContext, TLSSocket } from 'node:tls';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { guardDialled, judgedContext } from '../../certificates/handshake.ts';
+import type { Trust } from '../../certificates/verdict.ts';
+import { systemAuthorities } from '../../files/authorities.ts';
 
 /** The time limit from dialling the proxy to its answer that the peer is connected. */
 const proxyTimeoutMs = 5_000;
@@ -22,8 +27,21 @@ export interface SocksProxy {
   readonly password: string;
 }
 
-/** Returns the options of a new https connection, without its address. It may throw. */
-export type TlsSource = () => https.RequestOptions;
+/** What a member presents to a peer that it dials, and which peers it accepts. */
+export interface ClientTls {
+  /** Made from the options of `judgedContext`. */
+  readonly secureContext: SecureContext;
+  readonly trust: Trust;
+}
+
+/** Is asked for each new connection, so that a rotated certificate is used from the next one on. It may throw. */
+export type TlsSource = () => ClientTls;
+
+/** Returns the source of a member that has no certificate of its own. */
+export function trustOnly(trusted = systemAuthorities()): TlsSource {
+  const secureContext = process.getBuiltinModule('node:tls').createSecureContext(judgedContext({}));
+  return () => ({ secureContext, trust: { trusted } });
+}
 
 export class PlainPeerAgent extends http.Agent {
   override createConnection(
@@ -49,7 +67,7 @@ export function securePeerAgent(tls: TlsSource, options: https.AgentOptions = {}
     override createConnection(
       ...[options, callback]: Parameters<https.Agent['createConnection']>
     ): Duplex | null | undefined {
-      let secured: https.RequestOptions;
+      let secured: ClientTls;
       try {
         secured = tls();
       } catch (error) {
@@ -57,13 +75,16 @@ export function securePeerAgent(tls: TlsSource, options: https.AgentOptions = {}
       }
       const impossible = portProblem(options);
       if (impossible !== null) return answerLater(callback, impossible);
+      const { secureContext, trust } = secured;
+      const host = options.socketPath ? basename(options.socketPath).replace(/:\d+$/, '') : (options.host ?? '');
+      const secure = (over: { readonly socket?: Socket }): TLSSocket => {
+        // Node's agent supports these options, but its types do not. It always returns its TLS socket.
+        const all = { ...options, ...over, secureContext, rejectUnauthorized: false };
+        return guardDialled(super.createConnection(all) as TLSSocket, host, trust);
+      };
       const proxy = proxyFor('https', options, process.env);
-      if (proxy === null) return super.createConnection({ ...options, ...secured }, callback);
-      dialThrough(proxy, options, (error, socket) => {
-        // Node's agent supports this option, but its types do not.
-        const over = { ...options, ...secured, socket };
-        answer(callback, error, socket === null ? null : (super.createConnection(over) ?? null));
-      });
+      if (proxy === null) return secure({});
+      dialThrough(proxy, options, (error, socket) => answer(callback, error, socket && secure({ socket })));
       return undefined;
     }
   }

@@ -1,5 +1,6 @@
 /** Describes failed connections in the words of Go's net package. [pure] */
 import { errnoCode, errnoText } from '../../base/go-errno.ts';
+import { remoteAlertText } from '../../certificates/alerts.ts';
 
 /** Returns an error as etcd's logs show it, such as "dial tcp 127.0.0.1:2380: connect: connection refused". */
 export function errorText(problem: unknown): string {
@@ -10,7 +11,7 @@ export function errorText(problem: unknown): string {
       port === undefined ? `unix ${address}` : `tcp ${address.includes(':') ? `[${address}]` : address}:${port}`;
     return `dial ${target}: connect: ${errnoText(problem)}`;
   }
-  return errnoText(problem);
+  return remoteAlertText(problem) ?? errnoText(problem);
 }
 
 /** Returns whether the peer's machine answered, but nothing is listening there. */

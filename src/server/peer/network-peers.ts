@@ -17,7 +17,7 @@ export interface NetworkPeersOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Returns the options of connections to https URLs. */
-  readonly tls: TlsSource;
+  readonly tls: TlsSource | undefined;
   /** Called with the reasons when a founder has to wait for others. */
   waits(errors: readonly string[]): void;
   /** Creates the transport of a starting member, and owns it. */

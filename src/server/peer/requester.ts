@@ -5,7 +5,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { Clock } from '../../base/ports.ts';
-import { PlainPeerAgent, securePeerAgent } from './agent.ts';
+import { PlainPeerAgent, securePeerAgent, type TlsSource, trustOnly } from './agent.ts';
 import { answerTimeoutMs, dialTimeoutMs, pipelineIdleMs, pipelineWorkersMax } from './limits.ts';
 
 export type ConnectionKind = 'stream' | 'pipeline';
@@ -23,22 +23,6 @@ export interface PeerRequest {
   readonly signal?: AbortSignal;
 }
 
-/** The certificates and the trusted authorities for https and unixs. */
-export type TlsOptions = Pick<
-  https.AgentOptions,
-  | 'ca'
-  | 'cert'
-  | 'key'
-  | 'secureContext'
-  | 'rejectUnauthorized'
-  | 'checkServerIdentity'
-  | 'servername'
-  | 'crl'
-  | 'ciphers'
-  | 'minVersion'
-  | 'maxVersion'
->;
-
 type Agents = Readonly<Record<ConnectionKind, http.Agent>>;
 
 /** The options of connections that are kept. */
@@ -47,12 +31,12 @@ const kept = { keepAlive: true, maxFreeSockets: pipelineWorkersMax, timeout: pip
 export class Requester {
   readonly #clock: Clock;
   readonly #plain: Agents;
-  readonly #tls: () => TlsOptions;
+  readonly #tls: TlsSource | undefined;
   /** Null until a peer has an https URL. */
   #secure: Agents | null = null;
 
-  /** `tls` returns the options of each new connection, so that a rotated certificate is used from the next one on. It may throw. */
-  constructor(clock: Clock, tls: () => TlsOptions = () => ({})) {
+  /** Without `tls`, peers with https URLs need a certificate that the system trusts. */
+  constructor(clock: Clock, tls?: TlsSource) {
     this.#clock = clock;
     this.#tls = tls;
     this.#plain = { stream: new PlainPeerAgent(), pipeline: new PlainPeerAgent(kept) };
@@ -60,7 +44,10 @@ export class Requester {
 
   #agents(isSecure: boolean): Agents {
     if (!isSecure) return this.#plain;
-    this.#secure ??= { stream: securePeerAgent(this.#tls), pipeline: securePeerAgent(this.#tls, kept) };
+    if (this.#secure === null) {
+      const tls = this.#tls ?? trustOnly();
+      this.#secure = { stream: securePeerAgent(tls), pipeline: securePeerAgent(tls, kept) };
+    }
     return this.#secure;
   }
 

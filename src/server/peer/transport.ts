@@ -9,6 +9,7 @@ import { type Message, messageType } from '../../proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import { parsePeerUrls } from '../cluster/peer-urls.ts';
 import type { OutgoingSnapshot, PeerLinks } from '../member/peers.ts';
+import type { TlsSource } from './agent.ts';
 import type { Identity, PeerContext, RaftPort } from './context.ts';
 import { FaultEnforcer } from './fault-enforcer.ts';
 import { type FaultVerdict, noFaults, type PeerFaults } from './faults.ts';
@@ -23,7 +24,7 @@ import { newPeerHandler } from './peer-handler.ts';
 import { PeerStatus } from './peer-status.ts';
 import { Pipeline } from './pipeline.ts';
 import { RepeatedWarnings } from './repeated-warnings.ts';
-import { Requester, type TlsOptions } from './requester.ts';
+import { Requester } from './requester.ts';
 import { noSnapshotReceiver, type SnapshotReceiver } from './snapshot-receiver.ts';
 import { UrlPicker } from './url-picker.ts';
 
@@ -46,7 +47,7 @@ export interface PeerTransportOptions extends Identity {
   /** Called for each message to a peer, with what faults do to it. */
   readonly onSent?: (message: Message, verdict: FaultVerdict) => void;
   /** Returns the TLS options for peers with https URLs. */
-  readonly tls?: () => TlsOptions;
+  readonly tls?: TlsSource | undefined;
 }
 
 export class PeerTransport implements PeerLinks {

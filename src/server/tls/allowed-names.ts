@@ -1,7 +1,6 @@
 /** Checks the certificates of others against --peer-cert-allowed-cn and --…-cert-allowed-hostname. */
-import type { X509Certificate } from 'node:crypto';
-import { isIP } from 'node:net';
-import { commonNameIn } from './common-name.ts';
+import { hostProblem } from '../../certificates/names.ts';
+import type { Certificate } from '../../certificates/parse.ts';
 
 /** Only one of the lists may have names. If none has, every certificate is allowed. */
 export interface AllowedNames {
@@ -9,18 +8,14 @@ export interface AllowedNames {
   readonly allowedHostnames: readonly string[];
 }
 
-export const notAllowed = 'client certificate authentication failed';
-
-export function isAllowed(
-  certificate: X509Certificate,
+/** Returns why a certificate is not allowed, or null. */
+export function refuseName(
+  certificate: Certificate,
   { allowedCommonNames, allowedHostnames }: AllowedNames,
-): boolean {
-  if (allowedCommonNames.length > 0) return allowedCommonNames.includes(commonNameIn(certificate.toLegacyObject()));
-  return allowedHostnames.length === 0 || allowedHostnames.some((name) => isValidFor(certificate, name));
-}
-
-/** As in Go, a common name is not a host name. */
-function isValidFor(certificate: X509Certificate, host: string): boolean {
-  const found = isIP(host) === 0 ? certificate.checkHost(host, { subject: 'never' }) : certificate.checkIP(host);
-  return found !== undefined;
+): string | null {
+  const isAllowed =
+    allowedCommonNames.length > 0
+      ? allowedCommonNames.includes(certificate.commonName)
+      : allowedHostnames.length === 0 || allowedHostnames.some((host) => hostProblem(certificate, host) === null);
+  return isAllowed ? null : 'client certificate authentication failed';
 }

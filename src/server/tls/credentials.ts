@@ -3,46 +3,41 @@
  * so that they can be rotated without a restart. The authorities are read once, as in etcd (client/pkg/transport/listener.go, TLSInfo).
  */
 
-import { X509Certificate } from 'node:crypto';
-import type { AgentOptions } from 'node:https';
-import {
-  checkServerIdentity,
-  createSecureContext,
-  type SecureContext,
-  type SecureContextOptions,
-  type SecureVersion,
-} from 'node:tls';
+import { createSecureContext, type SecureContext, type SecureContextOptions, type SecureVersion } from 'node:tls';
 import { errnoCode, pathErrorText } from '../../base/go-errno.ts';
 import { goQuote } from '../../base/go-quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { readAuthorities, systemAuthorities, trustEach } from '../../files/authorities.ts';
+import { pem } from '../../certificates/certificate.ts';
+import { judgedContext } from '../../certificates/handshake.ts';
+import type { Trust } from '../../certificates/verdict.ts';
+import { authoritiesOf, readAuthorities } from '../../files/authorities.ts';
 import { readBytes } from '../../files/text-file.ts';
 import type { TlsConfig, TlsFiles } from '../config/config.ts';
 import type { Logger } from '../log/logger.ts';
-import { type AllowedNames, isAllowed, notAllowed } from './allowed-names.ts';
+import { type TlsSource, trustOnly } from '../peer/agent.ts';
+import { refuseName } from './allowed-names.ts';
 import { openSslCiphers } from './cipher-names.ts';
 import { stampOf } from './file-stamp.ts';
 import { RevokedCertificates } from './revoked-certificates.ts';
 import type { CertificateFiles } from './self-signed.ts';
 
 /** The credentials of one of a member's two sides, clients or peers. */
-export interface Credentials extends AllowedNames {
+export interface Credentials {
   /**
    * Returns the options for incoming connections. It is the same object until the files change. While the files cannot be used, this logs
    * a warning and throws.
    */
   serverOptions(): SecureContextOptions;
-  /** Whether incoming connections must present a certificate that one of the authorities signed. */
-  readonly asksForCertificate: boolean;
+  /** Which clients are accepted. Null if they need no certificate. */
+  readonly clients: Trust | null;
+  /** The authorities of the CA file in PEM. Clients are told their names, to choose a certificate. */
+  readonly announced: readonly string[];
   readonly skipClientSanVerification: boolean;
   /** The certificates that are refused although an authority signed them. Null if there is no list of them. */
   readonly revoked: RevokedCertificates | null;
   /** Returns the options for the next outgoing connection. Throws while the files cannot be used. */
-  readonly clientOptions: () => ClientTls;
+  readonly clientOptions: TlsSource;
 }
-
-/** The TLS options of one connection, for Node's https. */
-export type ClientTls = Pick<AgentOptions, 'secureContext' | 'rejectUnauthorized' | 'checkServerIdentity'>;
 
 type Pair = Readonly<Record<'cert' | 'key', Buffer>>;
 
@@ -68,38 +63,30 @@ export function openCredentials(
     const [names, hosts] = [allowedCommonNames, allowedHostnames].map((list) => list.map(goQuote).join(' '));
     return err(`AllowedCNs and AllowedHostnames are mutually exclusive (cns=[${names}], hostnames=[${hosts}])`);
   }
-  const settings: SecureContextOptions = {
+  const settings = judgedContext({
     minVersion: secureVersion(config.minVersion) ?? 'TLSv1.2',
     ...(config.maxVersion !== '' && { maxVersion: secureVersion(config.maxVersion) }),
     ...(config.cipherSuites.length > 0 && { ciphers: openSslCiphers(config.cipherSuites) }),
-  };
+  });
   try {
-    const trusted = files.trustedCaFile === '' ? null : readAuthorities(files.trustedCaFile);
+    const named = files.trustedCaFile === '' ? null : readAuthorities(files.trustedCaFile);
     const own = new ReloadedPair(certFile, keyFile);
     const forDialling = clientFiles.certFile === '' ? own : new ReloadedPair(clientFiles.certFile, clientFiles.keyFile);
-    const authorities = trusted === null ? fromSystem() : { ca: trusted };
-    const asksForCertificate = trusted !== null || files.clientCertAuth;
-    // A server of Node ignores allowPartialTrustChain.
-    const ca = trusted ?? (asksForCertificate ? systemAuthorities()?.map(trustEach) : undefined);
-    const server = new ReloadedContext(own, { ...settings, ...(ca && { ca }) }, 'peer', logger);
-    const client = new ReloadedContext(forDialling, { ...settings, ...authorities }, 'client', logger);
+    const server = new ReloadedContext(own, settings, 'peer', logger);
+    const client = new ReloadedContext(forDialling, settings, 'client', logger);
     server.load();
-    // The context for dialling is made when it is needed: parsing the system's authorities takes 30 ms. Its files are checked now.
-    if (forDialling !== own) createSecureContext({ ...settings, ...forDialling.read(), ca: [] });
+    if (forDialling !== own) client.load();
+    const trust: Trust = { trusted: authoritiesOf(named), refuse: (leaf) => refuseName(leaf, files) };
     return ok({
       serverOptions: () => server.current().options,
-      asksForCertificate,
-      allowedCommonNames,
-      allowedHostnames,
+      clients: named !== null || files.clientCertAuth ? trust : null,
+      announced: named?.map(({ der }) => pem('CERTIFICATE', der)) ?? [],
       skipClientSanVerification: files.skipClientSanVerification,
       revoked: files.crlFile === '' ? null : new RevokedCertificates(files.crlFile, logger),
       // No authority vouches for self-signed certificates. Between peers that use them etcd checks none either.
       clientOptions: () => ({
         secureContext: client.current().context,
-        rejectUnauthorized: made === null,
-        checkServerIdentity: (host, certificate) =>
-          checkServerIdentity(host, certificate) ??
-          (isAllowed(new X509Certificate(certificate.raw), files) ? undefined : new Error(notAllowed)),
+        trust: made === null ? trust : { trusted: null },
       }),
     });
   } catch (error) {
@@ -112,24 +99,12 @@ function secureVersion(name: string): SecureVersion | undefined {
 }
 
 /** Returns the source of options for connections to https URLs if the member has no certificate of its own on that side. */
-export function trustOnly(files: TlsFiles): Result<() => ClientTls, string> {
+export function openAuthorities({ trustedCaFile }: TlsFiles): Result<TlsSource, string> {
   try {
-    const trusted = files.trustedCaFile === '' ? fromSystem() : { ca: readAuthorities(files.trustedCaFile) };
-    let tls: ClientTls | null = null;
-    return ok(() => {
-      // A stopped peer is dialled many times a second, and parsing the system's authorities takes 30 ms.
-      tls ??= { secureContext: createSecureContext(trusted) };
-      return tls;
-    });
+    return ok(trustOnly(authoritiesOf(trustedCaFile === '' ? null : readAuthorities(trustedCaFile))));
   } catch (error) {
     return err(pathErrorText(error));
   }
-}
-
-/** Trusts each of the system's authorities, as Go does, also an intermediate one without its root. */
-function fromSystem(): Pick<SecureContextOptions, 'ca' | 'allowPartialTrustChain'> {
-  const ca = systemAuthorities();
-  return ca === null ? {} : { ca, allowPartialTrustChain: true };
 }
 
 class ReloadedPair {

@@ -1,13 +1,19 @@
 /**
- * Secures incoming connections. It performs the TLS handshake and checks what etcd demands of a client's certificate beyond its signature
+ * Secures incoming connections. It performs the TLS handshake, has the client's certificate judged, and checks what etcd demands beyond that
  * (client/pkg/transport/listener_tls.go).
  */
 import { lookup, reverse } from 'node:dns/promises';
-import { isIPv6, type Socket, SocketAddress } from 'node:net';
-import { createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls';
+import { isIPv6, type Socket } from 'node:net';
+import { createSecureContext, createServer, type SecureContextOptions, type Server, type TLSSocket } from 'node:tls';
 import { goQuote } from '../../base/go-quote.ts';
+import { addressText } from '../../certificates/addresses.ts';
+import { remoteAlertText } from '../../certificates/alerts.ts';
+import { Handshake } from '../../certificates/handshake.ts';
+import { hostProblem } from '../../certificates/names.ts';
+import type { Certificate } from '../../certificates/parse.ts';
+import type { Presented, Trust } from '../../certificates/verdict.ts';
 import type { Logger } from '../log/logger.ts';
-import { isAllowed, notAllowed } from './allowed-names.ts';
+import { certify } from './common-name.ts';
 import type { Credentials } from './credentials.ts';
 
 /** The side of the member that the gate protects. */
@@ -34,6 +40,7 @@ export class TlsGate {
   #server: Server | null = null;
   /** Connections during their handshake, by the address and port of the client. */
   readonly #shaking = new Map<string, Socket>();
+  readonly #handshakes = new WeakMap<TLSSocket, Handshake>();
 
   /** `serve` receives the accepted connections and owns them. */
   constructor(side: TlsSide, serve: (socket: TLSSocket) => void) {
@@ -53,10 +60,7 @@ export class TlsGate {
     const from = originOf(socket);
     this.#shaking.set(from, socket);
     socket.once('close', () => {
-      if (!this.#shaking.delete(from)) return;
-      // Node does not say whether it closed the connection because it does not trust the certificate.
-      const wasAsked = this.#side.credentials.asksForCertificate && socket.bytesRead > 0;
-      this.#refused(socket, null, wasAsked ? untrusted : wentAway);
+      if (this.#shaking.delete(from)) this.#refused(socket, null, wentAway);
     });
     server.emit('connection', socket);
   }
@@ -67,15 +71,23 @@ export class TlsGate {
     const options = credentials.serverOptions();
     if (this.#server !== null && options === this.#options) return this.#server;
     this.#options = options;
+    const { clients, announced } = credentials;
+    const { protocols: served } = this.#side;
+    // Only this context has the authorities. The server's own must have none: see `judgePresented`.
+    const announcing = announced.length === 0 ? null : createSecureContext({ ...options, ca: [...announced] });
     this.#server = createServer({
       ...options,
-      requestCert: credentials.asksForCertificate,
-      rejectUnauthorized: credentials.asksForCertificate,
+      requestCert: clients !== null,
+      rejectUnauthorized: false,
       handshakeTimeout: this.#side.handshakeTimeoutMs ?? handshakeTimeoutMs,
       noDelay: true,
       allowHalfOpen: true,
-      ALPNCallback: ({ protocols }) => this.#side.protocols.find((one) => protocols.includes(one)),
+      ALPNCallback(this: TLSSocket, { protocols }) {
+        if (announcing !== null) this.setKeyCert(announcing);
+        return served.find((one) => protocols.includes(one));
+      },
     });
+    if (clients !== null) this.#server.on('keylog', (line, socket) => this.#handshakeOf(socket, clients).learn(line));
     this.#server.on('secureConnection', (socket: TLSSocket) => void this.#handshaken(socket));
     this.#server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: TLSSocket) => {
       // This code means that the connection is closed. accept() reports that, because it still knows the address.
@@ -89,40 +101,53 @@ export class TlsGate {
     return this.#server;
   }
 
+  #handshakeOf(socket: TLSSocket, clients: Trust): Handshake {
+    const handshake =
+      this.#handshakes.get(socket) ??
+      new Handshake(socket, null, clients, ({ text, leaf }) => {
+        this.#shaking.delete(originOf(socket));
+        this.#refused(socket, socket, text, leaf);
+        socket.destroy();
+      });
+    this.#handshakes.set(socket, handshake);
+    return handshake;
+  }
+
   async #handshaken(socket: TLSSocket): Promise<void> {
     this.#shaking.delete(originOf(socket));
     socket.on('error', ignore);
-    const problem = this.#side.credentials.asksForCertificate ? await this.#problemOf(socket) : null;
-    if (problem === null && !socket.destroyed) {
-      this.#serve(socket);
-      socket.off('error', ignore);
-      return;
+    const { clients } = this.#side.credentials;
+    if (clients !== null) {
+      const verdict = this.#handshakeOf(socket, clients).verdict();
+      this.#handshakes.delete(socket);
+      if (!verdict.ok) return;
+      const [leaf] = verdict.value;
+      const problem = await this.#problemOf(socket, verdict.value);
+      if (problem === null) certify(socket, leaf.commonName);
+      else {
+        this.#refused(socket, socket, problem, leaf);
+        socket.destroy();
+      }
     }
-    socket.destroy();
-    if (problem !== null) this.#refused(socket, socket, problem);
+    if (socket.destroyed) return;
+    this.#serve(socket);
+    socket.off('error', ignore);
   }
 
-  async #problemOf(socket: TLSSocket): Promise<string | null> {
+  /** etcd checks this after the handshake, so there is no alert for it. */
+  async #problemOf(socket: TLSSocket, presented: Presented): Promise<string | null> {
     const { credentials, checksOrigin } = this.#side;
-    const certificate = socket.getPeerX509Certificate();
-    if (certificate === undefined) return null;
-    if (!isAllowed(certificate, credentials)) return notAllowed;
     const checksNames = checksOrigin && !credentials.skipClientSanVerification;
-    const problem = checksNames
-      ? await originProblem(namesIn(certificate.subjectAltName ?? ''), socket.remoteAddress ?? '')
-      : null;
-    return problem ?? credentials.revoked?.problemOf(certificate) ?? null;
+    const problem = checksNames ? await originProblem(presented[0], socket.remoteAddress ?? '') : null;
+    return problem ?? credentials.revoked?.problemOf(presented) ?? null;
   }
 
-  #refused(socket: Socket, secured: TLSSocket | null, error: string): void {
-    const names = namesIn(secured?.getPeerX509Certificate()?.subjectAltName ?? '');
+  /** `trusted` is the client's certificate, if an authority vouches for it. */
+  #refused(socket: Socket, secured: TLSSocket | null, error: string, trusted?: Certificate): void {
     this.#side.logger.warn(this.#side.refusal, {
       'remote-addr': shownOrigin(socket),
       'server-name': secured === null || typeof secured.servername !== 'string' ? '' : secured.servername,
-      ...((names.addresses.length > 0 || names.hosts.length > 0) && {
-        'ip-addresses': names.addresses,
-        'dns-names': names.hosts,
-      }),
+      ...(trusted && { 'ip-addresses': trusted.names.addresses.map(addressText), 'dns-names': trusted.names.hosts }),
       error,
     });
   }
@@ -145,8 +170,6 @@ function withoutPrefix(address: string): string {
   return address.replace(/^::ffff:/, '');
 }
 
-const untrusted = 'tls: failed to verify certificate: x509: certificate signed by unknown authority';
-
 /** Go's error text for a client that disconnects during the handshake. */
 const wentAway = 'EOF';
 
@@ -154,41 +177,21 @@ const wentAway = 'EOF';
 const wordsByCode = new Map([
   ['ERR_SSL_HTTP_REQUEST', 'tls: first record does not look like a TLS handshake'],
   ['ERR_SSL_WRONG_VERSION_NUMBER', 'tls: first record does not look like a TLS handshake'],
-  ['ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE', "tls: client didn't provide a certificate"],
-  ['ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE', 'remote error: tls: bad certificate'],
-  ['ERR_SSL_TLSV1_ALERT_UNKNOWN_CA', 'remote error: tls: unknown certificate authority'],
-  ['ERR_SSL_SSLV3_ALERT_CERTIFICATE_UNKNOWN', 'remote error: tls: unknown certificate'],
   ['ERR_SSL_NO_SHARED_CIPHER', 'tls: no cipher suite supported by both client and server'],
   ['ERR_SSL_UNSUPPORTED_PROTOCOL', 'tls: client offered only unsupported versions'],
 ]);
 
 function goWords(error: NodeJS.ErrnoException): string {
-  return wordsByCode.get(error.code ?? '') ?? error.message;
-}
-
-interface CertificateNames {
-  readonly hosts: readonly string[];
-  readonly addresses: readonly string[];
-}
-
-/** Parses OpenSSL's text for a certificate's names, such as "DNS:localhost, IP Address:127.0.0.1". */
-function namesIn(alternativeNames: string): CertificateNames {
-  const names = alternativeNames === '' ? [] : alternativeNames.split(', ');
-  const of = (prefix: string) => names.filter((one) => one.startsWith(prefix)).map((one) => one.slice(prefix.length));
-  return { hosts: of('DNS:'), addresses: of('IP Address:').map(shortened) };
-}
-
-/** Returns an address as sockets name it: OpenSSL writes ::1 as 0:0:0:0:0:0:0:1. */
-function shortened(address: string): string {
-  return isIPv6(address) ? new SocketAddress({ address, family: 'ipv6' }).address : address;
+  return remoteAlertText(error) ?? wordsByCode.get(error.code ?? '') ?? error.message;
 }
 
 /** Returns an error text if the certificate's names do not match the client's address, else null. */
-async function originProblem({ hosts, addresses }: CertificateNames, remote: string): Promise<string | null> {
+async function originProblem(certificate: Certificate, remote: string): Promise<string | null> {
+  const { hosts, addresses } = certificate.names;
   if (hosts.length === 0 && addresses.length === 0) return null;
   const origin = withoutPrefix(remote);
-  if (addresses.includes(origin)) return null;
-  if (hosts.length === 0) return `x509: certificate is valid for ${addresses.join(', ')}, not ${origin}`;
+  const problem = hostProblem(certificate, origin);
+  if (problem === null || hosts.length === 0) return problem;
   if (await isOneOf(origin, hosts)) return null;
   return `tls: ${goQuote(origin)} does not match any of DNSNames [${hosts.map(goQuote).join(' ')}]`;
 }

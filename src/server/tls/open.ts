@@ -5,7 +5,8 @@ import { err, ok, type Result } from '../../base/result.ts';
 import type { EtcdConfig, TlsFiles } from '../config/config.ts';
 import { type EtcdUrl, isSecure } from '../config/urls.ts';
 import type { Logger } from '../log/logger.ts';
-import { type ClientTls, type Credentials, openCredentials, trustOnly } from './credentials.ts';
+import type { TlsSource } from '../peer/agent.ts';
+import { type Credentials, openAuthorities, openCredentials } from './credentials.ts';
 import { TlsGate } from './gate.ts';
 import { type CertificateFiles, selfSignedFiles } from './self-signed.ts';
 
@@ -18,7 +19,7 @@ export interface MemberTls {
     handshakeTimeoutMs?: number,
   ): TlsGate | null;
   /** Returns the options for connections to peers with https URLs. Throws while the files cannot be used. */
-  readonly toPeers: () => ClientTls;
+  readonly toPeers: TlsSource;
 }
 
 /** Reads the certificates, or makes them for --auto-tls and --peer-auto-tls. The error says what is missing or wrong. */
@@ -45,7 +46,7 @@ export function openMemberTls(config: EtcdConfig, nowMs: number, logger: Logger)
   if (config.listenMetricsUrls.some(isSecure) && client.value === null)
     return err('client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url');
   const credentials = { client: client.value, peer: peer.value };
-  const toPeers = peer.value === null ? trustOnly(tls.peer) : ok(peer.value.clientOptions);
+  const toPeers = peer.value === null ? openAuthorities(tls.peer) : ok(peer.value.clientOptions);
   if (!toPeers.ok) return toPeers;
   return ok({
     gate: (side, protocols, serve, handshakeTimeoutMs) => {

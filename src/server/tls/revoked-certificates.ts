@@ -1,8 +1,8 @@
 /** The certificates that --client-crl-file or --peer-crl-file revokes (etcd client/pkg/transport/listener_tls.go, checkCRL). */
-import type { X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { pathErrorText } from '../../base/go-errno.ts';
 import { err, type Result } from '../../base/result.ts';
+import type { Certificate } from '../../certificates/parse.ts';
 import { readBytes } from '../../files/text-file.ts';
 import type { Logger } from '../log/logger.ts';
 import { stampOf } from './file-stamp.ts';
@@ -26,14 +26,14 @@ export class RevokedCertificates {
   }
 
   /**
-   * Returns why a client with this certificate is refused, or null. The file is read again when it has changed. Without a readable list,
-   * everybody is refused, as in etcd. So is whose authority is on the list.
+   * Returns why a client with these certificates is refused, or null. The file is read again when it has changed. Without a readable list,
+   * everybody is refused, as in etcd. So is a client that presents a revoked authority.
    */
-  problemOf(certificate: X509Certificate): string | null {
+  problemOf(presented: readonly Certificate[]): string | null {
     const serials = this.#read();
     if (!serials.ok) return serials.error;
-    for (const one of chainOf(certificate)) {
-      const serial = serialText(one.serialNumber);
+    for (const one of presented) {
+      const serial = serialText(one.serial.toString(16));
       if (serials.value.has(serial)) return `transport: certificate serial ${serial} revoked`;
     }
     return null;
@@ -52,16 +52,4 @@ export class RevokedCertificates {
       return err(pathErrorText(error));
     }
   }
-}
-
-/** The most certificates between a client's and its root. */
-const chainMax = 16;
-
-function chainOf(certificate: X509Certificate): readonly X509Certificate[] {
-  const chain = [certificate];
-  for (let next = certificate.issuerCertificate; next !== undefined && chain.length < chainMax; ) {
-    chain.push(next);
-    next = next.issuerCertificate;
-  }
-  return chain;
 }

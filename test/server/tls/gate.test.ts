@@ -6,8 +6,12 @@ import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ConnectionOptions, connect } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { remoteAlertText } from '../../../src/certificates/alerts.ts';
+import { guardDialled } from '../../../src/certificates/handshake.ts';
 import { parseCommand } from '../../../src/server/config/command.ts';
 import type { EtcdConfig, TlsFiles } from '../../../src/server/config/config.ts';
+import type { ClientTls } from '../../../src/server/peer/agent.ts';
+import { errorText } from '../../../src/server/peer/dial-error.ts';
 import { needsTls, openTls } from '../../../src/server/tls/on-demand.ts';
 import { openMemberTls } from '../../../src/server/tls/open.ts';
 import { type Authority, createAuthority, type Issued } from '../../support/certificates.ts';
@@ -63,10 +67,14 @@ async function guarded(
 }
 
 /** Returns what the server says, or the code of the error if there is no connection. */
-function ask(port: number, options: ConnectionOptions): Promise<{ text: string; protocol: string; subject: string }> {
+function ask(
+  port: number,
+  given: ConnectionOptions | ClientTls,
+): Promise<{ text: string; protocol: string; subject: string }> {
   return new Promise((resolve, reject) => {
     let text = '';
-    const socket = connect({ host: '127.0.0.1', port, ...options });
+    const socket = connect({ host: '127.0.0.1', port, rejectUnauthorized: !('trust' in given), ...given });
+    if ('trust' in given) guardDialled(socket, '127.0.0.1', given.trust);
     let protocol = '';
     let subject = '';
     socket.once('secureConnect', () => {
@@ -209,7 +217,7 @@ describe('a port behind TLS', () => {
     };
     expect(await answerFor(authority.signedByRoot('clientAuth'))).toBe('hello');
     expect(await answerFor(authority.signedByRoot('serverAuth'))).toBe('');
-    expect((await refusal())['error']).toContain('x509: certificate signed by unknown authority');
+    expect((await refusal())['error']).toContain('x509: certificate specifies an incompatible key usage');
   });
 
   it('says whose certificate it does not trust', async () => {
@@ -221,6 +229,33 @@ describe('a port behind TLS', () => {
     expect(answer?.text ?? '').toBe('');
     expect((await refusal())['error']).toContain('x509: certificate signed by unknown authority');
   });
+
+  it('resumes no session, so that every connection is judged', async () => {
+    const files = authority.issue('server', ['127.0.0.1']);
+    const port = await guarded(flagsOf({ ...files, trustedCaFile: authority.caFile }));
+    const shown = { cert: readFileSync(files.certFile), key: readFileSync(files.keyFile) };
+    for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
+      const options = { host: '127.0.0.1', port, ca: readFileSync(authority.caFile), maxVersion };
+      const [session] = await once(connect({ ...options, ...shown }).resume(), 'session');
+      const alert = await ask(port, { ...options, session }).catch(remoteAlertText);
+      expect(alert).toBe(
+        `remote error: tls: ${maxVersion === 'TLSv1.2' ? 'handshake failure' : 'certificate required'}`,
+      );
+    }
+  });
+
+  it.each(['TLSv1.2', 'TLSv1.3'] as const)(
+    'tells a peer with a name that is not allowed that its certificate is bad: %s',
+    async (maxVersion) => {
+      const files = authority.issue('server', ['127.0.0.1']);
+      const flags = flagsOf({ ...files, trustedCaFile: authority.caFile }, 'peer-');
+      const port = await guarded([...flags, '--peer-cert-allowed-cn=etcd1'], 'peer');
+      const shown = { cert: readFileSync(files.certFile), key: readFileSync(files.keyFile) };
+      const options = { ca: readFileSync(authority.caFile), ALPNProtocols: ['h2'], ...shown, maxVersion };
+      expect(await ask(port, options).catch(errorText)).toBe('remote error: tls: bad certificate');
+      expect(await refusal()).toMatchObject({ 'ip-addresses': ['127.0.0.1'], 'dns-names': [] });
+    },
+  );
 
   it('says once, and with its address, that it refused a client', async () => {
     const files = authority.issue('server', ['127.0.0.1']);
@@ -430,6 +465,12 @@ describe('TLS settings', () => {
     expect(lines.map((line) => line['msg'])).toEqual([
       'scheme is http or unix while --client-cert-auth is enabled; ignoring client cert auth for this URL',
     ]);
+  });
+
+  it('are refused if the file of the authorities holds a key', async () => {
+    const files = authority.issue('server', ['127.0.0.1']);
+    const flags = flagsOf({ ...files, trustedCaFile: files.keyFile }, 'peer-');
+    expect(await open(flags)).toEqual({ ok: false, error: 'x509: malformed tbs certificate' });
   });
 
   it.each([
