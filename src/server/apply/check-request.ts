@@ -3,7 +3,7 @@
  * client's error, or null. Only requests that pass may be proposed.
  */
 
-import { sortLikeGo } from '../../base/go-sort.ts';
+import { sortInSteps } from '../../base/sort.ts';
 import { finish, type Work } from '../../base/work.ts';
 import { type RpcError, rpcErrors } from '../../grpc/status.ts';
 import type {
@@ -116,7 +116,7 @@ function* hasConflict(ops: readonly RequestOp[]): Work<boolean> {
   if (writes === null) return true;
   const keyAt = (at: number) => putKeys[at] as string;
   // The cover sorts its keys at once, which is quick if they are in order.
-  const order = yield* sortLikeGo(putKeys.length, (a, b) => (keyAt(a) < keyAt(b) ? -1 : Number(keyAt(a) > keyAt(b))));
+  const order = yield* sortInSteps(putKeys.length, (a, b) => (keyAt(a) < keyAt(b) ? -1 : Number(keyAt(a) > keyAt(b))));
   return yield* overlaps(writes, new KeyCover(Array.from(order, keyAt)));
 }
 
