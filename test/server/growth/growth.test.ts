@@ -26,7 +26,6 @@ async function workFor(sent: string): Promise<{ readonly total: number; readonly
     bytes.subarray(at * chunkBytes, (at + 1) * chunkBytes),
   );
   const begun = meter.work;
-  meter.workMax = begun + 1000 * workPerMs;
   const close = loaded.receive(chunks);
   let longestTurn = 0;
   for (let before = begun, idleTurns = 0; idleTurns < 3; before = meter.work) {

@@ -7,8 +7,12 @@ type Matcher = (text: string, at: number, next: (end: number) => boolean) => boo
 const atomPattern = /\((?:\?[:=!])?|\[(?:[^\]\\]|\\.)*\]|\\(?:u[\da-f]{4}|x[\da-f]{2}|p\{\w+\}|.)|./isy;
 const quantifierPattern = /[*+?]|\{(\d+)(,?)(\d*)\}/y;
 
-/** Returns a function that searches a text as `exec` would, and calls `step` for each character that it looks at. */
-export function countingSearch({ source, flags }: RegExp, step: () => void): (text: string, from: number) => void {
+/** Searches a text as `exec` would. Returns how often it has looked at a character, and gives up above `stepsMax`. */
+type Search = (text: string, from: number, stepsMax: number) => number;
+
+export function countingSearch({ source, flags }: RegExp): Search {
+  let steps = 0;
+  let stepsAllowed = 0;
   let position = 0;
   const take = (pattern: RegExp): RegExpExecArray | null => {
     pattern.lastIndex = position;
@@ -49,7 +53,7 @@ export function countingSearch({ source, flags }: RegExp, step: () => void): (te
     const pattern = new RegExp(atom, flags.replace(/[gy]/g, ''));
     const known = new Map<string, boolean>();
     return (text, at, next) => {
-      step();
+      if (++steps > stepsAllowed) return false;
       const one = text.charAt(at);
       if (!known.has(one)) known.set(one, pattern.test(one));
       return known.get(one) === true && next(at + 1);
@@ -57,9 +61,12 @@ export function countingSearch({ source, flags }: RegExp, step: () => void): (te
   };
 
   const whole = alternatives();
-  return (text, from) => {
+  return (text, from, stepsMax) => {
+    steps = 0;
+    stepsAllowed = stepsMax;
     const last = flags.includes('y') ? from : text.length;
-    for (let at = from; at <= last; at++) if (whole(text, at, () => true)) return;
+    for (let at = from; at <= last; at++) if (whole(text, at, () => true)) break;
+    return steps;
   };
 }
 

@@ -14,10 +14,12 @@ export const workPerMs = 20_000;
 const copying = new Set(['byteLength', 'concat', 'copy', 'from', 'split', 'toString']);
 const bytesPerUnit = 32;
 
+/** The steps of regular expressions are machine code, and much faster than calls. */
+const stepsPerUnit = 16;
+const stepsPerCharMax = 50;
+
 export class WorkMeter {
   work = 0;
-  /** Above this, regular expressions throw, so that a test of a slow one ends. */
-  workMax = Number.POSITIVE_INFINITY;
   readonly #searches = new Map<string, ReturnType<typeof countingSearch>>();
 
   /** Returns the exports of a file. */
@@ -38,19 +40,16 @@ export class WorkMeter {
 
   /** Called by the loaded code. All methods that take a pattern call its `exec`. */
   pattern(pattern: RegExp): RegExp {
-    const search = this.#searches.get(String(pattern)) ?? countingSearch(pattern, () => this.#step());
+    const search = this.#searches.get(String(pattern)) ?? countingSearch(pattern);
     this.#searches.set(String(pattern), search);
     pattern.exec = (text) => {
-      search(text, pattern.global || pattern.sticky ? pattern.lastIndex : 0);
-      return RegExp.prototype.exec.call(pattern, text);
+      // A search that is far from linear is given up, so that its test fails soon. It counts as if it were quadratic.
+      const stepsMax = stepsPerCharMax * (text.length + 1);
+      const steps = search(text, pattern.global || pattern.sticky ? pattern.lastIndex : 0, stepsMax);
+      this.work += (steps > stepsMax ? stepsMax * text.length : steps) / stepsPerUnit;
+      return steps > stepsMax ? null : RegExp.prototype.exec.call(pattern, text);
     };
     return pattern;
-  }
-
-  /** These steps are machine code, and much faster than calls. */
-  #step(): void {
-    this.work += 1 / 16;
-    if (this.work > this.workMax) throw new Error('a regular expression takes too many steps');
   }
 }
 
