@@ -51,7 +51,7 @@ const slow = [
 ].map((name) => `test/e2e/${name}.test.ts`);
 const areFilesNamed = process.argv.some((word) => word.includes('test/'));
 const areAllWanted = isFull || areFilesNamed;
-const elsewhere = 'the tests with real etcd, the long tests and the simulations (.ci/run)';
+const elsewhere = 'the tests with real etcd, the long tests and the simulations (.ci/run, .ci/deep)';
 const leftOut = isFull
   ? elsewhere
   : `${slow.length} slow end-to-end files and 7/8 of each sweep (TEST_SWEEPS=full); ${elsewhere}`;

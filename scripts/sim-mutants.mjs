@@ -9,13 +9,14 @@ import { execa } from 'execa';
 import { bundleSim } from './bundle-sim.mjs';
 import { readMutants } from './mutants.mjs';
 
-const usage = `Usage: npm run sim:mutants -- [NAME…] [--seeds N] [--from S] [--record] [--known]
+const usage = `Usage: npm run sim:mutants -- [NAME…] [--seeds N] [--from S] [--record] [--known] [--changed REV]
 
-  NAME…      only these mutants
-  --seeds N  seeds that each has to survive, and as many with trials and busy ones after them (default: 300)
-  --from S   the first of them (default: 1)
-  --known    begin with the seed that killed each of them before
-  --record   write the killing seeds to test/sim/mutants/killed.tsv`;
+  NAME…          only these mutants
+  --changed REV  only those in files that have changed since this commit
+  --seeds N      seeds that each has to survive, and as many with trials and busy ones after them (default: 300)
+  --from S       the first of them (default: 1)
+  --known        begin with the seed that killed each of them before, and then with seeds of the same kind
+  --record       write the killing seeds to test/sim/mutants/killed.tsv`;
 
 /**
  * A run is killed after this time and some more for each seed, because a bug may put a member into an endless loop. It is long because CI
@@ -34,6 +35,7 @@ const { values, positionals } = parseArgs({
   options: {
     seeds: { type: 'string', default: '300' },
     from: { type: 'string', default: '1' },
+    changed: { type: 'string' },
     known: { type: 'boolean', default: false },
     record: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -55,7 +57,7 @@ await bundleSim(clean, undefined, false);
 
 /** Whether the unchanged code passes a seed, by the seed and how it runs. Many mutants die of the same few seeds. */
 const cleanRuns = new Map();
-const waiting = positionals.length > 0 ? positionals : [...all.keys()];
+const waiting = await inChangedFiles(positionals.length > 0 ? positionals : [...all.keys()]);
 if (values.known) await runCleanTogether(waiting);
 const found = [];
 const survived = [];
@@ -66,6 +68,17 @@ console.log(
 );
 if (survived.length > 0) console.log(`survived: ${survived.sort().join(', ')}`);
 process.exitCode = survived.length === 0 ? 0 : 1;
+
+/** Returns the mutants that --changed asks for. A file that has only moved, or has only other imports, has not changed. */
+async function inChangedFiles(names) {
+  if (values.changed === undefined) return names;
+  const diff = ['diff', '--find-renames', '--numstat', '-z', "--ignore-matching-lines=from '", values.changed];
+  const { stdout } = await execa('git', diff, { cwd: root });
+  // Each file has its added and deleted lines, and one path, or two if it has moved.
+  const files = [...stdout.matchAll(/(\d+)\t(\d+)\t(?:\0[^\0]+\0)?([^\0]+)\0/g)];
+  const changed = new Set(files.filter(([, added, deleted]) => added + deleted !== '00').map(([, , , path]) => path));
+  return names.filter((name) => [...all.get(name).edits.keys()].some((source) => changed.has(source)));
+}
 
 async function work() {
   for (let name = waiting.shift(); name !== undefined; name = waiting.shift()) {
@@ -106,7 +119,7 @@ async function kills(name) {
       if (kill !== null && (await passesClean(kill))) return { ...kill, seeds: 1 };
     }
     // Quick runs take the least time. A bug that they did not show before has shown in runs of another kind.
-    const modes = new Set(['quick', known?.mode ?? 'quick', 'trials', 'busy']);
+    const modes = new Set([...(values.known ? [] : ['quick']), known?.mode ?? 'quick', 'quick', 'trials', 'busy']);
     for (const [before, mode] of [...modes].entries()) {
       const kill = await search(name, bundle, members, mode);
       if (kill !== null) return { ...kill, seeds: before * Number(values.seeds) + kill.seeds };

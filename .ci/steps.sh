@@ -1,0 +1,111 @@
+# shellcheck shell=bash
+# What .ci/run and .ci/deep share: steps that count their results, and the programs that tests need.
+set -uo pipefail
+cd "$(dirname "$0")/.."
+export CI=true TEST_SWEEPS=full
+reports=$(mktemp -d)
+# The processes of `aside` by name.
+declare -A asides=()
+trap clean_up EXIT
+failed_gates=0
+passed_gates=0
+
+# Ends what still runs aside, and removes the reports.
+clean_up() {
+  local process
+  for process in "${asides[@]}"; do
+    # shellcheck disable=SC2046 # one argument for each process
+    kill "$process" $(pgrep -P "$process") 2> /dev/null
+  done
+  rm -rf "$reports"
+}
+
+# gate NAME COMMAND…: runs a check that has no tests of its own, and counts it as one test.
+gate() {
+  local name=$1 started=$SECONDS
+  shift
+  echo "== $name"
+  if "$@"; then
+    passed_gates=$((passed_gates + 1))
+    echo "-- $name: ok ($((SECONDS - started)) s)"
+  else
+    failed_gates=$((failed_gates + 1))
+    echo "-- $name: FAILED ($((SECONDS - started)) s)"
+  fi
+}
+
+# aside NAME COMMAND…: begins gates that need no quiet machine, with the processor time that everything else leaves. `join NAME` must follow.
+aside() {
+  local name=$1
+  shift
+  {
+    renice -n 19 "$BASHPID" > /dev/null
+    passed_gates=0 failed_gates=0
+    "$@"
+    echo "$passed_gates $failed_gates" > "$reports/$name.gates"
+  } > "$reports/$name.log" 2>&1 &
+  asides[$name]=$!
+}
+
+# join NAME: waits for what began aside, shows what it said, and counts its gates. If it has not come to its end, that is a failure.
+join() {
+  local name=$1 passed failed
+  wait "${asides[$name]}"
+  unset "asides[$name]"
+  cat "$reports/$name.log"
+  read -r passed failed < "$reports/$name.gates" || { passed=0 failed=1; }
+  passed_gates=$((passed_gates + passed))
+  failed_gates=$((failed_gates + failed))
+}
+
+# suite NAME COMMAND…: runs vitest. Failed files that start processes run again, one at a time, up to twice, and the summary names them. Unit
+# tests are deterministic, so a failure of one counts at once.
+suite() {
+  local name=$1 started=$SECONDS results=$reports/$1.results files try
+  shift
+  echo "== $name"
+  if run_suite "$results" "$@"; then
+    echo "-- $name: ok ($((SECONDS - started)) s)"
+    return
+  fi
+  for try in 2 3; do
+    files=$(node .ci/tally.mjs --failed "$results")
+    [ -n "$files" ] || break
+    echo "-- $name: failed ($((SECONDS - started)) s); once more: ${files//$'\n'/ }"
+    results=$reports/$name.results.$try
+    # shellcheck disable=SC2086 # one argument for each file
+    if run_suite "$results" "$@" --maxWorkers=1 $files; then
+      echo "-- $name: ok at try $try ($((SECONDS - started)) s)"
+      return
+    fi
+  done
+  failed_gates=$((failed_gates + 1))
+  echo "-- $name: FAILED ($((SECONDS - started)) s)"
+}
+
+# run_suite RESULTS COMMAND…: runs vitest for at most 20 minutes, and writes each test's result to the file RESULTS.
+run_suite() {
+  CI_RESULTS=$1 timeout 1200 "${@:2}" --reporter=default --reporter=./.ci/reporter.mjs < /dev/null
+}
+
+# Builds real etcd 3.6.5 and 3.5.23 from their Go modules, and installs Debian's 3.4.23 and the other programs that tests need.
+tools() {
+  export REAL_ETCD_DIR="${REAL_ETCD_DIR:-$HOME/.cache/clusterctl/real-etcd}"
+  test/interop/real-etcd/build.sh "$REAL_ETCD_DIR" > "$reports/real-etcd.log" 2>&1 || {
+    tail -20 "$reports/real-etcd.log"
+    return 1
+  }
+  if ! command -v etcdctl > /dev/null || ! command -v curl > /dev/null || ! command -v tmux > /dev/null; then
+    apt-get update -q > /dev/null && apt-get install -y -q etcd-server etcd-client curl tmux > /dev/null
+  fi
+  # The tests of `clusterctl export` verify and run units with these programs, and are skipped without them.
+  if ! command -v systemd-analyze > /dev/null || ! command -v supervisord > /dev/null || ! command -v plistutil > /dev/null; then
+    apt-get update -q > /dev/null && apt-get install -y -q systemd supervisor libplist-utils python3 > /dev/null
+  fi
+  [ -x "$REAL_ETCD_DIR/etcdctl" ]
+}
+
+# Names what has failed, prints the counts, and fails if anything has.
+tally() {
+  node .ci/tally.mjs "$reports" "$passed_gates" "$failed_gates"
+}
