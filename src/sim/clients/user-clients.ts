@@ -21,6 +21,7 @@ const actionsMs = 600;
 const loginsMax = 4;
 const hurriedOneIn = 8;
 const timeoutMaxMs = 2_000;
+const ttl = 5;
 const key = Buffer.from('secret');
 
 interface Login {
@@ -81,6 +82,7 @@ export class UserClients {
     const name = oneOf(names, this.#random) ?? 'root';
     const options = hurry(this.#random, hurriedOneIn, timeoutMaxMs);
     if (login === undefined || this.#random.below(4) === 0) return this.#logIn(name, options);
+    if (this.#random.below(8) === 0) return this.#revoke(login, options);
     const reply = await this.#use(name, { ...options, token: login.token });
     if (reply?.outcome.ok !== true) return;
     this.accepted++;
@@ -95,6 +97,15 @@ export class UserClients {
     const login = { name, password, token: reply.outcome.value.token };
     this.#expectPassword(reply, login, `${name} logs in`);
     this.#logins = [...this.#logins, login].slice(-loginsMax);
+  }
+
+  /** Ends a lease without keys, which any user may do. */
+  async #revoke(login: Login, options: CallOptions): Promise<void> {
+    const granted = await this.#script.ask('/etcdserverpb.Lease/LeaseGrant', { ttl }, options);
+    if (granted?.outcome.ok !== true) return;
+    const { id } = granted.outcome.value;
+    const reply = await this.#script.ask('/etcdserverpb.Lease/LeaseRevoke', { id }, { ...options, token: login.token });
+    if (reply?.outcome.ok === true) this.#expectPassword(reply, login, `${login.name} ends a lease`);
   }
 
   /** Makes a request that needs the role root. It may concern the user with this name. */

@@ -22,7 +22,7 @@ import { ResponseHeaders } from './headers.ts';
 import type { LeaderLoss } from './leader-loss.ts';
 import { keepAliveStream } from './lease-keep-alive.ts';
 import type { MethodRegistry } from './registry.ts';
-import { unary } from './unary.ts';
+import { always, unary } from './unary.ts';
 
 /** Without `leaderLoss`, streams continue when the leader is lost, even if their clients require one. */
 export function registerLease(
@@ -59,6 +59,7 @@ export function registerLease(
     '/etcdserverpb.Lease/LeaseRevoke',
     unary(admission, {
       decode: leaseRevokeRequest.decode,
+      needsLatestUsers: always,
       refuse: (call) => rights.refuseStranger(call),
       answer: (_request, call, raw) => {
         const answer = (outcome: Result<ApplyResponse, RpcError>): void => {
