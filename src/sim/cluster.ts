@@ -47,7 +47,7 @@ export class Cluster {
   readonly onSnapshot = new Map<Machine, () => void>();
   /** What happens to a machine when it has opened its data directory the next time. */
   readonly onOpened = new Map<Machine, () => void>();
-  /** Called when clients have begun a burst of requests, and when a member begins to stop or gets a snapshot. More clients join in then. */
+  /** Called when a burst of requests has begun, and when a member begins to stop or gets a snapshot. More clients join in then. */
   readonly onBurst = new Set<() => void>();
   readonly onUpheaval = new Set<(machine: Machine) => void>();
   /** Called for each message after it was sent. */

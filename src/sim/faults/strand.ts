@@ -31,6 +31,7 @@ export function strand(
     // The follower learns of it from the snapshot.
     if (adds) void cluster.addMember(true);
     write(writes);
+    for (const join of cluster.onBurst) join();
   });
   for (let i = 0; i < reads; i++) world.after(headStartMs + forMs + i * readMs, () => readAt(cluster, follower));
   world.after(headStartMs + forMs + reads * readMs, () => follower.slowDisks.delete(slow));
