@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execaSync } from 'execa';
 import { nodeClock } from '../src/base/node-ports.ts';
-import { encodeKeyValue } from '../src/proto/mvccpb.ts';
+import { encodeKeyValue } from '../src/etcd/proto/mvccpb.ts';
 import { bucketKeyBytes, writeBucketKey } from '../src/server/mvcc/revision.ts';
 import { openBackend } from '../src/server/storage/backend/open.ts';
 import { nodeDisk } from '../src/server/storage/node-disk.ts';

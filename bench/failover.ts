@@ -4,7 +4,7 @@
  *   REAL_ETCD_DIR=<folder with etcd> npm run bench -- failover [--rounds 5]
  */
 import { join, resolve } from 'node:path';
-import { EtcdClient } from '../src/client/etcd-client.ts';
+import { EtcdClient } from '../src/etcd/client/etcd-client.ts';
 import type { Cluster, Subject } from './support/member-load.ts';
 import { median, realFolder, startCluster, stopCluster } from './support/member-load.ts';
 

@@ -10,12 +10,12 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { keymapOf } from '../src/dashboard/input/keymap.ts';
-import { LogPane } from '../src/dashboard/logs/log-pane.ts';
-import { themeOf } from '../src/dashboard/theme.ts';
 import { agesOf, historyFile, olderFile } from '../src/supervisor/history/files.ts';
 import { decodeRecords } from '../src/supervisor/history/format.ts';
 import { HistoryWriter } from '../src/supervisor/history/history.ts';
+import { keymapOf } from '../src/ui/input/keymap.ts';
+import { LogPane } from '../src/ui/logs/log-pane.ts';
+import { themeOf } from '../src/ui/theme.ts';
 
 const names = ['etcd1', 'etcd2', 'etcd3'];
 const linesPerSecond = 10_000;

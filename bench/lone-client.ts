@@ -6,7 +6,7 @@
  */
 import { loadavg } from 'node:os';
 import { join, resolve } from 'node:path';
-import { EtcdClient } from '../src/client/etcd-client.ts';
+import { EtcdClient } from '../src/etcd/client/etcd-client.ts';
 import { TestMember } from '../test/support/member.ts';
 import { cpuMicros } from '../test/support/process-use.ts';
 

@@ -11,13 +11,13 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { newPutRequest, newRangeRequest, sortOrder, sortTarget } from '../src/proto/etcdserverpb-kv.ts';
+import { newPutRequest, newRangeRequest, sortOrder, sortTarget } from '../src/etcd/proto/etcdserverpb-kv.ts';
 import {
   encodeDeleteRangeRequest,
   encodeRangeRequest,
   encodeTxnRequest,
-} from '../src/proto/etcdserverpb-kv-requests.ts';
-import { leaseGrantRequest, leaseRevokeRequest, leaseTimeToLiveRequest } from '../src/proto/etcdserverpb-lease.ts';
+} from '../src/etcd/proto/etcdserverpb-kv-requests.ts';
+import { leaseGrantRequest, leaseRevokeRequest, leaseTimeToLiveRequest } from '../src/etcd/proto/etcdserverpb-lease.ts';
 import { freePorts } from '../test/support/ports.ts';
 
 const open = Uint8Array.of(0);

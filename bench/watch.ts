@@ -5,7 +5,7 @@
  * which other programs on the machine disturb least.
  */
 import { join, resolve } from 'node:path';
-import { EtcdClient } from '../src/client/etcd-client.ts';
+import { EtcdClient } from '../src/etcd/client/etcd-client.ts';
 import { TestMember } from '../test/support/member.ts';
 import { cpuMicros, residentMegabytes } from '../test/support/process-use.ts';
 import { WatchReceiver } from '../test/support/watch-receiver.ts';

@@ -1,5 +1,5 @@
 // Builds dist/. Everything is bundled, because one file loads faster than a tree of modules:
-// - clusterctl.js is the command line, host.js runs clusters for other programs, and etcd.js is the member. Each is a launcher (src/launch)
+// - clusterctl.js is the command line, host.js runs clusters for other programs, and etcd.js is the member. Each is a launcher (src/base/launch)
 //   that runs its bundle with compiled code, and loads some files only when it needs them. The threads of database, passwords and fabric are
 //   separate files.
 // - etcdctl.js and etcdutl.js run etcd's tools in the same way.
@@ -36,15 +36,15 @@ const late = {
   settings: 'src/cli/settings-file.ts',
   chaos: 'src/cli/commands/chaos.ts',
   replay: 'src/cli/commands/replay.ts',
-  judge: 'src/chaos-run/judge.ts',
-  'go-yaml': 'src/files/go-yaml.ts',
+  judge: 'src/chaos/runner/judge.ts',
+  'go-yaml': 'src/base/files/go-yaml.ts',
   yaml: 'yaml',
   execa: 'execa',
   restore: 'src/server/restore/restore.ts',
   'string-width': 'string-width',
   'load-dashboard': 'src/cli/load-dashboard.ts',
 };
-const dashboard = 'src/dashboard/open.ts';
+const dashboard = 'src/ui/open.ts';
 /** Modules of Node that many runs never use. Each takes milliseconds to load, so that happens at the first use of what they export. */
 const lateBuiltins = /^node:(?:crypto|dns\/promises|https|tls|worker_threads)$/;
 /** How long a program may run during the build. */
@@ -141,7 +141,10 @@ const command = await build({
 // Whoever types etcdctl waits for it, so the code of a command is evaluated only when that command runs.
 const tools = await build({
   ...cached,
-  entryPoints: { 'etcdctl.bundle': 'src/etcdctl/main.ts', 'etcdutl.bundle': 'src/etcdutl/main.ts' },
+  entryPoints: {
+    'etcdctl.bundle': 'src/cli/etcd-tools/etcdctl/main.ts',
+    'etcdutl.bundle': 'src/cli/etcd-tools/etcdutl/main.ts',
+  },
 });
 const member = await build({
   ...cached,
@@ -150,7 +153,7 @@ const member = await build({
     'backend-worker': 'src/server/storage/backend/worker.ts',
     'password-worker': 'src/server/login/password-worker.ts',
     // The thread of the fault fabric, which only runs with real members load.
-    fabric: 'src/chaos/fabric/worker.ts',
+    fabric: 'src/faults/fabric/worker.ts',
     // The thread of the clients that chaos scripts run.
     load: 'src/chaos/load/worker.ts',
   },

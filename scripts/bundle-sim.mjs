@@ -8,12 +8,12 @@ import { readMutants } from './mutants.mjs';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 /** Makes buffers, chunks and batches so small that a few requests fill them. The format is that of mutants.mjs. */
-const smallLimits = [...readMutants(join(root, 'test', 'sim', 'limits')).values()];
+const smallLimits = [...readMutants(join(root, 'test', 'simulator', 'limits')).values()];
 
 export async function bundleSim(outfile, edits = new Map(), hasSourceMap = true) {
   const edited = editedSources(withSmallLimits(edits));
   await build({
-    entryPoints: [`${root}/src/sim/main.ts`],
+    entryPoints: [`${root}/test/simulator/main.ts`],
     outfile,
     bundle: true,
     platform: 'node',

@@ -12,7 +12,7 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 /** The bugs that the simulator finds. */
-const simulated = join(root, 'test', 'sim', 'mutants');
+const simulated = join(root, 'test', 'simulator', 'mutants');
 
 /** Returns the mutants in a folder by name, with their edits (edited-sources.mjs). Throws if one does not match the current source. */
 export function readMutants(folder = simulated) {

@@ -20,7 +20,7 @@ shim_program=${shim_file##*/}
 [ -z "${NODE_EXTRA_CA_CERTS+set}" ] || export CLUSTERCTL_NODE_EXTRA_CA_CERTS="$NODE_EXTRA_CA_CERTS"
 unset NODE_EXTRA_CA_CERTS
 
-# Node forgets which signals were ignored, so src/launch/signals.ts is told. Without /proc, a child tries whether it survives SIGHUP.
+# Node forgets which signals were ignored, so src/base/launch/signals.ts is told. Without /proc, a child tries whether it survives SIGHUP.
 if [ -r /proc/self/status ]; then
   while read -r shim_field shim_mask && [ "$shim_field" != SigIgn: ]; do :; done < /proc/self/status
   # Go ignores the real-time signals. Node cannot, but leaves them as they are. The commands that etcdctl runs would inherit that.
@@ -33,7 +33,7 @@ fi
 export CLUSTERCTL_IGNORED_SIGNALS="$shim_mask"
 
 set -- "$(CDPATH= cd -P -- "$shim_folder/.." && pwd)/$shim_program.js" "$@"
-# Unless the user asks for the debugger, it gets an address on which it cannot listen: see src/launch/debugger.ts.
+# Unless the user asks for the debugger, it gets an address on which it cannot listen: see src/base/launch/debugger.ts.
 case "${NODE_OPTIONS-} " in
   *--inspect[!-]* | *--inspect-[!p]* | *--inspect-publish*) exec node "$@" ;;
   *) exec node '--inspect-port=[ff00::]:0' "$@" ;;

@@ -16,7 +16,7 @@ const usage = `Usage: npm run sim:mutants -- [NAME…] [--seeds N] [--from S] [-
   --seeds N      seeds that each has to survive, and as many with trials and busy ones after them (default: 300)
   --from S       the first of them (default: 1)
   --known        begin with the seed that killed each of them before, and then with seeds of the same kind
-  --record       write the killing seeds to test/sim/mutants/killed.tsv`;
+  --record       write the killing seeds to test/simulator/mutants/killed.tsv`;
 
 /**
  * A run is killed after this time and some more for each seed, because a bug may put a member into an endless loop. It is long because CI
@@ -28,7 +28,7 @@ const patienceForSeedMs = 5_000;
 const nodeFlags = ['--interrupt-budget=400000'];
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const killedFile = join(root, 'test', 'sim', 'mutants', 'killed.tsv');
+const killedFile = join(root, 'test', 'simulator', 'mutants', 'killed.tsv');
 const folder = join(root, 'dist', 'sim');
 const { values, positionals } = parseArgs({
   allowPositionals: true,

@@ -9,7 +9,7 @@ const at = args.indexOf('--mutant');
 const [, name] = at === -1 ? [] : args.splice(at, 2);
 const mutant = name === undefined ? undefined : readMutants().get(name);
 if (at !== -1 && mutant === undefined) {
-  console.error(`sim: --mutant takes a name of test/sim/mutants, not ${name ?? 'nothing'}`);
+  console.error(`sim: --mutant takes a name of test/simulator/mutants, not ${name ?? 'nothing'}`);
   process.exit(2);
 }
 const outfile = join(fileURLToPath(new URL('..', import.meta.url)), 'dist', 'sim', 'main.mjs');

@@ -15,44 +15,62 @@ function filesBelow(folder: string): string[] {
     .map((entry) => relative(root, join(entry.parentPath, entry.name)).split(sep).join('/'));
 }
 
-const sources = filesBelow('src');
-const allFiles = [...sources, ...filesBelow('test'), ...filesBelow('bench')];
+const shipped = filesBelow('src');
+/** The simulator keeps the rules of the code that it runs. */
+const sources = [...shipped, ...filesBelow('test/simulator').filter((file) => !file.endsWith('.test.ts'))];
+const allFiles = [...shipped, ...filesBelow('test'), ...filesBelow('bench')];
 
 /** The files that all parts of a member may import. */
 const sharedByMember = ['api', 'member-metrics', 'paths', 'peers', 'ports', 'server-version'].map(
   (file) => `src/server/member/${file}.ts`,
 );
 
-/** The longest matching prefix decides a file's layer. A layer may import itself and the layers listed for it. */
+/** The folders of `src`. Each imports only those after it, and the member and the supervisor do not import each other. */
+const folders = ['cli', 'library', 'ui', 'chaos', 'run', 'faults', 'supervisor', 'server', 'etcd', 'base'];
+
+/** The files of `src/etcd` that say what a member is, for those who only watch it. */
+const aboutMembers = ['admin-protocol', 'member-endpoint', 'member-status'].map((file) => `src/etcd/${file}.ts`);
+
+/**
+ * The longest matching prefix decides a file's layer. A layer may import itself and the layers listed for it. The layers within `src/base`
+ * must be listed by themselves.
+ */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/base': [],
-  'src/launch': ['src/base'],
-  'src/certificates': ['src/base'],
+  'src/base/launch': ['src/base'],
+  'src/base/certificates': ['src/base'],
   // Both a member and the supervisor read files that people write.
-  'src/files': ['src/certificates', 'src/base'],
-  'src/proto': ['src/base'],
+  'src/base/files': ['src/base/certificates', 'src/base'],
+  'src/etcd': ['src/base'],
+  'src/etcd/proto': ['src/base'],
   // Both ends of a call share gRPC's framing and codes.
-  'src/grpc': ['src/base'],
-  'src/raft': ['src/proto', 'src/base'],
+  'src/etcd/grpc': ['src/base'],
+  'src/server/raft': ['src/etcd/proto', 'src/base'],
   'src/server/log': ['src/base'],
-  'src/server/metrics': ['src/grpc', 'src/base'],
-  'src/server/config': ['src/server/log', 'src/files', 'src/base'],
-  'src/server/http2': ['src/base', 'src/grpc'],
-  'src/server/grpc': ['src/server/http2', 'src/grpc', 'src/proto', 'src/base'],
-  'src/server/storage': ['src/proto', 'src/base'],
-  'src/server/mvcc': ['src/server/storage', 'src/proto', 'src/base'],
-  'src/server/cluster': ['src/proto', 'src/base'],
-  'src/server/watch': ['src/server/mvcc', 'src/proto', 'src/base'],
+  'src/server/metrics': ['src/etcd/grpc', 'src/base'],
+  'src/server/config': ['src/server/log', 'src/base/files', 'src/base'],
+  'src/server/http2': ['src/base', 'src/etcd/grpc'],
+  'src/server/grpc': ['src/server/http2', 'src/etcd/grpc', 'src/etcd/proto', 'src/base'],
+  'src/server/storage': ['src/etcd/proto', 'src/base'],
+  'src/server/mvcc': ['src/server/storage', 'src/etcd/proto', 'src/base'],
+  'src/server/cluster': ['src/etcd/proto', 'src/base'],
+  'src/server/watch': ['src/server/mvcc', 'src/etcd/proto', 'src/base'],
   'src/server/lease': ['src/server/mvcc', 'src/server/storage', 'src/base'],
-  'src/server/auth': ['src/server/mvcc/key-range.ts', 'src/server/storage', 'src/grpc', 'src/proto', 'src/base'],
+  'src/server/auth': [
+    'src/server/mvcc/key-range.ts',
+    'src/server/storage',
+    'src/etcd/grpc',
+    'src/etcd/proto',
+    'src/base',
+  ],
   // Passwords and signed tokens.
   'src/server/login': [
     'src/server/auth',
     'src/server/config',
     'src/server/log',
-    'src/grpc',
-    'src/files',
-    'src/proto',
+    'src/etcd/grpc',
+    'src/base/files',
+    'src/etcd/proto',
     'src/base',
   ],
   'src/server/apply': [
@@ -61,8 +79,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/server/auth',
     'src/server/storage',
     'src/server/cluster',
-    'src/grpc',
-    'src/proto',
+    'src/etcd/grpc',
+    'src/etcd/proto',
     'src/base',
   ],
   // Consensus knows neither the state that the log leads to nor the upkeep. The state knows consensus, and upkeep knows both.
@@ -72,9 +90,9 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/server/storage/wal/wal.ts',
     'src/server/log',
     'src/server/config',
-    'src/grpc',
-    'src/raft',
-    'src/proto',
+    'src/etcd/grpc',
+    'src/server/raft',
+    'src/etcd/proto',
     'src/base',
   ],
   'src/server/member/state': [
@@ -90,8 +108,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/server/storage',
     'src/server/log',
     'src/server/config',
-    'src/grpc',
-    'src/proto',
+    'src/etcd/grpc',
+    'src/etcd/proto',
     'src/base',
   ],
   'src/server/member/upkeep': [
@@ -104,8 +122,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/server/storage/backend',
     'src/server/log',
     'src/server/config',
-    'src/grpc',
-    'src/proto',
+    'src/etcd/grpc',
+    'src/etcd/proto',
     'src/base',
   ],
   'src/server/member': [
@@ -119,24 +137,25 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/server/metrics',
     'src/server/log',
     'src/server/config',
-    'src/grpc',
-    'src/raft',
-    'src/proto',
+    'src/etcd/grpc',
+    'src/server/raft',
+    'src/etcd/proto',
     'src/base',
   ],
   // Implements what a member asks the others over the network (member/peers.ts).
   'src/server/peer': [
+    ...aboutMembers,
     'src/server/member',
-    'src/certificates',
-    'src/files/authorities.ts',
+    'src/base/certificates',
+    'src/base/files/authorities.ts',
     'src/server/cluster',
     'src/server/log',
-    'src/grpc',
-    'src/proto',
+    'src/etcd/grpc',
+    'src/etcd/proto',
     'src/base',
   ],
   // Recipes on top of the API, which the services offer them in process.
-  'src/server/concurrency': ['src/grpc', 'src/proto', 'src/base'],
+  'src/server/concurrency': ['src/etcd/grpc', 'src/etcd/proto', 'src/base'],
   'src/server/grpc/services': [
     'src/server/grpc',
     'src/server/concurrency',
@@ -146,8 +165,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/server/auth',
     'src/server/mvcc',
     'src/server/cluster',
-    'src/grpc',
-    'src/proto',
+    'src/etcd/grpc',
+    'src/etcd/proto',
     'src/base',
   ],
   'src/server/gateway': [
@@ -157,73 +176,95 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/server/metrics',
     'src/server/mvcc',
     'src/server/cluster',
-    'src/grpc',
-    'src/proto',
+    'src/etcd/grpc',
+    'src/etcd/proto',
     'src/base',
   ],
   'src/server': [
-    'src/server',
-    'src/launch',
-    'src/certificates',
-    'src/raft',
-    'src/grpc',
-    'src/proto',
-    'src/files',
+    ...aboutMembers,
+    'src/base/launch',
+    'src/base/certificates',
+    'src/etcd/grpc',
+    'src/etcd/proto',
+    'src/base/files',
     'src/base',
   ],
-  'src/sim': ['src/server', 'src/raft', 'src/grpc', 'src/proto', 'src/base'],
-  'src/supervisor': ['src/client/member-probe.ts', 'src/files', 'src/base'],
-  'src/client': ['src/certificates', 'src/grpc', 'src/proto', 'src/files', 'src/base'],
+  'test/simulator': ['src/server', 'src/etcd/grpc', 'src/etcd/proto', 'src/base'],
+  'src/supervisor': [...aboutMembers, 'src/etcd/client/member-probe.ts', 'src/base/files', 'src/base'],
+  'src/etcd/client': [
+    ...aboutMembers,
+    'src/base/certificates',
+    'src/etcd/grpc',
+    'src/etcd/proto',
+    'src/base/files',
+    'src/base',
+  ],
   // Faults that change a cluster tell etcd's errors apart.
-  'src/chaos': ['src/supervisor', 'src/client', 'src/grpc/status.ts', 'src/files', 'src/base'],
-  'src/chaos/check': ['src/files/problem.ts', 'src/base'],
+  'src/faults': [...aboutMembers, 'src/supervisor', 'src/etcd/client', 'src/etcd/grpc/status.ts', 'src/base'],
+  'src/chaos': [...aboutMembers, 'src/faults', 'src/supervisor', 'src/etcd/client', 'src/base/files', 'src/base'],
+  'src/chaos/check': ['src/base/files/problem.ts', 'src/base'],
   // Clients of etcd, which know nothing of the supervisor.
-  'src/chaos/load': ['src/chaos/clock.ts', 'src/client', 'src/grpc', 'src/proto', 'src/base'],
+  'src/chaos/load': [
+    ...aboutMembers,
+    'src/chaos/clock.ts',
+    'src/etcd/client',
+    'src/etcd/grpc',
+    'src/etcd/proto',
+    'src/base',
+  ],
   // etcd's tools: what they share, the one for files, which uses the member's own code for them, and the client.
-  'src/cobra': [
-    'src/launch',
+  'src/cli/etcd-tools/cobra': [
+    'src/base/launch',
     'src/server/log',
     'src/server/member/server-version.ts',
-    'src/supervisor/output/display-width.ts',
     'src/supervisor/process/direct-command.ts',
     'src/base',
   ],
-  'src/etcdutl': ['src/cobra', 'src/server', 'src/proto', 'src/base'],
-  'src/etcdctl': [
-    'src/launch',
-    'src/certificates',
-    'src/cobra',
-    'src/client',
+  'src/cli/etcd-tools/etcdutl': ['src/cli/etcd-tools/cobra', 'src/server', 'src/etcd/proto', 'src/base'],
+  'src/cli/etcd-tools/etcdctl': [
+    'src/base/launch',
+    'src/base/certificates',
+    'src/cli/etcd-tools/cobra',
+    'src/etcd/client',
     'src/server/concurrency',
     ...['json', 'peer-urls'].map((file) => `src/server/cluster/${file}.ts`),
     'src/server/member/server-version.ts',
-    'src/proto',
-    'src/files',
+    'src/etcd/proto',
+    'src/base/files',
     'src/base',
   ],
   // Takes only types and pure models from the supervisor and the faults.
-  'src/dashboard': ['src/supervisor', 'src/chaos', 'src/base'],
+  'src/ui': [...aboutMembers, 'src/supervisor', 'src/chaos', 'src/faults', 'src/base'],
   // Whoever runs something calls this: the command line, and the host of the library.
   'src/run': [
-    'src/launch',
+    ...aboutMembers,
+    'src/base/launch',
     'src/server/restore/restore.ts',
-    'src/certificates',
-    'src/chaos/fabric',
-    'src/chaos/faults',
+    'src/base/certificates',
+    'src/faults',
     'src/supervisor',
-    'src/client',
-    'src/files',
+    'src/etcd/client',
+    'src/base/files',
     'src/base',
   ],
   // Carries out scenarios, each on a run of its own.
-  'src/chaos-run': ['src/run', 'src/chaos', 'src/supervisor', 'src/client', 'src/files', 'src/base'],
+  'src/chaos/runner': [
+    ...aboutMembers,
+    'src/run',
+    'src/chaos',
+    'src/faults',
+    'src/supervisor',
+    'src/etcd/client',
+    'src/base/files',
+    'src/base',
+  ],
   // Programs import this. It asks a supervisor, as the commands do.
   'src/library': [
-    'src/launch',
+    'src/base/launch',
     'src/chaos/check/time-axis.ts',
-    ...['cast', 'command', 'parse-links', 'parse-resources', 'view'].map((file) => `src/chaos/faults/${file}.ts`),
+    ...['cast', 'command', 'parse-links', 'parse-resources', 'view'].map((file) => `src/faults/${file}.ts`),
     'src/chaos/load',
-    'src/chaos-run/judge.ts',
+    'src/chaos/runner/judge.ts',
     'src/supervisor',
     'src/base',
   ],
@@ -235,30 +276,34 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base',
   ],
   'src/cli': [
-    'src/launch',
-    'src/chaos-run',
+    'src/base/launch',
+    ...aboutMembers,
     'src/run',
-    'src/dashboard',
+    'src/ui',
     'src/chaos',
+    'src/faults',
     'src/supervisor',
-    'src/client',
-    'src/files',
+    'src/etcd/client',
+    'src/base/files',
     'src/base',
   ],
 };
 
 const pureFolders = [
   'src/base',
-  'src/proto',
-  'src/grpc',
-  'src/raft',
+  ...aboutMembers,
+  'src/etcd/proto',
+  'src/etcd/grpc',
+  'src/server/raft',
   'src/server/mvcc',
   'src/server/apply',
   'src/server/lease',
   'src/server/watch',
   'src/server/auth',
   'src/server/concurrency',
-  ...['call-failure', 'endpoint', 'lease-schedule', 'retry', 'watch-cursor'].map((file) => `src/client/${file}.ts`),
+  ...['call-failure', 'endpoint', 'lease-schedule', 'retry', 'watch-cursor'].map(
+    (file) => `src/etcd/client/${file}.ts`,
+  ),
   // All but ids.ts, which needs SHA-1.
   ...[
     'bootstrap',
@@ -275,8 +320,10 @@ const pureFolders = [
     'v2-store',
     'versions',
   ].map((file) => `src/server/cluster/${file}.ts`),
-  ...['command', 'complete', 'csv', 'flags', 'interpret', 'parse-flags', 'usage'].map((file) => `src/cobra/${file}.ts`),
-  'src/etcdctl/printers',
+  ...['command', 'complete', 'csv', 'flags', 'interpret', 'parse-flags', 'usage'].map(
+    (file) => `src/cli/etcd-tools/cobra/${file}.ts`,
+  ),
+  'src/cli/etcd-tools/etcdctl/printers',
   ...[
     'command-end',
     'compare',
@@ -287,14 +334,14 @@ const pureFolders = [
     'numbers',
     'tab-columns',
     'typed-words',
-  ].map((file) => `src/etcdctl/${file}.ts`),
-  'src/etcdctl/commands/watch-words.ts',
+  ].map((file) => `src/cli/etcd-tools/etcdctl/${file}.ts`),
+  'src/cli/etcd-tools/etcdctl/commands/watch-words.ts',
   'src/supervisor/procfile',
   'src/supervisor/export',
   'src/supervisor/env-file',
-  'src/dashboard/input',
-  'src/dashboard/view-model',
-  'src/dashboard/tour',
+  'src/ui/input',
+  'src/ui/view-model',
+  'src/ui/tour',
   ...[
     'campaigns',
     'cluster-progress',
@@ -350,10 +397,18 @@ const pureFolders = [
     'view',
     'wal-records',
     'words',
-  ].map((file) => `src/chaos/faults/${file}.ts`),
+  ].map((file) => `src/faults/${file}.ts`),
 ];
-/** Implements the interfaces of `src/base` with the clock and the randomness of Node. */
-const impureFile = 'src/base/node-ports.ts';
+/** The parts of `src/base` that use Node's clock, files or processes, or a package. */
+const impureParts = [
+  'certificates',
+  'files',
+  'launch',
+  'display-width.ts',
+  'node-ports.ts',
+  'pause.ts',
+  'within.ts',
+].map((part) => `src/base/${part}`);
 const impure =
   /\b(?:setTimeout|setInterval|setImmediate|queueMicrotask|Math\.random|Date\.now|new Date|performance\.now|process\.(?:env|hrtime|nextTick))\b/;
 
@@ -378,18 +433,12 @@ function neededBy(file: string): string[] {
     .map((specifier) => posix.join(dirname(file), specifier));
 }
 
-/** Returns the folders of `src` that the files of one of them import. */
-function foldersNeededBy(folder: string): string[] {
-  const needed = sources.filter((file) => within(file, folder)).flatMap(neededBy);
-  return [...new Set(needed.map(folderOf))].filter((other) => other !== folder);
-}
-
 /** Returns the folder of `src` that a file is in, at any depth. */
 function folderOf(file: string): string {
-  return file.split('/').slice(0, 2).join('/');
+  return file.split('/')[1] ?? '';
 }
 
-/** Returns the cycles that a depth-first search meets, each as the files or folders on it. */
+/** Returns the cycles that a depth-first search meets, each as the files on it. */
 function cyclesAmong(all: readonly string[], neededBy: (one: string) => readonly string[]): string[] {
   const cycles: string[] = [];
   const done = new Set<string>();
@@ -419,7 +468,9 @@ describe('the source tree', () => {
       for (const specifier of importsOf(file)) {
         if (!specifier.startsWith('.')) continue;
         const target = posix.join(dirname(file), specifier);
-        if (!allowed.some((prefix) => within(target, prefix))) violations.push(`${file} imports ${target}`);
+        const covers = (prefix: string) =>
+          prefix === 'src/base' ? layerOf(target) === prefix : within(target, prefix);
+        if (!allowed.some(covers)) violations.push(`${file} imports ${target}`);
       }
     }
     expect(violations).toEqual([]);
@@ -429,13 +480,20 @@ describe('the source tree', () => {
     expect(cyclesAmong(allFiles, neededBy)).toEqual([]);
   });
 
-  it('has no folders of src that import each other in a circle', () => {
-    expect(cyclesAmong([...new Set(sources.map(folderOf))], foldersNeededBy)).toEqual([]);
+  it('has ten folders, each of which imports only those below it', () => {
+    expect([...new Set(shipped.map(folderOf))].sort()).toEqual(folders.toSorted());
+    const upwards = shipped.flatMap((file) =>
+      neededBy(file)
+        .filter((target) => folders.indexOf(folderOf(target)) < folders.indexOf(folderOf(file)))
+        .map((target) => `${file} imports ${target}`),
+    );
+    expect(upwards).toEqual([]);
   });
 
   it('pure folders touch no I/O, clock, randomness or environment', () => {
     const violations: string[] = [];
-    const isPure = (file: string) => file !== impureFile && pureFolders.some((folder) => within(file, folder));
+    const isPure = (file: string) =>
+      pureFolders.some((folder) => within(file, folder)) && !impureParts.some((part) => within(file, part));
     for (const file of sources.filter(isPure)) {
       for (const specifier of importsOf(file)) {
         if (!specifier.startsWith('.')) violations.push(`${file} imports ${specifier}`);
@@ -513,7 +571,7 @@ describe('the source tree', () => {
     expect(Object.keys(manifest.optionalDependencies)).toEqual(['@lydell/node-pty']);
     const declared = Object.keys({ ...manifest.devDependencies, ...manifest.optionalDependencies });
     expect(manifest.dependencies).toBeUndefined();
-    expect([...packagesOf(sources)].filter((name) => !declared.includes(name))).toEqual([]);
+    expect([...packagesOf(shipped)].filter((name) => !declared.includes(name))).toEqual([]);
     const used = packagesOf([...allFiles, 'scripts/build.mjs']);
     const tools = ['@biomejs/biome', 'typescript', '@types/node', '@types/react'];
     expect(declared.filter((name) => !used.has(name) && !tools.includes(name))).toEqual([]);

@@ -4,7 +4,7 @@
  * goreman's flags stand before the command, foreman's after it. They differ only on `-p`, so there the place decides: before the command it
  * is goreman's RPC port, after it foreman's base port.
  */
-import type { Flag, FlagTable, FlagValues } from '../base/go-flags.ts';
+import type { Flag, FlagTable, FlagValues } from '../base/go/flags.ts';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
 import { suggest } from './suggest.ts';

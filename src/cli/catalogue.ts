@@ -1,6 +1,6 @@
 /** Describes every command and flag in a few words, for help and completion: what it does, what it takes, and where it belongs. Pure. */
-import { faultVerbs } from '../chaos/faults/command.ts';
-import { languages } from '../dashboard/tour/languages.ts';
+import { faultVerbs } from '../faults/command.ts';
+import { languages } from '../ui/tour/languages.ts';
 import type { Options } from './syntax.ts';
 import { remoteWords } from './syntax.ts';
 

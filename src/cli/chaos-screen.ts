@@ -5,7 +5,7 @@ import { timeAxis } from '../chaos/check/time-axis.ts';
 import type { CheckResult, Outcome, ScenarioResult, StepResult } from '../chaos/evidence/result.ts';
 import { sinceStart } from '../chaos/evidence/result.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
-import type { ProgressListener } from '../chaos-run/progress.ts';
+import type { ProgressListener } from '../chaos/runner/progress.ts';
 import { wantsColour } from './colour.ts';
 import { complain } from './complain.ts';
 import type { ColourChoice } from './syntax.ts';

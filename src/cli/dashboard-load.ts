@@ -1,10 +1,10 @@
 /** The gentle load that the dashboard can put on the cluster of a run. */
 import type { GentleLoad } from '../chaos/load/gentle-load.ts';
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
-import type { DashboardLoad } from '../dashboard/source.ts';
 import { clustersOf } from '../supervisor/observe/cluster-progress.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
+import type { DashboardLoad } from '../ui/source.ts';
 
 interface LoadedRun {
   readonly ended: Promise<unknown>;

@@ -2,14 +2,14 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { formatProblem } from '../base/files/problem.ts';
+import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
-import type { Keymap } from '../dashboard/input/keymap.ts';
-import { keymapOf, keyProblems } from '../dashboard/input/keymap.ts';
-import type { ThemeName } from '../dashboard/theme.ts';
-import { formatProblem } from '../files/problem.ts';
-import { readTextFile, yamlBytesMax } from '../files/text-file.ts';
 import type { DashboardWishes } from '../supervisor/config/settings.ts';
+import type { Keymap } from '../ui/input/keymap.ts';
+import { keymapOf, keyProblems } from '../ui/input/keymap.ts';
+import type { ThemeName } from '../ui/theme.ts';
 import { wantsColour } from './colour.ts';
 import type { RunRequest } from './run-options.ts';
 

@@ -6,9 +6,9 @@
 import type { ChildProcess } from 'node:child_process';
 import { spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
+import { closedDebuggerFlags, nodeFlags } from '../base/launch/debugger.ts';
+import { launch } from '../base/launch/handover.ts';
 import { shellWord } from '../base/shell-word.ts';
-import { closedDebuggerFlags, nodeFlags } from '../launch/debugger.ts';
-import { launch } from '../launch/handover.ts';
 import { sourceOf } from '../run/options.ts';
 import { readyPatienceMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';

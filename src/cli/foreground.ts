@@ -2,8 +2,8 @@
 
 import { execa } from 'execa';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import { launch } from '../launch/handover.ts';
-import { ignoring } from '../launch/ignoring.ts';
+import { launch } from '../base/launch/handover.ts';
+import { ignoring } from '../base/launch/ignoring.ts';
 import { complain } from './complain.ts';
 import { signalCode } from './exit-codes.ts';
 

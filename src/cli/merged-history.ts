@@ -1,9 +1,9 @@
 /** Merges the log histories of several processes in order of time, and prints them. */
 
+import { displayWidth } from '../base/display-width.ts';
 import { ClockSteps, orderAfter } from '../supervisor/history/clock-steps.ts';
 import type { HistoryRecord, HistoryStream } from '../supervisor/history/format.ts';
 import { HistoryReader } from '../supervisor/history/reader.ts';
-import { displayWidth } from '../supervisor/output/display-width.ts';
 import type { OutputStyle } from '../supervisor/output/line-format.ts';
 import { linePrefix, prefixLines, prefixLinesForTerminal } from '../supervisor/output/line-format.ts';
 import { clockText } from '../supervisor/output/log-mux.ts';

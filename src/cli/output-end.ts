@@ -1,7 +1,7 @@
 /** Lets commands that only print end when their output is closed, and wait for a slow reader. */
 import { once } from 'node:events';
 import { setImmediate as turn } from 'node:timers/promises';
-import { errnoText } from '../base/go-errno.ts';
+import { errnoText } from '../base/go/errno.ts';
 import { complain } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
 

@@ -1,14 +1,14 @@
 /** Runs a plan in this terminal, from its files to the exit code: screen, signals, and what is said at the end. */
 import { isatty } from 'node:tty';
-import { errnoCode } from '../base/go-errno.ts';
+import { errnoCode } from '../base/go/errno.ts';
 import type { Result } from '../base/result.ts';
-import { keyProblems } from '../dashboard/input/keymap.ts';
 import type { RunOptions } from '../run/options.ts';
 import { planRun } from '../run/plan.ts';
 import { openRun } from '../run/run.ts';
 import type { DashboardWishes } from '../supervisor/config/settings.ts';
 import { flushToReader } from '../supervisor/output/flush-to-reader.ts';
 import { describeExit } from '../supervisor/process/machine.ts';
+import { keyProblems } from '../ui/input/keymap.ts';
 import { wantedLook } from './colour.ts';
 import { complain } from './complain.ts';
 import { exitCode } from './exit-codes.ts';

@@ -1,13 +1,14 @@
 /** The screen of a run. It shows lines on standard output, or the dashboard, which holds the lines back until it closes. */
-import type { Dashboard } from '../dashboard/dashboard.ts';
-import { commandText } from '../dashboard/source.ts';
-import type { Language } from '../dashboard/tour/languages.ts';
+
 import type { Run } from '../run/run.ts';
 import { sourceText } from '../supervisor/control/path.ts';
 import { durationText } from '../supervisor/observe/event-text.ts';
 import type { Observation } from '../supervisor/observe/model.ts';
 import { standardOutput, terminalErrors } from '../supervisor/output/open-output.ts';
 import { Output } from '../supervisor/output/output.ts';
+import type { Dashboard } from '../ui/dashboard.ts';
+import { commandText } from '../ui/source.ts';
+import type { Language } from '../ui/tour/languages.ts';
 import { complain } from './complain.ts';
 import { nearby, wordsNaming } from './control-target.ts';
 import { actOn } from './dashboard-actions.ts';
@@ -84,7 +85,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
     flush: async () => {}, // Node writes it once the terminal is free
     async open(run, onQuit) {
       const { supervisor, observer, history } = run;
-      let ui: typeof import('../dashboard/open.ts');
+      let ui: typeof import('../ui/open.ts');
       try {
         ui = await (await import('./load-dashboard.ts')).loadDashboard();
       } catch (error) {

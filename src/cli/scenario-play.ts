@@ -2,14 +2,14 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { errnoCode } from '../base/go-errno.ts';
+import { errnoCode } from '../base/go/errno.ts';
 import { messageOf } from '../base/thrown.ts';
 import { takeFolder } from '../chaos/evidence/folder.ts';
 import type { ScenarioResult } from '../chaos/evidence/result.ts';
 import { writeEvidence } from '../chaos/evidence/write.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
-import { checkResult } from '../chaos-run/judge.ts';
-import { runScenario } from '../chaos-run/run-scenario.ts';
+import { checkResult } from '../chaos/runner/judge.ts';
+import { runScenario } from '../chaos/runner/run-scenario.ts';
 import type { ChaosScreen } from './chaos-screen.ts';
 import type { ScenarioFile } from './commands/chaos-lint.ts';
 import { complain } from './complain.ts';

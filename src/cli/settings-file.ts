@@ -1,11 +1,12 @@
 /**
  * Parses a `.goreman` or `.foreman` file, which sets flags in the spelling of those tools. Pure. It is loaded only if there is such a file.
  */
+
+import { goScalar } from '../base/files/go-yaml.ts';
+import type { Problem } from '../base/files/problem.ts';
+import { YamlText } from '../base/files/yaml.ts';
 import type { Result } from '../base/result.ts';
 import { ok } from '../base/result.ts';
-import { goScalar } from '../files/go-yaml.ts';
-import type { Problem } from '../files/problem.ts';
-import { YamlText } from '../files/yaml.ts';
 import { suggest } from './suggest.ts';
 import type { Options } from './syntax.ts';
 import { syntax } from './syntax.ts';

@@ -1,5 +1,5 @@
 /** What signals mean for a run in this terminal. */
-import { launch } from '../launch/handover.ts';
+import { launch } from '../base/launch/handover.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
 import { hasTerminal } from './terminal-use.ts';
 

@@ -1,6 +1,7 @@
 /** Formats tables for commands. Columns are as wide as their longest cell, and two blanks apart. Pure. */
+
+import { displayWidth } from '../base/display-width.ts';
 import { plainText } from '../base/plain-text.ts';
-import { displayWidth } from '../supervisor/output/display-width.ts';
 
 /** Returns one line for each row. All rows must have as many cells as the first. */
 export function tableLines(cells: readonly (readonly string[])[]): string[] {

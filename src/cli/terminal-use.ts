@@ -1,7 +1,7 @@
 /** Finds out whether there is a terminal, and whether `start` may use it for its dashboard. */
 import { closeSync, constants, openSync } from 'node:fs';
 import { isatty } from 'node:tty';
-import { isInBackground } from '../dashboard/terminal/background.ts';
+import { isInBackground } from '../ui/terminal/background.ts';
 import type { RunRequest } from './run-options.ts';
 
 /**

@@ -58,7 +58,7 @@ export class CheckedLoad implements Load {
     } catch (error) {
       throw new ClusterError('inconclusive', messageOf(error));
     }
-    const { judge } = await import('../chaos-run/judge.ts');
+    const { judge } = await import('../chaos/runner/judge.ts');
     const results = judge(this.#history, { promises: new Map(), writeGapMs });
     if (!this.#isKept) rmSync(this.#history, { force: true });
     const broken = results.filter(({ outcome }) => outcome === 'failed');

@@ -1,8 +1,8 @@
 /** Translates the calls of a cluster into typed faults. What somebody writes as a text, such as a link, is read here. Pure. */
 import type { Result } from '../base/result.ts';
-import type { Damage, FaultCommand, LinkChoice, LinkWish, Partition, Timed } from '../chaos/faults/command.ts';
-import { parseLinks } from '../chaos/faults/parse-links.ts';
-import { parseMemory } from '../chaos/faults/parse-resources.ts';
+import type { Damage, FaultCommand, LinkChoice, LinkWish, Partition, Timed } from '../faults/command.ts';
+import { parseLinks } from '../faults/parse-links.ts';
+import { parseMemory } from '../faults/parse-resources.ts';
 import type {
   ClockTrouble,
   ClusterChange,

@@ -7,8 +7,8 @@ import { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { clearTimeout, setTimeout } from 'node:timers'; // those of jsdom, in which tests may run, return numbers
+import { closedDebuggerFlags } from '../base/launch/debugger.ts';
 import { slowVariable, slowVariableAside } from '../base/slow-variable.ts';
-import { closedDebuggerFlags } from '../launch/debugger.ts';
 import type { ClusterRequest, HostReply, HostRequest } from './host-protocol.ts';
 
 /** Only this many characters from the end of the host's standard error are kept. */

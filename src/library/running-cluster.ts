@@ -1,9 +1,9 @@
 /** A running cluster as programs see it. Each method sends requests to the cluster's supervisor. */
 import { randomInt } from 'node:crypto';
 import { setTimeout } from 'node:timers';
-import { Cast } from '../chaos/faults/cast.ts';
-import type { FaultCommand } from '../chaos/faults/command.ts';
-import type { ProcessView } from '../chaos/faults/view.ts';
+import { Cast } from '../faults/cast.ts';
+import type { FaultCommand } from '../faults/command.ts';
+import type { ProcessView } from '../faults/view.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import {
   behindProblem,

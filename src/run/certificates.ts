@@ -1,7 +1,7 @@
 /** The certificates of a run whose clusters use TLS: one authority, a certificate for all members, and one for clients. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { newAuthority } from '../certificates/authority.ts';
+import { newAuthority } from '../base/certificates/authority.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import type { GeneratedCluster, MemberAddress } from '../supervisor/etcd/members.ts';
 import { fabricHostPrefix, memberEnv } from '../supervisor/etcd/members.ts';

@@ -2,9 +2,9 @@
 import { resolve } from 'node:path';
 import type { Result } from '../base/result.ts';
 import { ok } from '../base/result.ts';
-import { checkFaultCommand } from '../chaos/faults/check-command.ts';
-import type { FaultController } from '../chaos/faults/controller.ts';
-import { parseFault } from '../chaos/faults/parse.ts';
+import { checkFaultCommand } from '../faults/check-command.ts';
+import type { FaultController } from '../faults/controller.ts';
+import { parseFault } from '../faults/parse.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { Handler } from '../supervisor/control/connection.ts';
 import type { Source } from '../supervisor/control/path.ts';

@@ -2,12 +2,12 @@
 import { join } from 'node:path';
 import type { Result } from '../base/result.ts';
 import { ok } from '../base/result.ts';
-import { ClusterFabric } from '../chaos/fabric/cluster-fabric.ts';
+import { within } from '../base/within.ts';
+import { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
 import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { openAdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { programOf } from '../supervisor/plan.ts';
 import { releasePort } from '../supervisor/ports/claims.ts';
-import { within } from '../supervisor/within.ts';
 import { Etcds } from './etcds.ts';
 import type { RunPlan } from './plan.ts';
 import type { Equipment } from './process-specs.ts';

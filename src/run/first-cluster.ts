@@ -1,6 +1,6 @@
 /** Finds the etcd cluster that a load uses. Its clients take all their endpoints for members of one cluster, but a Procfile may run several. */
-import { targetOf } from '../client/member-socket.ts';
-import type { TlsSettings } from '../client/socket.ts';
+import { targetOf } from '../etcd/client/member-socket.ts';
+import type { TlsSettings } from '../etcd/client/socket.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import { clustersOf } from '../supervisor/observe/cluster-progress.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';

@@ -3,7 +3,7 @@
  * working folder of this process.
  */
 import { dirname, resolve } from 'node:path';
-import type { FabricChoice } from '../chaos/fabric/cluster-fabric.ts';
+import type { FabricChoice } from '../faults/fabric/cluster-fabric.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import type { Formation } from '../supervisor/formation.ts';
 import type { HistoryLimits } from '../supervisor/history/files.ts';

@@ -2,10 +2,10 @@
 
 import { dirname, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import type { MemberEndpoint } from '../base/member-endpoint.ts';
+import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import type { Result } from '../base/result.ts';
 import { ok } from '../base/result.ts';
-import { readTextFile, yamlBytesMax } from '../files/text-file.ts';
+import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import type { EtcdSettings } from '../supervisor/config/settings.ts';
 import { resolveEndpoint } from '../supervisor/config/settings.ts';
 import type { EtcdOption } from '../supervisor/etcd/endpoint.ts';
@@ -49,7 +49,7 @@ export async function etcdOptionOf({
 /** Reads etcd's own config file. Returns null if it cannot be read, which etcd itself will report. */
 async function etcdFileOption(file: string): Promise<EtcdOption | null> {
   try {
-    const { readGoYaml } = await import('../files/go-yaml.ts');
+    const { readGoYaml } = await import('../base/files/go-yaml.ts');
     const content = readGoYaml(readTextFile(file, yamlBytesMax).text);
     return content.ok ? fileOption(content.value) : null;
   } catch {

@@ -1,8 +1,8 @@
 /** Chooses how the supervisor tells that a process is ready. `start` and `check` both ask here, so that they refuse the same settings. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import type { MemberEndpoint } from '../base/member-endpoint.ts';
 import type { Result } from '../base/result.ts';
 import { ok } from '../base/result.ts';
+import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { resolveReady } from '../supervisor/config/settings.ts';
 import type { ReadyCheck } from '../supervisor/ready/check.ts';
 import { defaultTiming } from '../supervisor/ready/check.ts';

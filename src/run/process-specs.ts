@@ -1,8 +1,9 @@
 /** Works out everything that is needed to start the processes of a run: ports, environment, folder and ready check. */
-import { adminSocketVariable } from '../base/admin-protocol.ts';
+
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
-import type { ClusterFabric } from '../chaos/fabric/cluster-fabric.ts';
+import { adminSocketVariable } from '../etcd/admin-protocol.ts';
+import type { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
 import type { Settings } from '../supervisor/config/settings.ts';
 import { dependenciesOf, restartPolicy } from '../supervisor/config/settings.ts';
 import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';

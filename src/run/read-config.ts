@@ -1,9 +1,9 @@
 /** Reads the `clusterctl.yaml` that the user means, and says what is wrong with it. */
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
-import { readTextFile, yamlBytesMax } from '../files/text-file.ts';
 import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
 import type { Config } from '../supervisor/config/settings.ts';
 import { emptyConfig } from '../supervisor/config/settings.ts';

@@ -1,8 +1,8 @@
 /** Reads the `.env` files that the user means, and says what is wrong with them. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { readTextFile } from '../base/files/text-file.ts';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
-import { readTextFile } from '../files/text-file.ts';
 import type { Variable } from '../supervisor/env-file/merge.ts';
 import { mergeEnvFiles } from '../supervisor/env-file/merge.ts';
 import type { EnvFile } from '../supervisor/env-file/parse.ts';

@@ -1,8 +1,8 @@
 /** Reads and parses the Procfile that the user means, and says what is wrong with it. */
 import type { DecodedText } from '../base/decode-text.ts';
+import { readTextFile } from '../base/files/text-file.ts';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
-import { readTextFile } from '../files/text-file.ts';
 import type { Procfile } from '../supervisor/procfile/parse.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
 import type { Refusal, Say } from './say.ts';

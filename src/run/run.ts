@@ -4,15 +4,15 @@
  */
 
 import { setMaxListeners } from 'node:events';
+import { displayWidth } from '../base/display-width.ts';
+import { launch } from '../base/launch/handover.ts';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
-import type { FaultController } from '../chaos/faults/controller.ts';
-import { healBeforeEnd, newRunFaults } from '../chaos/faults/run-faults.ts';
-import { launch } from '../launch/handover.ts';
+import type { FaultController } from '../faults/controller.ts';
+import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import { controlFolder } from '../supervisor/control/path.ts';
 import { Observer } from '../supervisor/observe/observer.ts';
-import { displayWidth } from '../supervisor/output/display-width.ts';
 import type { OutputStyle } from '../supervisor/output/line-format.ts';
 import type { LogChannel, UnfinishedLine } from '../supervisor/output/log-mux.ts';
 import { LogMux } from '../supervisor/output/log-mux.ts';
@@ -141,7 +141,7 @@ export class Run {
     this.#history = openHistory(this.source, options.history, say);
     this.observer = new Observer({
       colourIndexOf: (name) => this.#colourIndexOf(name),
-      openProbe: async () => new (await import('../client/member-probe.ts')).MemberProbe(),
+      openProbe: async () => new (await import('../etcd/client/member-probe.ts')).MemberProbe(),
     });
     setMaxListeners(0, this.#observing.signal); // one for each process
     this.supervisor = new Supervisor(

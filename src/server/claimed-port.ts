@@ -4,7 +4,7 @@
  */
 import { lstat, unlink } from 'node:fs/promises';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { errnoCode } from '../base/go-errno.ts';
+import { errnoCode } from '../base/go/errno.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { type EtcdUrl, socketTarget } from './config/urls.ts';
 import { listenHosts } from './listen-host.ts';

@@ -3,7 +3,7 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { unreachable } from '../base/assert.ts';
-import { pathErrorText } from '../base/go-errno.ts';
+import { pathErrorText } from '../base/go/errno.ts';
 import type { Disk } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { formatId } from './cluster/ids.ts';

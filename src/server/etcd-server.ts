@@ -2,9 +2,10 @@
  * The member as a server. `open` lists the steps of a start, and beside each what undoes it. A stop, or a start that fails halfway, undoes
  * them in the opposite order.
  */
-import { adminSocketVariable } from '../base/admin-protocol.ts';
+
 import { nodeClock, nodeRandom } from '../base/node-ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { adminSocketVariable } from '../etcd/admin-protocol.ts';
 import type { Admin } from './admin/admin.ts';
 import type { TokenProvider } from './auth/token-provider.ts';
 import { formatId } from './cluster/ids.ts';

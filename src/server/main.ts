@@ -1,7 +1,8 @@
 /** The `etcd` command: reads its flags, runs a member, and ends the process in the way that fits the reason. */
+
+import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
+import { launch } from '../base/launch/handover.ts';
 import { nodeClock } from '../base/node-ports.ts';
-import { readTextFile, yamlBytesMax } from '../files/text-file.ts';
-import { launch } from '../launch/handover.ts';
 import { parseCommand } from './config/command.ts';
 import type { EtcdConfig } from './config/config.ts';
 import { logAndExit, startLogging } from './config/startup.ts';

@@ -1,6 +1,6 @@
 /** Small files that other processes may remove at any moment. A missing file reads as empty, and removing it is not an error. */
 import { unlinkSync } from 'node:fs';
-import { readBytes } from '../files/text-file.ts';
+import { readBytes } from '../base/files/text-file.ts';
 
 /** Returns the text of the file, or an empty string if it is missing or cannot be read. */
 export function readIfThere(file: string): string {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { bytesOfText, textOfBytes } from '../../src/base/byte-text.ts';
-import { goQuote, goQuoteBytes } from '../../src/base/go-quote.ts';
+import { goQuote, goQuoteBytes } from '../../src/base/go/quote.ts';
 
 describe('bytes as text', () => {
   it('loses none', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { ok } from '../../src/base/result.ts';
-import type { FaultCommand } from '../../src/chaos/faults/command.ts';
 import { actOn } from '../../src/cli/dashboard-actions.ts';
+import type { FaultCommand } from '../../src/faults/command.ts';
 import type { ControlRequest } from '../../src/supervisor/control/protocol.ts';
 
 /** Returns what the words become: a request to the supervisor, or a fault. */

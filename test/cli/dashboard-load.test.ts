@@ -1,9 +1,9 @@
 import { expect, it, onTestFinished } from 'vitest';
-import { plainEndpoint } from '../../src/base/member-endpoint.ts';
 import { RunLoad } from '../../src/cli/dashboard-load.ts';
+import { plainEndpoint } from '../../src/etcd/member-endpoint.ts';
 import type { Supervisor } from '../../src/supervisor/supervisor.ts';
-import { calm } from '../dashboard/observations.ts';
 import { answerWith, grpcServer } from '../support/grpc-answers.ts';
+import { calm } from '../ui/observations.ts';
 
 it('ends with the run, even if the dashboard stays open', async () => {
   const server = await grpcServer((stream) => answerWith(stream, '/etcdserverpb.KV/Put', {}));

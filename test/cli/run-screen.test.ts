@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { summaryOf } from '../../src/cli/run-screen.ts';
-import { leaderKilled, nothingRuns } from '../dashboard/observations.ts';
+import { leaderKilled, nothingRuns } from '../ui/observations.ts';
 
 it('sums a run up, and names the command for its output only if that was kept', () => {
   expect(summaryOf(leaderKilled, 'clusterctl logs')).toMatch(

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { formatProblem } from '../../src/base/files/problem.ts';
 import { parseSettings } from '../../src/cli/settings-file.ts';
-import { formatProblem } from '../../src/files/problem.ts';
 
 function read(file: string, text: string) {
   const { settings, problems } = parseSettings(file, text);

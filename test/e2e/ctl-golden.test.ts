@@ -1,7 +1,7 @@
 /** The bundled etcdctl prints the same for bundled members as the real one was recorded to print for etcd 3.6.5. */
 import { resolve } from 'node:path';
 import { expect, it } from 'vitest';
-import { etcdctl } from '../../src/etcdctl/commands.ts';
+import { etcdctl } from '../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { replayCtl } from '../support/ctl-replay.ts';
 import { runTool } from '../support/tool-host.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { enterSequence, leaveSequence } from '../../src/dashboard/terminal/terminal.ts';
+import { enterSequence, leaveSequence } from '../../src/ui/terminal/terminal.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
 const bin = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));

@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { AdminMessage, AdminStatus } from '../../src/base/admin-protocol.ts';
+import type { AdminMessage, AdminStatus } from '../../src/etcd/admin-protocol.ts';
 import { AdminClient } from '../../src/supervisor/etcd/admin-client.ts';
 import { TestClient } from '../support/client.ts';
 import { FaultRun } from '../support/fault-run.ts';

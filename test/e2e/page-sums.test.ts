@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { keyOf } from '../../src/proto/mvccpb.ts';
+import { keyOf } from '../../src/etcd/proto/mvccpb.ts';
 import type { Page } from '../../src/server/storage/bolt/page.ts';
 import { clientOf } from '../support/clusters.ts';
 import { databasePath } from '../support/database.ts';

@@ -9,11 +9,11 @@ import { ok } from '../../src/base/result.ts';
 import type { WriteFacts } from '../../src/chaos/load/write-facts.ts';
 import { readRecording } from '../../src/chaos/recording/read.ts';
 import { Replay } from '../../src/chaos/recording/replay.ts';
-import type { Interval } from '../../src/dashboard/view-model/leadership.ts';
-import { lanesOf } from '../../src/dashboard/view-model/leadership.ts';
 import type { FaultFacts, Observation } from '../../src/supervisor/observe/model.ts';
 import { namesIn } from '../../src/supervisor/observe/process-names.ts';
-import { keymap } from '../dashboard/keymap.ts';
+import type { Interval } from '../../src/ui/view-model/leadership.ts';
+import { lanesOf } from '../../src/ui/view-model/leadership.ts';
+import { keymap } from '../ui/keymap.ts';
 
 /** So long before a fault, nothing is left of the one before. */
 const beforeMs = 100;
@@ -81,7 +81,7 @@ function writes(): readonly WriteFacts[] {
   return all;
 }
 
-const { openDashboard }: typeof import('../../src/dashboard/open.ts') = await import(pathToFileURL(dashboardFile).href);
+const { openDashboard }: typeof import('../../src/ui/open.ts') = await import(pathToFileURL(dashboardFile).href);
 const dashboard = openDashboard({
   source: {
     title: scene,

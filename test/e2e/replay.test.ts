@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { leaveSequence } from '../../src/dashboard/terminal/terminal.ts';
+import { leaveSequence } from '../../src/ui/terminal/terminal.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
 const pathOf = (file: string) => fileURLToPath(new URL(`../../${file}`, import.meta.url));

@@ -2,8 +2,8 @@
 import { cpSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { etcdctl } from '../../src/etcdctl/commands.ts';
-import { etcdutl } from '../../src/etcdutl/commands.ts';
+import { etcdctl } from '../../src/cli/etcd-tools/etcdctl/commands.ts';
+import { etcdutl } from '../../src/cli/etcd-tools/etcdutl/commands.ts';
 import { withoutChance } from '../support/ctl-output.ts';
 import { bundledEtcd, TestMember } from '../support/member.ts';
 import { type Run, realProgram, run } from '../support/real-etcd.ts';

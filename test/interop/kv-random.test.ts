@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { Random } from '../../src/base/ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
 import type { Result } from '../../src/base/result.ts';
-import type { RpcError } from '../../src/grpc/status.ts';
+import type { RpcError } from '../../src/etcd/grpc/status.ts';
 import {
   type Compare,
   type CompareOperand,
@@ -22,8 +22,8 @@ import {
   type ResponseOp,
   type TxnRequest,
   type TxnResponse,
-} from '../../src/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue } from '../../src/proto/mvccpb.ts';
+} from '../../src/etcd/proto/etcdserverpb-kv.ts';
+import { decodeKeyValue } from '../../src/etcd/proto/mvccpb.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from '../../src/server/apply/check-request.ts';
 import { applyCompaction, applyPut } from '../../src/server/apply/kv.ts';
 import { revisionErrors } from '../../src/server/apply/range.ts';

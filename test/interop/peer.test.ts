@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { nodeClock } from '../../src/base/node-ports.ts';
-import { type Message, messageType, newMessage } from '../../src/proto/raftpb.ts';
+import { type Message, messageType, newMessage } from '../../src/etcd/proto/raftpb.ts';
 import { type NewCluster, newCluster } from '../../src/server/cluster/bootstrap.ts';
 import { formatId, memberId } from '../../src/server/cluster/ids.ts';
 import { type MemberRecord, membersJson } from '../../src/server/cluster/member.ts';
@@ -17,7 +17,7 @@ import { createPeerPort } from '../../src/server/peer/peer-port.ts';
 import { findCluster } from '../../src/server/peer/questions/members.ts';
 import { Requester } from '../../src/server/peer/requester.ts';
 import { PeerTransport } from '../../src/server/peer/transport.ts';
-import { silentLogger } from '../../src/sim/world/silent-logger.ts';
+import { silentLogger } from '../simulator/world/silent-logger.ts';
 import { run } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';
 

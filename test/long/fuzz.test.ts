@@ -5,12 +5,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { finish } from '../../src/base/work.ts';
-import { ProtoError } from '../../src/proto/codec.ts';
-import { readJson } from '../../src/proto/json.ts';
-import { printEncoded } from '../../src/proto/json-printer.ts';
-import { JsonValues } from '../../src/proto/json-values.ts';
-import { methods } from '../../src/proto/methods.ts';
-import type { AnyMessageCodec } from '../../src/proto/table.ts';
+import { ProtoError } from '../../src/etcd/proto/codec.ts';
+import { readJson } from '../../src/etcd/proto/json.ts';
+import { printEncoded } from '../../src/etcd/proto/json-printer.ts';
+import { JsonValues } from '../../src/etcd/proto/json-values.ts';
+import { methods } from '../../src/etcd/proto/methods.ts';
+import type { AnyMessageCodec } from '../../src/etcd/proto/table.ts';
 import { FrameReader } from '../../src/server/gateway/websocket-frames.ts';
 import { RequestHead } from '../../src/server/grpc/request-head.ts';
 import { clientPreface, errorCode, frameType } from '../../src/server/http2/frame.ts';

@@ -4,7 +4,7 @@
  * another etcd, for its figures.
  */
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
-import { EtcdClient } from '../../src/client/etcd-client.ts';
+import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { revocationsPerSecond } from '../../src/server/lease/primary.ts';
 import { TestMember } from '../support/member.ts';
 import { until } from '../support/until.ts';

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { plainEndpoint } from '../../src/base/member-endpoint.ts';
+import { plainEndpoint } from '../../src/etcd/member-endpoint.ts';
 import { firstCluster } from '../../src/run/first-cluster.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));

@@ -1,14 +1,14 @@
 /** What the metrics of a member show. The disk is simulated, and the leader is a list of entries. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { seededRandom } from '../../src/base/prng.ts';
-import { confChangeType, emptyConfState } from '../../src/proto/raftpb.ts';
+import { confChangeType, emptyConfState } from '../../src/etcd/proto/raftpb.ts';
 import type { NewCluster } from '../../src/server/cluster/bootstrap.ts';
 import { formatId } from '../../src/server/cluster/ids.ts';
 import { encodeV2Store } from '../../src/server/cluster/v2-store.ts';
 import type { MemberMetrics } from '../../src/server/member/member-metrics.ts';
 import { measureMember, memberMetrics } from '../../src/server/metric-hooks.ts';
 import { type AllMetrics, createMetrics } from '../../src/server/metrics/scrape.ts';
-import { SimDisk } from '../../src/sim/world/disk.ts';
+import { SimDisk } from '../simulator/world/disk.ts';
 import { confChange } from '../support/applied-state.ts';
 import { heartbeatMs, layOutMember, leaderTerm, SimMember, simCluster, simConfig } from '../support/sim-member.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import type { Logger } from '../../src/server/log/logger.ts';
 import { notifyInit } from '../../src/server/notify-init.ts';
-import { silentLogger } from '../../src/sim/world/silent-logger.ts';
+import { silentLogger } from '../simulator/world/silent-logger.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'notify-'));
 afterAll(() => rmSync(folder, { recursive: true }));

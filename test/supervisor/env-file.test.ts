@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { formatProblem } from '../../src/files/problem.ts';
+import { formatProblem } from '../../src/base/files/problem.ts';
 import { effective, mergeEnvFiles } from '../../src/supervisor/env-file/merge.ts';
 import type { EnvRules } from '../../src/supervisor/env-file/parse.ts';
 import { parseEnvFile } from '../../src/supervisor/env-file/parse.ts';

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { formatProblem } from '../../src/files/problem.ts';
+import { formatProblem } from '../../src/base/files/problem.ts';
 import { parseProcfile } from '../../src/supervisor/procfile/parse.ts';
 
 const cases = new URL('../testdata/procfile/', import.meta.url).pathname;

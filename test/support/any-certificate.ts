@@ -1,7 +1,7 @@
 /** Makes certificates of every kind, also those that no authority should sign. */
 import { constants, generateKeyPairSync, type KeyObject, randomInt, sign } from 'node:crypto';
-import { addressBytes, isAddress } from '../../src/certificates/addresses.ts';
-import { extension, pem } from '../../src/certificates/certificate.ts';
+import { addressBytes, isAddress } from '../../src/base/certificates/addresses.ts';
+import { extension, pem } from '../../src/base/certificates/certificate.ts';
 import {
   bitString,
   boolean,
@@ -14,7 +14,7 @@ import {
   tag,
   tagged,
   time,
-} from '../../src/certificates/der.ts';
+} from '../../src/base/certificates/der.ts';
 
 export interface KeyPair {
   readonly publicKey: KeyObject;

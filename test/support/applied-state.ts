@@ -1,9 +1,9 @@
 /** Applies entries to a member's state without Raft, over a database in memory. The conf changes decide who votes. */
 import { ok, type Result } from '../../src/base/result.ts';
 import { finish } from '../../src/base/work.ts';
-import type { RpcError } from '../../src/grpc/status.ts';
-import { alarmAction, alarmRequest } from '../../src/proto/etcdserverpb-maintenance.ts';
-import { type AuthInfo, encodeInternalRequest } from '../../src/proto/raft-internal.ts';
+import type { RpcError } from '../../src/etcd/grpc/status.ts';
+import { alarmAction, alarmRequest } from '../../src/etcd/proto/etcdserverpb-maintenance.ts';
+import { type AuthInfo, encodeInternalRequest } from '../../src/etcd/proto/raft-internal.ts';
 import {
   type ConfChange,
   type ConfChangeType,
@@ -11,8 +11,8 @@ import {
   type Entry,
   emptyConfState,
   entryType,
-} from '../../src/proto/raftpb.ts';
-import { confChange as confChangeTable } from '../../src/proto/raftpb-tables.ts';
+} from '../../src/etcd/proto/raftpb.ts';
+import { confChange as confChangeTable } from '../../src/etcd/proto/raftpb-tables.ts';
 import { Applier } from '../../src/server/apply/applier.ts';
 import type { ApplyResponse } from '../../src/server/apply/response.ts';
 import type { Login } from '../../src/server/auth/token-provider.ts';

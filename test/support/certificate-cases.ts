@@ -1,6 +1,6 @@
 /** Certificates that differ in usages, names, chains and dates, with Go's verdict. An interop test asks real etcd for the same verdicts. */
 import { generateKeyPairSync } from 'node:crypto';
-import { element, tag } from '../../src/certificates/der.ts';
+import { element, tag } from '../../src/base/certificates/der.ts';
 import { ecKeys, has, type Made, make, named, type Wish } from './any-certificate.ts';
 
 export type Role = 'client' | 'server';

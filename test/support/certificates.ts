@@ -2,15 +2,15 @@
 import { generateKeyPairSync, X509Certificate } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { newAuthority } from '../../src/certificates/authority.ts';
+import { newAuthority } from '../../src/base/certificates/authority.ts';
 import {
   extendedKeyUsage,
   isAuthority,
   nameOf,
   signedCertificate,
   subjectKeyId,
-} from '../../src/certificates/certificate.ts';
-import { bitString, integer, objectId, sequence, time } from '../../src/certificates/der.ts';
+} from '../../src/base/certificates/certificate.ts';
+import { bitString, integer, objectId, sequence, time } from '../../src/base/certificates/der.ts';
 
 const hourMs = 3_600_000;
 

@@ -1,9 +1,9 @@
 /** Uses the client while the leader of a cluster is killed, and checks that nothing is lost or comes twice. */
 import type { Cluster } from 'clusterctl';
 import { expect } from 'vitest';
-import { EtcdClient } from '../../src/client/etcd-client.ts';
-import { LeaseKeeper } from '../../src/client/lease-keeper.ts';
-import { Watch } from '../../src/client/watch.ts';
+import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
+import { LeaseKeeper } from '../../src/etcd/client/lease-keeper.ts';
+import { Watch } from '../../src/etcd/client/watch.ts';
 
 const key = Buffer.from('counter');
 

@@ -12,7 +12,7 @@ import {
   type ServiceError,
 } from '@grpc/grpc-js';
 import { fromJSON } from '@grpc/proto-loader';
-import { schema } from '../proto/schema.ts';
+import { schema } from '../etcd/proto/schema.ts';
 
 const definition = fromJSON(schema, {
   keepCase: true,

@@ -1,6 +1,6 @@
 /** Compares what the real and the bundled etcdctl print on real and on bundled members. All four combinations must print the same. */
 import { isDeepStrictEqual } from 'node:util';
-import { etcdctl } from '../../src/etcdctl/commands.ts';
+import { etcdctl } from '../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { helpLayout, withoutChance, withoutLog } from './ctl-output.ts';
 import { bundledEtcd } from './member.ts';
 import type { Nobody } from './nobody.ts';

@@ -1,9 +1,15 @@
 /** A Raft driver for which the test moves the disk, the network and the turns of the event loop. */
 import { seededRandom } from '../../src/base/prng.ts';
-import { confChangeType, type Entry, type HardState, type Message, type Snapshot } from '../../src/proto/raftpb.ts';
-import { confChange } from '../../src/proto/raftpb-tables.ts';
-import { MemoryStorage } from '../../src/raft/log/storage.ts';
+import {
+  confChangeType,
+  type Entry,
+  type HardState,
+  type Message,
+  type Snapshot,
+} from '../../src/etcd/proto/raftpb.ts';
+import { confChange } from '../../src/etcd/proto/raftpb-tables.ts';
 import { type LeaderChange, RaftDriver } from '../../src/server/member/consensus/driver.ts';
+import { MemoryStorage } from '../../src/server/raft/log/storage.ts';
 
 export interface Save {
   readonly hardState: HardState | null;

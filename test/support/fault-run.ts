@@ -6,7 +6,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { type Cluster, type ClusterOptions, startCluster } from 'clusterctl';
-import type { AdminStatus } from '../../src/base/admin-protocol.ts';
+import type { AdminStatus } from '../../src/etcd/admin-protocol.ts';
 import { askSupervisor } from '../../src/supervisor/control/client.ts';
 import { socketPath } from '../../src/supervisor/control/path.ts';
 import type { ControlCommand, ControlReply, FaultReply, RunStatus } from '../../src/supervisor/control/protocol.ts';

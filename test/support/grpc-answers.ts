@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders, SecureServerOptions, ServerHttp2Stream } from 'node:http2';
 import { createSecureServer, createServer } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import { type MethodPath, messagesOf, type ResponseOf } from '../../src/proto/methods.ts';
+import { type MethodPath, messagesOf, type ResponseOf } from '../../src/etcd/proto/methods.ts';
 
 export interface AnsweringServer {
   readonly url: string;

@@ -1,7 +1,7 @@
 /** Carries out clients' requests to the store in one go, without pauses. */
 import type { Result } from '../../src/base/result.ts';
 import { finish } from '../../src/base/work.ts';
-import type { RpcError } from '../../src/grpc/status.ts';
+import type { RpcError } from '../../src/etcd/grpc/status.ts';
 import type {
   DeleteRangeRequest,
   DeleteRangeResponse,
@@ -9,7 +9,7 @@ import type {
   RangeResponse,
   TxnRequest,
   TxnResponse,
-} from '../../src/proto/etcdserverpb-kv.ts';
+} from '../../src/etcd/proto/etcdserverpb-kv.ts';
 import * as kv from '../../src/server/apply/kv.ts';
 import type { KvStore } from '../../src/server/mvcc/store.ts';
 

@@ -1,8 +1,8 @@
 /** The leases of a member for which the test moves the clock, Raft and the leader. Proposals wait until the test applies them. */
 import { err, ok, type Result } from '../../src/base/result.ts';
-import { type RpcError, rpcErrors } from '../../src/grpc/status.ts';
-import type { LeaseCheckpointRequest } from '../../src/proto/etcdserverpb-lease.ts';
-import { decodeInternalRequest, encodeInternalRequest } from '../../src/proto/raft-internal.ts';
+import { type RpcError, rpcErrors } from '../../src/etcd/grpc/status.ts';
+import type { LeaseCheckpointRequest } from '../../src/etcd/proto/etcdserverpb-lease.ts';
+import { decodeInternalRequest, encodeInternalRequest } from '../../src/etcd/proto/raft-internal.ts';
 import type { ApplyResponse } from '../../src/server/apply/response.ts';
 import { Lessor } from '../../src/server/lease/lessor.ts';
 import { checkpointIntervalMs } from '../../src/server/lease/primary.ts';
@@ -10,8 +10,8 @@ import type { ClusterMember, LeaseLife } from '../../src/server/member/api.ts';
 import type { RemoteAnswer } from '../../src/server/member/peers.ts';
 import { Leases } from '../../src/server/member/state/leases.ts';
 import { Slices } from '../../src/server/member/state/slices.ts';
-import { silentLogger } from '../../src/sim/world/silent-logger.ts';
-import { unmeasured } from '../../src/sim/world/unmeasured.ts';
+import { silentLogger } from '../simulator/world/silent-logger.ts';
+import { unmeasured } from '../simulator/world/unmeasured.ts';
 import { ManualClock } from './manual-clock.ts';
 import { memoryStore } from './memory-store.ts';
 

@@ -2,7 +2,7 @@
  * A Backend in memory that keeps the promises of the one on disk: reads see what is committed, a commit ends at a mark, and a crash leaves
  * what was committed. Tests decide when to commit.
  */
-import { Writer } from '../../src/proto/codec.ts';
+import { Writer } from '../../src/etcd/proto/codec.ts';
 import {
   type Backend,
   type BackendCursor,

@@ -4,7 +4,7 @@
  */
 import { type Client, credentials, loadPackageDefinition, Metadata, type ServiceError } from '@grpc/grpc-js';
 import { fromJSON } from '@grpc/proto-loader';
-import { schema } from '../proto/schema.ts';
+import { schema } from '../etcd/proto/schema.ts';
 import { TestClient } from './client.ts';
 
 /** The lease with the key "leased", and one without keys. */

@@ -5,7 +5,7 @@
 import type { Clock, Disk, Timer } from '../../src/base/ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
 import { err, ok, type Result } from '../../src/base/result.ts';
-import { type Entry, type Message, messageType, newMessage, type Snapshot } from '../../src/proto/raftpb.ts';
+import { type Entry, type Message, messageType, newMessage, type Snapshot } from '../../src/etcd/proto/raftpb.ts';
 import { bootstrapNewCluster, encodeWalMetadata, type NewCluster } from '../../src/server/cluster/bootstrap.ts';
 import { parseInitialCluster } from '../../src/server/cluster/peer-urls.ts';
 import { parseCommand } from '../../src/server/config/command.ts';
@@ -18,8 +18,8 @@ import { walFolder } from '../../src/server/member/paths.ts';
 import type { OutgoingSnapshot, PeerLinks, Peers } from '../../src/server/member/peers.ts';
 import { openBackend, pageSumsPath } from '../../src/server/storage/backend/open.ts';
 import { Wal } from '../../src/server/storage/wal/wal.ts';
-import { silentLogger } from '../../src/sim/world/silent-logger.ts';
-import { unmeasured } from '../../src/sim/world/unmeasured.ts';
+import { silentLogger } from '../simulator/world/silent-logger.ts';
+import { unmeasured } from '../simulator/world/unmeasured.ts';
 
 /** The leader's term. The founding entries have term 1. */
 export const leaderTerm = 2;

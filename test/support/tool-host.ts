@@ -1,7 +1,7 @@
 /** Runs command lines of etcdctl and etcdutl in this process, which takes a fraction of what a process of their own would. */
 import { textOfBytes } from '../../src/base/byte-text.ts';
-import type { CommandEnd, Host } from '../../src/cobra/host.ts';
-import { type Program, runProgram } from '../../src/cobra/program.ts';
+import type { CommandEnd, Host } from '../../src/cli/etcd-tools/cobra/host.ts';
+import { type Program, runProgram } from '../../src/cli/etcd-tools/cobra/program.ts';
 import { type Run, run } from './real-etcd.ts';
 
 export interface ToolRun extends Run {

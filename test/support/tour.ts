@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { EtcdClient } from '../../src/client/etcd-client.ts';
+import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { DashboardTerminal, environmentIn } from '../e2e/dashboard-terminal.ts';
 
 const bin = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));

@@ -3,9 +3,9 @@
  * bench/watch.ts and test/long/scale.test.ts.
  */
 import { connect, type Socket } from 'node:net';
-import { declaredLength, MessageAssembler, prefixBytes } from '../../src/grpc/framing.ts';
-import { Reader } from '../../src/proto/codec.ts';
-import { watchCreateRequest, watchRequest } from '../../src/proto/etcdserverpb-watch.ts';
+import { declaredLength, MessageAssembler, prefixBytes } from '../../src/etcd/grpc/framing.ts';
+import { Reader } from '../../src/etcd/proto/codec.ts';
+import { watchCreateRequest, watchRequest } from '../../src/etcd/proto/etcdserverpb-watch.ts';
 import { defaultMaxFrameBytes, FrameDecoder, frameFlag, frameType, settingId } from '../../src/server/http2/frame.ts';
 import { HpackEncoder } from '../../src/server/http2/hpack-encoder.ts';
 import { dataFrame, frame, preface, requestFields, settings, word } from '../server/http2/raw-peer.ts';

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { readLines } from '../../files/lines.ts';
+import { readLines } from '../../base/files/lines.ts';
 import { runClock } from '../clock.ts';
 import type { RecordedRun } from '../recording/read.ts';
 import { readRecording } from '../recording/read.ts';

@@ -1,5 +1,5 @@
 /** What a scenario asks of a load, and what it learns from one while it runs. */
-import type { TlsSettings } from '../../client/socket.ts';
+import type { TlsSettings } from '../../etcd/client/socket.ts';
 
 /** How often each operation is started, in operations a second for the whole load, and how many clients stay all the time. */
 export interface LoadPlan {

@@ -1,6 +1,6 @@
 /** Reads what is left in the end: every key, and the hash of each member. */
 
-import { errorText } from '../../client/call-failure.ts';
+import { errorText } from '../../etcd/client/call-failure.ts';
 import type { Journal } from './journal.ts';
 import type { KeyClient } from './key-client.ts';
 import { everyPage, keyPage } from './keys.ts';

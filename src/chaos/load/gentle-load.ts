@@ -2,11 +2,12 @@
  * A gentle load: one client writes one key at a modest rate, and remembers how long each answer took. It shows people what an election costs
  * the clients of a cluster.
  */
-import type { MemberEndpoint } from '../../base/member-endpoint.ts';
+
 import type { Timer } from '../../base/ports.ts';
-import { environmentUser } from '../../client/environment-user.ts';
-import { EtcdClient } from '../../client/etcd-client.ts';
-import { targetOf } from '../../client/member-socket.ts';
+import { environmentUser } from '../../etcd/client/environment-user.ts';
+import { EtcdClient } from '../../etcd/client/etcd-client.ts';
+import { targetOf } from '../../etcd/client/member-socket.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { WriteFacts } from './write-facts.ts';
 
 /** How many writes are sent in a second, whether or not earlier ones have an answer. */

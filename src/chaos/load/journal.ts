@@ -1,6 +1,6 @@
 /** Carries out requests, and writes each with its outcome to the history. */
 import type { Result } from '../../base/result.ts';
-import type { CallFailure } from '../../client/call-failure.ts';
+import type { CallFailure } from '../../etcd/client/call-failure.ts';
 import type { HistoryFile } from './history-file.ts';
 import type { OperationOutcome } from './outcome.ts';
 import { outcomeOf } from './outcome.ts';

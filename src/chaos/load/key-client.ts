@@ -1,8 +1,8 @@
 /** Writes and reads keys over one client of the cluster. */
 import type { Result } from '../../base/result.ts';
-import type { CallFailure } from '../../client/call-failure.ts';
-import type { EtcdClient } from '../../client/etcd-client.ts';
-import type { MethodPath, RequestOf, ResponseOf } from '../../proto/methods.ts';
+import type { CallFailure } from '../../etcd/client/call-failure.ts';
+import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
+import type { MethodPath, RequestOf, ResponseOf } from '../../etcd/proto/methods.ts';
 import type { KeyOperation } from './choice.ts';
 import type { Journal } from './journal.ts';
 import type { Condition, Delete, Get, Part, Put, RangeGet } from './parts.ts';

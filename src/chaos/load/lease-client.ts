@@ -1,7 +1,7 @@
 /** Uses leases like programs that register themselves: grants and renews them, and revokes or forgets them. */
 import { ok } from '../../base/result.ts';
-import { renewOnce } from '../../client/lease-renewal.ts';
-import { rpcErrors } from '../../grpc/status.ts';
+import { renewOnce } from '../../etcd/client/lease-renewal.ts';
+import { rpcErrors } from '../../etcd/grpc/status.ts';
 import type { LeaseOperation } from './choice.ts';
 import type { KeyClient } from './key-client.ts';
 import type { Pause } from './pause.ts';

@@ -1,9 +1,9 @@
 /** Runs the clients of a load: starts operations when they are due, and does the last reads. */
 import type { Timer } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
-import { errorText } from '../../client/call-failure.ts';
-import { environmentUser } from '../../client/environment-user.ts';
-import { EtcdClient } from '../../client/etcd-client.ts';
+import { errorText } from '../../etcd/client/call-failure.ts';
+import { environmentUser } from '../../etcd/client/environment-user.ts';
+import { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import type { LoadSpec, LoadTarget } from './api.ts';
 import type { Operation, OperationKind } from './choice.ts';
 import { Choice } from './choice.ts';

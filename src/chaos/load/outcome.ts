@@ -1,6 +1,6 @@
 /** Decides whether a failed request may still have been carried out. */
-import type { CallFailure } from '../../client/call-failure.ts';
-import { rpcErrors, statusCode } from '../../grpc/status.ts';
+import type { CallFailure } from '../../etcd/client/call-failure.ts';
+import { rpcErrors, statusCode } from '../../etcd/grpc/status.ts';
 
 export type OperationOutcome = 'ok' | 'failed' | 'unknown';
 

@@ -1,7 +1,11 @@
 /** Requests to the keys as a history describes them (docs/chaos-history.md), in the form of etcd's API, and the answers back. */
-import { compareResult, compareTarget } from '../../proto/etcdserverpb-kv.ts';
-import type { RequestOpMessage, ResponseOpMessage, TxnRequestMessage } from '../../proto/etcdserverpb-kv-tables.ts';
-import { deleteRangeRequest, putRequest, rangeRequest } from '../../proto/etcdserverpb-kv-tables.ts';
+import { compareResult, compareTarget } from '../../etcd/proto/etcdserverpb-kv.ts';
+import type {
+  RequestOpMessage,
+  ResponseOpMessage,
+  TxnRequestMessage,
+} from '../../etcd/proto/etcdserverpb-kv-tables.ts';
+import { deleteRangeRequest, putRequest, rangeRequest } from '../../etcd/proto/etcdserverpb-kv-tables.ts';
 import type { RequestRange } from './keys.ts';
 import type { Values } from './values.ts';
 

@@ -3,10 +3,10 @@
  * one ended. Others go back, and have to catch up while the cluster works.
  */
 import type { Random, Timer } from '../../base/ports.ts';
-import type { EtcdClient } from '../../client/etcd-client.ts';
-import type { WatchUpdate } from '../../client/watch.ts';
-import { Watch } from '../../client/watch.ts';
-import { eventType } from '../../proto/mvccpb.ts';
+import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
+import type { WatchUpdate } from '../../etcd/client/watch.ts';
+import { Watch } from '../../etcd/client/watch.ts';
+import { eventType } from '../../etcd/proto/mvccpb.ts';
 import type { Journal } from './journal.ts';
 import { allKeys, keyPage } from './keys.ts';
 import { rangeMessage } from './parts.ts';

@@ -1,5 +1,5 @@
 /** Finds out whether members answer correctly when a watch asks for its progress. */
-import type { EtcdClient } from '../../client/etcd-client.ts';
+import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 
 const patienceMs = 2_000;
 

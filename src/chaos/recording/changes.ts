@@ -1,5 +1,5 @@
 /** Turns observations and Raft messages into the records of a recording. Pure. */
-import type { AdminMessage } from '../../base/admin-protocol.ts';
+import type { AdminMessage } from '../../etcd/admin-protocol.ts';
 import type { MemberFacts, Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
 import type { MemberRecord, MessageRecord, ProcessRecord, RecordingRecord } from './format.ts';
 

@@ -6,8 +6,8 @@
  * not know, so both can be added. Pure.
  */
 import * as z from 'zod';
+import { parseFault } from '../../faults/parse.ts';
 import type { FaultFacts, FaultLink, RunEvent } from '../../supervisor/observe/model.ts';
-import { parseFault } from '../faults/parse.ts';
 
 export const recordingVersion = 1;
 

@@ -1,9 +1,10 @@
 /** Reads recordings, whole or as far as they go. */
-import { errnoText } from '../../base/go-errno.ts';
+
+import { readLines } from '../../base/files/lines.ts';
+import { errnoText } from '../../base/go/errno.ts';
 import type { Result } from '../../base/result.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { readLines } from '../../files/lines.ts';
 import type { RecordingHeading, RecordingRecord } from './format.ts';
 import { headingSchema, recordingVersion, recordSchema } from './format.ts';
 

@@ -1,7 +1,8 @@
 /** Records what a supervisor sees of a run, while the run goes on. */
-import type { AdminMessage } from '../../base/admin-protocol.ts';
+
 import type { Result } from '../../base/result.ts';
 import { err, ok } from '../../base/result.ts';
+import type { AdminMessage } from '../../etcd/admin-protocol.ts';
 import type { Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import type { Observer } from '../../supervisor/observe/observer.ts';
 import { changesBetween, messageRecord, roundedMs } from './changes.ts';

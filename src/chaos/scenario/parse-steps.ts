@@ -1,8 +1,9 @@
 /** Turns the steps of a scenario from what the schema accepts into what the schedule needs, and finds what the schema cannot. */
+
+import type { Complaint } from '../../base/files/checked-yaml.ts';
+import type { YamlPath } from '../../base/files/yaml.ts';
 import { shellWords } from '../../base/shell-word.ts';
-import type { Complaint } from '../../files/checked-yaml.ts';
-import type { YamlPath } from '../../files/yaml.ts';
-import { parseFault, takesTime } from '../faults/parse.ts';
+import { parseFault, takesTime } from '../../faults/parse.ts';
 import type { Action, Milestone, Step, StepExpectations, TimeSpan } from './scenario.ts';
 import { milestones } from './scenario.ts';
 import type { RawStep } from './schema.ts';

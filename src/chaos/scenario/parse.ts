@@ -1,12 +1,12 @@
 /** Reads a scenario from YAML, collecting every problem with its line and column. */
 import { toJSONSchema } from 'zod';
+import type { Complaint } from '../../base/files/checked-yaml.ts';
+import { readYaml } from '../../base/files/checked-yaml.ts';
+import type { Problem } from '../../base/files/problem.ts';
+import type { YamlPath } from '../../base/files/yaml.ts';
 import type { Result } from '../../base/result.ts';
 import { err, ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import type { Complaint } from '../../files/checked-yaml.ts';
-import { readYaml } from '../../files/checked-yaml.ts';
-import type { Problem } from '../../files/problem.ts';
-import type { YamlPath } from '../../files/yaml.ts';
 import type { LoadPlan } from '../load/api.ts';
 import { loadPlan, usualLoad } from '../load/plan.ts';
 import { parseSteps, stepExpectationsOf } from './parse-steps.ts';

@@ -1,7 +1,8 @@
 /** Writes a scenario from what has happened in a run, so that it can be repeated. Pure. */
+
+import { takesTime } from '../../faults/parse.ts';
+import { formatMs } from '../../faults/words.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
-import { takesTime } from '../faults/parse.ts';
-import { formatMs } from '../faults/words.ts';
 
 /** Times are rounded to this, because people do not mean them more exactly. */
 const roundMs = 100;

@@ -6,7 +6,7 @@ import { unreachable } from '../../base/assert.ts';
 import type { Random } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { formatMs } from '../faults/words.ts';
+import { formatMs } from '../../faults/words.ts';
 import type { Milestone, Scenario, Step, StepExpectations, TimeSpan } from './scenario.ts';
 
 export interface PlannedStep {

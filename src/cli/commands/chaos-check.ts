@@ -4,7 +4,7 @@ import type { Finding } from '../../chaos/check/check.ts';
 import { checkHistory } from '../../chaos/check/check.ts';
 import type { History } from '../../chaos/check/history.ts';
 import { timeAxis } from '../../chaos/check/time-axis.ts';
-import { readHistory } from '../../chaos-run/judge.ts';
+import { readHistory } from '../../chaos/runner/judge.ts';
 import { sayAll } from '../../run/say.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';

@@ -1,7 +1,7 @@
 /** `clusterctl chaos init` writes a scenario to begin with, and the schema by which editors help with it. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { errnoCode, errnoText } from '../../base/go-errno.ts';
+import { errnoCode, errnoText } from '../../base/go/errno.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { scenarioJsonSchema } from '../../chaos/scenario/parse.ts';
 import { programsFolder } from '../../run/programs.ts';

@@ -1,12 +1,12 @@
 /** `clusterctl chaos lint` prints the mistakes in scenarios. */
 
-import { errnoText } from '../../base/go-errno.ts';
+import { formatProblem } from '../../base/files/problem.ts';
+import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
+import { errnoText } from '../../base/go/errno.ts';
 import type { Result } from '../../base/result.ts';
 import { err, ok } from '../../base/result.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import type { Scenario } from '../../chaos/scenario/scenario.ts';
-import { formatProblem } from '../../files/problem.ts';
-import { readTextFile, yamlBytesMax } from '../../files/text-file.ts';
 import { sayAll } from '../../run/say.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';

@@ -1,6 +1,6 @@
 /** `clusterctl chaos record` writes down what is done to a running cluster, as a scenario that does it again. */
 import { writeFileSync } from 'node:fs';
-import { errnoText } from '../../base/go-errno.ts';
+import { errnoText } from '../../base/go/errno.ts';
 import { leftOut, recordedScenario } from '../../chaos/scenario/record.ts';
 import { followSupervisor } from '../../supervisor/control/client.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';

@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { errnoText } from '../../base/go-errno.ts';
+import { errnoText } from '../../base/go/errno.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { clearFolder, folderName } from '../../chaos/evidence/folder.ts';
 import { junitXml } from '../../chaos/evidence/junit.ts';

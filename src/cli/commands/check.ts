@@ -1,5 +1,5 @@
 /** `clusterctl check` reports what is wrong with the Procfile and `clusterctl.yaml`, or prints the entries. */
-import { keyProblems } from '../../dashboard/input/keymap.ts';
+
 import { readyCheckOf } from '../../run/process-ready.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { readConfig } from '../../run/read-config.ts';
@@ -8,6 +8,7 @@ import { readProcfile } from '../../run/read-procfile.ts';
 import { sayAll } from '../../run/say.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { planProcesses } from '../../supervisor/plan.ts';
+import { keyProblems } from '../../ui/input/keymap.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { runOptions } from '../run-options.ts';

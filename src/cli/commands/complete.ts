@@ -1,7 +1,7 @@
 /** `clusterctl __complete -- WORD… CURRENT` is what the scripts of `clusterctl completion` call each time somebody presses Tab. */
 import { statSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { readTextFile } from '../../files/text-file.ts';
+import { readTextFile } from '../../base/files/text-file.ts';
 import type { RunStatus } from '../../supervisor/control/protocol.ts';
 import { parseProcfile } from '../../supervisor/procfile/parse.ts';
 import { answer } from '../completion/answer.ts';

@@ -2,7 +2,7 @@
  * `clusterctl env` prints what the env files add to the environment of the processes. With `--explain` it says why, and also what settings
  * files do to flags.
  */
-import { keyProblems } from '../../dashboard/input/keymap.ts';
+
 import type { RunOptions } from '../../run/options.ts';
 import { basePortIn, planAll } from '../../run/planned-specs.ts';
 import { processSettings } from '../../run/process-settings.ts';
@@ -10,6 +10,7 @@ import { configFile, readConfig } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import type { Variable } from '../../supervisor/env-file/merge.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
+import { keyProblems } from '../../ui/input/keymap.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import type { ExplainedSetting } from '../read-settings.ts';

@@ -1,5 +1,5 @@
 /** `clusterctl fault VERB …` breaks the processes of a running supervisor, and heals them. */
-import { parseFault } from '../../chaos/faults/parse.ts';
+import { parseFault } from '../../faults/parse.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';

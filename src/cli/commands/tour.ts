@@ -1,9 +1,9 @@
 /** `clusterctl tour` teaches etcd in the dashboard, on a cluster of its own that is gone afterwards. */
 import type { Result } from '../../base/result.ts';
 import { err, ok } from '../../base/result.ts';
-import { languageOf } from '../../dashboard/tour/languages.ts';
 import { apartRun } from '../../run/apart.ts';
 import { defaultOptions } from '../../run/options.ts';
+import { languageOf } from '../../ui/tour/languages.ts';
 import { complain } from '../complain.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
 import { exitCode } from '../exit-codes.ts';

@@ -1,8 +1,8 @@
 /** Finds out what comes next in the words of a fault, which have flags of their own. Pure. */
-import { cutModes } from '../../base/admin-protocol.ts';
-import { type FaultVerb, faultVerbs } from '../../chaos/faults/command.ts';
-import { diskErrors } from '../../chaos/faults/limits.ts';
-import { faultFlags } from '../../chaos/faults/parse.ts';
+import { cutModes } from '../../etcd/admin-protocol.ts';
+import { type FaultVerb, faultVerbs } from '../../faults/command.ts';
+import { diskErrors } from '../../faults/limits.ts';
+import { faultFlags } from '../../faults/parse.ts';
 import type { Kind } from '../catalogue.ts';
 import type { Wanted } from './wanted.ts';
 

@@ -8,7 +8,7 @@ import {
   type AdminRequest,
   type AdminStatus,
   adminLineBytesMax,
-} from '../../base/admin-protocol.ts';
+} from '../../etcd/admin-protocol.ts';
 import { parseAdminRequest } from './request.ts';
 
 /** Further connections are refused. */

@@ -4,16 +4,16 @@
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { unreachable } from '../../base/assert.ts';
+import type { Clock, Disk, Random } from '../../base/ports.ts';
+import { ok, type Result } from '../../base/result.ts';
 import {
   type AdminAnswer,
   type AdminDiskRule,
   type AdminRequest,
   type AdminStatus,
   adminOrdersSuffix,
-} from '../../base/admin-protocol.ts';
-import { unreachable } from '../../base/assert.ts';
-import type { Clock, Disk, Random } from '../../base/ports.ts';
-import { ok, type Result } from '../../base/result.ts';
+} from '../../etcd/admin-protocol.ts';
 import { formatId, parseId } from '../cluster/ids.ts';
 import type { Logger } from '../log/logger.ts';
 import type { LocalMember } from '../member/member.ts';

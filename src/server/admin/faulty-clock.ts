@@ -2,9 +2,10 @@
  * A clock that can be made to jump and to run too fast or too slow. The time of day jumps, as when an operator or NTP sets it. The
  * monotonic time never jumps. But it can run at a wrong rate, together with the time of day and all timers, as with a bad crystal.
  */
-import type { AdminClockRule } from '../../base/admin-protocol.ts';
+
 import type { Clock, Timer } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { AdminClockRule } from '../../etcd/admin-protocol.ts';
 
 /** The farthest jump: ten years. */
 const jumpMaxMs = 10 * 365 * 24 * 3_600_000;

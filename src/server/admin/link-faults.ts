@@ -2,10 +2,11 @@
  * Applies link rules: it decides about each Raft message by the rules, and counts messages per link. It depends only on a source of
  * randomness, so that tests can drive it.
  */
-import { type AdminLink, type AdminLinkRule, type CutMode, cutModes } from '../../base/admin-protocol.ts';
+
 import type { Random } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { type Message, type MessageType, messageType, newMessage } from '../../proto/raftpb.ts';
+import { type AdminLink, type AdminLinkRule, type CutMode, cutModes } from '../../etcd/admin-protocol.ts';
+import { type Message, type MessageType, messageType, newMessage } from '../../etcd/proto/raftpb.ts';
 import { parseId } from '../cluster/ids.ts';
 import type { FaultVerdict, PeerFaults } from '../peer/faults.ts';
 import type { Direction } from '../peer/held-messages.ts';

@@ -2,8 +2,8 @@
  * Reports Raft messages over the admin socket, so that people can follow an election message by message. A member under load exchanges
  * thousands of messages a second, so only those are reported that decide who leads, and the first ones of each new leader.
  */
-import type { AdminMessage, AdminPush } from '../../base/admin-protocol.ts';
-import { type Message, type MessageType, messageType } from '../../proto/raftpb.ts';
+import type { AdminMessage, AdminPush } from '../../etcd/admin-protocol.ts';
+import { type Message, type MessageType, messageType } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { FaultVerdict } from '../peer/faults.ts';
 import { messageTypeName } from '../peer/peer.ts';

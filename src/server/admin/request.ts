@@ -1,4 +1,6 @@
 /** Parses the requests of the admin socket, and the file of orders beside it. Every error is a sentence for the sender. */
+
+import { err, ok, type Result } from '../../base/result.ts';
 import {
   type AdminClockRule,
   type AdminDiskRule,
@@ -6,8 +8,7 @@ import {
   type AdminOrders,
   type AdminRequest,
   cutModes,
-} from '../../base/admin-protocol.ts';
-import { err, ok, type Result } from '../../base/result.ts';
+} from '../../etcd/admin-protocol.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

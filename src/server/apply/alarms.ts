@@ -1,5 +1,5 @@
 /** The alarms of the cluster. Only applied entries raise and disarm them, so every member knows the same ones. */
-import { alarmAction } from '../../proto/etcdserverpb-maintenance.ts';
+import { alarmAction } from '../../etcd/proto/etcdserverpb-maintenance.ts';
 import type { Backend } from '../storage/backend/backend.ts';
 import { deleteAlarm, putAlarm, readAlarms } from '../storage/schema/alarms.ts';
 import type { AlarmEntry } from './response.ts';

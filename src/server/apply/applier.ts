@@ -8,14 +8,19 @@
 import { invariant, unreachable } from '../../base/assert.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
-import { type RpcError, rpcErrors } from '../../grpc/status.ts';
-import { ProtoError, Reader } from '../../proto/codec.ts';
-import { alarmType } from '../../proto/etcdserverpb-maintenance.ts';
-import type { V2Request } from '../../proto/etcdserverpb-v2.ts';
-import { v2Request } from '../../proto/etcdserverpb-v2.ts';
-import { type AuthInfo, decodeInternalRequest, type InternalBody, requestIdOf } from '../../proto/raft-internal.ts';
-import { type ConfChange, type Entry, entryType } from '../../proto/raftpb.ts';
-import { confChange } from '../../proto/raftpb-tables.ts';
+import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
+import { ProtoError, Reader } from '../../etcd/proto/codec.ts';
+import { alarmType } from '../../etcd/proto/etcdserverpb-maintenance.ts';
+import type { V2Request } from '../../etcd/proto/etcdserverpb-v2.ts';
+import { v2Request } from '../../etcd/proto/etcdserverpb-v2.ts';
+import {
+  type AuthInfo,
+  decodeInternalRequest,
+  type InternalBody,
+  requestIdOf,
+} from '../../etcd/proto/raft-internal.ts';
+import { type ConfChange, type Entry, entryType } from '../../etcd/proto/raftpb.ts';
+import { confChange } from '../../etcd/proto/raftpb-tables.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { refuseDeleteRange, refuseLease, refusePut, refuseTxn } from '../auth/check-request.ts';
 import { nobody } from '../auth/permissions.ts';

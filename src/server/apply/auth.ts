@@ -1,7 +1,7 @@
 /** Applies the requests of the Auth service (etcd server/etcdserver/apply), after checking once more that their users may make them. */
 import { err, ok, type Result } from '../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../grpc/status.ts';
-import type { AuthInfo, InternalBody } from '../../proto/raft-internal.ts';
+import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
+import type { AuthInfo, InternalBody } from '../../etcd/proto/raft-internal.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { Login } from '../auth/token-provider.ts';
 import type { ApplyResponse, AuthAnswer } from './response.ts';

@@ -5,15 +5,15 @@
 
 import { sortInSteps } from '../../base/sort.ts';
 import { finish, type Work } from '../../base/work.ts';
-import { type RpcError, rpcErrors } from '../../grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
 import type {
   DeleteRangeRequest,
   PutRequest,
   RangeRequest,
   RequestOp,
   TxnRequest,
-} from '../../proto/etcdserverpb-kv.ts';
-import { sortOrder, sortTarget } from '../../proto/etcdserverpb-kv.ts';
+} from '../../etcd/proto/etcdserverpb-kv.ts';
+import { sortOrder, sortTarget } from '../../etcd/proto/etcdserverpb-kv.ts';
 import { KeyCover, keyString } from './key-cover.ts';
 
 const sortOrders: readonly number[] = Object.values(sortOrder);

@@ -1,5 +1,5 @@
 /** The membership, changed by committed entries and stored in the member's database. */
-import type { ConfChange } from '../../proto/raftpb.ts';
+import type { ConfChange } from '../../etcd/proto/raftpb.ts';
 import { formatId, parseId } from '../cluster/ids.ts';
 import type { LoggedMembers } from '../cluster/logged-members.ts';
 import { type MemberRecord, memberJson, parseDowngrade, parseMember } from '../cluster/member.ts';

@@ -6,8 +6,8 @@ import {
   compareResult,
   compareTarget,
   type TxnRequest,
-} from '../../proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, type KeyValue } from '../../proto/mvccpb.ts';
+} from '../../etcd/proto/etcdserverpb-kv.ts';
+import { decodeKeyValue, type KeyValue } from '../../etcd/proto/mvccpb.ts';
 import { compareKeys } from '../mvcc/key-range.ts';
 import type { RangeOptions } from '../mvcc/store-types.ts';
 import { ReadingPace } from './long-range.ts';

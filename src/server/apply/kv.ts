@@ -5,7 +5,7 @@
 import { invariant } from '../../base/assert.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
-import { type RpcError, rpcErrors } from '../../grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
 import {
   type CompactionRequest,
   type CompactionResponse,
@@ -20,9 +20,9 @@ import {
   revisionHeader,
   type TxnRequest,
   type TxnResponse,
-} from '../../proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, type EncodedKeyValue } from '../../proto/mvccpb.ts';
-import { keyValueTag } from '../../proto/packed-field.ts';
+} from '../../etcd/proto/etcdserverpb-kv.ts';
+import { decodeKeyValue, type EncodedKeyValue } from '../../etcd/proto/mvccpb.ts';
+import { keyValueTag } from '../../etcd/proto/packed-field.ts';
 import { isOpenEnd } from '../mvcc/key-range.ts';
 import type { KvStore } from '../mvcc/store.ts';
 import type { ReadMoment } from '../mvcc/store-types.ts';

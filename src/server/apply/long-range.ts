@@ -3,16 +3,16 @@
 import { ok, type Result } from '../../base/result.ts';
 import { sortInSteps } from '../../base/sort.ts';
 import type { Work } from '../../base/work.ts';
-import type { RpcError } from '../../grpc/status.ts';
+import type { RpcError } from '../../etcd/grpc/status.ts';
 import {
   type RangeRequest,
   type RangeResponse,
   revisionHeader,
   sortOrder,
   sortTarget,
-} from '../../proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, type EncodedKeyValue, type KeyValue, withoutValue } from '../../proto/mvccpb.ts';
-import { type KeyValueTag, keyValueTag, PackedField } from '../../proto/packed-field.ts';
+} from '../../etcd/proto/etcdserverpb-kv.ts';
+import { decodeKeyValue, type EncodedKeyValue, type KeyValue, withoutValue } from '../../etcd/proto/mvccpb.ts';
+import { type KeyValueTag, keyValueTag, PackedField } from '../../etcd/proto/packed-field.ts';
 import type { Scan } from '../mvcc/scan.ts';
 import { hasFilter, passesFilter, type RangeSource, revisionErrors, toOptions } from './range.ts';
 

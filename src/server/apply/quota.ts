@@ -1,5 +1,5 @@
 /** The size limit of the database (--quota-backend-bytes), and etcd's estimates of what a request adds to it (server/storage/quota.go). */
-import type { PutRequest, RequestOp, TxnRequest } from '../../proto/etcdserverpb-kv.ts';
+import type { PutRequest, RequestOp, TxnRequest } from '../../etcd/proto/etcdserverpb-kv.ts';
 
 /** The default limit in bytes: 2 GiB. */
 export const defaultQuotaBytes = 2 * 1024 * 1024 * 1024;

@@ -1,14 +1,14 @@
 /** The Range request: reading, filtering, sorting and limiting (etcd server/etcdserver/txn/txn.go, executeRange). */
 import { ok, type Result } from '../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
 import {
   type RangeRequest,
   type RangeResponse,
   revisionHeader,
   sortOrder,
   sortTarget,
-} from '../../proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, type EncodedKeyValue, type KeyValue, withoutValue } from '../../proto/mvccpb.ts';
+} from '../../etcd/proto/etcdserverpb-kv.ts';
+import { decodeKeyValue, type EncodedKeyValue, type KeyValue, withoutValue } from '../../etcd/proto/mvccpb.ts';
 import { compareKeys } from '../mvcc/key-range.ts';
 import type { Scan } from '../mvcc/scan.ts';
 import type { RangeOptions, RangeResult, RevisionError } from '../mvcc/store-types.ts';

@@ -1,12 +1,12 @@
 /** The results of applied entries, for the clients that requested them. */
-import type { Permission } from '../../proto/authpb.ts';
+import type { Permission } from '../../etcd/proto/authpb.ts';
 import type {
   CompactionResponse,
   DeleteRangeResponse,
   PutResponse,
   RangeResponse,
   TxnResponse,
-} from '../../proto/etcdserverpb-kv.ts';
+} from '../../etcd/proto/etcdserverpb-kv.ts';
 import type { Login } from '../auth/token-provider.ts';
 
 /** An alarm that was raised by or for a member. `alarm` is etcdserverpb.AlarmType (1 NOSPACE, 2 CORRUPT). */

@@ -4,15 +4,15 @@
  * user was recognised, and is refused if there is a later one by the time it is applied.
  */
 
-import { type RpcError, rpcErrors } from '../../grpc/status.ts';
-import type { Permission, Role, User } from '../../proto/authpb.ts';
+import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
+import type { Permission, Role, User } from '../../etcd/proto/authpb.ts';
 import type {
   AuthRoleGrantPermissionRequest,
   AuthRoleRevokePermissionRequest,
   AuthUserAddRequest,
   AuthUserChangePasswordRequest,
-} from '../../proto/etcdserverpb-auth.ts';
-import type { AuthInfo } from '../../proto/raft-internal.ts';
+} from '../../etcd/proto/etcdserverpb-auth.ts';
+import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';
 import type { Backend } from '../storage/backend/backend.ts';
 import {
   deleteRole,

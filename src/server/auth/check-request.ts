@@ -3,9 +3,9 @@
  * would need on its own, as in etcd from 3.6.11 on.
  */
 
-import type { RpcError } from '../../grpc/status.ts';
-import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../proto/etcdserverpb-kv.ts';
-import type { AuthInfo } from '../../proto/raft-internal.ts';
+import type { RpcError } from '../../etcd/grpc/status.ts';
+import type { DeleteRangeRequest, PutRequest, RequestOp, TxnRequest } from '../../etcd/proto/etcdserverpb-kv.ts';
+import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';
 import type { Permissions } from './permissions.ts';
 
 /** The keys that are attached to leases. */

@@ -1,5 +1,5 @@
 /** The names of users and roles are keys in the database. */
-import { type RpcError, statusCode } from '../../grpc/status.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 
 /** bbolt takes no longer keys. */
 const nameBytesMax = 32_768;

@@ -5,9 +5,9 @@
  * Hot path while it is on: what a user may do is computed once after each change of users and roles.
  */
 
-import { type RpcError, rpcErrors } from '../../grpc/status.ts';
-import type { Permission, User } from '../../proto/authpb.ts';
-import type { AuthInfo } from '../../proto/raft-internal.ts';
+import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
+import type { Permission, User } from '../../etcd/proto/authpb.ts';
+import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';
 import { KeyRanges } from './key-ranges.ts';
 
 /** The user with this name cannot be deleted while authentication is on. The role with this name permits everything. */

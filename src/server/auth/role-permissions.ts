@@ -1,5 +1,5 @@
 /** The permissions of a role, in the order in which etcd stores them: by their keys. */
-import type { Permission } from '../../proto/authpb.ts';
+import type { Permission } from '../../etcd/proto/authpb.ts';
 import { compareKeys, isOpenEnd } from '../mvcc/key-range.ts';
 import type { ApiRange } from './key-ranges.ts';
 

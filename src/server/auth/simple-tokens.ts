@@ -4,7 +4,7 @@
  */
 import type { Clock, Random } from '../../base/ports.ts';
 import { ok, type Result } from '../../base/result.ts';
-import type { AuthInfo } from '../../proto/raft-internal.ts';
+import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';
 import type { Login, TokenProvider } from './token-provider.ts';
 
 const letters = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';

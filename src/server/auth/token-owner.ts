@@ -1,7 +1,7 @@
 /** Finds out whom a token stands for. Every token that a member gets, from a client or through another member, passes here. */
 import { err, ok, type Result } from '../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../grpc/status.ts';
-import type { AuthInfo } from '../../proto/raft-internal.ts';
+import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
+import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';
 import type { AuthStore } from './auth-store.ts';
 import { nobody } from './permissions.ts';
 import { bareToken, type TokenProvider } from './token-provider.ts';

@@ -1,7 +1,7 @@
 /** How clients that have logged in prove it: the parts of etcd's TokenProvider. */
 import type { Result } from '../../base/result.ts';
-import type { RpcError } from '../../grpc/status.ts';
-import type { AuthInfo } from '../../proto/raft-internal.ts';
+import type { RpcError } from '../../etcd/grpc/status.ts';
+import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';
 
 const bearer = 'Bearer ';
 

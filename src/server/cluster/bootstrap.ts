@@ -4,9 +4,9 @@
  * server/etcdserver/{bootstrap,cluster_util}.go.
  */
 import { err, ok, type Result } from '../../base/result.ts';
-import { walMetadata } from '../../proto/etcdserverpb-v2.ts';
-import { confChangeType, type Entry, entryType, type HardState } from '../../proto/raftpb.ts';
-import { confChange } from '../../proto/raftpb-tables.ts';
+import { walMetadata } from '../../etcd/proto/etcdserverpb-v2.ts';
+import { confChangeType, type Entry, entryType, type HardState } from '../../etcd/proto/raftpb.ts';
+import { confChange } from '../../etcd/proto/raftpb-tables.ts';
 import { clusterId, compareIds, formatId } from './ids.ts';
 import {
   advertiseMismatch,

@@ -1,5 +1,5 @@
 /** Prints and parses raftpb.ConfState as Go's encoding/json does, for a member's database. [pure] */
-import { type ConfState, emptyConfState } from '../../proto/raftpb.ts';
+import { type ConfState, emptyConfState } from '../../etcd/proto/raftpb.ts';
 import { JsonError, type JsonValue, parseJson } from './json.ts';
 import { type LoggedMembers, loggedMembers } from './logged-members.ts';
 import type { Membership } from './membership.ts';

@@ -1,6 +1,6 @@
 /** Derives the members from --initial-cluster, and reports its errors in etcd's words. [pure] */
 import { invariant } from '../../base/assert.ts';
-import { goQuote } from '../../base/go-quote.ts';
+import { goQuote } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { compareIds, formatId, memberId } from './ids.ts';
 import type { MemberRecord } from './member.ts';

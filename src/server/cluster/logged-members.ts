@@ -1,6 +1,6 @@
 /** Finds the members that a log names. They decide who votes, and the database may list others (`Membership.forgetUnlogged`). [pure] */
-import { type ConfState, confChangeType, type Entry, entryType } from '../../proto/raftpb.ts';
-import { confChange } from '../../proto/raftpb-tables.ts';
+import { type ConfState, confChangeType, type Entry, entryType } from '../../etcd/proto/raftpb.ts';
+import { confChange } from '../../etcd/proto/raftpb-tables.ts';
 
 export type LoggedMembers = ReadonlyMap<bigint, 'voter' | 'learner'>;
 

@@ -6,7 +6,7 @@
  */
 import { invariant, unreachable } from '../../base/assert.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { type ConfChange, confChangeType } from '../../proto/raftpb.ts';
+import { type ConfChange, confChangeType } from '../../etcd/proto/raftpb.ts';
 import { compareIds, formatId } from './ids.ts';
 import type { LoggedMembers } from './logged-members.ts';
 import { isStarted, type MemberRecord, membersJson, parseConfChangeContext, parseMember } from './member.ts';

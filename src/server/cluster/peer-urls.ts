@@ -1,5 +1,5 @@
 /** Parses peer URLs and the value of --initial-cluster, with the errors of etcd's client/pkg/types. [pure] */
-import { goQuote } from '../../base/go-quote.ts';
+import { goQuote } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 
 /** Names and their peer URLs. Each list is in byte order. */

@@ -10,8 +10,8 @@ import {
   type Entry,
   entryType,
   type HardState,
-} from '../../proto/raftpb.ts';
-import { confChange } from '../../proto/raftpb-tables.ts';
+} from '../../etcd/proto/raftpb.ts';
+import { confChange } from '../../etcd/proto/raftpb-tables.ts';
 import { compareIds } from './ids.ts';
 import { type LoggedMembers, loggedMembers } from './logged-members.ts';
 import { memberJson, promotionJson } from './member.ts';

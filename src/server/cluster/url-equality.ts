@@ -1,5 +1,5 @@
 /** Compares two lists of URLs after resolving their host names (etcd pkg/netutil). [pure] */
-import { goQuote } from '../../base/go-quote.ts';
+import { goQuote } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { compareBytes } from './peer-urls.ts';
 

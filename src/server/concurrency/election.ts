@@ -3,9 +3,9 @@
  * proclamation.
  */
 import { err, ok, type Result } from '../../base/result.ts';
-import type { ResponseHeader } from '../../proto/etcdserverpb-kv.ts';
-import { eventType, type KeyValue } from '../../proto/mvccpb.ts';
-import type { CampaignResponse, LeaderKey } from '../../proto/v3electionpb.ts';
+import type { ResponseHeader } from '../../etcd/proto/etcdserverpb-kv.ts';
+import { eventType, type KeyValue } from '../../etcd/proto/mvccpb.ts';
+import type { CampaignResponse, LeaderKey } from '../../etcd/proto/v3electionpb.ts';
 import type { ApiError, EtcdApi } from './etcd-api.ts';
 import { failure, firstOf, leaseOrNew, leave, placesOf, takeTurn, write } from './queue.ts';
 

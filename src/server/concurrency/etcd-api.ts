@@ -2,8 +2,8 @@
  * What locks and elections need of an etcd. The member offers it in process, on behalf of one of its clients, and etcdctl over the network.
  */
 import type { Result } from '../../base/result.ts';
-import type { WatchCreateRequest, WatchResponse } from '../../proto/etcdserverpb-watch.ts';
-import type { MethodPath, RequestOf, ResponseOf } from '../../proto/methods.ts';
+import type { WatchCreateRequest, WatchResponse } from '../../etcd/proto/etcdserverpb-watch.ts';
+import type { MethodPath, RequestOf, ResponseOf } from '../../etcd/proto/methods.ts';
 
 /** A gRPC code and its text. */
 export interface ApiError {

@@ -1,6 +1,6 @@
 /** Locks (etcd client/v3/concurrency/mutex.go). */
 import { ok, type Result } from '../../base/result.ts';
-import type { ResponseHeader } from '../../proto/etcdserverpb-kv.ts';
+import type { ResponseHeader } from '../../etcd/proto/etcdserverpb-kv.ts';
 import type { ApiError, EtcdApi } from './etcd-api.ts';
 import { failure, takeTurn } from './queue.ts';
 

@@ -9,7 +9,7 @@
  * - A request reports the place as won only if it was the last to write to it, or if the place was first from its creation on.
  */
 import { err, ok, type Result } from '../../base/result.ts';
-import { statusCode } from '../../grpc/status.ts';
+import { statusCode } from '../../etcd/grpc/status.ts';
 import {
   compareResult,
   compareTarget,
@@ -20,9 +20,13 @@ import {
   type ResponseHeader,
   sortOrder,
   sortTarget,
-} from '../../proto/etcdserverpb-kv.ts';
-import type { RequestOpMessage, TxnRequestMessage, TxnResponseMessage } from '../../proto/etcdserverpb-kv-tables.ts';
-import { eventType, type KeyValue } from '../../proto/mvccpb.ts';
+} from '../../etcd/proto/etcdserverpb-kv.ts';
+import type {
+  RequestOpMessage,
+  TxnRequestMessage,
+  TxnResponseMessage,
+} from '../../etcd/proto/etcdserverpb-kv-tables.ts';
+import { eventType, type KeyValue } from '../../etcd/proto/mvccpb.ts';
 import type { ApiError, EtcdApi } from './etcd-api.ts';
 
 /** A key in a queue. Its owner may have lost it since. */

@@ -1,6 +1,6 @@
 /** Checks the flags, alone and against each other, before a member starts. The rules, their order and the error texts are etcd's. */
 import type { Duration } from '../../base/duration.ts';
-import { goQuote } from '../../base/go-quote.ts';
+import { goQuote } from '../../base/go/quote.ts';
 import type { Result } from '../../base/result.ts';
 import { err, ok } from '../../base/result.ts';
 import type { LogConfig } from '../log/open.ts';

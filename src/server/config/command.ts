@@ -1,9 +1,9 @@
 /** Turns the command line of `etcd`, its environment and its configuration file into a value that says what to do. */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { errnoText } from '../../base/go-errno.ts';
-import { parseFlags } from '../../base/go-flags.ts';
-import { goQuote } from '../../base/go-quote.ts';
+import { errnoText } from '../../base/go/errno.ts';
+import { parseFlags } from '../../base/go/flags.ts';
+import { goQuote } from '../../base/go/quote.ts';
 import type { LogConfig } from '../log/open.ts';
 import { advertiseUnset, checkFlags, checkLogging, checkStart } from './checks.ts';
 import { parseCompaction } from './compaction.ts';

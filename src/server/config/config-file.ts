@@ -2,7 +2,7 @@
  * Reads the YAML file of --config-file. Its keys are the names of flags, except in the sections for TLS, discovery and sockets. As in
  * etcd, unknown keys are ignored, and so are all flags and environment variables that are set beside the file.
  */
-import { assignFlag, type ParsedFlags } from '../../base/go-flags.ts';
+import { assignFlag, type ParsedFlags } from '../../base/go/flags.ts';
 import type { Result } from '../../base/result.ts';
 import { err, ok } from '../../base/result.ts';
 import type { EtcdFlags } from './environment.ts';
@@ -29,7 +29,7 @@ export interface DurationText {
 
 /** Applies the text of a configuration file on top of the defaults. It is asynchronous because it loads the YAML parser on demand. */
 export async function applyConfigFile(defaults: EtcdFlags, text: string): Promise<FileOutcome> {
-  const { readGoYaml } = await import('../../files/go-yaml.ts');
+  const { readGoYaml } = await import('../../base/files/go-yaml.ts');
   const parsed = readGoYaml(text);
   if (!parsed.ok) return { type: 'invalid', error: `error converting YAML to JSON: yaml: ${parsed.error}` };
   if (parsed.value === null) return { type: 'applied', flags: defaults, clientCommonNames: [], durations: [] };

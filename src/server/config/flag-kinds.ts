@@ -1,7 +1,7 @@
 /** The kinds of flags that etcd adds to those of Go: lists, URLs, origins and feature gates. */
-import type { Flag } from '../../base/go-flags.ts';
-import { parseGoUint } from '../../base/go-number.ts';
-import { goQuote } from '../../base/go-quote.ts';
+import type { Flag } from '../../base/go/flags.ts';
+import { parseGoUint } from '../../base/go/number.ts';
+import { goQuote } from '../../base/go/quote.ts';
 import { err, ok } from '../../base/result.ts';
 import type { SetGates } from './feature-gates.ts';
 import { parseGates } from './feature-gates.ts';

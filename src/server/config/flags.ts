@@ -11,7 +11,7 @@ import {
   intFlag,
   stringFlag,
   uintFlag,
-} from '../../base/go-flags.ts';
+} from '../../base/go/flags.ts';
 import {
   corsFlag,
   featureGatesFlag,

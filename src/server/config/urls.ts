@@ -3,7 +3,7 @@
  * or unixs), "host:port" and no path. The error texts are exactly those of Go and etcd.
  */
 import { isIP } from 'node:net';
-import { goQuote } from '../../base/go-quote.ts';
+import { goQuote } from '../../base/go/quote.ts';
 import type { Result } from '../../base/result.ts';
 import { err, ok } from '../../base/result.ts';
 

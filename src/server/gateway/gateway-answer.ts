@@ -1,7 +1,7 @@
 /** What the JSON gateway answers apart from messages: headers, and errors with the HTTP status that goes with their gRPC code. */
 
-import { type RpcError, type StatusCode, statusCode } from '../../grpc/status.ts';
-import { quoteForHtml } from '../../proto/json-printer.ts';
+import { type RpcError, type StatusCode, statusCode } from '../../etcd/grpc/status.ts';
+import { quoteForHtml } from '../../etcd/proto/json-printer.ts';
 import type { HttpAnswer } from './answer.ts';
 
 const httpStatuses: Readonly<Record<StatusCode, number>> = {

@@ -1,6 +1,6 @@
 /** A request to the gateway on its way to a handler, and the ways in which it ends without the handler's answer. */
-import { type RpcError, statusCode } from '../../grpc/status.ts';
-import type { AnyMessageCodec } from '../../proto/table.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
+import type { AnyMessageCodec } from '../../etcd/proto/table.ts';
 import type { Deadline } from '../grpc/deadline.ts';
 import type { LocalHead } from '../grpc/local-call.ts';
 import type { MethodCounters } from '../grpc/method-table.ts';

@@ -3,8 +3,8 @@
  * that also answer gRPC clients, so a service needs nothing but its routes here.
  */
 
-import { type RpcError, statusCode } from '../../grpc/status.ts';
-import { methods } from '../../proto/methods.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
+import { methods } from '../../etcd/proto/methods.ts';
 import type { GrpcServer } from '../grpc/server.ts';
 import { callHead } from './call-head.ts';
 import { type Exchange, type Headers, respond } from './exchange.ts';

@@ -2,9 +2,9 @@
  * Answers /health, /livez and /readyz (etcd server/etcdserver/api/etcdhttp/health.go). The checks need no time-out of their own: a
  * linearizable read fails by itself if no quorum confirms it in time.
  */
-import { rpcErrors } from '../../grpc/status.ts';
-import { alarmMember, alarmType } from '../../proto/etcdserverpb-maintenance.ts';
-import { printText } from '../../proto/text.ts';
+import { rpcErrors } from '../../etcd/grpc/status.ts';
+import { alarmMember, alarmType } from '../../etcd/proto/etcdserverpb-maintenance.ts';
+import { printText } from '../../etcd/proto/text.ts';
 import type { MemberApi } from '../member/api.ts';
 import { errorAnswer, type HttpAnswer, type HttpQuestion, onlyGet, textAnswer } from './answer.ts';
 

@@ -2,7 +2,7 @@
  * The body of a response, which is printed piece by piece, and only as fast as the client reads it. All long responses share a few
  * milliseconds in each turn of the event loop, however many there are.
  */
-import type { JsonPrinter } from '../../proto/json-printer.ts';
+import type { JsonPrinter } from '../../etcd/proto/json-printer.ts';
 import { queuedBytesMax } from '../grpc/stream-call.ts';
 import type { Exchange } from './exchange.ts';
 

@@ -3,10 +3,10 @@
  * share of each turn of the event loop.
  */
 import type { Work } from '../../base/work.ts';
-import { type RpcError, statusCode } from '../../grpc/status.ts';
-import { readJson } from '../../proto/json.ts';
-import { JsonValues } from '../../proto/json-values.ts';
-import type { AnyMessageCodec } from '../../proto/table.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
+import { readJson } from '../../etcd/proto/json.ts';
+import { JsonValues } from '../../etcd/proto/json-values.ts';
+import type { AnyMessageCodec } from '../../etcd/proto/table.ts';
 import { heldBytesMax } from '../grpc/call.ts';
 import type { GrpcServer } from '../grpc/server.ts';
 import type { Exchange } from './exchange.ts';

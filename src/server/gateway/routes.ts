@@ -1,5 +1,5 @@
 /** The paths of the JSON gateway, and the method that each one calls (etcd api/etcdserverpb/rpc.proto, google.api.http). */
-import type { MethodPath } from '../../proto/methods.ts';
+import type { MethodPath } from '../../etcd/proto/methods.ts';
 
 export const routes: Readonly<Record<string, MethodPath>> = {
   '/v3/kv/range': '/etcdserverpb.KV/Range',

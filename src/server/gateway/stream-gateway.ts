@@ -1,7 +1,7 @@
 /** A request to the gateway that becomes a call with a stream of responses. Each response is a line of the body. */
 
-import { type RpcError, statusCode } from '../../grpc/status.ts';
-import { JsonPrinter, quoteForHtml } from '../../proto/json-printer.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
+import { JsonPrinter, quoteForHtml } from '../../etcd/proto/json-printer.ts';
 import { type LocalPeer, LocalStreamCall } from '../grpc/local-call.ts';
 import type { StreamHandler } from '../grpc/stream-call.ts';
 import type { Headers } from './exchange.ts';

@@ -1,7 +1,7 @@
 /** A request to the gateway that becomes a call with one response. */
 import type { Result } from '../../base/result.ts';
-import { type RpcError, statusCode } from '../../grpc/status.ts';
-import { JsonPrinter } from '../../proto/json-printer.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
+import { JsonPrinter } from '../../etcd/proto/json-printer.ts';
 import type { Deadline } from '../grpc/deadline.ts';
 import { LocalUnaryCall } from '../grpc/local-call.ts';
 import type { UnaryHandler } from '../grpc/unary-call.ts';

@@ -4,8 +4,8 @@
  * Hot path: there is one object per request. Whatever is rarely needed is in fields that usually stay null.
  */
 import { type Caller, type CancelListener, joinListeners } from '../../base/caller.ts';
-import { MessageAssembler, prefixBytes, writePrefix } from '../../grpc/framing.ts';
-import { type RpcError, rpcErrors, statusCode } from '../../grpc/status.ts';
+import { MessageAssembler, prefixBytes, writePrefix } from '../../etcd/grpc/framing.ts';
+import { type RpcError, rpcErrors, statusCode } from '../../etcd/grpc/status.ts';
 import { frameFlag, frameHeaderBytes, frameType } from '../http2/frame.ts';
 import { ServerStream, type StreamConnection } from '../http2/stream.ts';
 import { decodeMessage } from './compression.ts';

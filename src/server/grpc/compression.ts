@@ -1,8 +1,8 @@
 /** Decompresses request messages. Node's zlib is loaded for the first compressed message, because clients rarely compress. */
 
-import { goQuoteOctets } from '../../base/go-quote.ts';
+import { goQuoteOctets } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { type RpcError, statusCode } from '../../grpc/status.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 
 /** Returns whether messages with an encoding can be read. `encoding` is the header `grpc-encoding`, or '' without one. */
 export function isKnownEncoding(encoding: string): boolean {

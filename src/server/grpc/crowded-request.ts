@@ -1,8 +1,8 @@
 /** Refuses requests with so many elements that every member would stand still while it decodes them. etcd has threads for that. */
-import { type RpcError, rpcErrors } from '../../grpc/status.ts';
-import { hasMoreElements } from '../../proto/element-count.ts';
-import { methods } from '../../proto/methods.ts';
-import type { AnyMessageCodec } from '../../proto/table.ts';
+import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
+import { hasMoreElements } from '../../etcd/proto/element-count.ts';
+import { methods } from '../../etcd/proto/methods.ts';
+import type { AnyMessageCodec } from '../../etcd/proto/table.ts';
 
 /** The limit for the default of --max-txn-ops. So many elements take some 20 ms. */
 export const defaultElementsMax = 32_768;

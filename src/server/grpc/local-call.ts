@@ -4,7 +4,7 @@
  */
 import { type Caller, type CancelListener, joinListeners } from '../../base/caller.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { type RpcError, rpcErrors, statusCode } from '../../grpc/status.ts';
+import { type RpcError, rpcErrors, statusCode } from '../../etcd/grpc/status.ts';
 import type { CallContext, CallServer } from './call.ts';
 import { refuseCrowded } from './crowded-request.ts';
 import type { Deadline, Expiring } from './deadline.ts';

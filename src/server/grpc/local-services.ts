@@ -4,7 +4,7 @@
  */
 import { Inbox } from '../../base/inbox.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { type RpcError, statusCode } from '../../grpc/status.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 import type { CallContext } from './call.ts';
 import { type LocalHead, type LocalPeer, LocalStreamCall, LocalUnaryCall } from './local-call.ts';
 import { GrpcServer, type StreamHandler, type UnaryHandler } from './server.ts';

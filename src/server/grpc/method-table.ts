@@ -1,6 +1,6 @@
 /** The methods of a server with their counters, from which the `grpc_server_*` metrics are derived. */
 import { shortened } from '../../base/shortened.ts';
-import { type RpcError, statusCode } from '../../grpc/status.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 
 /** Times calls from their start to their end. */
 export interface CallTimer {

@@ -1,7 +1,7 @@
 /** The meaning of a request's headers for gRPC. It is derived once per header list, which equal requests share. */
 
-import { goQuoteOctets } from '../../base/go-quote.ts';
-import { type RpcError, statusCode } from '../../grpc/status.ts';
+import { goQuoteOctets } from '../../base/go/quote.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 import type { HeaderList } from '../http2/hpack-decoder.ts';
 import type { HeaderTemplate } from '../http2/hpack-encoder.ts';
 import { isKnownEncoding, unknownEncoding } from './compression.ts';

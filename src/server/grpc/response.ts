@@ -1,6 +1,6 @@
 /** The header lists of responses. */
 
-import type { RpcError } from '../../grpc/status.ts';
+import type { RpcError } from '../../etcd/grpc/status.ts';
 import type { HeaderTemplate } from '../http2/hpack-encoder.ts';
 import { contentTypeOf, encodeStatusMessage } from './metadata.ts';
 

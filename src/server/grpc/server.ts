@@ -1,6 +1,6 @@
 /** The gRPC server. It finds the method of each request from an HTTP/2 connection by its path, and creates a call object. */
 import type { Clock, Timer } from '../../base/ports.ts';
-import { type RpcError, statusCode } from '../../grpc/status.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 import { systemClock } from '../http2/clock.ts';
 import { type ConnectionOptions, defaultConnectionOptions } from '../http2/connection-host.ts';
 import type { HeaderList } from '../http2/hpack-decoder.ts';

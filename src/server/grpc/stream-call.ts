@@ -1,7 +1,7 @@
 /** A call with a stream of requests, of responses, or both. */
 
-import { declaredLength, prefixBytes } from '../../grpc/framing.ts';
-import { type RpcError, statusCode } from '../../grpc/status.ts';
+import { declaredLength, prefixBytes } from '../../etcd/grpc/framing.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 import type { StreamConnection } from '../http2/stream.ts';
 import { Call, type CallContext, type CallServer, heldBytesMax } from './call.ts';
 import type { MethodCounters } from './method-table.ts';

@@ -2,7 +2,7 @@
  * Parses the request header `grpc-timeout`: at most eight digits and a unit (gRPC over HTTP/2, "Requests"). The error texts are grpc-go's.
  */
 
-import { goQuoteOctets } from '../../base/go-quote.ts';
+import { goQuoteOctets } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 
 /** The length of each unit in milliseconds. */

@@ -1,8 +1,8 @@
 /** A call with one request and one response. */
 
 import type { Caller } from '../../base/caller.ts';
-import { declaredLength, prefixBytes } from '../../grpc/framing.ts';
-import { type RpcError, statusCode } from '../../grpc/status.ts';
+import { declaredLength, prefixBytes } from '../../etcd/grpc/framing.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 import type { StreamConnection } from '../http2/stream.ts';
 import { Call, type CallContext, type CallServer, heldBytesMax } from './call.ts';
 import type { MethodCounters } from './method-table.ts';

@@ -1,8 +1,8 @@
 /** Opens the outputs that --log-outputs names. */
 import { openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { errnoText } from '../../base/go-errno.ts';
-import { goQuote } from '../../base/go-quote.ts';
+import { errnoText } from '../../base/go/errno.ts';
+import { goQuote } from '../../base/go/quote.ts';
 import type { Result } from '../../base/result.ts';
 import { err, ok } from '../../base/result.ts';
 import type { RootLogger } from './logger.ts';

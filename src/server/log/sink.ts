@@ -4,7 +4,7 @@
  * up, as it does real etcd, unless the descriptor is non-blocking: then lines wait in memory up to a limit.
  */
 import { closeSync, writeSync } from 'node:fs';
-import { errnoCode } from '../../base/go-errno.ts';
+import { errnoCode } from '../../base/go/errno.ts';
 
 /** The most unwritten text, in UTF-16 units. While the reader does not keep up, lines that no longer fit are dropped and counted. */
 export const pendingMax = 4 * 1024 * 1024;

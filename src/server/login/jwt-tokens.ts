@@ -6,8 +6,8 @@
  */
 import type { Clock } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { type RpcError, statusCode } from '../../grpc/status.ts';
-import type { AuthInfo } from '../../proto/raft-internal.ts';
+import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
+import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';
 import type { Login, TokenProvider } from '../auth/token-provider.ts';
 import type { JwtSigner } from './jwt-method.ts';
 

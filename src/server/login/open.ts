@@ -1,7 +1,7 @@
 /** Sets up passwords and tokens from --auth-token and --bcrypt-cost. */
 import type { Clock } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { rpcErrors } from '../../grpc/status.ts';
+import { rpcErrors } from '../../etcd/grpc/status.ts';
 import type { TokenProvider } from '../auth/token-provider.ts';
 import type { EtcdConfig } from '../config/config.ts';
 import type { Logger } from '../log/logger.ts';

@@ -11,7 +11,7 @@ import { bytesOfText } from '../../base/byte-text.ts';
 import type { Caller } from '../../base/caller.ts';
 import type { Clock, Timer } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { type RpcError, rpcErrors, statusCode } from '../../grpc/status.ts';
+import { type RpcError, rpcErrors, statusCode } from '../../etcd/grpc/status.ts';
 import { passwordBytesMax, saltBytes } from './bcrypt.ts';
 import { carryOut, type PasswordAnswer, type PasswordTask } from './password-task.ts';
 

@@ -5,9 +5,9 @@
 import type { Caller } from '../../base/caller.ts';
 import type { Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
-import type { RpcError } from '../../grpc/status.ts';
-import type { LeaseTimeToLiveRequest } from '../../proto/etcdserverpb-lease.ts';
-import type { AuthInfo } from '../../proto/raft-internal.ts';
+import type { RpcError } from '../../etcd/grpc/status.ts';
+import type { LeaseTimeToLiveRequest } from '../../etcd/proto/etcdserverpb-lease.ts';
+import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';
 import type { AlarmEntry, ApplyResponse } from '../apply/response.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { LeasedKeys } from '../auth/check-request.ts';

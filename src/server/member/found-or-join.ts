@@ -1,6 +1,6 @@
 /** How a member without a log gets its first entries: it founds its cluster together with others, or joins one that is running. */
 import { err, ok, type Result } from '../../base/result.ts';
-import { type Entry, emptyHardState, type HardState } from '../../proto/raftpb.ts';
+import { type Entry, emptyHardState, type HardState } from '../../etcd/proto/raftpb.ts';
 import { type BootstrapIdentity, bootstrapNewCluster, type JoinedCluster, joinCluster } from '../cluster/bootstrap.ts';
 import { isCompatible, othersAreQuorum } from '../cluster/compatibility.ts';
 import { formatId } from '../cluster/ids.ts';

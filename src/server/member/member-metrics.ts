@@ -1,5 +1,5 @@
 /** The counters that the member updates itself. The caller owns the registry behind them. */
-import type { InternalBody } from '../../proto/raft-internal.ts';
+import type { InternalBody } from '../../etcd/proto/raft-internal.ts';
 
 export interface EventCounter {
   inc(): void;

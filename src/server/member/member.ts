@@ -4,9 +4,9 @@
  */
 import type { Caller } from '../../base/caller.ts';
 import { err, type Result } from '../../base/result.ts';
-import type { RpcError } from '../../grpc/status.ts';
-import type { AuthInfo } from '../../proto/raft-internal.ts';
-import type { Entry, Message } from '../../proto/raftpb.ts';
+import type { RpcError } from '../../etcd/grpc/status.ts';
+import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';
+import type { Entry, Message } from '../../etcd/proto/raftpb.ts';
 import type { AlarmEntry, ApplyResponse } from '../apply/response.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { refuseAdminWith } from '../auth/token-owner.ts';

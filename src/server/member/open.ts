@@ -5,7 +5,7 @@
 import { dirname } from 'node:path';
 import type { Disk } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import type { Snapshot } from '../../proto/raftpb.ts';
+import type { Snapshot } from '../../etcd/proto/raftpb.ts';
 import { decodeWalMetadata, encodeWalMetadata } from '../cluster/bootstrap.ts';
 import { membersAhead } from '../cluster/conf-state.ts';
 import { formatId } from '../cluster/ids.ts';

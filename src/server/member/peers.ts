@@ -4,9 +4,9 @@
  */
 import type { Caller } from '../../base/caller.ts';
 import type { Result } from '../../base/result.ts';
-import type { RpcError } from '../../grpc/status.ts';
-import type { LeaseTimeToLiveRequest } from '../../proto/etcdserverpb-lease.ts';
-import type { Message } from '../../proto/raftpb.ts';
+import type { RpcError } from '../../etcd/grpc/status.ts';
+import type { LeaseTimeToLiveRequest } from '../../etcd/proto/etcdserverpb-lease.ts';
+import type { Message } from '../../etcd/proto/raftpb.ts';
 import type { FetchMembers } from '../cluster/bootstrap.ts';
 import type { VersionQuestions } from '../cluster/compatibility.ts';
 import type { ResolveHost } from '../cluster/url-equality.ts';

@@ -7,9 +7,9 @@
  */
 import type { Disk } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { Reader } from '../../proto/codec.ts';
-import { decodeEntry } from '../../proto/raftpb-entry.ts';
-import { recordType } from '../../proto/walpb.ts';
+import { Reader } from '../../etcd/proto/codec.ts';
+import { decodeEntry } from '../../etcd/proto/raftpb-entry.ts';
+import { recordType } from '../../etcd/proto/walpb.ts';
 import type { Logger } from '../log/logger.ts';
 import { saveSnapshotFile } from '../storage/snapshot/snapshot-files.ts';
 import type { LogPosition } from '../storage/wal/log-reader.ts';

@@ -1,5 +1,5 @@
 /** The grpc_server_* metrics of go-grpc-prometheus. etcd's dashboards compute rates of requests and errors from them. */
-import { codeNames } from '../../grpc/status.ts';
+import { codeNames } from '../../etcd/grpc/status.ts';
 import type { Counter, Histogram, Registry } from './registry.ts';
 
 type StreamType = 'unary' | 'bidi_stream' | 'server_stream';

@@ -7,7 +7,7 @@
  * often needs no look-up in the file. Hot path, benchmark: bench/mvcc.ts.
  */
 import { invariant } from '../../base/assert.ts';
-import type { Writer } from '../../proto/codec.ts';
+import type { Writer } from '../../etcd/proto/codec.ts';
 import type { Backend, BackendCursor } from '../storage/backend/backend.ts';
 import { RecentRecords, type RecordCursor } from './recent-records.ts';
 import { RecordCache } from './record-cache.ts';

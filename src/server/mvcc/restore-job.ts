@@ -3,7 +3,7 @@
  * benchmark: bench/data-dir.ts. Views of keys and values would take more time than everything else, so positions in pages are passed on
  * instead.
  */
-import { KeyValueHead } from '../../proto/mvccpb.ts';
+import { KeyValueHead } from '../../etcd/proto/mvccpb.ts';
 import type { Backend, BackendCursor } from '../storage/backend/backend.ts';
 import type { KeyIndex } from './key-index.ts';
 import { bucketKeyBytes, isTombstoneKey, mainOf, subOf, writeBucketKey } from './revision.ts';

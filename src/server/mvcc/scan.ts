@@ -2,7 +2,7 @@
  * Reads a range of many keys in parts. Between two parts the store may change in any way, but all parts are read at one revision. Later
  * writes have later revisions, and compactions that would delete what is still to be read wait until the scan is closed.
  */
-import type { EncodedKeyValue } from '../../proto/mvccpb.ts';
+import type { EncodedKeyValue } from '../../etcd/proto/mvccpb.ts';
 import type { KeyIndex } from './key-index.ts';
 import type { RecordLog } from './record-log.ts';
 import { RevisionList } from './revision-list.ts';

@@ -1,5 +1,5 @@
 /** The inputs and outputs of the store. */
-import type { EncodedKeyValue } from '../../proto/mvccpb.ts';
+import type { EncodedKeyValue } from '../../etcd/proto/mvccpb.ts';
 
 export interface RangeOptions {
   readonly key: Uint8Array;

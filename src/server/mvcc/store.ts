@@ -6,7 +6,7 @@
  */
 import { invariant } from '../../base/assert.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import type { EncodedKeyValue } from '../../proto/mvccpb.ts';
+import type { EncodedKeyValue } from '../../etcd/proto/mvccpb.ts';
 import type { Backend } from '../storage/backend/backend.ts';
 import { putFinishedCompaction, putScheduledCompaction, readCompactionMarks } from '../storage/schema/meta.ts';
 import { type CompactionProgress, Compactor } from './compactor.ts';

@@ -2,7 +2,7 @@
 import { invariant } from '../../base/assert.ts';
 import type { Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
-import { sizeKeyValueFields, writeKeyValueFields } from '../../proto/mvccpb.ts';
+import { sizeKeyValueFields, writeKeyValueFields } from '../../etcd/proto/mvccpb.ts';
 import type { KeyIndex } from './key-index.ts';
 import type { RecordLog } from './record-log.ts';
 import type { Scan } from './scan.ts';

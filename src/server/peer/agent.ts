@@ -9,10 +9,10 @@ import { connect, type Socket } from 'node:net';
 import { basename } from 'node:path';
 import type { Duplex } from 'node:stream';
 import type { SecureContext, TLSSocket } from 'node:tls';
+import { guardDialled, judgedContext } from '../../base/certificates/handshake.ts';
+import type { Trust } from '../../base/certificates/verdict.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { guardDialled, judgedContext } from '../../certificates/handshake.ts';
-import type { Trust } from '../../certificates/verdict.ts';
-import { systemAuthorities } from '../../files/authorities.ts';
+import { systemAuthorities } from '../../base/files/authorities.ts';
 
 /** The time limit from dialling the proxy to its answer that the peer is connected. */
 const proxyTimeoutMs = 5_000;

@@ -3,7 +3,7 @@
  * directly into a slab, and large entry data is passed on by reference. A slab is never reused, so a pending write cannot change.
  */
 import { invariant } from '../../base/assert.ts';
-import { Writer } from '../../proto/codec.ts';
+import { Writer } from '../../etcd/proto/codec.ts';
 
 const slabBytes = 64 * 1024;
 /** Data of at least this size is referenced. Copying it would cost more than another element of a vectored write. */

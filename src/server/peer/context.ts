@@ -1,6 +1,6 @@
 /** What all parts of the transport share: the identity of this member, and its environment. */
 import type { Clock } from '../../base/ports.ts';
-import type { Entry, Message } from '../../proto/raftpb.ts';
+import type { Entry, Message } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { PeerFaults } from './faults.ts';
 import type { StructuredLogger } from './logger.ts';

@@ -1,6 +1,7 @@
 /** Describes failed connections in the words of Go's net package. [pure] */
-import { errnoCode, errnoText } from '../../base/go-errno.ts';
-import { remoteAlertText } from '../../certificates/alerts.ts';
+
+import { remoteAlertText } from '../../base/certificates/alerts.ts';
+import { errnoCode, errnoText } from '../../base/go/errno.ts';
 
 /** Returns an error as etcd's logs show it, such as "dial tcp 127.0.0.1:2380: connect: connection refused". */
 export function errorText(problem: unknown): string {

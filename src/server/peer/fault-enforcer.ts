@@ -1,7 +1,8 @@
 /** Carries out what faults decide about messages that may not simply pass: they are lost, delayed or held back, as on a bad link. */
-import type { CutMode, HeldCounters } from '../../base/admin-protocol.ts';
+
 import { unreachable } from '../../base/assert.ts';
-import { type Message, messageType } from '../../proto/raftpb.ts';
+import type { CutMode, HeldCounters } from '../../etcd/admin-protocol.ts';
+import { type Message, messageType } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { PeerContext } from './context.ts';
 import { DelayLine } from './delay-line.ts';

@@ -2,8 +2,8 @@
  * Faults that are put on the links between members, within the member itself. They decide about whole Raft messages, never about bytes of a
  * stream. So they work in the same way whatever carries the messages.
  */
-import type { CutMode } from '../../base/admin-protocol.ts';
-import type { Message } from '../../proto/raftpb.ts';
+import type { CutMode } from '../../etcd/admin-protocol.ts';
+import type { Message } from '../../etcd/proto/raftpb.ts';
 import type { Direction } from './held-messages.ts';
 
 /**

@@ -3,9 +3,9 @@
  * late when the link is whole again. As many can wait as a stream accepts whose peer does not read. The rest is lost, as with a full
  * buffer.
  */
-import type { HeldCounters } from '../../base/admin-protocol.ts';
-import type { Message } from '../../proto/raftpb.ts';
-import { sizeMessage } from '../../proto/raftpb-message.ts';
+import type { HeldCounters } from '../../etcd/admin-protocol.ts';
+import type { Message } from '../../etcd/proto/raftpb.ts';
+import { sizeMessage } from '../../etcd/proto/raftpb-message.ts';
 import { heldBytesMax, heldMessagesMax } from './limits.ts';
 
 export type Direction = 'outgoing' | 'incoming';

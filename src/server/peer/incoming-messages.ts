@@ -1,5 +1,5 @@
 /** Decides which of the messages from other members Raft gets to see, and when. */
-import { type Message, type MessageType, messageType } from '../../proto/raftpb.ts';
+import { type Message, type MessageType, messageType } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { PeerContext, Reception } from './context.ts';
 import type { FaultEnforcer } from './fault-enforcer.ts';

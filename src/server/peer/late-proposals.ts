@@ -2,7 +2,7 @@
  * Proposals that a fault has held back on their way to the leader. If the client has given up meanwhile, they must not be proposed any
  * more.
  */
-import { type Entry, type Message, messageType } from '../../proto/raftpb.ts';
+import { type Entry, type Message, messageType } from '../../etcd/proto/raftpb.ts';
 
 /**
  * Returns the message with only those proposals for which somebody waits, or null if none is left. Other messages are returned unchanged.

@@ -3,9 +3,9 @@
  * order, because the answers tell a peer what is wrong: method, version, cluster id, then those of the route.
  */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { Reader } from '../../proto/codec.ts';
-import { type Message, messageType } from '../../proto/raftpb.ts';
-import { decodeMessage } from '../../proto/raftpb-message.ts';
+import { Reader } from '../../etcd/proto/codec.ts';
+import { type Message, messageType } from '../../etcd/proto/raftpb.ts';
+import { decodeMessage } from '../../etcd/proto/raftpb-message.ts';
 import { formatId, parseId } from '../cluster/ids.ts';
 import type { PeerContext } from './context.ts';
 import { allowMethod, answer, answerError, answerNotFound, headerOf } from './http-answers.ts';

@@ -1,6 +1,6 @@
 /** Another member: two streams in each direction, a pipeline for messages that cannot use them, and probes. */
 import type { Socket } from 'node:net';
-import { type Message, type MessageType, messageType } from '../../proto/raftpb.ts';
+import { type Message, type MessageType, messageType } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { OutgoingSnapshot } from '../member/peers.ts';
 import type { PeerContext } from './context.ts';

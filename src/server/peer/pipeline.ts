@@ -4,8 +4,8 @@
  * sent at all.
  */
 import type { ClientRequest, IncomingMessage } from 'node:http';
-import { type Message, messageType } from '../../proto/raftpb.ts';
-import { encodeMessage } from '../../proto/raftpb-message.ts';
+import { type Message, messageType } from '../../etcd/proto/raftpb.ts';
+import { encodeMessage } from '../../etcd/proto/raftpb-message.ts';
 import { formatId } from '../cluster/ids.ts';
 import { memberRemovedText, type PeerContext, requestHeaders } from './context.ts';
 import { errorText } from './dial-error.ts';

@@ -1,8 +1,8 @@
 /** Receives a leader's database. The MsgSnap before it is decoded here. The storage decides where the rest goes. */
 import type { Readable } from 'node:stream';
-import { Reader } from '../../proto/codec.ts';
-import type { Message } from '../../proto/raftpb.ts';
-import { decodeMessage } from '../../proto/raftpb-message.ts';
+import { Reader } from '../../etcd/proto/codec.ts';
+import type { Message } from '../../etcd/proto/raftpb.ts';
+import { decodeMessage } from '../../etcd/proto/raftpb-message.ts';
 import { ByteQueue } from './byte-queue.ts';
 import { snapshotMessageBytesMax } from './limits.ts';
 import { detached } from './stream-codec.ts';

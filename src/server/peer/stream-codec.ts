@@ -6,10 +6,10 @@
  * `msgapp` (msgappv2): frames that begin with a type byte. An append that continues the previous one contains only entries and the commit
  * index. The rest follows from what both sides remember: the term, and the index of the last entry.
  */
-import { Reader, type Writer } from '../../proto/codec.ts';
-import { type Entry, type Message, messageType, newMessage } from '../../proto/raftpb.ts';
-import { decodeEntry, sizeEntry, writeEntry, writeEntryHead } from '../../proto/raftpb-entry.ts';
-import { decodeMessage, encodeMessage, sizeMessage, writeMessage } from '../../proto/raftpb-message.ts';
+import { Reader, type Writer } from '../../etcd/proto/codec.ts';
+import { type Entry, type Message, messageType, newMessage } from '../../etcd/proto/raftpb.ts';
+import { decodeEntry, sizeEntry, writeEntry, writeEntryHead } from '../../etcd/proto/raftpb-entry.ts';
+import { decodeMessage, encodeMessage, sizeMessage, writeMessage } from '../../etcd/proto/raftpb-message.ts';
 import { ByteQueue } from './byte-queue.ts';
 import { type ChunkBuffer, referencedBytesMin } from './chunk-buffer.ts';
 import { frameBytesMax } from './limits.ts';

@@ -1,7 +1,7 @@
 /** The receiving end of a stream. It dials the peer until that answers, decodes what it sends, and dials again when the stream ends. */
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import type { Timer } from '../../base/ports.ts';
-import type { Message } from '../../proto/raftpb.ts';
+import type { Message } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import { memberRemovedText, type PeerContext, requestHeaders } from './context.ts';
 import { errorText, isRefused } from './dial-error.ts';

@@ -4,7 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Timer } from '../../base/ports.ts';
-import type { Message } from '../../proto/raftpb.ts';
+import type { Message } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import { ChunkBuffer } from './chunk-buffer.ts';
 import type { PeerContext } from './context.ts';

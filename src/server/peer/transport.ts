@@ -3,9 +3,9 @@
  * be lost, late, repeated or out of order, and Raft can handle that. What the transport promises is to report lost ones.
  */
 import type { RequestListener } from 'node:http';
-import type { HeldCounters } from '../../base/admin-protocol.ts';
 import type { Clock } from '../../base/ports.ts';
-import { type Message, messageType } from '../../proto/raftpb.ts';
+import type { HeldCounters } from '../../etcd/admin-protocol.ts';
+import { type Message, messageType } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import { parsePeerUrls } from '../cluster/peer-urls.ts';
 import type { OutgoingSnapshot, PeerLinks } from '../member/peers.ts';

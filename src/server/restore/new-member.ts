@@ -4,7 +4,7 @@
  */
 import { dirname } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
-import { emptyConfState } from '../../proto/raftpb.ts';
+import { emptyConfState } from '../../etcd/proto/raftpb.ts';
 import { encodeWalMetadata, type NewCluster } from '../cluster/bootstrap.ts';
 import { confStateJson } from '../cluster/conf-state.ts';
 import { formatId } from '../cluster/ids.ts';

@@ -1,6 +1,6 @@
 /** Checks the certificates of others against --peer-cert-allowed-cn and --…-cert-allowed-hostname. */
-import { hostProblem } from '../../certificates/names.ts';
-import type { Certificate } from '../../certificates/parse.ts';
+import { hostProblem } from '../../base/certificates/names.ts';
+import type { Certificate } from '../../base/certificates/parse.ts';
 
 /** Only one of the lists may have names. If none has, every certificate is allowed. */
 export interface AllowedNames {

@@ -4,14 +4,14 @@
  */
 
 import { createSecureContext, type SecureContext, type SecureContextOptions, type SecureVersion } from 'node:tls';
-import { errnoCode, pathErrorText } from '../../base/go-errno.ts';
-import { goQuote } from '../../base/go-quote.ts';
+import { pem } from '../../base/certificates/certificate.ts';
+import { judgedContext } from '../../base/certificates/handshake.ts';
+import type { Trust } from '../../base/certificates/verdict.ts';
+import { authoritiesOf, readAuthorities } from '../../base/files/authorities.ts';
+import { readBytes } from '../../base/files/text-file.ts';
+import { errnoCode, pathErrorText } from '../../base/go/errno.ts';
+import { goQuote } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { pem } from '../../certificates/certificate.ts';
-import { judgedContext } from '../../certificates/handshake.ts';
-import type { Trust } from '../../certificates/verdict.ts';
-import { authoritiesOf, readAuthorities } from '../../files/authorities.ts';
-import { readBytes } from '../../files/text-file.ts';
 import type { TlsConfig, TlsFiles } from '../config/config.ts';
 import type { Logger } from '../log/logger.ts';
 import { type TlsSource, trustOnly } from '../peer/agent.ts';

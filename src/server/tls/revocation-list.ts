@@ -1,7 +1,8 @@
 /** Reads certificate revocation lists (RFC 5280, section 5) in DER, as Go's x509.ParseRevocationList does. [pure] */
+
+import { tag } from '../../base/certificates/der.ts';
+import { Elements } from '../../base/certificates/der-reader.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { tag } from '../../certificates/der.ts';
-import { Elements } from '../../certificates/der-reader.ts';
 
 /** The version field of a list in version 2, the only one that Go knows. */
 const version2 = '01';

@@ -1,9 +1,9 @@
 /** The certificates that --client-crl-file or --peer-crl-file revokes (etcd client/pkg/transport/listener_tls.go, checkCRL). */
 import { existsSync } from 'node:fs';
-import { pathErrorText } from '../../base/go-errno.ts';
+import type { Certificate } from '../../base/certificates/parse.ts';
+import { readBytes } from '../../base/files/text-file.ts';
+import { pathErrorText } from '../../base/go/errno.ts';
 import { err, type Result } from '../../base/result.ts';
-import type { Certificate } from '../../certificates/parse.ts';
-import { readBytes } from '../../files/text-file.ts';
 import type { Logger } from '../log/logger.ts';
 import { stampOf } from './file-stamp.ts';
 import { revokedSerials, serialText } from './revocation-list.ts';

@@ -14,7 +14,7 @@ import {
   nameOf,
   signedCertificate,
   subjectKeyId,
-} from '../../certificates/certificate.ts';
+} from '../../base/certificates/certificate.ts';
 import type { Logger } from '../log/logger.ts';
 
 export interface CertificateFiles {

@@ -3,7 +3,13 @@
  *
  * Hot path, benchmark: bench/watch.ts.
  */
-import { type Event, encodeDeletedKeyValue, encodeEventField, eventType, KeyValueHead } from '../../proto/mvccpb.ts';
+import {
+  type Event,
+  encodeDeletedKeyValue,
+  encodeEventField,
+  eventType,
+  KeyValueHead,
+} from '../../etcd/proto/mvccpb.ts';
 import type { RecordCursor } from '../mvcc/recent-records.ts';
 import type { KvStore } from '../mvcc/store.ts';
 import type { ReadMoment } from '../mvcc/store-types.ts';

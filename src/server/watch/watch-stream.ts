@@ -3,7 +3,7 @@
  * watch.go). The order of the responses is etcd's: a watcher is created before its first event, and nothing follows its end.
  */
 import type { Timer } from '../../base/ports.ts';
-import { type WatchCreateRequest, type WatchResponse, watchResponse } from '../../proto/etcdserverpb-watch.ts';
+import { type WatchCreateRequest, type WatchResponse, watchResponse } from '../../etcd/proto/etcdserverpb-watch.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 import { fragmentsOf } from './fragments.ts';
 import type { WatchableStore } from './watchable-store.ts';

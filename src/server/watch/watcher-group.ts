@@ -4,7 +4,7 @@
  *
  * Hot path: there is one `take` for each change of a key. Benchmark: bench/watch.ts.
  */
-import { keyOf } from '../../proto/mvccpb.ts';
+import { keyOf } from '../../etcd/proto/mvccpb.ts';
 import type { RecordCursor } from '../mvcc/recent-records.ts';
 import type { KvStore } from '../mvcc/store.ts';
 import type { ReadMoment } from '../mvcc/store-types.ts';

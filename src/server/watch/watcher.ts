@@ -2,7 +2,7 @@
  * Watchers, and cohorts of them. Thousands of watchers on one stream may want the same, so whatever is the same for all is decided once for
  * each cohort.
  */
-import { filterType, type WatchCreateRequest, watchResponse } from '../../proto/etcdserverpb-watch.ts';
+import { filterType, type WatchCreateRequest, watchResponse } from '../../etcd/proto/etcdserverpb-watch.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 
 /** The stream of a cohort, as far as the store of watchers knows it. */

@@ -1,10 +1,10 @@
 /** Turns the text of `clusterctl.yaml` into settings, collecting every problem with its line and column. */
 import { toJSONSchema } from 'zod';
-import type { Complaint } from '../../files/checked-yaml.ts';
-import { readYaml } from '../../files/checked-yaml.ts';
-import type { Problem } from '../../files/problem.ts';
-import type { YamlPath } from '../../files/yaml.ts';
-import type { ReadScalar } from '../../files/yaml-values.ts';
+import type { Complaint } from '../../base/files/checked-yaml.ts';
+import { readYaml } from '../../base/files/checked-yaml.ts';
+import type { Problem } from '../../base/files/problem.ts';
+import type { YamlPath } from '../../base/files/yaml.ts';
+import type { ReadScalar } from '../../base/files/yaml-values.ts';
 import { findCycles } from '../dependency-order.ts';
 import type { Spec } from '../plan.ts';
 import type { Signal } from '../process/machine.ts';

@@ -1,7 +1,7 @@
 /** Asks a supervisor through its socket. */
 import type { Socket } from 'node:net';
 import { createConnection } from 'node:net';
-import { errnoCode } from '../../base/go-errno.ts';
+import { errnoCode } from '../../base/go/errno.ts';
 import type { RunEvent } from '../observe/model.ts';
 import { newNonce, nonceOf, ProvenLines } from './proof.ts';
 import type {

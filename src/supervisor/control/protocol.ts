@@ -6,9 +6,10 @@
  *
  * A reply comes when the request has been carried out: after `stop`, nothing of the process is alive.
  */
-import type { MemberEndpoint } from '../../base/member-endpoint.ts';
+
 import type { Result } from '../../base/result.ts';
 import { err, ok } from '../../base/result.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { FaultFacts, Observation, RunEvent } from '../observe/model.ts';
 import type { TerminalSize } from '../process/leader.ts';
 import type { Exit } from '../process/machine.ts';

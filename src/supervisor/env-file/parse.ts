@@ -4,7 +4,7 @@
  */
 import { unreachable } from '../../base/assert.ts';
 import { findUndecoded } from '../../base/decode-text.ts';
-import type { Problem } from '../../files/problem.ts';
+import type { Problem } from '../../base/files/problem.ts';
 import { characters } from '../procfile/lex.ts';
 
 export type EnvRules = 'goreman' | 'foreman';

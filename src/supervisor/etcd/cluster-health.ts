@@ -1,5 +1,5 @@
 /** Waits until the etcds of a run report that they are one healthy cluster. */
-import type { MemberEndpoint } from '../../base/member-endpoint.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { etcdHealth } from '../ready/probes.ts';
 
 /** One etcd of the run. */

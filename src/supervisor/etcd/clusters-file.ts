@@ -1,11 +1,11 @@
 /** The file in which generated clusters are kept from one start to the next: the ports and names of their members. */
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { errnoCode } from '../../base/go-errno.ts';
+import { readBytes } from '../../base/files/text-file.ts';
+import { errnoCode } from '../../base/go/errno.ts';
 import type { Result } from '../../base/result.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { readBytes } from '../../files/text-file.ts';
 import { makeFolder } from '../make-folder.ts';
 import type { GeneratedCluster, MemberAddress, PeerLinks } from './members.ts';
 

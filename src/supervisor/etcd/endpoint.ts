@@ -5,8 +5,8 @@
 
 import { isAbsolute, join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import type { MemberEndpoint } from '../../base/member-endpoint.ts';
 import { shownUrl } from '../../base/shown-url.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { EtcdSettings } from '../config/settings.ts';
 import { programOf } from '../plan.ts';
 import type { ProcessSpec } from '../process/spec.ts';

@@ -2,7 +2,7 @@
 
 import { closeSync, openSync, unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { errnoCode } from '../../base/go-errno.ts';
+import { errnoCode } from '../../base/go/errno.ts';
 import { makeFolder } from '../make-folder.ts';
 import { isAlive } from '../process/alive.ts';
 import { readIfThere, removeIfThere } from '../small-files.ts';

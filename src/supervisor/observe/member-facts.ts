@@ -1,6 +1,6 @@
 /** Keeps the facts about one member up to date, wherever they come from. Pure. */
-import type { AdminStatus } from '../../base/admin-protocol.ts';
-import type { MemberStatus } from '../../base/member-status.ts';
+import type { AdminStatus } from '../../etcd/admin-protocol.ts';
+import type { MemberStatus } from '../../etcd/member-status.ts';
 import type { Claim } from './leadership.ts';
 import type { MetricsReading } from './metrics-text.ts';
 import { quantile } from './metrics-text.ts';

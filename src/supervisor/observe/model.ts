@@ -5,7 +5,7 @@
  * Moments in fields called `…Ms` are Unix time in milliseconds, unless the name says monotonic. Ids are unpadded hex.
  */
 
-import type { AdminMessage } from '../../base/admin-protocol.ts';
+import type { AdminMessage } from '../../etcd/admin-protocol.ts';
 
 export type Role = 'leader' | 'follower' | 'candidate' | 'pre-candidate' | 'learner';
 

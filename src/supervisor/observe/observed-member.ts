@@ -1,9 +1,10 @@
 /** Watches one etcd of the run and passes on what it says: over its admin socket if it has one, else by its log and by asking it. */
-import type { AdminMessage, AdminStatus } from '../../base/admin-protocol.ts';
-import type { MemberEndpoint } from '../../base/member-endpoint.ts';
-import { plainEndpoint } from '../../base/member-endpoint.ts';
-import type { MemberStatus } from '../../base/member-status.ts';
+
 import type { Result } from '../../base/result.ts';
+import type { AdminMessage, AdminStatus } from '../../etcd/admin-protocol.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import { plainEndpoint } from '../../etcd/member-endpoint.ts';
+import type { MemberStatus } from '../../etcd/member-status.ts';
 import { AdminClient } from '../etcd/admin-client.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import type { Claim, LeadershipInput } from './leadership.ts';

@@ -4,10 +4,10 @@
  * while somebody wants to see it.
  */
 
-import type { AdminMessage } from '../../base/admin-protocol.ts';
+import { within } from '../../base/within.ts';
+import type { AdminMessage } from '../../etcd/admin-protocol.ts';
 import type { Exit } from '../process/machine.ts';
 import type { ProcessSpec } from '../process/spec.ts';
-import { within } from '../within.ts';
 import { highestAround, withLag } from './member-facts.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
 import type { ObservedProcess } from './observation.ts';

@@ -1,5 +1,5 @@
 /** Keeps the Raft messages that members have reported last, in the order in which they were sent or received. Pure. */
-import type { AdminMessage } from '../../base/admin-protocol.ts';
+import type { AdminMessage } from '../../etcd/admin-protocol.ts';
 import type { MessageFacts } from './model.ts';
 import { messagesMax } from './model.ts';
 

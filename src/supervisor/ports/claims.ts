@@ -6,7 +6,7 @@
 
 import type { Server } from 'node:net';
 import { createServer } from 'node:net';
-import { errnoCode } from '../../base/go-errno.ts';
+import { errnoCode } from '../../base/go/errno.ts';
 
 const held = new Map<number, Server>();
 

@@ -1,7 +1,7 @@
 /** Finds out, before processes start, who already holds the ports that they are going to listen on. */
 
 import { createServer } from 'node:net';
-import { errnoCode } from '../../base/go-errno.ts';
+import { errnoCode } from '../../base/go/errno.ts';
 import type { ListenUrl } from '../etcd/members.ts';
 import { listenUrlsOf } from '../etcd/members.ts';
 import { programOf } from '../plan.ts';

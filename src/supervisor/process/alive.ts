@@ -1,5 +1,5 @@
 /** Sends signals to processes, and asks about them, although they may end at any moment. */
-import { errnoCode } from '../../base/go-errno.ts';
+import { errnoCode } from '../../base/go/errno.ts';
 import { readIfThere } from '../small-files.ts';
 
 /** Sends a signal to a process, or to a process group if the id is negative. Does nothing if it has ended in the meantime. */

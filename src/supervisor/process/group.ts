@@ -3,7 +3,7 @@
  * behind. This does not use tree-kill, which misses children that have left the tree.
  */
 import { existsSync } from 'node:fs';
-import { errnoCode } from '../../base/go-errno.ts';
+import { errnoCode } from '../../base/go/errno.ts';
 import { trySignal } from './alive.ts';
 import type { GroupLeader, TerminalSize } from './leader.ts';
 import type { Signal } from './machine.ts';

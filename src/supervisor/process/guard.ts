@@ -6,9 +6,9 @@
 import type { ChildProcess } from 'node:child_process';
 import { spawn } from 'node:child_process';
 import { isatty } from 'node:tty';
+import { within } from '../../base/within.ts';
 import { controlFolder } from '../control/path.ts';
 import { RunRecord } from '../run-record.ts';
-import { within } from '../within.ts';
 
 /**
  * The guard reads these lines:

@@ -6,7 +6,7 @@
  */
 
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { errnoCode } from '../../base/go-errno.ts';
+import { errnoCode } from '../../base/go/errno.ts';
 import { pipesIdIn } from './pipes.ts';
 import { processTable } from './table.ts';
 

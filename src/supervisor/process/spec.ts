@@ -1,6 +1,6 @@
 /** Describes one process: what it runs, when it is ready, and how it is restarted and stopped. */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import type { MemberEndpoint } from '../../base/member-endpoint.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { ReadyCheck } from '../ready/check.ts';
 import type { Signal } from './machine.ts';
 import type { RestartPolicy } from './restart-policy.ts';
@@ -20,7 +20,7 @@ export interface ProcessSpec {
   readonly port: number | null;
   /** How clients reach it, if it is an etcd. */
   readonly endpoint: MemberEndpoint | null;
-  /** Where its admin socket is, if it is an etcd that offers one (base/admin-protocol.ts). */
+  /** Where its admin socket is, if it is an etcd that offers one (etcd/admin-protocol.ts). */
   readonly adminSocket: string | null;
   /** What is known of it if it is a member of a generated cluster: its folder, and the URL by which the others know it. */
   readonly generated: { readonly dataDir: string; readonly peerUrl: string } | null;

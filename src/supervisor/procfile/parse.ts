@@ -1,6 +1,6 @@
 /** Turns the text of a Procfile into entries, collecting every problem instead of stopping at the first. */
 import { findUndecoded } from '../../base/decode-text.ts';
-import type { Problem } from '../../files/problem.ts';
+import type { Problem } from '../../base/files/problem.ts';
 import type { Line, Piece } from './lex.ts';
 import { characters, lexProcfile } from './lex.ts';
 

@@ -1,6 +1,7 @@
 /** Defines when a started process counts as ready. Other processes can wait for that before they start. Pure. */
-import type { MemberEndpoint } from '../../base/member-endpoint.ts';
+
 import { shownUrl } from '../../base/shown-url.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 
 /** The check that tells whether a process is ready. It is repeated until it succeeds. */
 export type ReadyCheck =

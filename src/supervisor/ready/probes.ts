@@ -3,9 +3,9 @@ import type { Socket } from 'node:net';
 import { createConnection } from 'node:net';
 import type { Readable } from 'node:stream';
 import { unreachable } from '../../base/assert.ts';
-import type { MemberEndpoint } from '../../base/member-endpoint.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import { messageOf as thrownMessageOf } from '../../base/thrown.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { ReadyCheck } from './check.ts';
 import type { CheckEnvironment } from './command-look.ts';
 import { commandSucceeds } from './command-look.ts';
@@ -86,7 +86,7 @@ async function answers(
 }
 
 async function takesPart(endpoint: MemberEndpoint, timeoutMs: number, signal: AbortSignal): Promise<string | null> {
-  const { MemberProbe } = await import('../../client/member-probe.ts');
+  const { MemberProbe } = await import('../../etcd/client/member-probe.ts');
   const member = new MemberProbe();
   const close = () => member.close();
   signal.addEventListener('abort', close);

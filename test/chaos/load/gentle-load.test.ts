@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { plainEndpoint } from '../../../src/base/member-endpoint.ts';
 import { GentleLoad, readGentleKey } from '../../../src/chaos/load/gentle-load.ts';
+import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { answerWith, fail, grpcServer } from '../../support/grpc-answers.ts';
 
 const closers: (() => void)[] = [];

@@ -1,7 +1,12 @@
 import { expect, it } from 'vitest';
 import { outcomeOf } from '../../../src/chaos/load/outcome.ts';
-import { clientFailure, connectionFailure, deadlineFailure, serverFailure } from '../../../src/client/call-failure.ts';
-import { rpcErrors, statusCode } from '../../../src/grpc/status.ts';
+import {
+  clientFailure,
+  connectionFailure,
+  deadlineFailure,
+  serverFailure,
+} from '../../../src/etcd/client/call-failure.ts';
+import { rpcErrors, statusCode } from '../../../src/etcd/grpc/status.ts';
 
 it('calls a write failed only if it can never happen any more', () => {
   const { leaseNotFound, noSpace, tooManyRequests, requestTooLarge, corrupt } = rpcErrors;

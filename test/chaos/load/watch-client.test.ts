@@ -9,8 +9,8 @@ import { Pause } from '../../../src/chaos/load/pause.ts';
 import { Tally } from '../../../src/chaos/load/tally.ts';
 import { Values } from '../../../src/chaos/load/values.ts';
 import { WatchClient } from '../../../src/chaos/load/watch-client.ts';
-import { EtcdClient } from '../../../src/client/etcd-client.ts';
-import { watchResponse } from '../../../src/proto/etcdserverpb-watch.ts';
+import { EtcdClient } from '../../../src/etcd/client/etcd-client.ts';
+import { watchResponse } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
 import { framed, grpcServer } from '../../support/grpc-answers.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { formatProblem } from '../../../src/base/files/problem.ts';
 import { parseScenario, scenarioJsonSchema } from '../../../src/chaos/scenario/parse.ts';
 import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
-import { formatProblem } from '../../../src/files/problem.ts';
 
 const examples = new URL('../../../examples/chaos/', import.meta.url);
 

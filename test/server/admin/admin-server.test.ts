@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { type AdminRequest, type AdminStatus, adminLineBytesMax } from '../../../src/base/admin-protocol.ts';
+import { type AdminRequest, type AdminStatus, adminLineBytesMax } from '../../../src/etcd/admin-protocol.ts';
 import { AdminServer } from '../../../src/server/admin/admin-server.ts';
 
 let folder: string;

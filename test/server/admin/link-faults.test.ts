@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { AdminLinkRule } from '../../../src/base/admin-protocol.ts';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { type Message, messageType, newMessage } from '../../../src/proto/raftpb.ts';
+import type { AdminLinkRule } from '../../../src/etcd/admin-protocol.ts';
+import { type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { LinkFaults, linkRulesMax, parsePeers, probeMessage } from '../../../src/server/admin/link-faults.ts';
 
 const [self, peer, other] = [1n, 0xabn, 0xcn];

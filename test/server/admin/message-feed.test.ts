@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
-import type { AdminMessage, AdminPush } from '../../../src/base/admin-protocol.ts';
-import { entryType, messageType, newMessage } from '../../../src/proto/raftpb.ts';
+import type { AdminMessage, AdminPush } from '../../../src/etcd/admin-protocol.ts';
+import { entryType, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { MessageFeed } from '../../../src/server/admin/message-feed.ts';
 
 const [self, other] = [1n, 0xabcn];

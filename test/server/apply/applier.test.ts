@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest';
-import { rpcErrors } from '../../../src/grpc/status.ts';
-import { newPutRequest, newRangeRequest, type RequestOp } from '../../../src/proto/etcdserverpb-kv.ts';
+import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
+import { newPutRequest, newRangeRequest, type RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import {
   encodeCompactionRequest,
   encodeDeleteRangeRequest,
   encodePutRequest,
   encodeTxnRequest,
-} from '../../../src/proto/etcdserverpb-kv-requests.ts';
+} from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import {
   leaseCheckpointRequest,
   leaseGrantRequest,
   leaseRevokeRequest,
-} from '../../../src/proto/etcdserverpb-lease.ts';
-import { alarmType } from '../../../src/proto/etcdserverpb-maintenance.ts';
-import { clusterVersionSetRequest, downgradeInfoSetRequest } from '../../../src/proto/membershippb.ts';
-import { internalField } from '../../../src/proto/raft-internal.ts';
-import { confChangeType, type Entry } from '../../../src/proto/raftpb.ts';
+} from '../../../src/etcd/proto/etcdserverpb-lease.ts';
+import { alarmType } from '../../../src/etcd/proto/etcdserverpb-maintenance.ts';
+import { clusterVersionSetRequest, downgradeInfoSetRequest } from '../../../src/etcd/proto/membershippb.ts';
+import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
+import { confChangeType, type Entry } from '../../../src/etcd/proto/raftpb.ts';
 import {
   appliedTxnCostBytes,
   defaultQuotaBytes,

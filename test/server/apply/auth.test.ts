@@ -1,7 +1,7 @@
 /** Users and roles as a function of the log, and the second check: what a user may do is decided when his request is applied. */
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { type RpcError, rpcErrors } from '../../../src/grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import {
   authRoleAddRequest,
   authRoleGrantPermissionRequest,
@@ -11,17 +11,17 @@ import {
   authUserGrantRoleRequest,
   authUserListRequest,
   internalAuthenticateRequest,
-} from '../../../src/proto/etcdserverpb-auth.ts';
-import { newPutRequest, newRangeRequest, type RequestOp } from '../../../src/proto/etcdserverpb-kv.ts';
+} from '../../../src/etcd/proto/etcdserverpb-auth.ts';
+import { newPutRequest, newRangeRequest, type RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import {
   encodeDeleteRangeRequest,
   encodePutRequest,
   encodeRangeRequest,
   encodeTxnRequest,
-} from '../../../src/proto/etcdserverpb-kv-requests.ts';
-import { leaseGrantRequest, leaseRevokeRequest } from '../../../src/proto/etcdserverpb-lease.ts';
-import { type AuthInfo, internalField } from '../../../src/proto/raft-internal.ts';
-import { entryType } from '../../../src/proto/raftpb.ts';
+} from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
+import { leaseGrantRequest, leaseRevokeRequest } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
+import { type AuthInfo, internalField } from '../../../src/etcd/proto/raft-internal.ts';
+import { entryType } from '../../../src/etcd/proto/raftpb.ts';
 import { permissionType } from '../../../src/server/auth/permissions.ts';
 import { AppliedState, request } from '../../support/applied-state.ts';
 import { MemoryBackend } from '../../support/memory-backend.ts';

@@ -1,6 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { rpcErrors } from '../../../src/grpc/status.ts';
-import { newPutRequest, newRangeRequest, type RequestOp, type TxnRequest } from '../../../src/proto/etcdserverpb-kv.ts';
+import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
+import {
+  newPutRequest,
+  newRangeRequest,
+  type RequestOp,
+  type TxnRequest,
+} from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from '../../../src/server/apply/check-request.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { rpcErrors } from '../../../src/grpc/status.ts';
+import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import {
   type Compare,
   compareResult,
@@ -9,8 +9,8 @@ import {
   type RangeRequest,
   type RequestOp,
   type TxnRequest,
-} from '../../../src/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, keyOf } from '../../../src/proto/mvccpb.ts';
+} from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { decodeKeyValue, keyOf } from '../../../src/etcd/proto/mvccpb.ts';
 import { applyCompaction, applyPut, isReadOnly, isSerializable } from '../../../src/server/apply/kv.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
 import { applyDeleteRange, applyRange, applyTxn } from '../../support/kv-at-once.ts';

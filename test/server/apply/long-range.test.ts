@@ -6,13 +6,13 @@ import {
   type RangeRequest,
   type RangeResponse,
   type TxnResponse,
-} from '../../../src/proto/etcdserverpb-kv.ts';
+} from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import {
   encodeHeaderIds,
   encodePackedResponse,
   encodeRangeResponse,
   encodeTxnResponse,
-} from '../../../src/proto/etcdserverpb-kv-responses.ts';
+} from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
 import { applyTxn } from '../../../src/server/apply/kv.ts';
 import { readMany } from '../../../src/server/apply/long-range.ts';
 import { readRange } from '../../../src/server/apply/range.ts';

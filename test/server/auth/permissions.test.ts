@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { rpcErrors } from '../../../src/grpc/status.ts';
-import type { Permission } from '../../../src/proto/authpb.ts';
-import type { AuthInfo } from '../../../src/proto/raft-internal.ts';
+import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
+import type { Permission } from '../../../src/etcd/proto/authpb.ts';
+import type { AuthInfo } from '../../../src/etcd/proto/raft-internal.ts';
 import { Permissions, permissionType } from '../../../src/server/auth/permissions.ts';
 import { withoutPermission, withPermission } from '../../../src/server/auth/role-permissions.ts';
 

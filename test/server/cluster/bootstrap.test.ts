@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { err, ok } from '../../../src/base/result.ts';
-import { Reader } from '../../../src/proto/codec.ts';
-import { encodeEntry } from '../../../src/proto/raftpb-entry.ts';
-import { encodeHardState } from '../../../src/proto/raftpb-hard-state.ts';
+import { Reader } from '../../../src/etcd/proto/codec.ts';
+import { encodeEntry } from '../../../src/etcd/proto/raftpb-entry.ts';
+import { encodeHardState } from '../../../src/etcd/proto/raftpb-hard-state.ts';
 import {
   bootstrapNewCluster,
   decodeWalMetadata,

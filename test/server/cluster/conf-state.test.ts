@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { emptyConfState } from '../../../src/proto/raftpb.ts';
+import { emptyConfState } from '../../../src/etcd/proto/raftpb.ts';
 import { confStateFrom, confStateJson } from '../../../src/server/cluster/conf-state.ts';
 import { Membership } from '../../../src/server/cluster/membership.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type ConfChange, type ConfChangeType, confChangeType } from '../../../src/proto/raftpb.ts';
+import { type ConfChange, type ConfChangeType, confChangeType } from '../../../src/etcd/proto/raftpb.ts';
 import {
   attributesJson,
   type MemberRecord,

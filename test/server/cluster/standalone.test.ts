@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { type ConfState, type Entry, emptyConfState, entryType } from '../../../src/proto/raftpb.ts';
-import { confChange } from '../../../src/proto/raftpb-tables.ts';
+import { type ConfState, type Entry, emptyConfState, entryType } from '../../../src/etcd/proto/raftpb.ts';
+import { confChange } from '../../../src/etcd/proto/raftpb-tables.ts';
 import { newCluster } from '../../../src/server/cluster/bootstrap.ts';
 import { Membership } from '../../../src/server/cluster/membership.ts';
 import { type AppliedMembers, type StandaloneLog, standaloneLog } from '../../../src/server/cluster/standalone.ts';

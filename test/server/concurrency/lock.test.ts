@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Result } from '../../../src/base/result.ts';
-import type { TxnRequestMessage } from '../../../src/proto/etcdserverpb-kv-tables.ts';
+import type { TxnRequestMessage } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import type { ApiError, EtcdApi, KvWatch } from '../../../src/server/concurrency/etcd-api.ts';
 import { type HeldLock, lock } from '../../../src/server/concurrency/lock.ts';
 import { type LocalEtcd, settled, startLocalEtcd } from '../../support/local-etcd.ts';

@@ -4,9 +4,9 @@ import { type ClientHttp2Session, connect as connectHttp2, type IncomingHttpHead
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { afterEach, describe, expect, it } from 'vitest';
-import { rangeResponse } from '../../../src/proto/etcdserverpb-kv-tables.ts';
-import { leaseKeepAliveResponse } from '../../../src/proto/etcdserverpb-lease.ts';
-import { keyValue } from '../../../src/proto/mvccpb-tables.ts';
+import { rangeResponse } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
+import { leaseKeepAliveResponse } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
+import { keyValue } from '../../../src/etcd/proto/mvccpb-tables.ts';
 import type { Exchange } from '../../../src/server/gateway/exchange.ts';
 import { answerClient } from '../../../src/server/gateway/http.ts';
 import { http1Pages } from '../../../src/server/gateway/http1-exchange.ts';

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { answerClient, answerMetrics, type HttpOptions, targetCharsMax } from '../../../src/server/gateway/http.ts';
 import { http1Pages } from '../../../src/server/gateway/http1-exchange.ts';
 import { GrpcServer } from '../../../src/server/grpc/server.ts';
-import { silentLogger } from '../../../src/sim/world/silent-logger.ts';
+import { silentLogger } from '../../simulator/world/silent-logger.ts';
 import { MemoryExchange } from './memory-exchange.ts';
 import { member, options, type State } from './page-options.ts';
 

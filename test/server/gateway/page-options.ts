@@ -1,8 +1,8 @@
 /** Options of the HTTP pages, over a member in one of a few states. */
 
-import { rpcErrors } from '../../../src/grpc/status.ts';
+import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import type { HttpOptions } from '../../../src/server/gateway/http.ts';
-import { silentLogger } from '../../../src/sim/world/silent-logger.ts';
+import { silentLogger } from '../../simulator/world/silent-logger.ts';
 
 export type State = 'healthy' | 'NOSPACE' | 'CORRUPT' | 'noLeader';
 

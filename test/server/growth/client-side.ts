@@ -1,11 +1,11 @@
 /** Everything that sees a client's bytes, behind a connection in memory. The handlers do a member's work on a request, but have no log. */
 import { Duplex } from 'node:stream';
 import { finish } from '../../../src/base/work.ts';
-import { ProtoError } from '../../../src/proto/codec.ts';
-import { memberAddRequest } from '../../../src/proto/etcdserverpb-cluster.ts';
-import { decodeTxnRequest } from '../../../src/proto/etcdserverpb-kv-decode.ts';
-import { encodeTxnResponse } from '../../../src/proto/etcdserverpb-kv-responses.ts';
-import { methods } from '../../../src/proto/methods.ts';
+import { ProtoError } from '../../../src/etcd/proto/codec.ts';
+import { memberAddRequest } from '../../../src/etcd/proto/etcdserverpb-cluster.ts';
+import { decodeTxnRequest } from '../../../src/etcd/proto/etcdserverpb-kv-decode.ts';
+import { encodeTxnResponse } from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
+import { methods } from '../../../src/etcd/proto/methods.ts';
 import { checkTxn } from '../../../src/server/apply/check-request.ts';
 import { applyTxn } from '../../../src/server/apply/kv.ts';
 import { parsePeerUrls } from '../../../src/server/cluster/peer-urls.ts';

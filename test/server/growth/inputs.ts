@@ -1,6 +1,6 @@
 /** Kinds of input that can grow. Each returns what a client sends on a connection, for a size `n` in bytes or about that. */
 import type { Random } from '../../../src/base/ports.ts';
-import { Writer } from '../../../src/proto/codec.ts';
+import { Writer } from '../../../src/etcd/proto/codec.ts';
 import { opcode } from '../../../src/server/gateway/websocket-frames.ts';
 import { clientPreface, frameFlag, frameType, writeFrameHeader } from '../../../src/server/http2/frame.ts';
 import { HpackEncoder } from '../../../src/server/http2/hpack-encoder.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { rpcErrors } from '../../../src/grpc/status.ts';
-import { type TxnRequestMessage, txnRequest } from '../../../src/proto/etcdserverpb-kv-tables.ts';
-import { watchCreateRequest, watchRequest } from '../../../src/proto/etcdserverpb-watch.ts';
+import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
+import { type TxnRequestMessage, txnRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
+import { watchCreateRequest, watchRequest } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
 import { defaultElementsMax, elementsMaxFor, refuseCrowded } from '../../../src/server/grpc/crowded-request.ts';
 
 const put = '/etcdserverpb.KV/Put';

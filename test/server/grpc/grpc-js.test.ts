@@ -1,6 +1,6 @@
 import { type ChannelOptions, Client, credentials, Metadata, type ServiceError, status } from '@grpc/grpc-js';
 import { afterEach, describe, expect, it } from 'vitest';
-import { rpcErrors } from '../../../src/grpc/status.ts';
+import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import { until } from '../../support/until.ts';
 import { startPort } from '../http2/port.ts';
 import { RawPeer } from '../http2/raw-peer.ts';

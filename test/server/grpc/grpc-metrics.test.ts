@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { rpcErrors, statusCode } from '../../../src/grpc/status.ts';
-import { leaseKeepAliveRequest } from '../../../src/proto/etcdserverpb-lease.ts';
+import { rpcErrors, statusCode } from '../../../src/etcd/grpc/status.ts';
+import { leaseKeepAliveRequest } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { registerLease } from '../../../src/server/grpc/services/lease.ts';
 import { frameType } from '../../../src/server/http2/frame.ts';
 import { measureGrpc } from '../../../src/server/metric-hooks.ts';

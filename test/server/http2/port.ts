@@ -1,6 +1,6 @@
 /** A client port for tests on a free port of the loopback interface. Its few methods each answer in their own way. */
 import { afterEach } from 'vitest';
-import { rpcErrors } from '../../../src/grpc/status.ts';
+import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import { type ClientPort, createClientPort } from '../../../src/server/grpc/client-port.ts';
 import {
   GrpcServer,

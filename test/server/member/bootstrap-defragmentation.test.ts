@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import type { OpenedMember } from '../../../src/server/member/opened-member.ts';
 import { putPair } from '../../../src/server/storage/schema/pairs.ts';
-import { SimDisk } from '../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../simulator/world/disk.ts';
 import { layOutMember, openSim, simCluster, simConfig } from '../../support/sim-member.ts';
 
 const megabyte = 1024 * 1024;

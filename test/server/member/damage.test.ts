@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import { BoltDb } from '../../../src/server/storage/bolt/db.ts';
 import { parsePage } from '../../../src/server/storage/bolt/page.ts';
-import { SimDisk } from '../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../simulator/world/disk.ts';
 import { layOutMember, openSim } from '../../support/sim-member.ts';
 import { followAndCrash, makeWorld, type World } from './snapshot-crash-workload.ts';
 

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import type { EtcdConfig } from '../../../src/server/config/config.ts';
-import { SimDisk } from '../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../simulator/world/disk.ts';
 import { SimMember, simConfig } from '../../support/sim-member.ts';
 
 const url = 'http://127.0.0.1:7001';

@@ -1,11 +1,17 @@
 /** A leader sends a follower a database that has more entries than the snapshot that it names. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { newPutRequest } from '../../../src/proto/etcdserverpb-kv.ts';
-import { encodePutRequest } from '../../../src/proto/etcdserverpb-kv-requests.ts';
-import { internalField } from '../../../src/proto/raft-internal.ts';
-import { confChangeType, type Entry, emptyConfState, entryType, type Snapshot } from '../../../src/proto/raftpb.ts';
-import { confChange } from '../../../src/proto/raftpb-tables.ts';
+import { newPutRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { encodePutRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
+import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
+import {
+  confChangeType,
+  type Entry,
+  emptyConfState,
+  entryType,
+  type Snapshot,
+} from '../../../src/etcd/proto/raftpb.ts';
+import { confChange } from '../../../src/etcd/proto/raftpb-tables.ts';
 import type { NewCluster } from '../../../src/server/cluster/bootstrap.ts';
 import { formatId } from '../../../src/server/cluster/ids.ts';
 import { memberJson } from '../../../src/server/cluster/member.ts';
@@ -15,7 +21,7 @@ import type { OpenedMember } from '../../../src/server/member/opened-member.ts';
 import { putMember } from '../../../src/server/storage/schema/cluster.ts';
 import { saveSnapshotFile } from '../../../src/server/storage/snapshot/snapshot-files.ts';
 import { Wal } from '../../../src/server/storage/wal/wal.ts';
-import { SimDisk } from '../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../simulator/world/disk.ts';
 import { request } from '../../support/applied-state.ts';
 import {
   layOutMember,

@@ -1,14 +1,14 @@
 /** --force-new-cluster with a database that is ahead of the entries that the log knows to be committed, and on a learner. */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { newPutRequest } from '../../../src/proto/etcdserverpb-kv.ts';
-import { encodePutRequest } from '../../../src/proto/etcdserverpb-kv-requests.ts';
-import { internalField } from '../../../src/proto/raft-internal.ts';
-import { type ConfChange, confChangeType, type Entry, entryType } from '../../../src/proto/raftpb.ts';
-import { confChange } from '../../../src/proto/raftpb-tables.ts';
+import { newPutRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { encodePutRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
+import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
+import { type ConfChange, confChangeType, type Entry, entryType } from '../../../src/etcd/proto/raftpb.ts';
+import { confChange } from '../../../src/etcd/proto/raftpb-tables.ts';
 import type { NewCluster } from '../../../src/server/cluster/bootstrap.ts';
 import { type MemberRecord, memberJson } from '../../../src/server/cluster/member.ts';
-import { SimDisk } from '../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../simulator/world/disk.ts';
 import { request } from '../../support/applied-state.ts';
 import { layOutMember, leaderTerm, openSim, SimMember, simCluster, simConfig } from '../../support/sim-member.ts';
 

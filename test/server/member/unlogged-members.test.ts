@@ -4,8 +4,8 @@
  */
 import { beforeEach, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { confChangeType, type Entry, emptyConfState, entryType } from '../../../src/proto/raftpb.ts';
-import { confChange } from '../../../src/proto/raftpb-tables.ts';
+import { confChangeType, type Entry, emptyConfState, entryType } from '../../../src/etcd/proto/raftpb.ts';
+import { confChange } from '../../../src/etcd/proto/raftpb-tables.ts';
 import type { NewCluster } from '../../../src/server/cluster/bootstrap.ts';
 import { formatId } from '../../../src/server/cluster/ids.ts';
 import { memberJson } from '../../../src/server/cluster/member.ts';
@@ -13,7 +13,7 @@ import { encodeV2Store } from '../../../src/server/cluster/v2-store.ts';
 import type { EtcdConfig } from '../../../src/server/config/config.ts';
 import type { Backend } from '../../../src/server/storage/backend/backend.ts';
 import { forgetMember, putMember } from '../../../src/server/storage/schema/cluster.ts';
-import { SimDisk } from '../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../simulator/world/disk.ts';
 import { layOutMember, leaderTerm, openSim, SimMember, simCluster, simConfig } from '../../support/sim-member.ts';
 
 const fourth = { id: 0x77n, name: '', peerUrls: ['http://127.0.0.1:7004'], clientUrls: [], isLearner: false };

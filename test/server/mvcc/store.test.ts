@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodeKeyValue, type KeyValue } from '../../../src/proto/mvccpb.ts';
+import { decodeKeyValue, type KeyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import { KeyIndex } from '../../../src/server/mvcc/key-index.ts';
 import { RevisionList } from '../../../src/server/mvcc/revision-list.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';

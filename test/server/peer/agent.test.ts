@@ -4,7 +4,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { Fabric } from '../../../src/chaos/fabric/fabric.ts';
+import { Fabric } from '../../../src/faults/fabric/fabric.ts';
 import { PlainPeerAgent, proxyFor } from '../../../src/server/peer/agent.ts';
 
 const closers: (() => Promise<void> | void)[] = [];

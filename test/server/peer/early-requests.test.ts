@@ -2,7 +2,7 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { nodeClock } from '../../../src/base/node-ports.ts';
-import { type Message, messageType, newMessage } from '../../../src/proto/raftpb.ts';
+import { type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { EarlyRequests } from '../../../src/server/peer/early-requests.ts';
 import { earlyMessageAgeMaxMs, earlyRequestsMax } from '../../../src/server/peer/limits.ts';
 import { ManualClock } from '../../support/manual-clock.ts';

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import type { CutMode } from '../../../src/base/admin-protocol.ts';
 import { nodeClock } from '../../../src/base/node-ports.ts';
-import { type Message, messageType, newMessage } from '../../../src/proto/raftpb.ts';
+import type { CutMode } from '../../../src/etcd/admin-protocol.ts';
+import { type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import type { OutgoingSnapshot } from '../../../src/server/member/peers.ts';
 import { type FaultVerdict, noFaults, type PeerFaults } from '../../../src/server/peer/faults.ts';
 import { dialTimeoutMs, heldBytesMax, heldMessagesMax, streamReadTimeoutMs } from '../../../src/server/peer/limits.ts';

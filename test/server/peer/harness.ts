@@ -1,7 +1,7 @@
 /** Members that consist only of a transport. They keep what they receive, and do what a test tells them. */
 import http from 'node:http';
 import { nodeClock } from '../../../src/base/node-ports.ts';
-import type { Message } from '../../../src/proto/raftpb.ts';
+import type { Message } from '../../../src/etcd/proto/raftpb.ts';
 import type { StructuredLogger } from '../../../src/server/peer/logger.ts';
 import { createPeerPort } from '../../../src/server/peer/peer-port.ts';
 import { PeerTransport, type PeerTransportOptions } from '../../../src/server/peer/transport.ts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { messageType, newMessage } from '../../../src/proto/raftpb.ts';
+import { messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { type Direction, type HeldFate, HeldMessages } from '../../../src/server/peer/held-messages.ts';
 import { heldMessagesMax } from '../../../src/server/peer/limits.ts';
 

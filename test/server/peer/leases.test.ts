@@ -3,7 +3,7 @@ import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { nodeClock } from '../../../src/base/node-ports.ts';
-import { leaseInternalRequest, leaseKeepAliveRequest } from '../../../src/proto/etcdserverpb-lease.ts';
+import { leaseInternalRequest, leaseKeepAliveRequest } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
 import type { ClusterMember } from '../../../src/server/member/api.ts';
 import { answerRenewal, answerTimeToLive } from '../../../src/server/peer/questions/lease-answers.ts';
 import { internalLeasesPath, leasesPath, PeerLeases } from '../../../src/server/peer/questions/leases.ts';

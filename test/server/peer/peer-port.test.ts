@@ -1,8 +1,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect as connectPlain, createServer } from 'node:net';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
-import { messageType, newMessage } from '../../../src/proto/raftpb.ts';
-import { encodeMessage } from '../../../src/proto/raftpb-message.ts';
+import { messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
+import { encodeMessage } from '../../../src/etcd/proto/raftpb-message.ts';
 import { requestSilenceMs } from '../../../src/server/peer/limits.ts';
 import { createPeerPort } from '../../../src/server/peer/peer-port.ts';
 import { ManualClock } from '../../support/manual-clock.ts';

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { type Caller, RevocableCaller } from '../../../src/base/caller.ts';
 import { nodeClock } from '../../../src/base/node-ports.ts';
 import { err, ok } from '../../../src/base/result.ts';
-import { rpcErrors } from '../../../src/grpc/status.ts';
+import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import { AuthStore } from '../../../src/server/auth/auth-store.ts';
 import { refuseAdminWith } from '../../../src/server/auth/token-owner.ts';
 import { hashLoggedPassword } from '../../../src/server/login/bcrypt.ts';

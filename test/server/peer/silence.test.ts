@@ -4,7 +4,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { nodeClock } from '../../../src/base/node-ports.ts';
 import type { Clock } from '../../../src/base/ports.ts';
-import { entryType, messageType, newMessage } from '../../../src/proto/raftpb.ts';
+import { entryType, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { noPeerMetrics } from '../../../src/server/peer/metrics.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { nobodyListens } from '../../support/nobody.ts';

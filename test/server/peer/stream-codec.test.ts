@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Entry, entryType, type Message, messageType, newMessage } from '../../../src/proto/raftpb.ts';
+import { type Entry, entryType, type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { ChunkBuffer, referencedBytesMin } from '../../../src/server/peer/chunk-buffer.ts';
 import { frameBytesMax } from '../../../src/server/peer/limits.ts';
 import {

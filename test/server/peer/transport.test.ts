@@ -1,9 +1,9 @@
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
-import { Reader } from '../../../src/proto/codec.ts';
-import { emptyConfState, entryType, type Message, messageType, newMessage } from '../../../src/proto/raftpb.ts';
-import { decodeMessage } from '../../../src/proto/raftpb-message.ts';
+import { Reader } from '../../../src/etcd/proto/codec.ts';
+import { emptyConfState, entryType, type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
+import { decodeMessage } from '../../../src/etcd/proto/raftpb-message.ts';
 import {
   pipelineAgeMaxMs,
   pipelineMessagesMax,

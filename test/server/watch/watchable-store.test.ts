@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { watchCreateRequest } from '../../../src/proto/etcdserverpb-watch.ts';
+import { watchCreateRequest } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
 import { WatchStream } from '../../../src/server/watch/watch-stream.ts';
 import { WatchedStore, type Write } from './watched-store.ts';
 

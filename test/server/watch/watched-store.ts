@@ -3,15 +3,19 @@
  * store.
  */
 import { giveUp, type Work } from '../../../src/base/work.ts';
-import { revisionHeader } from '../../../src/proto/etcdserverpb-kv.ts';
-import { encodeHeaderField } from '../../../src/proto/etcdserverpb-kv-responses.ts';
-import { type WatchCreateRequest, watchCreateRequest, watchResponse } from '../../../src/proto/etcdserverpb-watch.ts';
+import { revisionHeader } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { encodeHeaderField } from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
+import {
+  type WatchCreateRequest,
+  watchCreateRequest,
+  watchResponse,
+} from '../../../src/etcd/proto/etcdserverpb-watch.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
 import { WatchStream } from '../../../src/server/watch/watch-stream.ts';
 import { WatchableStore } from '../../../src/server/watch/watchable-store.ts';
 import type { BatchLimits } from '../../../src/server/watch/watcher-group.ts';
-import { WatchChecks, type WatchedHistory } from '../../../src/sim/checks/watch-checks.ts';
-import { type KeyChange, KeyHistory } from '../../../src/sim/model/key-history.ts';
+import { WatchChecks, type WatchedHistory } from '../../simulator/checks/watch-checks.ts';
+import { type KeyChange, KeyHistory } from '../../simulator/model/key-history.ts';
 import { commit, finishCompactions, type MemoryStore, memoryStore } from '../../support/memory-store.ts';
 
 /** A transaction: the ranges that it deletes, and what it puts after that. */

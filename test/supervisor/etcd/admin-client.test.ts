@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { adminLineBytesMax } from '../../../src/base/admin-protocol.ts';
+import { adminLineBytesMax } from '../../../src/etcd/admin-protocol.ts';
 import { AdminClient, askMember } from '../../../src/supervisor/etcd/admin-client.ts';
 import { adminStatus } from '../observe/admin-status.ts';
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { plainEndpoint } from '../../../src/base/member-endpoint.ts';
+import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import type { EtcdProcess } from '../../../src/supervisor/etcd/cluster-health.ts';
 import { waitForHealth } from '../../../src/supervisor/etcd/cluster-health.ts';
 import { type ServedMember, serveFakeMember } from '../../support/served-member.ts';

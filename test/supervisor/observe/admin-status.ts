@@ -1,4 +1,4 @@
-import type { AdminStatus } from '../../../src/base/admin-protocol.ts';
+import type { AdminStatus } from '../../../src/etcd/admin-protocol.ts';
 
 /** Returns the status that a leader sends over its admin socket, with some changes. */
 export function adminStatus(changes: Partial<AdminStatus> = {}): AdminStatus {

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { Campaign } from '../../../src/supervisor/observe/campaigns.ts';
 import { ballotsText, campaignsOf, isFailed, reasonText } from '../../../src/supervisor/observe/campaigns.ts';
 import type { MessageFacts } from '../../../src/supervisor/observe/model.ts';
-import { leaderCutOff } from '../../dashboard/observations.ts';
+import { leaderCutOff } from '../../ui/observations.ts';
 
 const [a = '', b = '', c = ''] = leaderCutOff.processes.map((one) => one.member?.memberId ?? '');
 const blank = {

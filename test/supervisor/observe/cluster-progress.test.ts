@@ -7,7 +7,7 @@ import {
   termAtLastFault,
 } from '../../../src/supervisor/observe/cluster-progress.ts';
 import type { MemberFacts, Observation, ProcessFacts, RunEvent } from '../../../src/supervisor/observe/model.ts';
-import { facts, member, startMs } from '../../dashboard/observations.ts';
+import { facts, member, startMs } from '../../ui/observations.ts';
 
 const ids = [0, 1, 2].map((index) => member(index).memberId);
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { MemberStatus } from '../../../src/base/member-status.ts';
+import type { MemberStatus } from '../../../src/etcd/member-status.ts';
 import {
   ended,
   highestAround,

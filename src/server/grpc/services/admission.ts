@@ -3,7 +3,7 @@
  * is refused while there is none (etcd server/etcdserver/api/v3rpc/interceptor.go).
  */
 import { isUtf8 } from 'node:buffer';
-import { type RpcError, rpcErrors, statusCode } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import type { MemberApi } from '../../member/api.ts';
 import type { CallContext } from '../call.ts';
 import type { Metadata } from '../metadata.ts';

@@ -4,7 +4,7 @@
  */
 import { invariant } from '../../../base/assert.ts';
 import type { Result } from '../../../base/result.ts';
-import type { RpcError } from '../../../grpc/status.ts';
+import type { RpcError } from '../../../etcd/grpc/status.ts';
 import {
   authDisableRequest,
   authDisableResponse,
@@ -40,9 +40,9 @@ import {
   authUserListResponse,
   authUserRevokeRoleRequest,
   authUserRevokeRoleResponse,
-} from '../../../proto/etcdserverpb-auth.ts';
-import type { ResponseHeader } from '../../../proto/etcdserverpb-kv.ts';
-import { internalField } from '../../../proto/raft-internal.ts';
+} from '../../../etcd/proto/etcdserverpb-auth.ts';
+import type { ResponseHeader } from '../../../etcd/proto/etcdserverpb-kv.ts';
+import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import type { ApplyResponse, AuthAnswer } from '../../apply/response.ts';
 import { refuseLongName } from '../../auth/names.ts';
 import type { MemberApi } from '../../member/api.ts';

@@ -9,8 +9,8 @@
 import { createHash } from 'node:crypto';
 import type { Caller } from '../../../base/caller.ts';
 import { ok, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
-import type { AuthInfo } from '../../../proto/raft-internal.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
+import type { AuthInfo } from '../../../etcd/proto/raft-internal.ts';
 import type { ApplyResponse } from '../../apply/response.ts';
 import { type KeyUse, nobody, type Permissions } from '../../auth/permissions.ts';
 import { ownerOf } from '../../auth/token-owner.ts';

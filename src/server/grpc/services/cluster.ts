@@ -1,6 +1,6 @@
 /** etcdserverpb.Cluster: lists and changes the members. The headers of this service's responses contain no revision. */
 import type { Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import {
   memberAddRequest,
   memberAddResponse,
@@ -12,7 +12,7 @@ import {
   memberRemoveResponse,
   memberUpdateRequest,
   memberUpdateResponse,
-} from '../../../proto/etcdserverpb-cluster.ts';
+} from '../../../etcd/proto/etcdserverpb-cluster.ts';
 import { parsePeerUrls } from '../../cluster/peer-urls.ts';
 import type { ClusterMember, MemberApi } from '../../member/api.ts';
 import type { UnaryCall } from '../unary-call.ts';

@@ -1,6 +1,6 @@
 /** v3electionpb.Election. `src/server/concurrency` does the work. */
 import { err, ok } from '../../../base/result.ts';
-import { type RpcError, statusCode } from '../../../grpc/status.ts';
+import { type RpcError, statusCode } from '../../../etcd/grpc/status.ts';
 import {
   campaignRequest,
   campaignResponse,
@@ -10,7 +10,7 @@ import {
   proclaimResponse,
   resignRequest,
   resignResponse,
-} from '../../../proto/v3electionpb.ts';
+} from '../../../etcd/proto/v3electionpb.ts';
 import { campaign, leaderOf, observe, proclaim, resign } from '../../concurrency/election.ts';
 import type { LocalServices } from '../local-services.ts';
 import type { StreamCall } from '../stream-call.ts';

@@ -1,6 +1,6 @@
 /** The headers of responses. They contain this member's ids and the current term, and the revision of each answer. */
-import type { ResponseHeader } from '../../../proto/etcdserverpb-kv.ts';
-import { encodeHeaderIds, type HeaderOrigin } from '../../../proto/etcdserverpb-kv-responses.ts';
+import type { ResponseHeader } from '../../../etcd/proto/etcdserverpb-kv.ts';
+import { encodeHeaderIds, type HeaderOrigin } from '../../../etcd/proto/etcdserverpb-kv-responses.ts';
 import type { MemberApi } from '../../member/api.ts';
 
 export class ResponseHeaders {

@@ -1,7 +1,7 @@
 /** grpc.health.v1.Health as in etcd. It has a single entry with an empty name, for the server as a whole. */
 
-import { type RpcError, statusCode } from '../../../grpc/status.ts';
-import { healthCheckRequest, healthCheckResponse, servingStatus } from '../../../proto/healthpb.ts';
+import { type RpcError, statusCode } from '../../../etcd/grpc/status.ts';
+import { healthCheckRequest, healthCheckResponse, servingStatus } from '../../../etcd/proto/healthpb.ts';
 import type { MemberApi } from '../../member/api.ts';
 import { Admission } from './admission.ts';
 import type { MethodRegistry } from './registry.ts';

@@ -5,16 +5,16 @@
 import { invariant, unreachable } from '../../../base/assert.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { Work } from '../../../base/work.ts';
-import { type RpcError, rpcErrors, statusCode } from '../../../grpc/status.ts';
-import { ProtoError } from '../../../proto/codec.ts';
-import type { PutRequest, RangeRequest, RangeResponse, TxnRequest } from '../../../proto/etcdserverpb-kv.ts';
+import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
+import { ProtoError } from '../../../etcd/proto/codec.ts';
+import type { PutRequest, RangeRequest, RangeResponse, TxnRequest } from '../../../etcd/proto/etcdserverpb-kv.ts';
 import {
   decodeCompactionRequest,
   decodeDeleteRangeRequest,
   decodePutRequest,
   decodeRangeRequest,
   decodeTxnRequest,
-} from '../../../proto/etcdserverpb-kv-decode.ts';
+} from '../../../etcd/proto/etcdserverpb-kv-decode.ts';
 import {
   encodeCompactionResponse,
   encodeDeleteRangeResponse,
@@ -22,8 +22,8 @@ import {
   encodePutResponse,
   encodeRangeResponse,
   encodeTxnResponse,
-} from '../../../proto/etcdserverpb-kv-responses.ts';
-import { internalField } from '../../../proto/raft-internal.ts';
+} from '../../../etcd/proto/etcdserverpb-kv-responses.ts';
+import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn, checkTxnInSteps } from '../../apply/check-request.ts';
 import { isReadOnly, isSerializable, readTxn } from '../../apply/kv.ts';
 import { readMany } from '../../apply/long-range.ts';

@@ -3,7 +3,7 @@
  * then try another member, which may be on the right side of a partition (etcd server/etcdserver/api/v3rpc/interceptor.go).
  */
 import type { Clock, Timer } from '../../../base/ports.ts';
-import { rpcErrors } from '../../../grpc/status.ts';
+import { rpcErrors } from '../../../etcd/grpc/status.ts';
 import type { StreamCall } from '../stream-call.ts';
 
 /** The number of consecutive election time-outs without a leader before streams are ended. Connecting again costs more than waiting. */

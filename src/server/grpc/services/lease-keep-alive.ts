@@ -4,8 +4,8 @@
  * Hot path on the leader, where `renew` answers nearly all renewals before it returns.
  */
 import type { Result } from '../../../base/result.ts';
-import type { RpcError } from '../../../grpc/status.ts';
-import { leaseKeepAliveRequest, leaseKeepAliveResponse } from '../../../proto/etcdserverpb-lease.ts';
+import type { RpcError } from '../../../etcd/grpc/status.ts';
+import { leaseKeepAliveRequest, leaseKeepAliveResponse } from '../../../etcd/proto/etcdserverpb-lease.ts';
 import type { MemberApi } from '../../member/api.ts';
 import type { StreamCall, StreamHandler } from '../stream-call.ts';
 import type { Admission } from './admission.ts';

@@ -1,7 +1,7 @@
 /** etcdserverpb.Lease. Grants and revocations go through the log. The leader answers everything else. */
 import { invariant } from '../../../base/assert.ts';
 import type { Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors, statusCode } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import {
   leaseGrantRequest,
   leaseGrantResponse,
@@ -10,9 +10,9 @@ import {
   leaseRevokeRequest,
   leaseRevokeResponse,
   leaseTimeToLiveRequest,
-} from '../../../proto/etcdserverpb-lease.ts';
-import { encodeLeaseLife } from '../../../proto/lease-life.ts';
-import { internalField } from '../../../proto/raft-internal.ts';
+} from '../../../etcd/proto/etcdserverpb-lease.ts';
+import { encodeLeaseLife } from '../../../etcd/proto/lease-life.ts';
+import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import { leaseCostBytes } from '../../apply/quota.ts';
 import type { ApplyResponse } from '../../apply/response.ts';
 import type { MemberApi } from '../../member/api.ts';

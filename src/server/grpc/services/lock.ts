@@ -1,5 +1,5 @@
 /** v3lockpb.Lock. `src/server/concurrency` does the work. */
-import { lockRequest, lockResponse, unlockRequest, unlockResponse } from '../../../proto/v3lockpb.ts';
+import { lockRequest, lockResponse, unlockRequest, unlockResponse } from '../../../etcd/proto/v3lockpb.ts';
 import { lock } from '../../concurrency/lock.ts';
 import type { LocalServices } from '../local-services.ts';
 import type { Admission } from './admission.ts';

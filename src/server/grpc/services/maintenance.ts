@@ -2,7 +2,7 @@
 import { invariant } from '../../../base/assert.ts';
 import type { Caller } from '../../../base/caller.ts';
 import { err, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors, statusCode } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import {
   alarmAction,
   alarmMember,
@@ -22,9 +22,9 @@ import {
   type StatusResponse,
   statusRequest,
   statusResponse,
-} from '../../../proto/etcdserverpb-maintenance.ts';
-import { internalField } from '../../../proto/raft-internal.ts';
-import { printText } from '../../../proto/text.ts';
+} from '../../../etcd/proto/etcdserverpb-maintenance.ts';
+import { internalField } from '../../../etcd/proto/raft-internal.ts';
+import { printText } from '../../../etcd/proto/text.ts';
 import type { ApplyResponse } from '../../apply/response.ts';
 import type { MemberApi } from '../../member/api.ts';
 import type { UnaryCall } from '../unary-call.ts';

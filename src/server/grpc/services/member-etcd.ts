@@ -1,14 +1,14 @@
 /** The member's own API for one of its clients, as locks and elections use it. */
 import { err, ok, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors, statusCode } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import {
   type WatchCreateRequest,
   type WatchResponse,
   watchCreateRequest,
   watchRequest,
   watchResponse,
-} from '../../../proto/etcdserverpb-watch.ts';
-import { type MethodPath, messagesOf, type RequestOf, type ResponseOf } from '../../../proto/methods.ts';
+} from '../../../etcd/proto/etcdserverpb-watch.ts';
+import { type MethodPath, messagesOf, type RequestOf, type ResponseOf } from '../../../etcd/proto/methods.ts';
 import type { EtcdApi, KvWatch } from '../../concurrency/etcd-api.ts';
 import type { CallContext } from '../call.ts';
 import type { LocalServices, LocalStream } from '../local-services.ts';

@@ -1,7 +1,7 @@
 /** Builds the handlers of the Lock and Election services, which are clients of the other services. */
 import type { Result } from '../../../base/result.ts';
-import { isKnownToClients, type RpcError, rpcErrors, type StatusCode, statusCode } from '../../../grpc/status.ts';
-import type { MessageCodec } from '../../../proto/table.ts';
+import { isKnownToClients, type RpcError, rpcErrors, type StatusCode, statusCode } from '../../../etcd/grpc/status.ts';
+import type { MessageCodec } from '../../../etcd/proto/table.ts';
 import type { ApiError, EtcdApi } from '../../concurrency/etcd-api.ts';
 import type { LocalServices } from '../local-services.ts';
 import type { UnaryHandler } from '../unary-call.ts';

@@ -5,7 +5,7 @@
  * long within a turn.
  */
 import type { Clock } from '../../../base/ports.ts';
-import type { RpcError } from '../../../grpc/status.ts';
+import type { RpcError } from '../../../etcd/grpc/status.ts';
 
 export type ReadType = 'range' | 'txn';
 

@@ -1,7 +1,7 @@
 /** Maintenance.Snapshot: sends the database in pieces, followed by its SHA-256. */
 import { createHash } from 'node:crypto';
-import { statusCode } from '../../../grpc/status.ts';
-import { snapshotRequest, snapshotResponse } from '../../../proto/etcdserverpb-maintenance.ts';
+import { statusCode } from '../../../etcd/grpc/status.ts';
+import { snapshotRequest, snapshotResponse } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
 import type { MemberApi } from '../../member/api.ts';
 import type { StreamCall, StreamHandler } from '../stream-call.ts';
 import type { Admission } from './admission.ts';

@@ -1,7 +1,7 @@
 /** Builds the handlers of unary methods, which decode and check a request before the service answers it. */
 
-import { type RpcError, statusCode } from '../../../grpc/status.ts';
-import { ProtoError } from '../../../proto/codec.ts';
+import { type RpcError, statusCode } from '../../../etcd/grpc/status.ts';
+import { ProtoError } from '../../../etcd/proto/codec.ts';
 import type { UnaryCall, UnaryHandler } from '../unary-call.ts';
 import type { Admission } from './admission.ts';
 

@@ -1,7 +1,7 @@
 /** etcdserverpb.Watch: connects the stream of a client with its watchers. `src/server/watch` decides what they are told. */
 import { type Clock, type Random, type Timer, timerMsMax } from '../../../base/ports.ts';
-import { goErrorText } from '../../../grpc/status.ts';
-import { watchRequest } from '../../../proto/etcdserverpb-watch.ts';
+import { goErrorText } from '../../../etcd/grpc/status.ts';
+import { watchRequest } from '../../../etcd/proto/etcdserverpb-watch.ts';
 import type { MemberApi } from '../../member/api.ts';
 import { WatchStream } from '../../watch/watch-stream.ts';
 import { MethodCounters } from '../method-table.ts';

@@ -1,8 +1,8 @@
 /** The interfaces between consensus and the other parts of a member. */
 
-import type { RpcError } from '../../../grpc/status.ts';
-import type { ConfChange, ConfState, Entry, HardState, Message, Snapshot } from '../../../proto/raftpb.ts';
-import type { MemoryStorage } from '../../../raft/log/storage.ts';
+import type { RpcError } from '../../../etcd/grpc/status.ts';
+import type { ConfChange, ConfState, Entry, HardState, Message, Snapshot } from '../../../etcd/proto/raftpb.ts';
+import type { MemoryStorage } from '../../raft/log/storage.ts';
 import type { Connections } from './connections.ts';
 import type { RaftDriver } from './driver.ts';
 import type { Elections } from './elections.ts';

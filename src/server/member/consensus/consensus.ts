@@ -3,13 +3,13 @@
  * mean is up to the state, which applies them.
  */
 import type { Timer } from '../../../base/ports.ts';
-import type { RpcError } from '../../../grpc/status.ts';
-import { type ConfChange, type ConfState, type Entry, type Message, messageType } from '../../../proto/raftpb.ts';
-import type { MemoryStorage } from '../../../raft/log/storage.ts';
+import type { RpcError } from '../../../etcd/grpc/status.ts';
+import { type ConfChange, type ConfState, type Entry, type Message, messageType } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Membership } from '../../cluster/membership.ts';
 import { shortVersion } from '../../cluster/versions.ts';
 import type { EtcdConfig } from '../../config/config.ts';
+import type { MemoryStorage } from '../../raft/log/storage.ts';
 import type { PeerLinks } from '../peers.ts';
 import { at, type MemberPorts } from '../ports.ts';
 import { serverVersion } from '../server-version.ts';

@@ -18,12 +18,12 @@ import {
   type Message,
   messageType,
   type Snapshot,
-} from '../../../proto/raftpb.ts';
-import type { RaftConfig } from '../../../raft/config.ts';
-import type { MemoryStorage } from '../../../raft/log/storage.ts';
-import { RawNode } from '../../../raft/raw-node.ts';
-import { askingAfterSave } from '../../../raft/ready.ts';
-import { localAppendThread, localApplyThread, type ReadState } from '../../../raft/types.ts';
+} from '../../../etcd/proto/raftpb.ts';
+import type { RaftConfig } from '../../raft/config.ts';
+import type { MemoryStorage } from '../../raft/log/storage.ts';
+import { RawNode } from '../../raft/raw-node.ts';
+import { askingAfterSave } from '../../raft/ready.ts';
+import { localAppendThread, localApplyThread, type ReadState } from '../../raft/types.ts';
 import { LogWriter, type WritableWal } from './log-writer.ts';
 import { QueuedProposals } from './queued-proposals.ts';
 

@@ -4,7 +4,7 @@
  */
 import { Duration } from '../../../base/duration.ts';
 import type { Timer } from '../../../base/ports.ts';
-import { type Message, messageType } from '../../../proto/raftpb.ts';
+import { type Message, messageType } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Membership } from '../../cluster/membership.ts';
 import type { Environment } from '../ports.ts';

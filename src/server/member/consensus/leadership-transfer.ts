@@ -5,7 +5,7 @@
 import type { Caller } from '../../../base/caller.ts';
 import { Duration } from '../../../base/duration.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Membership } from '../../cluster/membership.ts';
 import type { Environment } from '../ports.ts';

@@ -7,7 +7,7 @@
  * answered. The next leader is therefore elected after the question was asked, whatever time-outs, transfers or pauses there are.
  */
 
-import { rpcErrors } from '../../../grpc/status.ts';
+import { rpcErrors } from '../../../etcd/grpc/status.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Environment } from '../ports.ts';
 import type { ConsensusApi } from './api.ts';

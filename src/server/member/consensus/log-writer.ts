@@ -2,8 +2,8 @@
  * Stores what Raft asks to be stored: entries, the hard state, and snapshots from the leader. Each of Raft's requests, a MsgStorageAppend,
  * carries responses that promise what it stores. They are delivered once the WAL has reported it as durable, in the order of the requests.
  */
-import { type Entry, type HardState, type Message, messageType, type Snapshot } from '../../../proto/raftpb.ts';
-import type { MemoryStorage } from '../../../raft/log/storage.ts';
+import { type Entry, type HardState, type Message, messageType, type Snapshot } from '../../../etcd/proto/raftpb.ts';
+import type { MemoryStorage } from '../../raft/log/storage.ts';
 
 /** The part of the WAL that is needed here. Saves are written, made durable and acknowledged in the order of the calls. */
 export interface WritableWal {

@@ -1,5 +1,5 @@
 /** A member's log before Raft starts. */
-import type { Entry, HardState, Snapshot } from '../../../proto/raftpb.ts';
+import type { Entry, HardState, Snapshot } from '../../../etcd/proto/raftpb.ts';
 import type { BootstrapIdentity } from '../../cluster/bootstrap.ts';
 import type { MemberRecord } from '../../cluster/member.ts';
 import type { Wal } from '../../storage/wal/wal.ts';

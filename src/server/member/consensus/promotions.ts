@@ -5,7 +5,7 @@
 import { type Caller, RevocableCaller } from '../../../base/caller.ts';
 import type { Timer } from '../../../base/ports.ts';
 import { err } from '../../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import type { Membership } from '../../cluster/membership.ts';
 import type { Peers } from '../peers.ts';
 import type { Environment } from '../ports.ts';

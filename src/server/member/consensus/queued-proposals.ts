@@ -1,5 +1,5 @@
 /** The data of entries that Raft does not have yet. It waits for the driver's next pass, or for a leader that can take it. */
-import type { RawNode } from '../../../raft/raw-node.ts';
+import type { RawNode } from '../../raft/raw-node.ts';
 
 export class QueuedProposals {
   #queued: Uint8Array[] = [];

@@ -1,10 +1,10 @@
 /** Configures Raft as etcd does (server/etcdserver/raft.go). */
 import type { Random } from '../../../base/ports.ts';
-import type { ConfState } from '../../../proto/raftpb.ts';
-import type { RaftConfig } from '../../../raft/config.ts';
-import { MemoryStorage } from '../../../raft/log/storage.ts';
-import type { RaftLogger } from '../../../raft/types.ts';
+import type { ConfState } from '../../../etcd/proto/raftpb.ts';
 import type { EtcdConfig } from '../../config/config.ts';
+import type { RaftConfig } from '../../raft/config.ts';
+import { MemoryStorage } from '../../raft/log/storage.ts';
+import type { RaftLogger } from '../../raft/types.ts';
 import type { OpenedLog } from './opened-log.ts';
 
 export type ElectionConfig = Pick<

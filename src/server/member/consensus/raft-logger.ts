@@ -1,7 +1,8 @@
 /** Logs the lines of etcd's Raft library in its words, under the name "raft": those of the core, and those of the node about leaders. */
-import type { RaftLogger } from '../../../raft/types.ts';
+
 import { formatId } from '../../cluster/ids.ts';
 import type { Logger } from '../../log/logger.ts';
+import type { RaftLogger } from '../../raft/types.ts';
 import type { LeaderChange } from './driver.ts';
 
 export function raftLogger(logger: Logger): RaftLogger {

@@ -1,5 +1,5 @@
 /** A member's Raft state as observers see it: metrics, the simulation, and faults. */
-import type { RawNode } from '../../../raft/raw-node.ts';
+import type { RawNode } from '../../raft/raw-node.ts';
 
 export interface RaftView {
   readonly role: 'follower' | 'pre-candidate' | 'candidate' | 'leader';

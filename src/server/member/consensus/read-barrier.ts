@@ -3,7 +3,7 @@
  * after the read arrived. All reads that arrive while one round is under way share the next one.
  */
 import type { Timer } from '../../../base/ports.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import type { Environment } from '../ports.ts';
 import type { RequestIds } from './request-id.ts';
 

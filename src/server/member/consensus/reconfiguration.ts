@@ -4,9 +4,9 @@
  */
 import type { Caller } from '../../../base/caller.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
-import { type ConfChange, type ConfChangeType, confChangeType } from '../../../proto/raftpb.ts';
-import { confChange } from '../../../proto/raftpb-tables.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
+import { type ConfChange, type ConfChangeType, confChangeType } from '../../../etcd/proto/raftpb.ts';
+import { confChange } from '../../../etcd/proto/raftpb-tables.ts';
 import { formatId, memberId } from '../../cluster/ids.ts';
 import { type MemberRecord, memberJson, promotionJson } from '../../cluster/member.ts';
 import { type Membership, type MembershipError, membershipErrorText } from '../../cluster/membership.ts';

@@ -2,7 +2,7 @@
  * The time limit of requests, and the error after it. Like etcd, this infers from the leader's history and the connections why a proposal
  * was probably lost (server/etcdserver/server.go, parseProposeCtxErr).
  */
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import type { Environment } from '../ports.ts';
 import type { Connections } from './connections.ts';
 import type { RaftDriver } from './driver.ts';

@@ -1,6 +1,6 @@
 /** Measures how long entries take to apply, by operation, as etcd does. Hot path: the clock is read twice for each entry. */
 import type { Clock } from '../../../base/ports.ts';
-import type { InternalBody } from '../../../proto/raft-internal.ts';
+import type { InternalBody } from '../../../etcd/proto/raft-internal.ts';
 import type { Logger } from '../../log/logger.ts';
 import { logSlowApply } from '../../log/slow-apply.ts';
 import type { ApplyMetrics } from '../member-metrics.ts';

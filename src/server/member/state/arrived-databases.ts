@@ -7,7 +7,7 @@
  */
 import { Duration } from '../../../base/duration.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
-import { type ConfState, type Message, messageType, type Snapshot } from '../../../proto/raftpb.ts';
+import { type ConfState, type Message, messageType, type Snapshot } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { readDatabaseFile } from '../../storage/backend/read-file.ts';
 import { saveSnapshotDatabase, snapshotDatabasePath } from '../../storage/snapshot/snapshot-databases.ts';

@@ -8,15 +8,15 @@
 import type { Caller } from '../../../base/caller.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
 import { err, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
-import { ProtoError } from '../../../proto/codec.ts';
-import { alarmType } from '../../../proto/etcdserverpb-maintenance.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
+import { ProtoError } from '../../../etcd/proto/codec.ts';
+import { alarmType } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
 import {
   type AuthInfo,
   decodeInternalRequest,
   encodeInternalRequest,
   requestIdOf,
-} from '../../../proto/raft-internal.ts';
+} from '../../../etcd/proto/raft-internal.ts';
 import type { Alarms } from '../../apply/alarms.ts';
 import type { Quota } from '../../apply/quota.ts';
 import type { ApplyResponse } from '../../apply/response.ts';

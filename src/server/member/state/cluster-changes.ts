@@ -1,6 +1,6 @@
 /** The consequences of applied cluster changes: the log lines that operators look for, and the connections of the transport. */
 import { unreachable } from '../../../base/assert.ts';
-import type { ConfChange } from '../../../proto/raftpb.ts';
+import type { ConfChange } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { type MembershipChange, type MembershipError, membershipErrorText } from '../../cluster/membership.ts';
 import { shortVersion } from '../../cluster/versions.ts';

@@ -5,7 +5,7 @@
  * Hot path: there is one call per batch. Per entry, nothing is allocated except what the entry itself needs.
  */
 import type { Work } from '../../../base/work.ts';
-import { type ConfChange, type Entry, entryType } from '../../../proto/raftpb.ts';
+import { type ConfChange, type Entry, entryType } from '../../../etcd/proto/raftpb.ts';
 import { Applier, type ApplyResult } from '../../apply/applier.ts';
 import type { TokenProvider } from '../../auth/token-provider.ts';
 import type { ConsensusApi } from '../consensus/api.ts';

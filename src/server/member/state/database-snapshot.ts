@@ -2,7 +2,7 @@
  * Builds the Raft snapshot that describes a database: its last entry, the configuration after it, and the membership in the form that old
  * versions read. All of it is read from the database itself, so that a snapshot always agrees with its database.
  */
-import type { ConfState, Snapshot } from '../../../proto/raftpb.ts';
+import type { ConfState, Snapshot } from '../../../etcd/proto/raftpb.ts';
 import { readMembership } from '../../apply/cluster-books.ts';
 import { confStateFrom, membersAhead } from '../../cluster/conf-state.ts';
 import { loggedMembers } from '../../cluster/logged-members.ts';

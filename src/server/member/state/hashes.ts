@@ -1,6 +1,6 @@
 /** The hashes that members compare (etcd server/storage/mvcc/hash.go): of the whole database, and of the keys up to a revision. */
 import { err, ok, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import type { BackendHash, KvHashReport } from '../api.ts';
 import type { Environment } from '../ports.ts';
 import type { CurrentState } from './state.ts';

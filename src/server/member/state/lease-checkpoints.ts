@@ -4,9 +4,9 @@
  * acknowledged.
  */
 import type { Result } from '../../../base/result.ts';
-import type { RpcError } from '../../../grpc/status.ts';
-import { leaseCheckpointRequest } from '../../../proto/etcdserverpb-lease.ts';
-import { internalField } from '../../../proto/raft-internal.ts';
+import type { RpcError } from '../../../etcd/grpc/status.ts';
+import { leaseCheckpointRequest } from '../../../etcd/proto/etcdserverpb-lease.ts';
+import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import type { ApplyResponse } from '../../apply/response.ts';
 import type { LeaseTerm } from '../../lease/lessor.ts';
 import type { PrimaryLessor } from '../../lease/primary.ts';

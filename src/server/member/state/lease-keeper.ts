@@ -4,16 +4,16 @@
  */
 import type { Timer } from '../../../base/ports.ts';
 import type { Work } from '../../../base/work.ts';
-import { type RpcError, rpcErrors, statusCode } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import {
   type LeaseTimeToLiveRequest,
   leaseRevokeRequest,
   leaseStatus,
   leaseStatusTag,
-} from '../../../proto/etcdserverpb-lease.ts';
-import { leaseKeysTag } from '../../../proto/lease-life.ts';
-import { PackedField } from '../../../proto/packed-field.ts';
-import { internalField } from '../../../proto/raft-internal.ts';
+} from '../../../etcd/proto/etcdserverpb-lease.ts';
+import { leaseKeysTag } from '../../../etcd/proto/lease-life.ts';
+import { PackedField } from '../../../etcd/proto/packed-field.ts';
+import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import type { LeasedKeys } from '../../auth/check-request.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { LeaseTerm, Lessor } from '../../lease/lessor.ts';

@@ -4,8 +4,8 @@
  */
 import type { Timer } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
-import type { LeaseTimeToLiveRequest } from '../../../proto/etcdserverpb-lease.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
+import type { LeaseTimeToLiveRequest } from '../../../etcd/proto/etcdserverpb-lease.ts';
 import type { LeasedKeys } from '../../auth/check-request.ts';
 import type { EtcdConfig } from '../../config/config.ts';
 import { gateEnabled } from '../../config/feature-gates.ts';

@@ -2,7 +2,7 @@
 import type { Caller } from '../../../base/caller.ts';
 import { err, type Result } from '../../../base/result.ts';
 import { giveUp, type Work } from '../../../base/work.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import type { KvStore } from '../../mvcc/store.ts';
 import type { Slices } from './slices.ts';
 import type { CurrentState } from './state.ts';

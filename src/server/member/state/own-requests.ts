@@ -1,9 +1,9 @@
 /** Requests that a member makes itself: alarms and due compactions. They go through the log like those of clients. */
 
-import { rpcErrors } from '../../../grpc/status.ts';
-import { encodeCompactionRequest } from '../../../proto/etcdserverpb-kv-requests.ts';
-import { alarmAction, alarmRequest } from '../../../proto/etcdserverpb-maintenance.ts';
-import { internalField } from '../../../proto/raft-internal.ts';
+import { rpcErrors } from '../../../etcd/grpc/status.ts';
+import { encodeCompactionRequest } from '../../../etcd/proto/etcdserverpb-kv-requests.ts';
+import { alarmAction, alarmRequest } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
+import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import type { MemberApi } from '../api.ts';
 
 type Proposing = Pick<MemberApi, 'propose'>;

@@ -5,7 +5,7 @@
 import type { Caller, CancelListener } from '../../../base/caller.ts';
 import type { Timer } from '../../../base/ports.ts';
 import { err, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import type { ApplyResponse } from '../../apply/response.ts';
 import type { ConsensusApi, ProposalQueue } from '../consensus/api.ts';
 import type { Environment } from '../ports.ts';

@@ -8,7 +8,7 @@
  *   peer port → Snapshots.receive → Consensus.step → RaftDriver → install → Snapshots.store → replace
  */
 import { dirname } from 'node:path';
-import type { HardState, Message, Snapshot } from '../../../proto/raftpb.ts';
+import type { HardState, Message, Snapshot } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { loggedMembers } from '../../cluster/logged-members.ts';
 import type { EtcdConfig } from '../../config/config.ts';

@@ -9,7 +9,7 @@
 import { Duration } from '../../../base/duration.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { Timer } from '../../../base/ports.ts';
-import type { HardState, Message, Snapshot } from '../../../proto/raftpb.ts';
+import type { HardState, Message, Snapshot } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { encodeV2Store } from '../../cluster/v2-store.ts';
 import type { EtcdConfig } from '../../config/config.ts';

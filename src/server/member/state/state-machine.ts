@@ -3,9 +3,9 @@
  * the snapshots that save members from replaying the log.
  */
 import { dirname } from 'node:path';
-import { revisionHeader } from '../../../proto/etcdserverpb-kv.ts';
-import { encodeHeaderField, encodeHeaderIds } from '../../../proto/etcdserverpb-kv-responses.ts';
-import { type Entry, entryType, type HardState, type Message, type Snapshot } from '../../../proto/raftpb.ts';
+import { revisionHeader } from '../../../etcd/proto/etcdserverpb-kv.ts';
+import { encodeHeaderField, encodeHeaderIds } from '../../../etcd/proto/etcdserverpb-kv-responses.ts';
+import { type Entry, entryType, type HardState, type Message, type Snapshot } from '../../../etcd/proto/raftpb.ts';
 import { SimpleTokens } from '../../auth/simple-tokens.ts';
 import type { TokenProvider } from '../../auth/token-provider.ts';
 import { memberJson } from '../../cluster/member.ts';

@@ -3,7 +3,7 @@
  * and the schema's version. `restore` loads all of it from a database: at the start, and when the leader has sent another one.
  */
 import { invariant } from '../../../base/assert.ts';
-import { type ConfState, emptyConfState } from '../../../proto/raftpb.ts';
+import { type ConfState, emptyConfState } from '../../../etcd/proto/raftpb.ts';
 import { Alarms } from '../../apply/alarms.ts';
 import { ClusterBooks } from '../../apply/cluster-books.ts';
 import { Quota } from '../../apply/quota.ts';

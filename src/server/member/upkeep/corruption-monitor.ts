@@ -5,7 +5,7 @@
 import { Duration } from '../../../base/duration.ts';
 import type { Timer } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import type { RpcError } from '../../../grpc/status.ts';
+import type { RpcError } from '../../../etcd/grpc/status.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { LogFields } from '../../log/record.ts';
 import type { KvHash } from '../../mvcc/store-types.ts';

@@ -2,7 +2,7 @@
 import { Duration } from '../../../base/duration.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { type RpcError, statusCode } from '../../../grpc/status.ts';
+import { type RpcError, statusCode } from '../../../etcd/grpc/status.ts';
 import type { Backend } from '../../storage/backend/backend.ts';
 import type { Environment } from '../ports.ts';
 import { databaseSizes } from '../state/log-lines.ts';

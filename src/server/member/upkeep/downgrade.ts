@@ -5,9 +5,9 @@
  */
 import type { Caller } from '../../../base/caller.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../../grpc/status.ts';
-import { downgradeInfoSetRequest } from '../../../proto/membershippb.ts';
-import { internalField } from '../../../proto/raft-internal.ts';
+import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
+import { downgradeInfoSetRequest } from '../../../etcd/proto/membershippb.ts';
+import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import type { DowngradeInfo, Membership } from '../../cluster/membership.ts';
 import { clusterVersionOf, downgradeTarget, isBefore, shortVersion } from '../../cluster/versions.ts';
 import type { Logger } from '../../log/logger.ts';

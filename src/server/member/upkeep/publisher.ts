@@ -1,10 +1,10 @@
 /** What a member itself writes to the cluster's log: its name and client URLs and, as the leader, the cluster version. */
 import { Duration } from '../../../base/duration.ts';
 import type { Result } from '../../../base/result.ts';
-import type { RpcError } from '../../../grpc/status.ts';
-import { v2Request } from '../../../proto/etcdserverpb-v2.ts';
-import { clusterMemberAttrSetRequest, clusterVersionSetRequest } from '../../../proto/membershippb.ts';
-import { internalField } from '../../../proto/raft-internal.ts';
+import type { RpcError } from '../../../etcd/grpc/status.ts';
+import { v2Request } from '../../../etcd/proto/etcdserverpb-v2.ts';
+import { clusterMemberAttrSetRequest, clusterVersionSetRequest } from '../../../etcd/proto/membershippb.ts';
+import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import type { ApplyResponse } from '../../apply/response.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { attributesJson } from '../../cluster/member.ts';

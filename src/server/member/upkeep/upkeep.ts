@@ -3,8 +3,8 @@
  * publishes its name and URLs. Consensus and state wait for none of this, except compactions.
  */
 import type { Result } from '../../../base/result.ts';
-import type { RpcError } from '../../../grpc/status.ts';
-import { alarmType } from '../../../proto/etcdserverpb-maintenance.ts';
+import type { RpcError } from '../../../etcd/grpc/status.ts';
+import { alarmType } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
 import type { EtcdConfig } from '../../config/config.ts';
 import { gateEnabled } from '../../config/feature-gates.ts';
 import type { ConsensusApi } from '../consensus/api.ts';

@@ -1,13 +1,13 @@
 /** Answers the questions that members of 3.4 to 3.6 ask a leader about leases over its peer port (leases.ts). */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { rpcErrors } from '../../../grpc/status.ts';
-import { ProtoError } from '../../../proto/codec.ts';
+import { rpcErrors } from '../../../etcd/grpc/status.ts';
+import { ProtoError } from '../../../etcd/proto/codec.ts';
 import {
   leaseInternalRequest,
   leaseKeepAliveRequest,
   leaseKeepAliveResponse,
-} from '../../../proto/etcdserverpb-lease.ts';
-import { encodeLeaseInternal } from '../../../proto/lease-life.ts';
+} from '../../../etcd/proto/etcdserverpb-lease.ts';
+import { encodeLeaseInternal } from '../../../etcd/proto/lease-life.ts';
 import { type LeaseAnswer, type LeaseKeeper, notPrimary } from '../../member/state/lease-keeper.ts';
 import { answerError } from '../http-answers.ts';
 import { leaseContentType } from './leases.ts';

@@ -3,13 +3,13 @@
  * server/lease/leasehttp).
  */
 import type { Clock } from '../../../base/ports.ts';
-import { ProtoError } from '../../../proto/codec.ts';
+import { ProtoError } from '../../../etcd/proto/codec.ts';
 import {
   leaseInternalRequest,
   leaseKeepAliveRequest,
   leaseKeepAliveResponse,
-} from '../../../proto/etcdserverpb-lease.ts';
-import { decodeLeaseInternal } from '../../../proto/lease-life.ts';
+} from '../../../etcd/proto/etcdserverpb-lease.ts';
+import { decodeLeaseInternal } from '../../../etcd/proto/lease-life.ts';
 import type { ClusterMember } from '../../member/api.ts';
 import type { LeaderLeases, RemoteAnswer } from '../../member/peers.ts';
 import type { Requester } from '../requester.ts';

@@ -1,5 +1,5 @@
 /** Finds the cluster of a member without data: it sends GET /members to all known peer URLs. */
-import { goQuote } from '../../../base/go-quote.ts';
+import { goQuote } from '../../../base/go/quote.ts';
 import type { Clock, Timer } from '../../../base/ports.ts';
 import type { FetchMembers, RunningCluster } from '../../cluster/bootstrap.ts';
 import { formatId, parseId } from '../../cluster/ids.ts';

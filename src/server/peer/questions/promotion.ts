@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type Caller, RevocableCaller } from '../../../base/caller.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors, statusCode } from '../../../grpc/status.ts';
+import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { JsonError } from '../../cluster/json.ts';
 import { membersJson, parseMembers } from '../../cluster/member.ts';

@@ -1,6 +1,6 @@
 /** Answers the HTTP requests of peers that do not concern Raft (etcd server/etcdserver/api/etcdhttp). */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { rpcErrors } from '../../../grpc/status.ts';
+import { rpcErrors } from '../../../etcd/grpc/status.ts';
 import { formatId, parseId } from '../../cluster/ids.ts';
 import { JsonError, parseJson } from '../../cluster/json.ts';
 import type { LocalMember } from '../../member/member.ts';

@@ -1,5 +1,5 @@
 /** Asks other members for their versions. These determine the cluster version, and whether a new member may join. */
-import { goQuote } from '../../../base/go-quote.ts';
+import { goQuote } from '../../../base/go/quote.ts';
 import type { VersionQuestions } from '../../cluster/compatibility.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { ClusterMember } from '../../member/api.ts';

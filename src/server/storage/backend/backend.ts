@@ -5,7 +5,7 @@
  * holds the state after some applied index, together with that index. Reads see what is committed. Later writes are in the memory of the
  * writer (the index and record log of mvcc, membership, lessor, alarms), which is authoritative while the member runs.
  */
-import type { Writer } from '../../../proto/codec.ts';
+import type { Writer } from '../../../etcd/proto/codec.ts';
 
 /** etcd's buckets (server/storage/schema/bucket.go). */
 export const bucketNames = [

@@ -4,7 +4,7 @@
  */
 import { invariant, unreachable } from '../../../base/assert.ts';
 import type { Clock, Disk, Timer } from '../../../base/ports.ts';
-import type { Writer } from '../../../proto/codec.ts';
+import type { Writer } from '../../../etcd/proto/codec.ts';
 import { CorruptDatabaseError } from '../bolt/errors.ts';
 import { PageSet } from '../bolt/free-pages.ts';
 import type { Span } from '../bolt/node.ts';

@@ -1,5 +1,5 @@
 /** A Backend over a database that must not change. Whatever would change it throws. */
-import type { Writer } from '../../../proto/codec.ts';
+import type { Writer } from '../../../etcd/proto/codec.ts';
 import { BoltUsageError } from '../bolt/errors.ts';
 import type { Backend, BackendCursor, BackendReader, BucketName, OpenSnapshot } from './backend.ts';
 

@@ -4,7 +4,7 @@
  *
  * Hot path: one call per put (bench/backend.ts).
  */
-import { Writer } from '../../../proto/codec.ts';
+import { Writer } from '../../../etcd/proto/codec.ts';
 import { opHeaderBytes, writeDeleteHeader, writePutHeader } from './ops.ts';
 
 /** The size of the arenas. They are small in a member that has little to do. */

@@ -1,5 +1,5 @@
 /** The bucket `alarm`: each key is an AlarmMember, and the values are empty. */
-import { type AlarmMember, alarmMember } from '../../../proto/etcdserverpb-maintenance.ts';
+import { type AlarmMember, alarmMember } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
 import type { Backend } from '../backend/backend.ts';
 import { putPair, readPairs } from './pairs.ts';
 

@@ -1,5 +1,5 @@
 /** The buckets `auth`, `authUsers` and `authRoles`: whether authentication is on, the auth revision, and users and roles by their names. */
-import { type Role, role, type User, user } from '../../../proto/authpb.ts';
+import { type Role, role, type User, user } from '../../../etcd/proto/authpb.ts';
 import type { Backend, BackendReader } from '../backend/backend.ts';
 import { putPair, readPairs } from './pairs.ts';
 

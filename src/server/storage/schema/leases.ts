@@ -1,5 +1,5 @@
 /** The bucket `lease`: leasepb.Lease by its id in big-endian. */
-import { int53, int64, message, single } from '../../../proto/table.ts';
+import { int53, int64, message, single } from '../../../etcd/proto/table.ts';
 import type { Backend } from '../backend/backend.ts';
 import { putPair, readPairs } from './pairs.ts';
 

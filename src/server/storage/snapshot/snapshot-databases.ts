@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import type { Disk, DiskFile } from '../../../base/ports.ts';
-import type { Snapshot } from '../../../proto/raftpb.ts';
+import type { Snapshot } from '../../../etcd/proto/raftpb.ts';
 import { pageSumsPath } from '../backend/open.ts';
 import { removeSumsLog } from '../bolt/sums-log.ts';
 import { errorCode } from '../os-error.ts';

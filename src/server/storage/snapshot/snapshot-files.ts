@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { crc32c } from '../../../base/crc32c.ts';
 import type { Disk } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { ProtoError } from '../../../proto/codec.ts';
-import type { Snapshot } from '../../../proto/raftpb.ts';
-import { raftSnapshot } from '../../../proto/raftpb-tables.ts';
-import { snapshotFile } from '../../../proto/snappb.ts';
+import { ProtoError } from '../../../etcd/proto/codec.ts';
+import type { Snapshot } from '../../../etcd/proto/raftpb.ts';
+import { raftSnapshot } from '../../../etcd/proto/raftpb-tables.ts';
+import { snapshotFile } from '../../../etcd/proto/snappb.ts';
 
 /** A snapshot file that was set aside because it cannot be read. */
 export interface BrokenSnapshot {

@@ -5,11 +5,11 @@
  * in place. Two buffers alternate, so that encoding continues while the other one is being written.
  */
 import { crc32c } from '../../../base/crc32c.ts';
-import { sizeVarint, Writer } from '../../../proto/codec.ts';
-import type { Entry, HardState } from '../../../proto/raftpb.ts';
-import { sizeEntry, writeEntry } from '../../../proto/raftpb-entry.ts';
-import { encodeHardState } from '../../../proto/raftpb-hard-state.ts';
-import { type RecordType, recordType, type WalSnapshot, walSnapshot } from '../../../proto/walpb.ts';
+import { sizeVarint, Writer } from '../../../etcd/proto/codec.ts';
+import type { Entry, HardState } from '../../../etcd/proto/raftpb.ts';
+import { sizeEntry, writeEntry } from '../../../etcd/proto/raftpb-entry.ts';
+import { encodeHardState } from '../../../etcd/proto/raftpb-hard-state.ts';
+import { type RecordType, recordType, type WalSnapshot, walSnapshot } from '../../../etcd/proto/walpb.ts';
 import { lengthWordBytes, padding, recordHeaderBytesMax, writeLengthWord } from './frame.ts';
 
 const initialBytes = 64 * 1024;

@@ -2,11 +2,11 @@
  * Rebuilds the log from the records of the WAL. It also finds errors that the checksum cannot, because that does not cover a record's type:
  * decreasing terms, gaps between entries, and records that do not match their type.
  */
-import { ProtoError, Reader } from '../../../proto/codec.ts';
-import { type Entry, emptyHardState, type HardState } from '../../../proto/raftpb.ts';
-import { decodeEntry } from '../../../proto/raftpb-entry.ts';
-import { decodeHardState, sizeHardState } from '../../../proto/raftpb-hard-state.ts';
-import { recordType, type WalSnapshot, walSnapshot } from '../../../proto/walpb.ts';
+import { ProtoError, Reader } from '../../../etcd/proto/codec.ts';
+import { type Entry, emptyHardState, type HardState } from '../../../etcd/proto/raftpb.ts';
+import { decodeEntry } from '../../../etcd/proto/raftpb-entry.ts';
+import { decodeHardState, sizeHardState } from '../../../etcd/proto/raftpb-hard-state.ts';
+import { recordType, type WalSnapshot, walSnapshot } from '../../../etcd/proto/walpb.ts';
 import type { RecordView } from './frame.ts';
 
 /** A position in the log: the entry at `index` was written in `term`. */

@@ -1,8 +1,8 @@
 /** Reads a WAL without changing it, for a starting member and for tools. */
 import type { Disk } from '../../../base/ports.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import type { Entry, HardState } from '../../../proto/raftpb.ts';
-import type { WalSnapshot } from '../../../proto/walpb.ts';
+import type { Entry, HardState } from '../../../etcd/proto/raftpb.ts';
+import type { WalSnapshot } from '../../../etcd/proto/walpb.ts';
 import { unreadable, type WalError } from './errors.ts';
 import { segmentsAmong, segmentsFrom } from './layout.ts';
 import { type LogPosition, LogReader } from './log-reader.ts';

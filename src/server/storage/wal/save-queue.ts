@@ -4,8 +4,8 @@
  * The checksum continues from record to record, and each segment repeats it. So the end of a segment is decided when a save is encoded, not
  * when it is written, and the queue consists of pieces that each belong to one segment.
  */
-import { type Entry, emptyHardState, type HardState } from '../../../proto/raftpb.ts';
-import type { WalSnapshot } from '../../../proto/walpb.ts';
+import { type Entry, emptyHardState, type HardState } from '../../../etcd/proto/raftpb.ts';
+import type { WalSnapshot } from '../../../etcd/proto/walpb.ts';
 import { WalEncoder } from './encoder.ts';
 import { newSegment, type Segment } from './layout.ts';
 

@@ -8,7 +8,7 @@
  */
 import { crc32c } from '../../../base/crc32c.ts';
 import type { DiskFile } from '../../../base/ports.ts';
-import { recordType } from '../../../proto/walpb.ts';
+import { recordType } from '../../../etcd/proto/walpb.ts';
 import {
   hasZeroSector,
   isZero,

@@ -2,13 +2,13 @@
 import { createHash } from 'node:crypto';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { nodeClock } from '../../../../src/base/node-ports.ts';
-import { rpcErrors } from '../../../../src/grpc/status.ts';
+import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import {
   authRoleAddRequest,
   authUserAddRequest,
   authUserGrantRoleRequest,
-} from '../../../../src/proto/etcdserverpb-auth.ts';
-import { internalField } from '../../../../src/proto/raft-internal.ts';
+} from '../../../../src/etcd/proto/etcdserverpb-auth.ts';
+import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
 import type { CallContext } from '../../../../src/server/grpc/call.ts';
 import { Metadata } from '../../../../src/server/grpc/metadata.ts';
 import { CallerRights } from '../../../../src/server/grpc/services/caller-rights.ts';

@@ -1,7 +1,7 @@
 /** The Election service where it does more than `src/server/concurrency`. */
 import { Client, credentials } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { leaderRequest, leaderResponse } from '../../../../src/proto/v3electionpb.ts';
+import { leaderRequest, leaderResponse } from '../../../../src/etcd/proto/v3electionpb.ts';
 import { TestClient } from '../../../support/client.ts';
 import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
 

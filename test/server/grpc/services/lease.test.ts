@@ -1,9 +1,9 @@
 import { Client, type ClientDuplexStream, credentials, type ServiceError } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ok, type Result } from '../../../../src/base/result.ts';
-import type { RpcError } from '../../../../src/grpc/status.ts';
-import { leaseKeepAliveRequest, leaseKeepAliveResponse } from '../../../../src/proto/etcdserverpb-lease.ts';
-import { decodeInternalRequest } from '../../../../src/proto/raft-internal.ts';
+import type { RpcError } from '../../../../src/etcd/grpc/status.ts';
+import { leaseKeepAliveRequest, leaseKeepAliveResponse } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
+import { decodeInternalRequest } from '../../../../src/etcd/proto/raft-internal.ts';
 import { TestClient } from '../../../support/client.ts';
 import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
 

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { Client, credentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { ok } from '../../../../src/base/result.ts';
-import { snapshotResponse } from '../../../../src/proto/etcdserverpb-maintenance.ts';
+import { snapshotResponse } from '../../../../src/etcd/proto/etcdserverpb-maintenance.ts';
 import { TestClient } from '../../../support/client.ts';
 import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
 

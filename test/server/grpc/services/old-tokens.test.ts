@@ -1,6 +1,6 @@
 /** A signed token cannot be taken back, so the member must know when its login no longer counts. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { rpcErrors } from '../../../../src/grpc/status.ts';
+import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { AuthStore } from '../../../../src/server/auth/auth-store.ts';
 import { refuseAdminWith } from '../../../../src/server/auth/token-owner.ts';
 import { hashLoggedPassword } from '../../../../src/server/login/bcrypt.ts';

@@ -1,6 +1,6 @@
 import { Client, credentials, makeGenericClientConstructor, type ServiceError } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { decodeInternalRequest } from '../../../../src/proto/raft-internal.ts';
+import { decodeInternalRequest } from '../../../../src/etcd/proto/raft-internal.ts';
 import { TestClient } from '../../../support/client.ts';
 import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';
 

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { rpcErrors } from '../../../../src/grpc/status.ts';
+import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { SlowReads } from '../../../../src/server/grpc/services/slow-reads.ts';
 import { TestClient } from '../../../support/client.ts';
 import { type ServedMember, serveFakeMember } from '../../../support/served-member.ts';

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { watchCreateRequest, watchRequest, watchResponse } from '../../../../src/proto/etcdserverpb-watch.ts';
+import { watchCreateRequest, watchRequest, watchResponse } from '../../../../src/etcd/proto/etcdserverpb-watch.ts';
 import { jitteredMs, progressIntervalMs } from '../../../../src/server/grpc/services/watch.ts';
 import { frameType } from '../../../../src/server/http2/frame.ts';
 import { TestClient } from '../../../support/client.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { emptyConfState, messageType, newMessage } from '../../../../src/proto/raftpb.ts';
+import { emptyConfState, messageType, newMessage } from '../../../../src/etcd/proto/raftpb.ts';
 import { DriverBench, lead } from '../../../support/driver-bench.ts';
 
 it('nothing is applied while the database is too far behind, and then all of it in order', () => {

@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { type ConfState, emptyConfState, entryType, messageType, newMessage } from '../../../../src/proto/raftpb.ts';
+import {
+  type ConfState,
+  emptyConfState,
+  entryType,
+  messageType,
+  newMessage,
+} from '../../../../src/etcd/proto/raftpb.ts';
 import { DriverBench, lead } from '../../../support/driver-bench.ts';
 
 describe('the driver', () => {

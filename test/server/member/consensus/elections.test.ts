@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { Clock } from '../../../../src/base/ports.ts';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { messageType, newMessage } from '../../../../src/proto/raftpb.ts';
+import { messageType, newMessage } from '../../../../src/etcd/proto/raftpb.ts';
 import { Membership } from '../../../../src/server/cluster/membership.ts';
 import { Connections } from '../../../../src/server/member/consensus/connections.ts';
 import { Elections } from '../../../../src/server/member/consensus/elections.ts';
 import type { PeerLinks } from '../../../../src/server/member/peers.ts';
-import { silentLogger } from '../../../../src/sim/world/silent-logger.ts';
+import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { DriverBench } from '../../../support/driver-bench.ts';
 
 /** Makes member 2 of three, with a clock that the test moves. */

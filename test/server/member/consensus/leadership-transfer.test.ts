@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { RevocableCaller } from '../../../../src/base/caller.ts';
-import { rpcErrors } from '../../../../src/grpc/status.ts';
-import { messageType, newMessage } from '../../../../src/proto/raftpb.ts';
+import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
+import { messageType, newMessage } from '../../../../src/etcd/proto/raftpb.ts';
 import { Membership } from '../../../../src/server/cluster/membership.ts';
 import { Connections } from '../../../../src/server/member/consensus/connections.ts';
 import { LeadershipTransfer } from '../../../../src/server/member/consensus/leadership-transfer.ts';
 import type { PeerLinks } from '../../../../src/server/member/peers.ts';
-import { silentLogger } from '../../../../src/sim/world/silent-logger.ts';
+import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { DriverBench } from '../../../support/driver-bench.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 

@@ -5,10 +5,10 @@ import {
   type HardState,
   messageType,
   newMessage,
-} from '../../../../src/proto/raftpb.ts';
-import { MemoryStorage } from '../../../../src/raft/log/storage.ts';
-import { localAppendThread } from '../../../../src/raft/types.ts';
+} from '../../../../src/etcd/proto/raftpb.ts';
 import { LogWriter } from '../../../../src/server/member/consensus/log-writer.ts';
+import { MemoryStorage } from '../../../../src/server/raft/log/storage.ts';
+import { localAppendThread } from '../../../../src/server/raft/types.ts';
 
 it('writes the known commit index before the leader sends a snapshot, because a snapshot of its own may rely on it', () => {
   const done: string[] = [];

@@ -2,11 +2,11 @@
 import { beforeEach, expect, it } from 'vitest';
 import { RevocableCaller } from '../../../../src/base/caller.ts';
 import { err, ok, type Result } from '../../../../src/base/result.ts';
-import { type RpcError, rpcErrors } from '../../../../src/grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import type { LocalMember } from '../../../../src/server/member/member.ts';
-import { Cluster } from '../../../../src/sim/cluster.ts';
-import { scenarioOf } from '../../../../src/sim/scenario.ts';
-import type { Machine } from '../../../../src/sim/world/machine.ts';
+import { Cluster } from '../../../simulator/cluster.ts';
+import { scenarioOf } from '../../../simulator/scenario.ts';
+import type { Machine } from '../../../simulator/world/machine.ts';
 
 /** The time limit of requests about keys, and of promotions that are passed on. */
 const requestMs = 7_000;

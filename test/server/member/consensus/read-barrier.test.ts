@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Clock } from '../../../../src/base/ports.ts';
-import type { RpcError } from '../../../../src/grpc/status.ts';
+import type { RpcError } from '../../../../src/etcd/grpc/status.ts';
 import { ReadBarrier } from '../../../../src/server/member/consensus/read-barrier.ts';
-import { unmeasured } from '../../../../src/sim/world/unmeasured.ts';
+import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 
 /** Makes a barrier for which the test moves the clock, the turns of the event loop, and Raft. */
 function bench() {

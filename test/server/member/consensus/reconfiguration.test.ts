@@ -1,14 +1,14 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { RevocableCaller } from '../../../../src/base/caller.ts';
 import { err, ok, type Result } from '../../../../src/base/result.ts';
-import { type RpcError, rpcErrors } from '../../../../src/grpc/status.ts';
-import type { ConfChange } from '../../../../src/proto/raftpb.ts';
-import { confChange } from '../../../../src/proto/raftpb-tables.ts';
+import { type RpcError, rpcErrors } from '../../../../src/etcd/grpc/status.ts';
+import type { ConfChange } from '../../../../src/etcd/proto/raftpb.ts';
+import { confChange } from '../../../../src/etcd/proto/raftpb-tables.ts';
 import { Membership, type MembershipError } from '../../../../src/server/cluster/membership.ts';
 import { Connections } from '../../../../src/server/member/consensus/connections.ts';
 import { Reconfiguration } from '../../../../src/server/member/consensus/reconfiguration.ts';
-import { silentLogger } from '../../../../src/sim/world/silent-logger.ts';
-import { unmeasured } from '../../../../src/sim/world/unmeasured.ts';
+import { silentLogger } from '../../../simulator/world/silent-logger.ts';
+import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 let clock: ManualClock;

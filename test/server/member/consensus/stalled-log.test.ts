@@ -1,7 +1,7 @@
 /** A leader whose disk hangs without an error, in a simulated cluster. The others can still commit, but only another leader serves them. */
 import { expect, it } from 'vitest';
-import { Cluster } from '../../../../src/sim/cluster.ts';
-import { scenarioOf } from '../../../../src/sim/scenario.ts';
+import { Cluster } from '../../../simulator/cluster.ts';
+import { scenarioOf } from '../../../simulator/scenario.ts';
 
 const hangMs = 60_000;
 const writeMs = 100;

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { ApplyTimer } from '../../../../src/server/member/state/apply-timer.ts';
-import { unmeasured } from '../../../../src/sim/world/unmeasured.ts';
+import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { recordingLogger } from '../../tls/recording-logger.ts';
 

@@ -1,18 +1,18 @@
 import { expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { err, ok } from '../../../../src/base/result.ts';
-import { rpcErrors } from '../../../../src/grpc/status.ts';
-import { alarmType } from '../../../../src/proto/etcdserverpb-maintenance.ts';
+import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
+import { alarmType } from '../../../../src/etcd/proto/etcdserverpb-maintenance.ts';
 import {
   decodeInternalRequest,
   encodeInternalRequest,
   internalField,
   requestIdOf,
-} from '../../../../src/proto/raft-internal.ts';
+} from '../../../../src/etcd/proto/raft-internal.ts';
 import { RequestIds } from '../../../../src/server/member/consensus/request-id.ts';
 import { ClientRequests } from '../../../../src/server/member/state/client-requests.ts';
-import { silentLogger } from '../../../../src/sim/world/silent-logger.ts';
-import { unmeasured } from '../../../../src/sim/world/unmeasured.ts';
+import { silentLogger } from '../../../simulator/world/silent-logger.ts';
+import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 const localId = 0x1234n;

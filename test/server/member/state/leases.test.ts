@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { rpcErrors } from '../../../../src/grpc/status.ts';
-import { leaseLeasesResponse } from '../../../../src/proto/etcdserverpb-lease.ts';
+import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
+import { leaseLeasesResponse } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { LeaseBench } from '../../../support/lease-bench.ts';
 
 const settle = () => new Promise((done) => setImmediate(done));

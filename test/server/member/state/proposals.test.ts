@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { CancelListener } from '../../../../src/base/caller.ts';
 import { ok } from '../../../../src/base/result.ts';
-import { rpcErrors } from '../../../../src/grpc/status.ts';
+import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { Proposals } from '../../../../src/server/member/state/proposals.ts';
-import { unmeasured } from '../../../../src/sim/world/unmeasured.ts';
+import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 
 /** Makes proposals with a clock that the test moves, and a Raft that takes only some of them. */
 function bench() {

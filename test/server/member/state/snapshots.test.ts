@@ -1,10 +1,15 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { newPutRequest } from '../../../../src/proto/etcdserverpb-kv.ts';
-import { encodePutRequest } from '../../../../src/proto/etcdserverpb-kv-requests.ts';
-import { internalField } from '../../../../src/proto/raft-internal.ts';
-import { confChangeType, type Entry, emptyConfState, messageType, newMessage } from '../../../../src/proto/raftpb.ts';
-import { MemoryStorage } from '../../../../src/raft/log/storage.ts';
+import { newPutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { encodePutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
+import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
+import {
+  confChangeType,
+  type Entry,
+  emptyConfState,
+  messageType,
+  newMessage,
+} from '../../../../src/etcd/proto/raftpb.ts';
 import { encodeV2Store } from '../../../../src/server/cluster/v2-store.ts';
 import {
   type DatabaseForFollower,
@@ -12,12 +17,13 @@ import {
   Snapshots,
 } from '../../../../src/server/member/state/snapshots.ts';
 import type { MemberState } from '../../../../src/server/member/state/state.ts';
+import { MemoryStorage } from '../../../../src/server/raft/log/storage.ts';
 import { loadNewestSnapshot } from '../../../../src/server/storage/snapshot/snapshot-files.ts';
 import { validSnapshots } from '../../../../src/server/storage/wal/read.ts';
 import { Wal } from '../../../../src/server/storage/wal/wal.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
-import { silentLogger } from '../../../../src/sim/world/silent-logger.ts';
-import { unmeasured } from '../../../../src/sim/world/unmeasured.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
+import { silentLogger } from '../../../simulator/world/silent-logger.ts';
+import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 import { AppliedState, confChange, request } from '../../../support/applied-state.ts';
 import { notedMaintenance } from '../../../support/maintenance-metrics.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';

@@ -1,19 +1,19 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { newPutRequest } from '../../../../src/proto/etcdserverpb-kv.ts';
+import { newPutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
 import {
   encodeCompactionRequest,
   encodeDeleteRangeRequest,
   encodePutRequest,
-} from '../../../../src/proto/etcdserverpb-kv-requests.ts';
-import { leaseGrantRequest, leaseRevokeRequest } from '../../../../src/proto/etcdserverpb-lease.ts';
-import { clusterMemberAttrSetRequest, clusterVersionSetRequest } from '../../../../src/proto/membershippb.ts';
-import { internalField } from '../../../../src/proto/raft-internal.ts';
-import { confChangeType, type Entry, entryType } from '../../../../src/proto/raftpb.ts';
-import { confChange as confChangeTable } from '../../../../src/proto/raftpb-tables.ts';
+} from '../../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
+import { leaseGrantRequest, leaseRevokeRequest } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
+import { clusterMemberAttrSetRequest, clusterVersionSetRequest } from '../../../../src/etcd/proto/membershippb.ts';
+import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
+import { confChangeType, type Entry, entryType } from '../../../../src/etcd/proto/raftpb.ts';
+import { confChange as confChangeTable } from '../../../../src/etcd/proto/raftpb-tables.ts';
 import { bucketNames } from '../../../../src/server/storage/backend/backend.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 import { AppliedState, alarm, confChange, request } from '../../../support/applied-state.ts';
 import { MemoryBackend } from '../../../support/memory-backend.ts';
 import { sweep } from '../../../support/sweep.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { CompactionPolicy } from '../../../../src/server/config/compaction.ts';
 import { AutoCompaction } from '../../../../src/server/member/upkeep/auto-compaction.ts';
-import { silentLogger } from '../../../../src/sim/world/silent-logger.ts';
+import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 const minuteMs = 60_000;

@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { err, ok } from '../../../../src/base/result.ts';
-import { rpcErrors } from '../../../../src/grpc/status.ts';
+import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import type { KvHashReport } from '../../../../src/server/member/api.ts';
 import type { PeerHash } from '../../../../src/server/member/peers.ts';
 import { CorruptionMonitor } from '../../../../src/server/member/upkeep/corruption-monitor.ts';
-import { silentLogger } from '../../../../src/sim/world/silent-logger.ts';
+import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 const own: KvHashReport = { hash: 7, hashRevision: 20, compactRevision: 5, currentRevision: 20 };

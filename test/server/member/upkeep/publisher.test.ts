@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { err, ok, type Result } from '../../../../src/base/result.ts';
-import { type RpcError, rpcErrors } from '../../../../src/grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import type { ApplyResponse } from '../../../../src/server/apply/response.ts';
 import { publish } from '../../../../src/server/member/upkeep/publisher.ts';
-import { silentLogger } from '../../../../src/sim/world/silent-logger.ts';
+import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 type Outcome = Result<ApplyResponse, RpcError>;

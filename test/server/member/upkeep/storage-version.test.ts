@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { emptyConfState } from '../../../../src/proto/raftpb.ts';
+import { emptyConfState } from '../../../../src/etcd/proto/raftpb.ts';
 import { confStateJson } from '../../../../src/server/cluster/conf-state.ts';
 import { formatId } from '../../../../src/server/cluster/ids.ts';
 import { memberJson } from '../../../../src/server/cluster/member.ts';
@@ -11,7 +11,7 @@ import {
 } from '../../../../src/server/member/upkeep/storage-version.ts';
 import { putMember } from '../../../../src/server/storage/schema/cluster.ts';
 import { putConfState, readStorageVersion } from '../../../../src/server/storage/schema/meta.ts';
-import { silentLogger } from '../../../../src/sim/world/silent-logger.ts';
+import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { stateConfig } from '../../../support/applied-state.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { MemoryBackend } from '../../../support/memory-backend.ts';

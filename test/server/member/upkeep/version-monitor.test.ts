@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DowngradeInfo } from '../../../../src/server/cluster/membership.ts';
 import { nextClusterVersion, VersionMonitor } from '../../../../src/server/member/upkeep/version-monitor.ts';
-import { silentLogger } from '../../../../src/sim/world/silent-logger.ts';
+import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 
 const none: DowngradeInfo = { enabled: false, targetVersion: '' };

@@ -5,7 +5,7 @@ import { err, ok } from '../../../../src/base/result.ts';
 import { bucketNames } from '../../../../src/server/storage/backend/backend.ts';
 import { check } from '../../../../src/server/storage/bolt/check.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 import { contentOf, copyOf, openOn, put, text } from './backends.ts';
 
 async function freshDisk(): Promise<SimDisk> {

@@ -3,7 +3,7 @@ import type { Clock, Disk, Timer } from '../../../../src/base/ports.ts';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { type Backend, type BucketName, bucketNames } from '../../../../src/server/storage/backend/backend.ts';
 import { type BackendOptions, openBackend } from '../../../../src/server/storage/backend/open.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 
 /** A clock that advances only when the test says so. */
 export class ManualClock implements Clock {

@@ -8,7 +8,7 @@ import { seededRandom } from '../../../../src/base/prng.ts';
 import { copyDatabase } from '../../../../src/server/storage/backend/defragment.ts';
 import type { SumsNews } from '../../../../src/server/storage/backend/open.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 import { sweep } from '../../../support/sweep.ts';
 import { contentOf, openOn, put } from './backends.ts';
 

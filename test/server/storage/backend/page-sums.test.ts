@@ -7,7 +7,7 @@ import type { SumsNews } from '../../../../src/server/storage/backend/open.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
 import { readMeta } from '../../../../src/server/storage/bolt/file.ts';
 import { checksumOfMeta } from '../../../../src/server/storage/bolt/meta.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 import { type Content, contentOf, openOn, put } from './backends.ts';
 
 const path = '/data/db';

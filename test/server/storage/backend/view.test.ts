@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import type { Backend } from '../../../../src/server/storage/backend/backend.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 import { sweep } from '../../../support/sweep.ts';
 import { contentOf, copyOf, openOn, put, text } from './backends.ts';
 

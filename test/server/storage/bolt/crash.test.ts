@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { check } from '../../../../src/server/storage/bolt/check.ts';
 import { BoltDb, type BoltOptions } from '../../../../src/server/storage/bolt/db.ts';
-import { SimDisk, type SimDiskOptions } from '../../../../src/sim/world/disk.ts';
+import { SimDisk, type SimDiskOptions } from '../../../simulator/world/disk.ts';
 import { seeds, sweep } from '../../../support/sweep.ts';
 import { act, contentOf, copyModel, emptyModel, type ModelBucket, printModel, smallHabits } from './model.ts';
 

@@ -7,7 +7,7 @@ import { BoltDb, type BoltOptions } from '../../../../src/server/storage/bolt/db
 import { BoltUsageError } from '../../../../src/server/storage/bolt/errors.ts';
 import { decodeMetaPage } from '../../../../src/server/storage/bolt/meta.ts';
 import { keyBytesMax, type WriteBucket } from '../../../../src/server/storage/bolt/write-bucket.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 import { seeds, sweep } from '../../../support/sweep.ts';
 import { act, bytes, contentOf, copyModel, emptyModel, latin1, printModel, smallHabits } from './model.ts';
 

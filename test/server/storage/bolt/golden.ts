@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 
 export const goldenNames = ['etcd-3.6.5', 'etcd-3.4.23', 'bbolt-compacted'] as const;
 

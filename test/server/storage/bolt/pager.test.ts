@@ -4,7 +4,7 @@ import { seededRandom } from '../../../../src/base/prng.ts';
 import { Edits } from '../../../../src/server/storage/bolt/edits.ts';
 import { Node } from '../../../../src/server/storage/bolt/node.ts';
 import { Pager } from '../../../../src/server/storage/bolt/pager.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 import { bytes, latin1 } from './model.ts';
 
 const pageSize = 1024;

@@ -12,7 +12,7 @@ import {
   replay,
 } from '../../../../src/server/storage/bolt/sums-format.ts';
 import { readSumsLog, SumsLog } from '../../../../src/server/storage/bolt/sums-log.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 
 const pageSize = 1024;
 const identity = 'a file';

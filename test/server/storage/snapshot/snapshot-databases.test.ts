@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { emptyConfState } from '../../../../src/proto/raftpb.ts';
+import { emptyConfState } from '../../../../src/etcd/proto/raftpb.ts';
 import {
   removeCutOffFiles,
   removeSnapshotDatabases,
   saveSnapshotDatabase,
 } from '../../../../src/server/storage/snapshot/snapshot-databases.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 
 const directory = '/data/snap';
 

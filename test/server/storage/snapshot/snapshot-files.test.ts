@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { emptyConfState, type Snapshot } from '../../../../src/proto/raftpb.ts';
+import { emptyConfState, type Snapshot } from '../../../../src/etcd/proto/raftpb.ts';
 import {
   decodeSnapshotBytes,
   encodeSnapshotBytes,
@@ -10,7 +10,7 @@ import {
   saveSnapshotFile,
   snapshotFileName,
 } from '../../../../src/server/storage/snapshot/snapshot-files.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 
 const directory = '/data/snap';
 

@@ -4,9 +4,9 @@
  */
 import type { Random } from '../../../../src/base/ports.ts';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { type Entry, emptyConfState, emptyHardState, type HardState } from '../../../../src/proto/raftpb.ts';
+import { type Entry, emptyConfState, emptyHardState, type HardState } from '../../../../src/etcd/proto/raftpb.ts';
 import { Wal, type WalOptions, walExists } from '../../../../src/server/storage/wal/wal.ts';
-import { SimDisk, type SimDiskOptions } from '../../../../src/sim/world/disk.ts';
+import { SimDisk, type SimDiskOptions } from '../../../simulator/world/disk.ts';
 
 export const directory = '/data/member/wal';
 const metadata = Buffer.from('metadata');

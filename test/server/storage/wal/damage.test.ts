@@ -1,10 +1,10 @@
 /** Damage in a WAL is reported with file and offset, and a damaged record is never served. */
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import type { Entry } from '../../../../src/proto/raftpb.ts';
+import type { Entry } from '../../../../src/etcd/proto/raftpb.ts';
 import { readLog } from '../../../../src/server/storage/wal/read.ts';
 import { Wal } from '../../../../src/server/storage/wal/wal.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 import { isFull } from '../../../support/sweep.ts';
 import { smallLimits } from './crash-workload.ts';
 

@@ -2,15 +2,15 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { Reader } from '../../../../src/proto/codec.ts';
-import { decodeEntry } from '../../../../src/proto/raftpb-entry.ts';
-import { decodeHardState } from '../../../../src/proto/raftpb-hard-state.ts';
-import { recordType, walSnapshot } from '../../../../src/proto/walpb.ts';
+import { Reader } from '../../../../src/etcd/proto/codec.ts';
+import { decodeEntry } from '../../../../src/etcd/proto/raftpb-entry.ts';
+import { decodeHardState } from '../../../../src/etcd/proto/raftpb-hard-state.ts';
+import { recordType, walSnapshot } from '../../../../src/etcd/proto/walpb.ts';
 import { WalEncoder } from '../../../../src/server/storage/wal/encoder.ts';
 import type { RecordView } from '../../../../src/server/storage/wal/frame.ts';
 import { readLog, scanLog, validSnapshots } from '../../../../src/server/storage/wal/read.ts';
 import { Wal } from '../../../../src/server/storage/wal/wal.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 
 const directory = '/data/member/wal';
 const segment = `${directory}/0000000000000000-0000000000000000.wal`;

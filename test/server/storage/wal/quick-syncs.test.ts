@@ -4,7 +4,7 @@ import type { Disk, DiskFile } from '../../../../src/base/ports.ts';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { QuickSyncs } from '../../../../src/server/storage/wal/quick-syncs.ts';
 import { Wal, type WalOptions } from '../../../../src/server/storage/wal/wal.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 
 describe('a sync blocks the event loop', () => {
   it('only if it is of few bytes', () => {

@@ -2,11 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import type { Disk, DiskFile } from '../../../../src/base/ports.ts';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { type Entry, emptyConfState } from '../../../../src/proto/raftpb.ts';
+import { type Entry, emptyConfState } from '../../../../src/etcd/proto/raftpb.ts';
 import type { LogPosition } from '../../../../src/server/storage/wal/log-reader.ts';
 import { readLog } from '../../../../src/server/storage/wal/read.ts';
 import { Wal, type WalOptions, walExists } from '../../../../src/server/storage/wal/wal.ts';
-import { SimDisk } from '../../../../src/sim/world/disk.ts';
+import { SimDisk } from '../../../simulator/world/disk.ts';
 
 const directory = '/data/wal';
 const start = { index: 0, term: 0 };

@@ -1,0 +1,97 @@
+/** Reads a YAML file that people write, by a schema. Whatever is wrong with the file becomes a problem with its line and column. */
+import type { core, ZodType } from 'zod';
+import type { Result } from '../result.ts';
+import { err, ok } from '../result.ts';
+import type { Problem } from './problem.ts';
+import type { YamlPath } from './yaml.ts';
+import { YamlText } from './yaml.ts';
+import type { ReadScalar, YamlProblem } from './yaml-values.ts';
+
+/** What a kind of file may contain, and how messages speak of it. */
+export interface YamlFormat<T> {
+  readonly schema: ZodType<T>;
+  /** Returns the keys that are known at a path, for the hint on an unknown one. There is no hint if it returns none. */
+  keysAt(path: YamlPath): readonly string[];
+  /** Returns what messages call the value at a path, such as `web.grace`. They call the whole file nothing. */
+  nameOf(path: YamlPath): string;
+  /** Reads values that are neither lists nor maps. By default, YAML decides what they are. */
+  readonly readScalar?: ReadScalar;
+}
+
+/** What is wrong with a part of a file that its schema accepts. */
+export interface Complaint {
+  readonly path: YamlPath;
+  /** Whether the key or the value at `path` is wrong. */
+  readonly target: 'key' | 'value';
+  readonly message: string;
+  readonly hint?: string;
+}
+
+export interface CheckedYaml<T> {
+  readonly data: T;
+  /** Returns the complaints with the places in the file that they point at. */
+  problemsOf(complaints: readonly Complaint[]): readonly Problem[];
+  /** Returns the line on which the value at a path begins, counted from 1. */
+  lineOf(path: YamlPath): number;
+}
+
+/** Reads the text of a file. An empty one counts as an empty map. Never throws on user input. */
+export function readYaml<T>(
+  file: string,
+  text: string,
+  format: YamlFormat<T>,
+): Result<CheckedYaml<T>, readonly Problem[]> {
+  const yaml = new YamlText(text);
+  const problemAt = (code: string, { offset, message, hint }: YamlProblem): Problem => {
+    const place = yaml.position(offset);
+    return { file, ...place, severity: 'error', code, message, ...(hint !== undefined && { hint }) };
+  };
+  const value = yaml.read(format.readScalar);
+  if (!value.ok) {
+    const problems = yaml.problems.length > 0 ? yaml.problems : [value.error];
+    return err(problems.map((problem) => problemAt('yaml', problem)));
+  }
+  const problemsOf = (complaints: readonly Complaint[]) =>
+    complaints.map(({ path, target, ...said }) =>
+      problemAt('config', { offset: yaml.offsetAt(path, target), ...said }),
+    );
+  const checked = format.schema.safeParse(value.value ?? {});
+  const lineOf = (path: YamlPath) => yaml.position(yaml.offsetAt(path, 'value')).line;
+  if (checked.success) return ok({ data: checked.data, problemsOf, lineOf });
+  // Text copied from web pages can contain these. They look like spaces, so people cannot see why such a line is not a setting.
+  const blank = text.search(/(?<=\w:)\u00a0/);
+  if (blank >= 0) {
+    const hint = 'type an ordinary one';
+    return err([problemAt('yaml', { offset: blank, message: 'a no-break space after the colon', hint })]);
+  }
+  return err(problemsOf(checked.error.issues.flatMap((issue) => complaintsOf(issue, [], format))));
+}
+
+function complaintsOf(issue: core.$ZodIssue, above: YamlPath, format: YamlFormat<unknown>): Complaint[] {
+  const path = [...above, ...issue.path];
+  const about = (of: YamlPath, message: string) => (format.nameOf(of) === '' ? '' : `${format.nameOf(of)}: `) + message;
+  if (issue.code === 'unrecognized_keys') {
+    const known = format.keysAt(path);
+    return issue.keys.map((key) => ({
+      path: [...path, key],
+      target: 'key',
+      message: about(path, `unknown key ${key}`),
+      ...(known.length > 0 && { hint: `known are ${known.join(', ')}` }),
+    }));
+  }
+  if (issue.code === 'invalid_key') {
+    const [first] = issue.issues;
+    return [{ path, target: 'key', message: about(path.slice(0, -1), first?.message ?? issue.message) }];
+  }
+  if (issue.code === 'invalid_union') {
+    // The one alternative that expects this kind of value says best what is wrong with it.
+    const meant = issue.errors.find((issues) => issues.every((one) => one.path.length > 0 || !isMismatch(one)));
+    if (meant !== undefined && meant.length > 0) return meant.flatMap((one) => complaintsOf(one, path, format));
+  }
+  return [{ path, target: 'value', message: about(path, issue.message) }];
+}
+
+/** Whether the value as a whole is of the wrong kind. */
+function isMismatch(issue: core.$ZodIssue): boolean {
+  return issue.code === 'invalid_type' || issue.code === 'invalid_value' || issue.code === 'invalid_union';
+}

@@ -1,0 +1,42 @@
+/** Reads whole files that people write, but never more than a stated size. So a wrong file name costs neither time nor memory. */
+import { closeSync, openSync, readSync } from 'node:fs';
+import type { DecodedText } from '../decode-text.ts';
+import { decodeText } from '../decode-text.ts';
+
+/** The default limit, far more than a Procfile or an env file needs. The environment of a process cannot exceed 2 MiB on Linux. */
+const textBytesMax = 4 * 1024 * 1024;
+/** The limit for YAML, which takes longer to read. */
+export const yamlBytesMax = 1024 * 1024;
+
+const chunkBytes = 64 * 1024;
+
+/** Reads a text. `file` is a path, or 0 for standard input. Throws the same errors as `readBytes`. */
+export function readTextFile(file: string | 0, bytesMax = textBytesMax): DecodedText {
+  return decodeText(readBytes(file, bytesMax));
+}
+
+/**
+ * Reads the whole file. `file` is a path or an open descriptor. Throws the error of the system, or one that says that the file is too long.
+ */
+export function readBytes(file: string | number, bytesMax = textBytesMax): Buffer {
+  const descriptor = typeof file === 'number' ? file : openSync(file, 'r');
+  try {
+    const chunks: Buffer[] = [];
+    for (let bytes = 0; ; ) {
+      const chunk = Buffer.allocUnsafe(chunkBytes);
+      const read = readSync(descriptor, chunk);
+      if (read === 0) return Buffer.concat(chunks, bytes);
+      bytes += read;
+      if (bytes > bytesMax) throw tooLong(file, bytesMax);
+      chunks.push(chunk.subarray(0, read));
+    }
+  } finally {
+    if (descriptor !== file) closeSync(descriptor);
+  }
+}
+
+/** Returns an error with the same fields as one of node:fs. */
+function tooLong(file: string | number, bytesMax: number): Error {
+  const message = `longer than ${bytesMax / 1024 / 1024} MiB, the most that is read: is it the file you mean?`;
+  return Object.assign(new Error(message), { syscall: 'read', path: String(file) });
+}

@@ -1,0 +1,146 @@
+/** A user's YAML file, with its values and the place of each. The time to read it grows with its length, whatever it contains. */
+import type { Document, Node, ParsedNode } from 'yaml';
+import { Composer, isAlias, isMap, isSeq, Lexer, LineCounter, Parser, visit } from 'yaml';
+import type { Result } from '../result.ts';
+import { err } from '../result.ts';
+import type { ReadScalar, YamlProblem } from './yaml-values.ts';
+import { keyText, ValueReader } from './yaml-values.ts';
+
+/** How deeply lists and maps can be nested. */
+const depthMax = 100;
+
+export interface YamlRules {
+  /**
+   * Follows Go's parser: only the first document is read, the last of several equal keys counts, and a comment may follow a value without a
+   * blank. Otherwise each of these is a problem.
+   */
+  readonly lenient: boolean;
+}
+
+/** The keys above a value, outermost first. An item of a list has its position. */
+export type YamlPath = readonly PropertyKey[];
+
+export class YamlText {
+  readonly #text: string;
+  readonly #rules: YamlRules;
+  readonly #lines = new LineCounter();
+  readonly #contents: ParsedNode | null;
+  readonly #targets: ReadonlyMap<unknown, Node>;
+  readonly #pairs = new Map<unknown, ReadonlyMap<string, { readonly key: unknown; readonly value: unknown }>>();
+  #last = { lineStart: 0, offset: 0, column: 1 };
+  /** Why the text is not valid YAML, in the order of the text. Empty if it is. */
+  readonly problems: readonly YamlProblem[];
+
+  constructor(text: string, rules: YamlRules = { lenient: false }) {
+    // YAML accepts this as a line end, but its parser does not.
+    this.#text = text.replace(/\r(?!\n)/g, '\n');
+    this.#rules = rules;
+    const { documents, tooDeep } = parseDocuments(this.#text, this.#lines);
+    const [first, second] = documents;
+    this.problems = tooDeep === null ? problemsOf(first, second, rules) : [tooDeep];
+    this.#contents = first === undefined || tooDeep !== null ? null : first.contents;
+    this.#targets = this.#contents === null ? new Map() : aliasTargets(this.#contents);
+  }
+
+  /**
+   * Returns lists, maps as objects, and for all else what `readScalar` returns. An empty file gives null. The error is the first problem.
+   */
+  read(readScalar: ReadScalar = ({ value }) => value): Result<unknown, YamlProblem> {
+    const [problem] = this.problems;
+    if (problem !== undefined) return err(problem);
+    return new ValueReader(this.#targets, this.#rules.lenient, readScalar).read(this.#contents);
+  }
+
+  /** Returns where the value at `path` begins, or its key. If there is no such value, returns the nearest place above it. */
+  offsetAt(path: YamlPath, target: 'key' | 'value'): number {
+    let node: unknown = this.#contents;
+    let offset = startOf(node) ?? 0;
+    for (const [index, step] of path.entries()) {
+      const here = this.#targets.get(node) ?? node;
+      if (isMap(here)) {
+        const pair = this.#pairsOf(here).get(String(step));
+        if (pair === undefined) return offset;
+        const isTarget = target === 'key' && index === path.length - 1;
+        offset = (isTarget ? null : startOf(pair.value)) ?? startOf(pair.key) ?? offset;
+        node = pair.value;
+      } else if (isSeq(here) && typeof step === 'number') {
+        node = here.items[step];
+        offset = startOf(node) ?? offset;
+      } else return offset;
+    }
+    return offset;
+  }
+
+  /** Returns line and column, both from 1. Columns are in code points. Calls in the order of the text are the cheapest. */
+  position(offset: number): { readonly line: number; readonly column: number } {
+    const { line, col } = this.#lines.linePos(Math.min(offset, this.#text.length));
+    const lineStart = offset - (col - 1);
+    const known = this.#last.lineStart === lineStart && this.#last.offset <= offset;
+    const { offset: from, column } = known ? this.#last : { offset: lineStart, column: 1 };
+    this.#last = { lineStart, offset, column: column + [...this.#text.slice(from, offset)].length };
+    return { line: Math.max(1, line), column: this.#last.column };
+  }
+
+  #pairsOf(map: { readonly items: readonly { readonly key: unknown; readonly value: unknown }[] }) {
+    const known = this.#pairs.get(map) ?? new Map(map.items.map((pair) => [keyText(pair.key), pair]));
+    this.#pairs.set(map, known);
+    return known;
+  }
+}
+
+/** Parses all documents of the text, or none if lists and maps are nested too deeply. */
+function parseDocuments(
+  text: string,
+  lines: LineCounter,
+): { readonly documents: readonly Document.Parsed[]; readonly tooDeep: YamlProblem | null } {
+  let tooDeep: YamlProblem | null = null;
+  const parser = new Parser(lines.addNewLine);
+  function* tokens() {
+    lines.addNewLine(0);
+    for (const lexeme of new Lexer().lex(text)) {
+      yield* parser.next(lexeme);
+      // The stack holds everything that the parser is in the middle of: the document, and each list and map.
+      if (parser.stack.length <= depthMax + 1) continue;
+      const message = `more than ${depthMax} lists and maps within each other`;
+      tooDeep = { offset: parser.offset - lexeme.length, message, hint: 'this is not a settings file' };
+      return;
+    }
+    yield* parser.end();
+  }
+  // To look for equal keys here would take time that grows with the square of their number.
+  const composer = new Composer({ schema: 'core', uniqueKeys: false });
+  const documents = [...composer.compose(tokens(), true, text.length)];
+  return { documents, tooDeep };
+}
+
+function problemsOf(
+  first: Document.Parsed | undefined,
+  second: Document.Parsed | undefined,
+  { lenient }: YamlRules,
+): YamlProblem[] {
+  const errors =
+    first?.errors.filter(({ message }) => !lenient || !message.startsWith('Comments must be separated')) ?? [];
+  const problems: YamlProblem[] = errors.map(({ pos, message }) => ({ offset: pos[0], message }));
+  if (second === undefined || lenient) return problems;
+  return [...problems, { offset: second.range[0], message: 'a second document begins here', hint: 'only one is read' }];
+}
+
+/** Returns the node that each alias stands for, which is the last one before it with the same anchor. */
+function aliasTargets(contents: ParsedNode): ReadonlyMap<unknown, Node> {
+  const anchors = new Map<string, Node>();
+  const targets = new Map<unknown, Node>();
+  visit(contents, {
+    Node(_, node) {
+      if (isAlias(node)) {
+        const target = anchors.get(node.source);
+        if (target !== undefined) targets.set(node, target);
+      } else if (node.anchor !== undefined) anchors.set(node.anchor, node);
+    },
+  });
+  return targets;
+}
+
+function startOf(node: unknown): number | null {
+  const range = (node as Node | null)?.range; // keys and values of a parsed document are nodes or null
+  return range === undefined || range === null || range[0] === range[1] ? null : range[0];
+}

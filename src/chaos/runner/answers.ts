@@ -1,0 +1,214 @@
+/** Finds out whether the cluster and the application answer as expected, by asking them. */
+
+import { pause } from '../../base/pause.ts';
+import { environmentUser } from '../../etcd/client/environment-user.ts';
+import { EtcdClient } from '../../etcd/client/etcd-client.ts';
+import { targetOf } from '../../etcd/client/member-socket.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import { describeExit } from '../../supervisor/process/machine.ts';
+import type { CheckResult } from '../evidence/result.ts';
+import { clockMs } from '../recording/recorder.ts';
+import type { StepExpectations, WriteAnswer } from '../scenario/scenario.ts';
+import { sidesOf } from '../scenario/sides.ts';
+import { checkResult } from './judge.ts';
+import { lastWords } from './program.ts';
+import type { Stage } from './stage.ts';
+
+/** The key that writes go to. The load has other keys. */
+const probeKey = Buffer.from('clusterctl/chaos/probe');
+/** How long one write may take before it counts as refused, and the least time that says anything. */
+const writeMs = 1_500;
+const writeMsMin = 300;
+/** A write that is to be refused ends this long before the fault does, or it could be accepted after the heal. */
+const marginMs = 100;
+const httpMs = 2_000;
+const againMs = 50;
+/** An answer this close to the end may only say that its try was cut short. Timers can be a few milliseconds early. */
+const cutShortMs = 20;
+/** Commands are repeated less often, because each one is a new process. */
+const commandAgainMs = 500;
+const tooSoon = 'the fault is over too soon to tell';
+
+type Asked = Pick<Stage, 'interrupted' | 'members' | 'look' | 'start' | 'end'>;
+
+/**
+ * Resolves to the result of each expectation. All must be met by `endMs`, when a fault may be over. A command that began before may take
+ * until `commandEndMs`.
+ */
+export async function checkAnswers(
+  { majority, minority, http, commands }: StepExpectations,
+  stage: Asked,
+  endMs: number,
+  commandEndMs = endMs,
+): Promise<readonly CheckResult[]> {
+  const results: Promise<CheckResult>[] = [];
+  if (majority !== null || minority !== null) {
+    const sides = sidesOf(await stage.look());
+    // Whoever does not hear the leader refuses writes, although the cluster works.
+    const enough = majority === 'accepts' ? sides.listeners : sides.majority.length;
+    if (majority !== null) results.push(checkSide('majority', majority, sides.majority, stage, endMs, enough));
+    if (minority !== null) results.push(checkSide('minority', minority, sides.minority, stage, endMs));
+  }
+  for (const [url, status] of http) results.push(checkHttp(url, status, stage, endMs));
+  for (const command of commands) results.push(checkCommand(command, stage, endMs, commandEndMs));
+  return Promise.all(results);
+}
+
+/** Asks all members of a side until `enough` of them answer as expected. */
+async function checkSide(
+  side: 'majority' | 'minority',
+  expected: WriteAnswer,
+  names: readonly string[],
+  stage: Asked,
+  endMs: number,
+  enough = names.length,
+): Promise<CheckResult> {
+  const title = `${side} ${expected}`;
+  if (names.length === 0) return checkResult(title, 'inconclusive', `no running member is in the ${side}`);
+  const { members, interrupted } = stage;
+  const done = new AbortController();
+  const stop = () => done.abort();
+  interrupted.addEventListener('abort', stop);
+  if (interrupted.aborted) stop();
+  const agreeing = new Set<string>();
+  const problems = await Promise.all(
+    names.map(async (name) => {
+      const endpoint = members.get(name);
+      const ask = expected === 'accepts' ? untilAccepted : untilRefused;
+      const problem = endpoint === undefined ? null : await ask(name, endpoint, endMs, done.signal);
+      if (problem === null) agreeing.add(name);
+      if (agreeing.size >= enough) stop();
+      return problem;
+    }),
+  );
+  interrupted.removeEventListener('abort', stop);
+  const problem = problems.find((one) => one !== null);
+  if (problem != null && agreeing.size < enough) return checkResult(title, problem.outcome, problem.text);
+  const verb = agreeing.size === 1 ? expected : expected.replace(/s$/, '');
+  const said = names.filter((name) => agreeing.has(name)).join(', ');
+  return checkResult(title, 'passed', `${said} ${verb} writes`);
+}
+
+type Problem = { readonly outcome: 'failed' | 'inconclusive'; readonly text: string } | null;
+
+async function untilAccepted(
+  name: string,
+  endpoint: MemberEndpoint,
+  endMs: number,
+  signal: AbortSignal,
+): Promise<Problem> {
+  const ask = (leftMs: number) => write(endpoint, Math.min(writeMs, leftMs), signal);
+  const problem = await untilMet(ask, { endMs, againMs, signal });
+  return problem?.outcome === 'failed' ? { ...problem, text: `${name} accepts no writes: ${problem.text}` } : problem;
+}
+
+interface Patience {
+  /** No try begins later. */
+  readonly endMs: number;
+  /** What comes later does not count. This is `endMs` unless it is given. */
+  readonly lastMs?: number;
+  /** The time from an answer to the next try. */
+  readonly againMs: number;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Asks until the answer is null, which means that the expectation is met. Resolves to null, or to the last other answer when the time is up.
+ * An answer after `lastMs` does not count, because the end of a fault lets through what the fault has held up. A last try that was cut short
+ * says less than the answer before it, which then stays.
+ */
+async function untilMet(
+  ask: (leftMs: number) => Promise<string | null>,
+  { endMs, lastMs = endMs, againMs, signal }: Patience,
+): Promise<Problem> {
+  let problem: Problem = { outcome: 'inconclusive', text: tooSoon };
+  for (;;) {
+    if (clockMs() >= endMs || signal.aborted) return problem;
+    const answer = await ask(lastMs - clockMs());
+    if (answer === null && clockMs() < lastMs) return null;
+    const isCutShort = signal.aborted || lastMs - clockMs() < cutShortMs;
+    if (problem.outcome === 'failed' && isCutShort) return problem;
+    problem = { outcome: 'failed', text: answer ?? 'not in time' };
+    await pause(againMs, signal);
+  }
+}
+
+async function untilRefused(
+  name: string,
+  endpoint: MemberEndpoint,
+  endMs: number,
+  signal: AbortSignal,
+): Promise<Problem> {
+  const leftMs = endMs - clockMs() - marginMs;
+  if (leftMs < writeMsMin) return { outcome: 'inconclusive', text: tooSoon };
+  const refusal = await write(endpoint, Math.min(writeMs, leftMs), signal);
+  return refusal === null ? { outcome: 'failed', text: `${name} has acknowledged a write` } : null;
+}
+
+/** Resolves to null if the member acknowledges a write, or to the reason why not. */
+async function write(endpoint: MemberEndpoint, timeoutMs: number, signal: AbortSignal): Promise<string | null> {
+  const client = new EtcdClient({ endpoints: [endpoint.url], tls: targetOf(endpoint).tls, user: environmentUser() });
+  const request = { key: probeKey, value: Buffer.from(String(clockMs())) };
+  const answer = await client.call('/etcdserverpb.KV/Put', request, { timeoutMs, signal });
+  client.close();
+  return answer.ok ? null : answer.error.message;
+}
+
+async function checkHttp(url: string, expected: number, stage: Asked, endMs: number): Promise<CheckResult> {
+  const signal = stage.interrupted;
+  // Who expects a redirect asks for the address itself. Any other status is that of the page where a browser would end up.
+  const redirect = expected >= 300 && expected < 400 ? 'manual' : 'follow';
+  const ask = async (leftMs: number) => {
+    const answer = await statusOf(url, signal, { timeoutMs: Math.min(httpMs, leftMs), redirect });
+    if (answer === expected) return null;
+    const said = typeof answer === 'number' ? `answers with ${answer}` : `does not answer: ${answer}`;
+    return `${said}, expected ${expected}`;
+  };
+  const problem = await untilMet(ask, { endMs, againMs, signal });
+  return checkResult(`http ${url}`, problem?.outcome ?? 'passed', problem?.text ?? `answers with ${expected}`);
+}
+
+interface Question {
+  readonly timeoutMs?: number;
+  /** `manual`: the status is that of the address itself, even if it refers to another one. */
+  readonly redirect?: 'follow' | 'manual';
+}
+
+/** Resolves to the status, or to the reason why there is none. */
+export async function statusOf(
+  url: string,
+  signal: AbortSignal,
+  { timeoutMs = httpMs, redirect = 'follow' }: Question = {},
+): Promise<number | string> {
+  // Node 20 can lose the signals that AbortSignal.any and AbortSignal.timeout return when it collects garbage.
+  const limit = new AbortController();
+  const abort = () => limit.abort(new Error('called off'));
+  const timer = setTimeout(() => limit.abort(new Error(`no answer within ${Math.round(timeoutMs)} ms`)), timeoutMs);
+  signal.addEventListener('abort', abort);
+  if (signal.aborted) abort();
+  try {
+    const response = await fetch(url, { signal: limit.signal, redirect });
+    await response.body?.cancel();
+    return response.status;
+  } catch (error) {
+    const { message, cause } = error instanceof Error ? error : { message: String(error), cause: null };
+    return cause instanceof Error && cause.message !== '' ? cause.message : message;
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener('abort', abort);
+  }
+}
+
+async function checkCommand(command: string, stage: Asked, endMs: number, lastMs: number): Promise<CheckResult> {
+  const signal = stage.interrupted;
+  let said = '';
+  const ask = async (leftMs: number) => {
+    const program = stage.start(command, 'commands');
+    const exit = await program.endedWithin(leftMs, signal);
+    await stage.end(program);
+    said = `${exit === null ? 'not done in time' : describeExit(exit)}: ${lastWords(program)}`;
+    return exit?.code === 0 ? null : said;
+  };
+  const problem = await untilMet(ask, { endMs, lastMs, againMs: commandAgainMs, signal });
+  return checkResult(`command ${command}`, problem?.outcome ?? 'passed', problem?.text ?? said);
+}

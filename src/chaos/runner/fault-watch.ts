@@ -1,0 +1,65 @@
+/** Remembers which faults of a run have taken effect, and tells when each one does and when it is over. */
+import type { RunEvent } from '../../supervisor/observe/model.ts';
+
+interface Watched {
+  /** How long it took until the effect was seen, or null if it has not been. */
+  effectiveMs: number | null;
+  readonly effective: Moment;
+  readonly healed: Moment;
+}
+
+/** An event that happens at most once, such as the heal of a fault. */
+interface Moment {
+  readonly passed: Promise<void>;
+  readonly pass: () => void;
+}
+
+export class FaultWatch {
+  readonly #faults = new Map<string, Watched>();
+  readonly #leave: () => void;
+
+  constructor(observer: { follow(hear: (event: RunEvent) => void): () => void }) {
+    this.#leave = observer.follow((event) => {
+      if (event.type === 'fault-effective') {
+        const fault = this.#of(event.id);
+        fault.effectiveMs = event.afterMs;
+        fault.effective.pass();
+      }
+      if (event.type === 'fault-healed') this.#of(event.id).healed.pass();
+    });
+  }
+
+  /** Resolves when the effect of a fault has been seen, to the milliseconds that it took. Null means that the fault is over without it. */
+  async effect(id: string): Promise<number | null> {
+    const fault = this.#of(id);
+    await Promise.race([fault.effective.passed, fault.healed.passed]);
+    return fault.effectiveMs;
+  }
+
+  /** Resolves when the fault is over. */
+  healed(id: string): Promise<void> {
+    return this.#of(id).healed.passed;
+  }
+
+  /** From now on, all faults count as over. */
+  close(): void {
+    this.#leave();
+    for (const { healed } of this.#faults.values()) healed.pass();
+  }
+
+  #of(id: string): Watched {
+    const known = this.#faults.get(id);
+    if (known !== undefined) return known;
+    const watched = { effectiveMs: null, effective: newMoment(), healed: newMoment() };
+    this.#faults.set(id, watched);
+    return watched;
+  }
+}
+
+function newMoment(): Moment {
+  let pass = () => {};
+  const passed = new Promise<void>((resolve) => {
+    pass = resolve;
+  });
+  return { passed, pass };
+}

@@ -1,0 +1,70 @@
+/** Judges what clients saw during a scenario: runs the checkers on the history, and compares with what was expected. */
+
+import { readLines } from '../../base/files/lines.ts';
+import { formatProblem } from '../../base/files/problem.ts';
+import { errnoText } from '../../base/go/errno.ts';
+import type { Result } from '../../base/result.ts';
+import { err } from '../../base/result.ts';
+import type { Finding } from '../check/check.ts';
+import { checkHistory } from '../check/check.ts';
+import type { History } from '../check/history.ts';
+import { HistoryParser } from '../check/parse.ts';
+import type { CheckResult } from '../evidence/result.ts';
+import type { Expectations, PromiseName } from '../scenario/scenario.ts';
+
+/** The longest line. A read of many keys is one line. */
+const lineBytesMax = 16 * 1024 * 1024;
+
+/** The checkers that look after each promise. */
+const checkersOf: Readonly<Record<PromiseName, readonly string[]>> = {
+  lostWrites: ['lost writes'],
+  linearizable: ['serializability', 'linearizability'],
+  watches: ['watches'],
+  leases: ['leases'],
+  locks: ['locks'],
+  hashes: ['hashes'],
+};
+
+/** Reads a history. `path` is a file, or 0 for standard input. The error lists what is wrong with it. */
+export function readHistory(path: string | 0, name: string): Result<History, readonly string[]> {
+  const parser = new HistoryParser(name);
+  try {
+    readLines(path, lineBytesMax, (line) => parser.push(line));
+  } catch (error) {
+    return err([`${name}: ${errnoText(error)}`]);
+  }
+  const history = parser.finish();
+  return history.ok ? history : err(history.error.map(formatProblem));
+}
+
+/** Returns the results of all checks but those that the scenario leaves out. */
+export function judge(
+  file: string,
+  { promises, writeGapMs }: Pick<Expectations, 'promises' | 'writeGapMs'>,
+): readonly CheckResult[] {
+  const history = readHistory(file, 'history.jsonl');
+  if (!history.ok) return [checkResult('history', 'inconclusive', history.error.slice(0, 3).join('; '))];
+  const findings = checkHistory(history.value, { writeGapMs });
+  const unwanted = [...promises].flatMap(([name, wanted]) => (wanted ? [] : checkersOf[name]));
+  const expected = [...promises].flatMap(([name, wanted]) => (wanted ? checkersOf[name] : []));
+  const missing = [...promises].flatMap(([name, wanted]) =>
+    wanted && !findings.some(({ check }) => checkersOf[name].includes(check)) ? [name] : [],
+  );
+  return [
+    ...(history.value.outcomes.ok === 0 ? [checkResult('history', 'inconclusive', 'no operation has succeeded')] : []),
+    ...findings.filter(({ check }) => !unwanted.includes(check)).map((finding) => resultOf(finding, expected)),
+    ...missing.map((name) => checkResult(name, 'inconclusive', 'the load did nothing that tests this')),
+  ];
+}
+
+/** `expected` are the checkers of the promises that the scenario names. */
+function resultOf({ check, verdict }: Finding, expected: readonly string[]): CheckResult {
+  if (verdict.type === 'failed') return { ...checkResult(check, 'failed', verdict.text), witness: verdict.witness };
+  const isProven = verdict.type === 'passed' && !(verdict.isIncomplete === true && expected.includes(check));
+  return checkResult(check, isProven ? 'passed' : 'inconclusive', verdict.text);
+}
+
+/** Returns a result without a witness. */
+export function checkResult(name: string, outcome: CheckResult['outcome'], detail: string): CheckResult {
+  return { name, outcome, detail, witness: [] };
+}

@@ -1,0 +1,98 @@
+/** A command of the user beside the cluster: the application under test, a load of their own, or a check. */
+
+import { spawn } from 'node:child_process';
+import { closeSync, openSync, readFileSync } from 'node:fs';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { pause } from '../../base/pause.ts';
+import { lastLines } from '../../supervisor/output/last-lines.ts';
+import { trySignal } from '../../supervisor/process/alive.ts';
+import { endStrays } from '../../supervisor/process/end-strays.ts';
+import { taggedEnvironment } from '../../supervisor/process/group.ts';
+import type { Exit } from '../../supervisor/process/machine.ts';
+
+export interface ProgramOptions {
+  /** A line for the shell. */
+  readonly command: string;
+  readonly cwd: string;
+  readonly env: EnvironmentVariables;
+  /** The file that gets its output. */
+  readonly log: string;
+  /** Marks everything that the program starts, so that it can be ended. */
+  readonly tag: string;
+}
+
+export class Program {
+  readonly command: string;
+  /** The file with its output. */
+  readonly log: string;
+  /** Resolves when the program has exited. */
+  readonly ended: Promise<Exit>;
+  readonly #tag: string;
+  readonly #pid: number | null;
+  #exit: Exit | null = null;
+  #isTold = false;
+
+  /** Starts the program in a process group of its own, so that a Ctrl-C in the terminal leaves it to `end`. */
+  constructor({ command, cwd, env, log, tag }: ProgramOptions) {
+    this.command = command;
+    this.log = log;
+    this.#tag = tag;
+    const output = openSync(log, 'a');
+    const child = spawn('/bin/sh', ['-c', command], {
+      cwd,
+      env: taggedEnvironment(env, tag),
+      detached: true,
+      stdio: ['ignore', output, output],
+    });
+    closeSync(output);
+    this.#pid = child.pid ?? null;
+    this.ended = new Promise((resolve) => {
+      const end = (exit: Exit) => {
+        this.#exit = exit;
+        resolve(exit);
+      };
+      child.once('error', () => end({ code: 127, signal: null }));
+      child.once('exit', (code, signal) => end({ code, signal }));
+    });
+  }
+
+  /** How the program ended, or null while it runs. */
+  get exit(): Exit | null {
+    return this.#exit;
+  }
+
+  /** Resolves to how the program has ended, or to null if it still runs after this time or when `signal` aborts. */
+  async endedWithin(ms: number, signal: AbortSignal): Promise<Exit | null> {
+    const over = new AbortController();
+    const late = pause(ms, AbortSignal.any([over.signal, signal]));
+    await Promise.race([this.ended, late]);
+    over.abort();
+    return this.#exit;
+  }
+
+  /** True if the program ended by itself. */
+  get hasLeft(): boolean {
+    return this.#exit !== null && !this.#isTold;
+  }
+
+  /** Asks the program to end. Resolves when nothing of it is alive, after the grace period at the latest. */
+  async end(graceMs: number): Promise<void> {
+    this.#isTold ||= this.#exit === null;
+    if (this.#exit === null && this.#pid !== null) trySignal(-this.#pid, 'SIGTERM');
+    const hurry = new AbortController();
+    const timer = setTimeout(() => {
+      if (this.#pid !== null && this.#exit === null) trySignal(-this.#pid, 'SIGKILL');
+      hurry.abort();
+    }, graceMs);
+    await this.ended;
+    await endStrays(this.#tag, graceMs, hurry.signal);
+    clearTimeout(timer);
+  }
+}
+
+const lastWordsLines = 3;
+
+/** Returns the last lines that a program has written, as one. */
+export function lastWords({ log }: Program): string {
+  return lastLines(readFileSync(log), lastWordsLines).toString().trim().replaceAll('\n', ' / ');
+}

@@ -1,0 +1,24 @@
+/** Everything that a scenario needs to run. */
+
+import type { Say } from '../../run/say.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+import type { ProgressListener } from './progress.ts';
+
+export interface ScenarioRequest {
+  readonly scenario: Scenario;
+  /** The path of the scenario, as it was given. Commands run in its folder. */
+  readonly file: string;
+  readonly seed: number;
+  /** Which etcd to run, if not the one that the scenario names. */
+  readonly etcd: string | null;
+  /** The existing folder that gets the evidence. */
+  readonly folder: string;
+  /** Whether the evidence is removed with everything else if this process is killed. */
+  readonly isTemporary: boolean;
+  /** What runs the scenario, such as `clusterctl 1.2.0`. */
+  readonly program: string;
+  /** Aborted when the user wants no more. */
+  readonly interrupted: AbortSignal;
+  readonly progress: ProgressListener;
+  readonly say: Say;
+}

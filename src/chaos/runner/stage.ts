@@ -1,0 +1,114 @@
+/** What the steps of a scenario act on: the cluster, and programs beside it. */
+
+import { join } from 'node:path';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { pause } from '../../base/pause.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import type { Run } from '../../run/run.ts';
+import type { Observation } from '../../supervisor/observe/model.ts';
+import { clockMs } from '../recording/recorder.ts';
+import { FaultWatch } from './fault-watch.ts';
+import { Program } from './program.ts';
+
+/** How long to wait for members to say how they are. One that is paused or cut off does not answer. */
+const lookPatienceMs = 300;
+/** The longest time between two looks at the cluster. */
+const lookMs = 250;
+/** How long a program may take to end before it is killed. */
+const graceMs = 5_000;
+
+export interface StageOptions {
+  readonly run: Run;
+  /** Variables for programs of the user. */
+  env(): EnvironmentVariables;
+  /** The folder in which they run: that of the scenario. */
+  readonly cwd: string;
+  /** The folder for their output. */
+  readonly logs: string;
+  /** Aborted when there is no point in going on. */
+  readonly interrupted: AbortSignal;
+}
+
+export class Stage {
+  readonly run: Run;
+  readonly faults: FaultWatch;
+  readonly interrupted: AbortSignal;
+  readonly #options: StageOptions;
+  readonly #programs = new Set<Program>();
+  /** How many programs of each name there have been. */
+  readonly #started = new Map<string, number>();
+
+  constructor(options: StageOptions) {
+    this.run = options.run;
+    this.interrupted = options.interrupted;
+    this.faults = new FaultWatch(options.run.observer);
+    this.#options = options;
+  }
+
+  /** Where clients reach the members, by name. */
+  get members(): ReadonlyMap<string, MemberEndpoint> {
+    const all = this.run.supervisor.processes;
+    return new Map(
+      all.flatMap(({ spec: { name, endpoint } }) => (endpoint === null ? [] : [[name, endpoint] as const])),
+    );
+  }
+
+  look(): Promise<Observation> {
+    return this.run.observer.look(lookPatienceMs);
+  }
+
+  /** Looks at the cluster until `problemOf` finds no problem. Resolves to null, or to the last problem when the time is up. */
+  async until(
+    withinMs: number,
+    problemOf: (observation: Observation) => string | null,
+    signal = this.interrupted,
+  ): Promise<string | null> {
+    const endMs = clockMs() + withinMs;
+    const { observer } = this.run;
+    let wake = () => {};
+    // Looking costs every member some requests, so it waits for news that promise something.
+    const leave = observer.subscribe(() => {
+      if (problemOf(observer.observation()) === null) wake();
+    });
+    try {
+      for (;;) {
+        const problem = problemOf(await this.look());
+        if (problem === null || clockMs() >= endMs || signal.aborted) return problem;
+        await new Promise<void>((resolve) => {
+          wake = resolve;
+          void pause(lookMs, signal).then(resolve);
+        });
+      }
+    } finally {
+      leave();
+    }
+  }
+
+  /** Starts a program of the user. Its log file gets this name, with a number if it is taken. */
+  start(command: string, name: string, env: EnvironmentVariables = {}): Program {
+    const { run, cwd, logs } = this.#options;
+    const number = (this.#started.get(name) ?? 0) + 1;
+    this.#started.set(name, number);
+    const program = new Program({
+      command,
+      cwd,
+      env: { ...this.#options.env(), ...env },
+      log: join(logs, `${name}${number === 1 ? '' : `-${number}`}.log`),
+      tag: run.supervisor.newTag(),
+    });
+    this.#programs.add(program);
+    return program;
+  }
+
+  /** Ends a program, and resolves when nothing of it is alive. */
+  async end(program: Program): Promise<void> {
+    await program.end(graceMs);
+    this.#programs.delete(program);
+  }
+
+  /** Ends all programs. */
+  async close(): Promise<void> {
+    this.faults.close();
+    await Promise.all([...this.#programs].map((program) => this.end(program)));
+  }
+}

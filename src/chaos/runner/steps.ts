@@ -1,0 +1,288 @@
+/** Carries out the steps of a scenario, and records the result of each. */
+
+import { join } from 'node:path';
+import { unreachable } from '../../base/assert.ts';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { pause } from '../../base/pause.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { parseFault } from '../../faults/parse.ts';
+import { programsFolder } from '../../run/programs.ts';
+import { endpointsValue } from '../../supervisor/etcd/endpoint.ts';
+import {
+  behindProblem,
+  committedIndexes,
+  followedLeaders,
+  leaderProblem,
+  newLeaderProblem,
+} from '../../supervisor/observe/cluster-progress.ts';
+import type { Observation } from '../../supervisor/observe/model.ts';
+import { describeExit } from '../../supervisor/process/machine.ts';
+import type { Outcome, StepResult } from '../evidence/result.ts';
+import { clockMs } from '../recording/recorder.ts';
+import type { Milestone } from '../scenario/scenario.ts';
+import type { PlannedStep, Task } from '../scenario/schedule.ts';
+import { castRandom, countRandom } from '../scenario/schedule.ts';
+import { checkAnswers } from './answers.ts';
+import { lastWords } from './program.ts';
+import type { ProgressListener } from './progress.ts';
+import type { Stage } from './stage.ts';
+
+const etcdctl = join(programsFolder, 'shims', 'etcdctl');
+const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
+/** Words of a fault that depends on who leads. `resume leader` means the member that was paused as the leader. */
+const leaderWord = /(?:^|\W)leader(?:$|\W)|^(?:move-leader|--?majority|--?minority)$/;
+/** How long such a fault waits until there is a leader. */
+const leaderWithinMs = 10_000;
+/** How long it may take until the effect of a fault is seen. A fault without an observed effect proves nothing. */
+const effectWithinMs = 30_000;
+/** How long expectations may take to come true after a step without a time of its own. */
+const expectWithinMs = 10_000;
+
+/** The result of a step. */
+interface Done {
+  readonly outcome: Outcome;
+  readonly detail: string;
+  /** The fault that goes on after the step, if any. */
+  readonly fault?: string;
+  /** When that fault heals by itself, or a little earlier. */
+  readonly healsMs?: number;
+}
+
+type Single = Exclude<Task, { type: 'sequence' | 'parallel' }>;
+
+export class StepRunner {
+  readonly #stage: Stage;
+  readonly #progress: ProgressListener;
+  readonly #results: StepResult[] = [];
+  /** Resolve when the faults that last longer than their step are healed. */
+  readonly #lasting = new Set<Promise<void>>();
+  /** The members that `random` stands for in faults that have not taken effect yet. Parallel faults choose others if they can. */
+  readonly #chosen = new Set<string>();
+  #hasStopped = false;
+
+  constructor(stage: Stage, progress: ProgressListener) {
+    this.#stage = stage;
+    this.#progress = progress;
+  }
+
+  /** The results of the steps, in the order in which they began. Faults that are not healed yet have no final result. */
+  get results(): readonly StepResult[] {
+    return this.#results;
+  }
+
+  /** Carries out the steps one after the other. After one that fails, no other begins. */
+  async carryOut(steps: readonly PlannedStep[]): Promise<void> {
+    const { interrupted } = this.#stage;
+    const startMs = clockMs();
+    for (const step of steps) {
+      if (step.atMs !== null) await pause(startMs + step.atMs - clockMs(), interrupted);
+      if (this.#hasStopped || interrupted.aborted) return;
+      const { task } = step;
+      if (task.type === 'sequence') await this.carryOut(task.steps);
+      else if (task.type === 'parallel') await Promise.all(task.steps.map((one) => this.carryOut([one])));
+      else {
+        await this.#single(step, task);
+        continue;
+      }
+      await this.#expectAfter(step);
+    }
+  }
+
+  /**
+   * Lets the faults last for the time that they were given, and heals all that are left then. Resolves to null, or to what could not be
+   * healed. When `stopped` aborts, it ends at once, because the run heals everything as it closes.
+   */
+  async heal(stopped: AbortSignal): Promise<string | null> {
+    const { run, interrupted } = this.#stage;
+    // A fault whose time is over can still be active, because undoing it takes members that another fault keeps down.
+    const isLasting = () => run.faults.faults().some(({ healsMs }) => healsMs !== null && healsMs > Date.now());
+    while (!this.#hasStopped && isLasting() && !interrupted.aborted) {
+      await Promise.race([run.changed(1_000), ...this.#lasting]);
+    }
+    if (stopped.aborted) return null;
+    let stop = () => {};
+    const calledOff = new Promise<null>((resolve) => {
+      stop = () => resolve(null);
+    });
+    stopped.addEventListener('abort', stop);
+    const healed = await Promise.race([run.faults.obey({ type: 'heal', ids: 'all' }), calledOff]);
+    stopped.removeEventListener('abort', stop);
+    if (healed?.ok === false) return healed.error;
+    // What could not be healed would never be over.
+    if (healed !== null) await Promise.all(this.#lasting);
+    return null;
+  }
+
+  async #single(step: PlannedStep, task: Single): Promise<void> {
+    const startMs = clockMs();
+    this.#progress.begin(step.text, step.line);
+    const done = await this.#do(task);
+    const endMs = done.healsMs ?? clockMs() + expectWithinMs;
+    const { outcome, detail } = done.outcome === 'passed' ? await this.#expect(step, done, endMs) : done;
+    if (this.#stage.interrupted.aborted) return;
+    const { text, name, line } = step;
+    this.#note({ text, name, line, startMs, endMs: clockMs(), outcome, detail });
+    if (done.fault !== undefined) this.#follow(this.#results.length - 1, done.fault);
+  }
+
+  /** Checks what is expected after a group of steps. */
+  async #expectAfter(step: PlannedStep): Promise<void> {
+    const { majority, minority, http, commands } = step.expect;
+    if (majority === null && minority === null && http.size === 0 && commands.length === 0) return;
+    if (this.#hasStopped) return;
+    const startMs = clockMs();
+    const done = await this.#expect(step, { outcome: 'passed', detail: '' }, startMs + expectWithinMs);
+    const { text, name, line } = step;
+    this.#note({ text, name, line, startMs, endMs: clockMs(), ...done });
+  }
+
+  async #expect(step: PlannedStep, done: Done, endMs: number): Promise<Done> {
+    const answers = await checkAnswers(step.expect, this.#stage, endMs);
+    const bad =
+      answers.find(({ outcome }) => outcome === 'failed') ?? answers.find(({ outcome }) => outcome !== 'passed');
+    const said = bad === undefined ? answers.map(({ detail }) => detail) : [`expected ${bad.name}: ${bad.detail}`];
+    return {
+      outcome: bad?.outcome ?? 'passed',
+      detail: [done.detail, ...said].filter((text) => text !== '').join('; '),
+    };
+  }
+
+  #note(result: StepResult): void {
+    this.#results.push(result);
+    this.#hasStopped ||= result.outcome !== 'passed';
+    this.#progress.end(result);
+  }
+
+  /** Completes the result of a fault when it is over. */
+  #follow(at: number, id: string): void {
+    const over = this.#stage.faults.healed(id).then(() => {
+      const result = this.#results[at];
+      if (result !== undefined) this.#results[at] = { ...result, endMs: clockMs() };
+      this.#lasting.delete(over);
+    });
+    this.#lasting.add(over);
+  }
+
+  async #do(task: Single): Promise<Done> {
+    switch (task.type) {
+      case 'fault':
+        return this.#inject(task);
+      case 'pause':
+        await pause(task.ms, this.#stage.interrupted);
+        return { outcome: 'passed', detail: '' };
+      case 'wait':
+        return this.#wait(task.until, task.withinMs);
+      case 'run':
+        return this.#command(task.command, task.withinMs, {});
+      case 'etcdctl':
+        return this.#command(`exec ${shellWord(etcdctl)} ${task.line}`, task.withinMs, {
+          // etcdctl refuses the flag if the variable is set as well.
+          ETCDCTL_ENDPOINTS: endpointsFlag.test(task.line)
+            ? undefined
+            : endpointsValue([...this.#stage.members.values()].map(({ url }) => url)),
+        });
+      default:
+        return unreachable(task);
+    }
+  }
+
+  async #inject({ words, forMs, order }: Extract<Task, { type: 'fault' }>): Promise<Done> {
+    if (words[0] !== 'resume' && words.some((word) => leaderWord.test(word))) {
+      const problem = await this.#stage.until(leaderWithinMs, (now) => leaderProblem(now));
+      if (problem !== null) return { outcome: 'inconclusive', detail: `nobody leads: ${problem}` };
+    }
+    const { run } = this.#stage;
+    const running = run.supervisor.processes.filter(({ state, paused }) => state.type === 'running' && !paused);
+    const able = order.filter((name) => running.some(({ spec }) => spec.name === name));
+    const names = [...able.filter((name) => !this.#chosen.has(name)), ...able.filter((name) => this.#chosen.has(name))];
+    const time = forMs === null ? [] : ['--for', `${forMs}ms`];
+    const command = parseFault([...castRandom(words, names), ...time]);
+    const healsMs = forMs === null ? {} : { healsMs: clockMs() + forMs };
+    const chosen = names.slice(0, countRandom(words));
+    for (const name of chosen) this.#chosen.add(name);
+    const done = command.ok ? await run.faults.obey(command.value) : command;
+    for (const name of chosen) this.#chosen.delete(name);
+    if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
+    const said = done.value.text.replaceAll(/^f\d+: /gm, '');
+    const [fault] = done.value.faults;
+    const isInjected = command.ok && command.value.type !== 'heal' && command.value.type !== 'resume';
+    if (fault === undefined || !isInjected) return { outcome: 'passed', detail: said };
+    if (fault.bitMs !== null) return { outcome: 'passed', detail: said, fault: fault.id, ...healsMs };
+    // Some faults show only with the next write.
+    const late = pause(effectWithinMs, this.#stage.interrupted).then(() => null);
+    const afterMs = await Promise.race([this.#stage.faults.effect(fault.id), late]);
+    return afterMs === null
+      ? { outcome: 'inconclusive', detail: `${fault.text}: no effect was observed` }
+      : { outcome: 'passed', detail: `${fault.text} (after ${Math.round(afterMs)} ms)`, fault: fault.id, ...healsMs };
+  }
+
+  async #wait(until: Milestone, withinMs: number): Promise<Done> {
+    const startMs = clockMs();
+    const problem =
+      until === 'caught-up'
+        ? await recoveryProblem(this.#stage, withinMs, this.#stage.interrupted)
+        : await this.#stage.until(withinMs, (now) => problemWith(until, now));
+    const tookMs = Math.round(clockMs() - startMs);
+    if (problem !== null) return { outcome: 'failed', detail: `not within ${withinMs} ms: ${problem}` };
+    return { outcome: 'passed', detail: `after ${tookMs} ms${reached(until, this.#stage.run.observer.observation())}` };
+  }
+
+  async #command(command: string, withinMs: number, env: EnvironmentVariables): Promise<Done> {
+    const program = this.#stage.start(command, 'commands', env);
+    const exit = await program.endedWithin(withinMs, this.#stage.interrupted);
+    await this.#stage.end(program);
+    if (exit === null) return { outcome: 'failed', detail: `not done within ${withinMs} ms` };
+    const said = lastWords(program);
+    return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: said === '' ? describeExit(exit) : said };
+  }
+}
+
+/** Waits until all members run and have applied what is committed now. Resolves to null, or to what is missing when the time is up. */
+export async function recoveryProblem(
+  stage: Pick<Stage, 'until'>,
+  withinMs: number,
+  signal: AbortSignal,
+): Promise<string | null> {
+  let goal: ReadonlyMap<string, number> | null = null;
+  const problemOf = (now: Observation) => {
+    const wrong = problemWith('caught-up', now);
+    if (wrong !== null) return wrong;
+    goal ??= committedIndexes(now);
+    return behindProblem(now, goal);
+  };
+  return stage.until(withinMs, problemOf, signal);
+}
+
+/** Returns why the cluster has not reached this state, or null if it has. */
+function problemWith(until: Milestone, now: Observation): string | null {
+  switch (until) {
+    case 'leader':
+      return leaderProblem(now);
+    case 'new-leader':
+      return newLeaderProblem(now);
+    case 'caught-up':
+      return absentProblem(now) ?? leaderProblem(now);
+    case 'healed': {
+      const [fault] = now.faults;
+      return fault === undefined ? null : `${fault.text} still`;
+    }
+    default:
+      return unreachable(until);
+  }
+}
+
+/** Returns which member is not back yet, or null. Members that a fault keeps down for good are not waited for. */
+function absentProblem({ processes, faults }: Observation): string | null {
+  const timed = faults.find(({ healsMs }) => healsMs !== null);
+  if (timed !== undefined) return `${timed.text} still`;
+  const away = processes.find(
+    ({ name, state, ready, member }) =>
+      member !== null && !(state === 'running' && ready) && !faults.some(({ targets }) => targets.includes(name)),
+  );
+  return away === undefined ? null : `${away.name} is not back yet`;
+}
+
+function reached(until: Milestone, now: Observation): string {
+  const [leader] = followedLeaders(now);
+  return leader === undefined || until === 'healed' ? '' : `: ${leader.name} leads in term ${leader.term}`;
+}

@@ -1,0 +1,34 @@
+/** A load that is a program of the user. It writes a history of its own. */
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { describeExit } from '../../supervisor/process/machine.ts';
+import type { RunningLoad } from '../load/api.ts';
+import type { Program } from './program.ts';
+import { lastWords } from './program.ts';
+import type { Stage } from './stage.ts';
+
+/** Names the file that gets the history. */
+const historyVariable = 'CLUSTERCTL_HISTORY';
+
+/**
+ * Starts the program. It may end by itself when it has done enough, or else is told to with SIGTERM. It runs in another folder than this
+ * process, so it gets the absolute path of the history.
+ */
+export function startUserLoad(command: string, history: string, stage: Stage): Pick<RunningLoad, 'finish' | 'close'> {
+  const program = stage.start(command, 'load', { [historyVariable]: resolve(history) });
+  return {
+    async finish() {
+      const failure = failureOf(program);
+      await stage.end(program);
+      if (failure !== null) throw new Error(failure);
+      if (!existsSync(history)) throw new Error(`${command} has not written the file in ${historyVariable}`);
+    },
+    close: () => stage.end(program),
+  };
+}
+
+function failureOf(program: Program): string | null {
+  const { exit, command } = program;
+  if (exit === null || exit.code === 0) return null;
+  return `${command} ${describeExit(exit)}: ${lastWords(program)}`;
+}

@@ -1,0 +1,49 @@
+/** Finds the program of a command as Go's os/exec does, which is stricter than Node and than a shell. */
+import { accessSync, constants, statSync } from 'node:fs';
+import { delimiter, isAbsolute, join } from 'node:path';
+import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import { errnoText } from '../../../base/go/errno.ts';
+import { goQuote } from '../../../base/go/quote.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
+import { isProgram, startOf } from '../../../supervisor/process/direct-command.ts';
+
+/** The kernel reads this many bytes of a `#!` line. */
+const headBytes = 256;
+/** The kernel follows this many scripts that are each other's interpreters. */
+const scriptsMax = 5;
+/** How the binaries of Linux, macOS and Windows begin. Linux can be set up to run the last kind, as in WSL. */
+const binaryStarts = ['\x7fELF', '\xcf\xfa\xed\xfe', '\xca\xfe\xba\xbe', 'MZ'];
+
+/** Returns the file of the program, or why it cannot be started, in Go's words. */
+export function findProgram(name: string, env: EnvironmentVariables): Result<string, string> {
+  if (name === '') return err('exec: no command');
+  const file = name.includes('/') ? ok(name) : lookUp(name, env);
+  if (!file.ok) return err(`exec: ${goQuote(name)}: ${file.error}`);
+  const refusal = refusalOf(file.value, 0);
+  return refusal === null ? file : err(`fork/exec ${file.value}: ${refusal}`);
+}
+
+function lookUp(name: string, { PATH = '', GODEBUG = '' }: EnvironmentVariables): Result<string, string> {
+  const folders = PATH === '' ? [] : PATH.split(delimiter);
+  const file = folders.map((folder) => join(folder, name)).find(isProgram);
+  if (file === undefined) return err('executable file not found in $PATH');
+  const isAllowed = isAbsolute(file) || GODEBUG.split(',').includes('execerrdot=0');
+  return isAllowed ? ok(file) : err('cannot run executable found relative to current directory');
+}
+
+/** Returns why the kernel would not run the file, or null. Node would not tell: it gives a file of an unknown format to a shell. */
+function refusalOf(file: string, scripts: number): string | null {
+  try {
+    accessSync(file, constants.X_OK);
+    if (!statSync(file).isFile()) return 'permission denied';
+  } catch (error) {
+    return errnoText(error);
+  }
+  const head = startOf(file, headBytes)?.toString('latin1');
+  // A binary need not be readable.
+  if (head === undefined || binaryStarts.some((start) => head.startsWith(start))) return null;
+  const [, interpreter] = /^#![ \t]*([^ \t\n\0]+)/.exec(head) ?? [];
+  if (interpreter === undefined) return 'exec format error';
+  if (scripts === scriptsMax) return 'too many levels of symbolic links';
+  return refusalOf(Buffer.from(interpreter, 'latin1').toString(), scripts + 1);
+}

@@ -1,0 +1,15 @@
+/** The command `version` of etcd's tools. */
+import { serverVersion } from '../../../server/member/server-version.ts';
+import type { Command } from './command.ts';
+import { type Action, command } from './program.ts';
+
+/** The version of etcd whose tools these are, without its last number. */
+export const apiVersion = serverVersion.replace(/\.\d+$/, '');
+
+export function versionCommand(program: string): Command<Action> {
+  return command({
+    use: 'version',
+    summary: `Prints the version of ${program}`,
+    action: async ({ host }) => host.print(`${program} version: ${serverVersion}\nAPI version: ${apiVersion}\n`),
+  });
+}

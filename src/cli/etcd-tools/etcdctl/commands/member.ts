@@ -1,0 +1,100 @@
+/** `etcdctl member` */
+import { goQuote } from '../../../../base/go/quote.ts';
+import { parsePeerUrls } from '../../../../server/cluster/peer-urls.ts';
+import { exitCode, Failure } from '../../cobra/failure.ts';
+import type { FlagValues } from '../../cobra/flags.ts';
+import type { memberAddFlags, memberListFlags, memberUpdateFlags } from '../flags.ts';
+import { parseId } from '../numbers.ts';
+import type { Session } from '../session.ts';
+import { isSerializable } from './get.ts';
+
+export async function add(
+  session: Session,
+  args: readonly string[],
+  flags: FlagValues<typeof memberAddFlags>,
+): Promise<void> {
+  const [name] = args;
+  if (name === undefined) throw refuse('member name not provided');
+  if (args.length > 1) {
+    const urls = args.filter((arg) => /^http/i.test(arg));
+    throw refuse(`too many arguments${urls.map((url) => `, did you mean --peer-urls=${url}`).join('')}`);
+  }
+  const peerUrls = urlsOf(flags['peer-urls']);
+  const client = await session.connect();
+  checkUrls(peerUrls);
+  const path = '/etcdserverpb.Cluster/MemberAdd';
+  const response = await session.ask(client, path, { peerUrls, isLearner: flags.learner });
+  await session.show(path, response);
+  const { format } = await session.settings();
+  if (format !== 'simple') return;
+  const cluster = response.members.flatMap((member) => {
+    const shown = member.id === response.member?.id ? name : member.name;
+    return member.peerUrls.map((url) => `${shown}=${url}`);
+  });
+  session.host.print(
+    `\nETCD_NAME=${goQuote(name)}\n` +
+      `ETCD_INITIAL_CLUSTER=${goQuote(cluster.join(','))}\n` +
+      `ETCD_INITIAL_ADVERTISE_PEER_URLS=${goQuote(flags['peer-urls'])}\n` +
+      'ETCD_INITIAL_CLUSTER_STATE="existing"\n',
+  );
+}
+
+export async function remove(session: Session, args: readonly string[]): Promise<void> {
+  const id = memberId(args);
+  const client = await session.connect();
+  const path = '/etcdserverpb.Cluster/MemberRemove';
+  await session.show(path, await session.ask(client, path, { id }), { id });
+}
+
+export async function update(
+  session: Session,
+  args: readonly string[],
+  flags: FlagValues<typeof memberUpdateFlags>,
+): Promise<void> {
+  const id = memberId(args);
+  const peerUrls = urlsOf(flags['peer-urls']);
+  const client = await session.connect();
+  checkUrls(peerUrls);
+  const path = '/etcdserverpb.Cluster/MemberUpdate';
+  await session.show(path, await session.ask(client, path, { id, peerUrls }), { id });
+}
+
+export async function promote(session: Session, args: readonly string[]): Promise<void> {
+  const id = memberId(args);
+  const client = await session.connect();
+  const path = '/etcdserverpb.Cluster/MemberPromote';
+  await session.show(path, await session.ask(client, path, { id }), { id });
+}
+
+export async function list(
+  session: Session,
+  _args: readonly string[],
+  { consistency }: FlagValues<typeof memberListFlags>,
+): Promise<void> {
+  const linearizable = !isSerializable(consistency);
+  const client = await session.connect();
+  const path = '/etcdserverpb.Cluster/MemberList';
+  await session.show(path, await session.ask(client, path, { linearizable }));
+}
+
+function refuse(message: string): Failure {
+  return new Failure(exitCode.badArguments, message);
+}
+
+function memberId(args: readonly string[]): bigint {
+  const [text] = args;
+  if (text === undefined || args.length !== 1) throw refuse('member ID is not provided');
+  const id = parseId(text);
+  if (!id.ok) throw refuse(`bad member ID arg (${id.error}), expecting ID in Hex`);
+  return id.value;
+}
+
+function urlsOf(text: string): readonly string[] {
+  if (text === '') throw refuse('member peer urls not provided');
+  return text.split(',');
+}
+
+function checkUrls(urls: readonly string[]): void {
+  const parsed = parsePeerUrls(urls);
+  if (!parsed.ok) throw new Failure(exitCode.failed, parsed.error);
+}

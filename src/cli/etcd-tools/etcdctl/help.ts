@@ -1,0 +1,55 @@
+/** The help pages of etcdctl, in etcd's layout. Pure. */
+import { goQuote } from '../../../base/go/quote.ts';
+import { serverVersion as version } from '../../../server/member/server-version.ts';
+import type { Command, Path } from '../cobra/command.ts';
+import { commandOf, helpFlag, inheritedFlags, nameOf, ownFlags, sortedCommands, usageLine } from '../cobra/command.ts';
+import type { FlagTable } from '../cobra/flags.ts';
+import { apiVersion } from '../cobra/version.ts';
+import { alignColumns } from './tab-columns.ts';
+
+/** Returns the help page of a command. */
+export function helpText(path: Path<unknown>): string {
+  const command = commandOf(path);
+  const isProgram = path.length === 1;
+  const name = isProgram ? nameOf(command) : path.slice(1).map(nameOf).join(' ');
+  const hasCommands = command.commands.length > 0;
+  const sections = [
+    section('NAME', `${name} - ${command.summary}`),
+    section('USAGE', usageLine(path)),
+    isProgram ? section('VERSION', version) : '',
+    hasCommands ? section('API VERSION', apiVersion) : '',
+    command.examples === '' ? '' : section('Examples', command.examples),
+    hasCommands ? section('COMMANDS', commandLines(command, '').join('\n')) : '',
+    command.description === '' ? '' : section('DESCRIPTION', command.description),
+    flagSection('OPTIONS', { ...ownFlags(path), ...helpFlag(path) }),
+    flagSection('GLOBAL OPTIONS', inheritedFlags(path)),
+  ];
+  return alignColumns(`${sections.filter((text) => text !== '').join('\n')}\n`);
+}
+
+function section(title: string, text: string): string {
+  return `${title}:\n${text.replace(/^/gm, '  ')}\n`;
+}
+
+/** Returns a line for each command that can run, with the words that lead to it. */
+function commandLines(parent: Command<unknown>, before: string): readonly string[] {
+  return sortedCommands(parent).flatMap((command) => {
+    const words = before + nameOf(command);
+    const own = command.action === null ? [] : [`${words}\t${command.summary}`];
+    return [...own, ...commandLines(command, `${words} `)];
+  });
+}
+
+function flagSection(title: string, flags: FlagTable): string {
+  const names = Object.keys(flags).sort();
+  if (names.length === 0) return '';
+  const lines = names.map((name) => {
+    const flag = flags[name];
+    if (flag === undefined) return '';
+    const letter = flag.letter === '' ? '    ' : `-${flag.letter}, `;
+    const shown = flag.show(flag.initial);
+    const initial = `=${flag.type === 'string' ? goQuote(shown) : shown}`;
+    return `${letter}--${name}${flag.type === 'bool' ? `[${initial}]` : initial}\t${flag.summary}`;
+  });
+  return section(title, lines.join('\n'));
+}

@@ -1,0 +1,120 @@
+/** What the global flags and the environment say about how to reach the cluster, and how to print its answers. */
+
+import { MalformedCertificate } from '../../../base/certificates/der-reader.ts';
+import { readAuthorities } from '../../../base/files/authorities.ts';
+import { readBytes } from '../../../base/files/text-file.ts';
+import { errnoText } from '../../../base/go/errno.ts';
+import { goQuote } from '../../../base/go/quote.ts';
+import type { User } from '../../../etcd/client/login.ts';
+import type { TlsSettings } from '../../../etcd/client/socket.ts';
+import { inheritedFlags } from '../cobra/command.ts';
+import { exitCode, Failure } from '../cobra/failure.ts';
+import type { FlagValues } from '../cobra/flags.ts';
+import type { Host } from '../cobra/host.ts';
+import { Log } from '../cobra/log.ts';
+import type { Call } from '../cobra/program.ts';
+import { variableOf, withEnvironment } from './environment.ts';
+import { type clusterFlags, type GlobalFlags, type OutputFormat, outputFormats } from './flags.ts';
+import { keyPairProblem } from './key-pair.ts';
+
+export interface Settings {
+  readonly endpoints: readonly string[];
+  readonly tls: TlsSettings | null;
+  readonly user: User | null;
+  readonly format: OutputFormat;
+  /** The global flags, and --cluster if the command has it. */
+  readonly flags: GlobalFlags & Partial<FlagValues<typeof clusterFlags>>;
+  /** Whether the user has said how long commands may take. */
+  readonly hasTimeout: boolean;
+}
+
+/** Asks for the password if the user has not given one. Throws a Failure if a setting is wrong. */
+export async function readSettings(call: Call): Promise<Settings> {
+  const { host, path } = call;
+  const { values, given } = withEnvironment(call, new Log(host, 'json', 'etcdctl/environment.ts'));
+  const flags = values as unknown as GlobalFlags; // they were parsed by the table of that type
+  if (flags.debug) {
+    for (const [name, flag] of Object.entries(inheritedFlags(path)).sort(([a], [b]) => (a < b ? -1 : 1)))
+      host.complain(`${variableOf(name)}=${flag.show(values[name])}\n`);
+  }
+  const endpoints = await endpointsOf(flags, host);
+  const { cert, key, cacert } = flags;
+  for (const [name, value] of Object.entries({ cert, key, cacert })) {
+    if (value === '' && given.has(name))
+      throw new Failure(exitCode.badArguments, `empty string is passed to --${name} option`);
+  }
+  const user = await userOf(flags.user, flags.password, 'Password: ', host);
+  const format = outputFormats.find((one) => one === flags['write-out']);
+  if (format === undefined) throw new Failure(exitCode.badFeature, 'unsupported output format');
+  const tls = tlsOf({
+    ...{ cert, key, cacert },
+    serverName: flags['insecure-discovery'] ? '' : flags['discovery-srv'],
+    isPlain: flags['insecure-transport'],
+    isVerified: !flags['insecure-skip-tls-verify'],
+  });
+  return { endpoints, tls, user, format, flags, hasTimeout: given.has('command-timeout') };
+}
+
+async function endpointsOf(flags: GlobalFlags, host: Host): Promise<readonly string[]> {
+  const domain = flags['discovery-srv'];
+  const given = flags.endpoints.map((endpoint) => endpoint.trim());
+  if (domain === '') return given;
+  const { discoveredEndpoints } = await import('./discovery.ts');
+  const found = await discoveredEndpoints(domain, flags['discovery-srv-name']).catch((error: unknown) => {
+    throw new Failure(exitCode.failed, error instanceof Error ? error.message : String(error));
+  });
+  const safe = flags['insecure-discovery'] ? found : found.filter((endpoint) => !endpoint.startsWith('http://'));
+  for (const endpoint of found.filter((one) => !safe.includes(one)))
+    host.complain(`ignoring discovered insecure endpoint ${goQuote(endpoint)}\n`);
+  return safe.length === 0 ? given : safe;
+}
+
+/** Returns the user that a flag names, as name or name:password. Asks for a password that is missing. */
+export async function userOf(named: string, password: string, prompt: string, host: Host): Promise<User | null> {
+  if (named === '') return null;
+  if (password !== '') return { name: named, password };
+  const colon = named.indexOf(':');
+  if (colon >= 0) return { name: named.slice(0, colon), password: named.slice(colon + 1) };
+  return { name: named, password: await askPassword(prompt, host) };
+}
+
+export async function askPassword(prompt: string, host: Host): Promise<string> {
+  host.print(prompt);
+  const answer = await host.readHidden();
+  host.print('\n');
+  return answer.trim();
+}
+
+export interface TlsFlags {
+  readonly cert: string;
+  readonly key: string;
+  readonly cacert: string;
+  /** The name that the server's certificate must be for, or '' for that of the endpoint. */
+  readonly serverName: string;
+  readonly isPlain: boolean;
+  readonly isVerified: boolean;
+}
+
+/** Returns how to secure connections, or null for plain ones. Throws a Failure if the files cannot be used. */
+export function tlsOf({ cert, key, cacert, serverName, isPlain, isVerified }: TlsFlags): TlsSettings | null {
+  if ((cert === '') !== (key === '')) {
+    const message = `KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`;
+    throw new Failure(exitCode.badArguments, message);
+  }
+  const problem = cert === '' ? null : keyPairProblem(read(cert, readBytes), read(key, readBytes));
+  if (problem !== null) throw new Failure(exitCode.badArguments, problem);
+  if (cacert !== '') read(cacert, readAuthorities);
+  const names = [cert, key, cacert, serverName];
+  if (isPlain && isVerified && names.every((name) => name === '')) return null;
+  const named = (text: string) => (text === '' ? null : text);
+  return { cert: named(cert), key: named(key), cacert: named(cacert), isVerified, serverName: named(serverName) };
+}
+
+function read<T>(file: string, reader: (file: string) => T): T {
+  try {
+    return reader(file);
+  } catch (error) {
+    const what = error instanceof MalformedCertificate ? '' : `open ${file}: `;
+    throw new Failure(exitCode.badArguments, `${what}${errnoText(error)}`);
+  }
+}

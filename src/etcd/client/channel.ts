@@ -1,0 +1,186 @@
+/**
+ * Spreads calls over the servers of a cluster. Connects when a call needs it, to all servers at once, and gives each call to the next one
+ * that is ready. A server that cannot be reached is tried again after a growing delay, and only while calls wait or others are made.
+ */
+import type { Random } from '../../base/ports.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { statusCode } from '../grpc/status.ts';
+import { type CallFailure, clientFailure } from './call-failure.ts';
+import type { CallLimit } from './call-limit.ts';
+import type { CallHandler, GrpcCall } from './grpc-call.ts';
+import { type ConnectionOptions, GrpcConnection } from './grpc-connection.ts';
+import type { DialTarget } from './socket.ts';
+
+export interface ChannelOptions extends ConnectionOptions {
+  readonly random: Random;
+  /** Whether calls wait until a server can be reached, rather than fail with the reason why none can. */
+  readonly waitsForReady: boolean;
+  /** How long to wait after failed attempts to connect, by their number in a row. */
+  readonly reconnectDelayMs: (failures: number, random: Random) => number;
+}
+
+interface Server {
+  readonly target: DialTarget;
+  connection: GrpcConnection | null;
+  /** The failed attempts to connect since the last success. */
+  failures: number;
+  retryMs: number;
+}
+
+export class Channel {
+  readonly #options: ChannelOptions;
+  #servers: readonly Server[];
+  /** All connections that are not closed yet. Some may take no more calls. */
+  readonly #open = new Set<GrpcConnection>();
+  readonly #waiting = new Set<() => void>();
+  #turn: number;
+  #lastFailure: CallFailure | null = null;
+  #isClosed = false;
+
+  /** Does nothing until the first call. */
+  constructor(targets: readonly DialTarget[], options: ChannelOptions) {
+    this.#options = options;
+    this.#servers = targets.map(newServer);
+    this.#turn = options.random.below(Math.max(1, targets.length));
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  get serverCount(): number {
+    return this.#servers.length;
+  }
+
+  /**
+   * Starts a call as soon as a server is ready. The limit ends the call, too. If this resolves to a failure, the handler hears nothing.
+   */
+  async call(
+    path: string,
+    headers: Readonly<Record<string, string>>,
+    limit: CallLimit,
+    handler: CallHandler,
+  ): Promise<Result<GrpcCall, CallFailure>> {
+    for (;;) {
+      const connection = await this.#ready(limit);
+      if (!connection.ok) return connection;
+      const { remainingMs } = limit;
+      const timeout = remainingMs === null ? {} : { 'grpc-timeout': timeoutHeader(remainingMs) };
+      let stop = () => {};
+      const call = connection.value.call(
+        path,
+        { ...headers, ...timeout },
+        {
+          message: (bytes) => handler.message(bytes),
+          end(failure) {
+            stop();
+            handler.end(failure);
+          },
+        },
+      );
+      if ('code' in call) continue; // the connection has just broken
+      stop = limit.onEnd((failure) => call.cancel(failure));
+      return ok(call);
+    }
+  }
+
+  /** Ends all connections and their calls. */
+  close(): void {
+    this.#isClosed = true;
+    for (const connection of [...this.#open]) connection.close();
+    this.#wake();
+  }
+
+  async #ready(limit: CallLimit): Promise<Result<GrpcConnection, CallFailure>> {
+    for (let attempt = 0; ; attempt++) {
+      if (this.#isClosed) return err(closing);
+      if (limit.ended !== null) return err(this.#waitedInVain(limit.ended));
+      if (attempt === 0 || this.#options.waitsForReady) this.#connect();
+      const connection = this.#next();
+      if (connection !== null) return ok(connection);
+      const isHopeless = this.#servers.every((server) => server.connection === null);
+      if (isHopeless && !this.#options.waitsForReady && this.#lastFailure !== null) return err(this.#lastFailure);
+      await this.#change(limit);
+    }
+  }
+
+  /** Connects to all servers that are due. */
+  #connect(): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    for (const server of this.#servers) {
+      if (server.connection === null && server.retryMs <= nowMs) this.#connectTo(server, nowMs);
+    }
+  }
+
+  #connectTo(server: Server, nowMs: number): void {
+    let wasReady = false;
+    const connection = new GrpcConnection(server.target, this.#options, {
+      ready: () => {
+        wasReady = true;
+        this.#wake();
+      },
+      gone: (failure) => {
+        const { random, reconnectDelayMs } = this.#options;
+        this.#lastFailure = failure;
+        server.connection = null;
+        server.failures = wasReady ? 0 : server.failures + 1;
+        server.retryMs = wasReady ? 0 : nowMs + reconnectDelayMs(server.failures, random);
+        this.#wake();
+      },
+      closed: () => this.#open.delete(connection),
+    });
+    server.connection = connection;
+    this.#open.add(connection);
+  }
+
+  /** Returns a ready connection to the next server in turn, or null. */
+  #next(): GrpcConnection | null {
+    for (let i = 0; i < this.#servers.length; i++) {
+      const connection = this.#servers[this.#turn++ % this.#servers.length]?.connection;
+      if (connection?.isReady === true) return connection;
+    }
+    return null;
+  }
+
+  /** Resolves when a connection is ready or gone, when a server is due to be tried again, or when the limit has ended. */
+  async #change(limit: CallLimit): Promise<void> {
+    const retries = this.#servers.filter((server) => server.connection === null).map((server) => server.retryMs);
+    const { clock } = this.#options;
+    await new Promise<void>((resolve) => {
+      const go = () => {
+        timer?.cancel();
+        stop();
+        this.#waiting.delete(go);
+        resolve();
+      };
+      const delayMs = Math.max(0, Math.min(...retries) - clock.monotonicMs());
+      const timer = retries.length === 0 ? null : clock.after(delayMs, go);
+      const stop = limit.onEnd(go);
+      this.#waiting.add(go);
+    });
+  }
+
+  #wake(): void {
+    for (const go of [...this.#waiting]) go();
+  }
+
+  #waitedInVain(ended: CallFailure): CallFailure {
+    const last = this.#lastFailure;
+    const text =
+      last === null
+        ? `${ended.message} while waiting for connections to become ready`
+        : `latest balancer error: ${last.message}`;
+    return { ...ended, message: text, isUnprocessed: true, error: last?.error ?? null };
+  }
+}
+
+const closing = clientFailure(statusCode.canceled, 'grpc: the client connection is closing');
+
+function newServer(target: DialTarget): Server {
+  return { target, connection: null, failures: 0, retryMs: 0 };
+}
+
+/** Returns the header with which the server learns the deadline: at most eight digits and a unit. */
+function timeoutHeader(ms: number): string {
+  return ms < 1e8 ? `${Math.ceil(ms)}m` : `${Math.min(99_999_999, Math.ceil(ms / 1000))}S`;
+}

@@ -1,0 +1,112 @@
+/** Looks at etcds of any kind from outside, by Maintenance.Status and their HTTP pages. */
+
+import type { Result } from '../../base/result.ts';
+import { err, ok } from '../../base/result.ts';
+import { httpEndpoint, type MemberEndpoint } from '../member-endpoint.ts';
+import type { MemberStatus } from '../member-status.ts';
+import { statusResponse } from '../proto/etcdserverpb-maintenance.ts';
+import { httpGet } from './http-get.ts';
+import { MemberCalls } from './member-calls.ts';
+
+const noBytes = new Uint8Array(0);
+/** A RangeRequest for the key `health`, as `etcdctl endpoint health` sends it. It is linearizable, so it needs a leader and a quorum. */
+const healthRequest = Buffer.from('\n\x06health', 'latin1');
+/** The same request with `serializable`, because learners answer no other reads. */
+const learnerRequest = Buffer.from('\n\x06health\x38\x01', 'latin1');
+
+export class MemberProbe {
+  readonly #connections = new Map<string, MemberCalls>();
+
+  /** Requests the status. The error says why there is none. */
+  async status(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<MemberStatus, string>> {
+    const answer = await this.#connection(endpoint).call('/etcdserverpb.Maintenance/Status', noBytes, timeoutMs);
+    return answer.ok ? parseStatus(answer.value) : answer;
+  }
+
+  /**
+   * Resolves to the milliseconds that a read through the leader takes, or to why it fails. /health of 3.4 would write to the log each time.
+   */
+  async health(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<number, string>> {
+    const startMs = performance.now();
+    const answer = await this.#connection(endpoint).call('/etcdserverpb.KV/Range', healthRequest, timeoutMs);
+    const tookMs = performance.now() - startMs;
+    // A read that is refused for lack of permission has still come that far.
+    if (answer.ok || /permission denied/.test(answer.error)) return ok(tookMs);
+    if (/not supported for learner/.test(answer.error)) return this.#learnerHealth(endpoint, timeoutMs);
+    return /user name is empty/.test(answer.error) ? this.#askedHealth(endpoint, timeoutMs) : answer;
+  }
+
+  async #learnerHealth(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<number, string>> {
+    const startMs = performance.now();
+    const answer = await this.#connection(endpoint).call('/etcdserverpb.KV/Range', learnerRequest, timeoutMs);
+    if (answer.ok) return ok(performance.now() - startMs);
+    return /user name is empty/.test(answer.error) ? this.#askedHealth(endpoint, timeoutMs) : answer;
+  }
+
+  /**
+   * Resolves to null if an etcd takes part in its cluster, else to the reason why not. Its /health page says so too, but logs two lines
+   * each time that it does not. A program that waits for a leader asks often, and these lines would bury those about the election.
+   */
+  async unhealthy(endpoint: MemberEndpoint, timeoutMs: number): Promise<string | null> {
+    const status = await this.status(endpoint, timeoutMs);
+    if (!status.ok) {
+      // With authentication, only root gets the status. The page answers everybody.
+      const isRefused = /user name is empty|permission denied/.test(status.error);
+      const asked = isRefused ? await this.#askedHealth(endpoint, timeoutMs) : status;
+      return asked.ok ? null : `${endpoint.url}: ${asked.error}`;
+    }
+    const { leader, errors } = status.value;
+    if (leader === '0') return `${endpoint.url} does not know a leader`;
+    if (errors.length > 0) return `${endpoint.url}: ${errors.join(', ').trim()}`;
+    const health = await this.health(endpoint, timeoutMs);
+    return health.ok ? null : `${endpoint.url}: ${health.error}`;
+  }
+
+  /** Measures the health where only users may read. The etcd then makes the read itself. */
+  async #askedHealth(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<number, string>> {
+    const startMs = performance.now();
+    const answer = await this.page(endpoint, '/health', timeoutMs);
+    return answer.ok ? ok(performance.now() - startMs) : answer;
+  }
+
+  /** Resolves to the page at `path` if the etcd answers with status 200, else to the reason why not. */
+  async page(endpoint: MemberEndpoint, path: string, timeoutMs: number): Promise<Result<string, string>> {
+    const answer = await httpGet(httpEndpoint(endpoint), path, timeoutMs);
+    if (!answer.ok) return answer;
+    return answer.value.status === 200 ? ok(answer.value.body) : err(`${path} answers ${answer.value.status}`);
+  }
+
+  #connection(endpoint: MemberEndpoint): MemberCalls {
+    const key = JSON.stringify(endpoint);
+    const connection = this.#connections.get(key) ?? new MemberCalls(endpoint);
+    this.#connections.set(key, connection);
+    return connection;
+  }
+
+  close(): void {
+    for (const connection of this.#connections.values()) connection.close();
+    this.#connections.clear();
+  }
+}
+
+function parseStatus(bytes: Buffer): Result<MemberStatus, string> {
+  try {
+    const { header, version, leader, isLearner, errors, raftTerm, raftIndex, raftAppliedIndex, dbSize, dbSizeInUse } =
+      statusResponse.decode(bytes);
+    return ok({
+      memberId: (header?.memberId ?? 0n).toString(16),
+      clusterId: (header?.clusterId ?? 0n).toString(16),
+      version,
+      term: raftTerm,
+      leader: leader.toString(16),
+      isLearner,
+      errors,
+      raftIndex,
+      appliedIndex: raftAppliedIndex,
+      dbBytes: dbSize,
+      dbInUseBytes: dbSizeInUse,
+    });
+  } catch (error) {
+    return err(error instanceof Error ? error.message : String(error));
+  }
+}

@@ -1,0 +1,62 @@
+/** Reaches the etcds that the supervisor knows. If that fails, says why, and how to mend it in clusterctl.yaml. */
+
+import { RefusedCertificate } from '../../base/certificates/handshake.ts';
+import type { MemberEndpoint } from '../member-endpoint.ts';
+import { isSecure } from '../member-endpoint.ts';
+import type { DialTarget, SocketAddress } from './socket.ts';
+import { textOf } from './socket.ts';
+
+/** Returns what to connect to for an endpoint. */
+export function targetOf(endpoint: MemberEndpoint): DialTarget {
+  const { cacert, cert, key } = endpoint;
+  return {
+    address: addressOf(endpoint),
+    tls: isSecure(endpoint) ? { cacert, cert, key, isVerified: cacert !== null, serverName: null } : null,
+  };
+}
+
+function addressOf({ url, socket }: MemberEndpoint): SocketAddress {
+  if (socket !== null) return { path: socket };
+  if (!URL.canParse(url)) {
+    return { fault: `${url} is not an address that can be reached: name it in clusterctl.yaml, etcd: { endpoint: … }` };
+  }
+  const { protocol, hostname, port } = new URL(url);
+  const usual = protocol === 'https:' ? 443 : 80;
+  return { host: hostname.replace(/^\[|\]$/g, ''), port: port === '' ? usual : Number(port) };
+}
+
+/** Matches the TLS alerts with which the other side rejects our certificate, or demands one. */
+const certificateAlert = /ALERT_(?:.+_)?CERTIFICATE|ALERT_UNKNOWN_CA/;
+/** A server that refuses may close the connection before its alert can be read. */
+const brokenOff = ['ECONNRESET', 'EPIPE'];
+
+/** Returns why a connection has failed, and what to do if certificates are the reason. */
+export function failureText(error: unknown, endpoint: MemberEndpoint): string {
+  const text = textOf(error);
+  if (!isSecure(endpoint)) return text;
+  const { cacert, cert } = endpoint;
+  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  if (certificateAlert.test(code)) {
+    return cert === null
+      ? 'it asks for a client certificate: name one in clusterctl.yaml, etcd: { cert: …, key: … }'
+      : `it refuses the client certificate ${cert} (${alertOf(code)})`;
+  }
+  if (brokenOff.includes(code)) return silenceText(text, endpoint);
+  const isOfAuthority = error instanceof RefusedCertificate;
+  return isOfAuthority && cacert !== null ? `its certificate is not accepted with ${cacert}: ${text}` : text;
+}
+
+/** Returns a text for a connection that was closed silently. Some servers refuse a certificate that way. */
+export function silenceText(what: string, endpoint: MemberEndpoint): string {
+  if (!isSecure(endpoint)) return what;
+  const { cert } = endpoint;
+  return `${what}: it may not take ${cert === null ? 'clients without a certificate' : `the client certificate ${cert}`}`;
+}
+
+/** Returns `unknown ca` for ERR_SSL_TLSV1_ALERT_UNKNOWN_CA, for example. */
+function alertOf(code: string): string {
+  return code
+    .replace(/^.*_ALERT_/, '')
+    .toLowerCase()
+    .replaceAll('_', ' ');
+}

@@ -1,0 +1,300 @@
+/**
+ * Passes faults to bundled members, which carry them out themselves. Orders go over their admin sockets, and are also written to files
+ * beside the sockets, for members that start later. Both ends of a link get its rules, so a cut holds even while one end is restarting.
+ */
+
+import { renameSync, writeFileSync } from 'node:fs';
+import { err, ok, type Result } from '../base/result.ts';
+import { messageOf } from '../base/thrown.ts';
+import {
+  type AdminClockRule,
+  type AdminDiskRule,
+  type AdminLinkRule,
+  type AdminOrders,
+  type AdminStatus,
+  adminOrdersSuffix,
+} from '../etcd/admin-protocol.ts';
+import { type AdminOrder, askMember } from '../supervisor/etcd/admin-client.ts';
+import type { DiskRule } from './command.ts';
+import type { LinkBackend, LinkObservation, LinkRule } from './link-backend.ts';
+import type { MemberBackend } from './member-backend.ts';
+import type { FaultProcess, FaultProcesses } from './processes.ts';
+
+/** How long a member may take to answer. A living one takes a few milliseconds, or a few hundred on a busy machine. */
+const answerTimeoutMs = 2_000;
+/** A transfer takes at most an election timeout. etcd's default for that is one second, and its maximum is 50. */
+const transferTimeoutMs = 60_000;
+/** Losing the power takes a moment, in which a member notes what it writes. */
+const powerTimeoutMs = 5_000;
+
+type FaultOrder = Extract<AdminOrder, { op: 'set-links' | 'set-disk' | 'set-clock' }>;
+
+/** The bundled members are the processes that have an admin socket. This does nothing with the others. */
+export class AdminBackend implements LinkBackend, MemberBackend {
+  readonly tellsMessages = true;
+  readonly #processes: FaultProcesses;
+  readonly #knownIds: () => Promise<ReadonlyMap<string, string>>;
+  /** The last known member ids, keyed by process name. */
+  readonly #ids = new Map<string, string>();
+  /** How often the process of a member had been started when it last reported its id. A new member in its place has another one. */
+  readonly #startsAtId = new Map<string, number>();
+  /**
+   * The path of each member's admin socket, keyed by process name. A member that a reload has removed stays here: another reload may bring it
+   * back, and then it reads the orders beside its socket.
+   */
+  readonly #sockets = new Map<string, string>();
+  /** What each member is to do, keyed by process name. */
+  #links: ReadonlyMap<string, readonly AdminLinkRule[]> = new Map();
+  readonly #disks = new Map<string, AdminDiskRule>();
+  readonly #clocks = new Map<string, AdminClockRule>();
+  /** The last orders of each kind that each member was given. A member that has the same ones already is not told again. */
+  readonly #told = new Map<string, string>();
+  /** Counters start again with each process, so what the earlier ones counted is added. */
+  readonly #totals = new Map<string, { base: number; last: number }>();
+
+  /** `knownIds` returns the ids of members that are not bundled or are down, keyed by process name, as far as others have heard of them. */
+  constructor(processes: FaultProcesses, knownIds: () => Promise<ReadonlyMap<string, string>>) {
+    this.#processes = processes;
+    this.#knownIds = knownIds;
+  }
+
+  unsupported(name: string): string | null {
+    const process = this.#process(name);
+    if (process === undefined) return `there is no process ${name}`;
+    return process.adminSocket === null ? `${name} is not a bundled member` : null;
+  }
+
+  async setLinks(rules: readonly LinkRule[]): Promise<Result<void, string>> {
+    const known = await this.#learnIds(new Set(rules.flatMap(({ from, to }) => [from, to])));
+    if (!known.ok) return known;
+    const links = new Map<string, AdminLinkRule[]>();
+    for (const rule of rules) {
+      const { from, to } = rule;
+      const [sends, receives] = [this.#hasAdmin(from), this.#hasAdmin(to)];
+      if (!sends && !receives) return err(`${from} and ${to} are no bundled members`);
+      if (sends) push(links, from, orderOf(rule, this.#ids.get(to) ?? '', 'out'));
+      // Only the sender delays and loses messages. If both ends did, the effect would be too large.
+      const theirs = sends ? { ...rule, delayMs: 0, jitterMs: 0, loss: 0 } : rule;
+      if (receives && (!sends || rule.cut)) push(links, to, orderOf(theirs, this.#ids.get(from) ?? '', 'in'));
+    }
+    this.#links = links;
+    return this.#tellAll((name) => ({ op: 'set-links', rules: this.#links.get(name) ?? [] }));
+  }
+
+  async setDisk(name: string, rule: DiskRule | null): Promise<Result<void, string>> {
+    const why = rule === null ? null : this.unsupported(name);
+    if (why !== null) return err(`${why}: only bundled members can have disk faults`);
+    if (rule === null) this.#disks.delete(name);
+    else this.#disks.set(name, { syncDelayMs: rule.slowMs, syncError: rule.error, isFull: rule.isFull });
+    return this.#tellAll((one) => (one === name ? { op: 'set-disk', rule: this.#disks.get(name) ?? null } : null));
+  }
+
+  async setClock(name: string, rule: AdminClockRule | null): Promise<Result<void, string>> {
+    const why = rule === null ? null : this.unsupported(name);
+    if (why !== null) return err(`${why}: other etcds use the clock of this machine, which only root can set`);
+    if (rule === null) this.#clocks.delete(name);
+    else this.#clocks.set(name, rule);
+    return this.#tellAll((one) => (one === name ? { op: 'set-clock', rule } : null));
+  }
+
+  async losePower(name: string): Promise<Result<number, string>> {
+    const why = this.unsupported(name);
+    if (why !== null) return err(`${why}: it is unknown what other etcds have not synced: leave out --lose-unsynced`);
+    const reply = await askMember(this.#process(name)?.adminSocket ?? '', { op: 'lose-power' }, powerTimeoutMs);
+    if (reply.type !== 'answer') return err(`${name} does not answer: leave out --lose-unsynced`);
+    return reply.answer.ok ? ok(reply.answer.lostBytes ?? 0) : err(reply.answer.error);
+  }
+
+  async clockAheadMs(name: string): Promise<number | null> {
+    const status = await this.status(name);
+    return status === null ? null : status.clockMs - status.atMs;
+  }
+
+  async syncsHit(name: string): Promise<number | null> {
+    const status = await this.status(name);
+    return status === null ? null : this.#rising(`syncs ${name}`, status.syncsHit);
+  }
+
+  /** Returns what a member reports about itself, or null if it cannot be asked now. */
+  async status(name: string): Promise<AdminStatus | null> {
+    const process = this.#process(name);
+    if (process === undefined || process.adminSocket === null || !isAwake(process)) return null;
+    const reply = await askMember(process.adminSocket, { op: 'status', everyMs: 0 }, answerTimeoutMs);
+    const status = reply.type === 'answer' && reply.answer.ok ? (reply.answer.status ?? null) : null;
+    if (status !== null) {
+      this.#ids.set(name, status.memberId);
+      this.#startsAtId.set(name, process.starts);
+    }
+    return status;
+  }
+
+  /** Returns a member's standing in its cluster, or null if it cannot be asked now. */
+  async standing(
+    name: string,
+  ): Promise<{ readonly cluster: string; readonly term: number; readonly leads: boolean } | null> {
+    const status = await this.status(name);
+    return status === null ? null : { cluster: status.clusterId, term: status.term, leads: status.role === 'leader' };
+  }
+
+  async moveLeader(from: string, to: string): Promise<Result<void, string>> {
+    const known = await this.#learnIds(new Set([from, to]));
+    if (!known.ok) return known;
+    const path = this.#process(from)?.adminSocket ?? null;
+    if (path === null) return err(`${from} is not a bundled member`);
+    const order = { op: 'move-leader', to: this.#ids.get(to) ?? '' } as const;
+    const reply = await askMember(path, order, transferTimeoutMs);
+    if (reply.type !== 'answer') return err(`${from} does not answer`);
+    return reply.answer.ok ? ok(undefined) : err(reply.answer.error.replaceAll(order.to, to));
+  }
+
+  async observed(among?: ReadonlySet<string>): Promise<readonly LinkObservation[]> {
+    const isMeant = ({ name, adminSocket }: FaultProcess) => adminSocket !== null && (among?.has(name) ?? true);
+    const members = this.#processes.all().filter(isMeant);
+    const statuses = await Promise.all(members.map(async ({ name }) => ({ name, status: await this.status(name) })));
+    const names = new Map([...this.#ids].map(([name, id]) => [id, name]));
+    const links = new Map<string, { from: string; to: string; passed: number; hit: number }>();
+    const add = (from: string, to: string, passed: number, hit: number) => {
+      const link = links.get(`${from}>${to}`) ?? { from, to, passed: 0, hit: 0 };
+      links.set(`${from}>${to}`, { from, to, passed: link.passed + passed, hit: link.hit + hit });
+    };
+    for (const { name, status } of statuses) {
+      for (const link of status?.links ?? []) {
+        const peer = names.get(link.peer);
+        if (peer === undefined) continue;
+        const count = (what: 'outPassed' | 'outHit' | 'inPassed' | 'inHit') =>
+          this.#rising(`${what} ${name} ${peer}`, link[what]);
+        add(name, peer, count('outPassed'), count('outHit'));
+        // The sender has already counted what went through.
+        add(peer, name, this.#hasAdmin(peer) ? 0 : count('inPassed'), count('inHit'));
+      }
+    }
+    return [...links.values()];
+  }
+
+  probesFrom(name: string): boolean {
+    return this.#hasAdmin(name);
+  }
+
+  async probe(links: readonly { readonly from: string; readonly to: string }[]): Promise<void> {
+    const peers = new Map<string, string[]>();
+    for (const { from, to } of links) {
+      const id = this.#ids.get(to);
+      if (id !== undefined) push(peers, from, id);
+    }
+    await Promise.all(
+      [...peers].map(async ([name, ids]) => {
+        const process = this.#process(name);
+        if (process === undefined || process.adminSocket === null || !isAwake(process)) return;
+        await askMember(process.adminSocket, { op: 'probe', peers: ids }, answerTimeoutMs);
+      }),
+    );
+  }
+
+  #process(name: string): FaultProcess | undefined {
+    return this.#processes.all().find((process) => process.name === name);
+  }
+
+  #hasAdmin(name: string): boolean {
+    return this.unsupported(name) === null;
+  }
+
+  /** Finds out the ids of members. A member that is down keeps the id that it had. */
+  async #learnIds(names: ReadonlySet<string>): Promise<Result<void, string>> {
+    const isKnown = (name: string) =>
+      this.#ids.has(name) && this.#startsAtId.get(name) === (this.#process(name)?.starts ?? 0);
+    await Promise.all([...names].map((name) => (isKnown(name) ? null : this.status(name))));
+    if ([...names].some((name) => !this.#ids.has(name))) {
+      for (const [name, id] of await this.#knownIds()) if (!this.#ids.has(name)) this.#ids.set(name, id);
+    }
+    const unknown = [...names].find((name) => !this.#ids.has(name));
+    return unknown === undefined
+      ? ok(undefined)
+      : err(`${unknown} has not reported its id yet: wait until it has started once`);
+  }
+
+  /** A file that cannot be written is reported at the next fault, which writes it again. */
+  rewriteOrders(): void {
+    for (const [name, path] of this.#sockets) writeOrders(path, this.#ordersFor(name));
+  }
+
+  #ordersFor(name: string): AdminOrders {
+    return {
+      links: this.#links.get(name) ?? [],
+      disk: this.#disks.get(name) ?? null,
+      clock: this.#clocks.get(name) ?? null,
+    };
+  }
+
+  /** Sends each member its order, and writes all orders to files for members that start later. */
+  async #tellAll(orderFor: (name: string) => FaultOrder | null): Promise<Result<void, string>> {
+    for (const { name, adminSocket } of this.#processes.all()) {
+      if (adminSocket !== null) this.#sockets.set(name, adminSocket);
+    }
+    const problems = await Promise.all(
+      [...this.#sockets].map(async ([name, path]) => {
+        const order = orderFor(name);
+        if (order === null) return null;
+        const [kind, text] = [`${order.op} ${name}`, JSON.stringify(order)];
+        if (text === (this.#told.get(kind) ?? JSON.stringify(nothingOf(order.op)))) return null;
+        // The file comes before the order: a member that is not there yet reads it once it listens.
+        const written = writeOrders(path, this.#ordersFor(name));
+        if (!written.ok) return `${name}: ${written.error}`;
+        this.#told.set(kind, text);
+        const process = this.#process(name);
+        if (process === undefined || process.adminSocket === null || process.state === 'stopped') return null;
+        const asked = askMember(path, order, answerTimeoutMs);
+        // A suspended member finds the order when it goes on.
+        if (process.paused) return null;
+        const reply = await asked;
+        const now = this.#process(name);
+        const isSure = reply.type === 'absent' || (reply.type === 'answer' && reply.answer.ok);
+        // The member is told again, whatever the next orders are.
+        if (!isSure) this.#told.set(kind, '');
+        if (reply.type === 'silent' && now !== undefined && isAwake(now))
+          return `${name} did not confirm within ${answerTimeoutMs / 1000} s`;
+        return reply.type === 'answer' && !reply.answer.ok ? `${name}: ${reply.answer.error}` : null;
+      }),
+    );
+    const problem = problems.find((one) => one !== null) ?? null;
+    return problem === null ? ok(undefined) : err(problem);
+  }
+
+  /** Adds up the counters of successive processes, so that the result only rises. */
+  #rising(key: string, value: number): number {
+    const total = this.#totals.get(key) ?? { base: 0, last: 0 };
+    if (value < total.last) total.base += total.last;
+    total.last = value;
+    this.#totals.set(key, total);
+    return total.base + value;
+  }
+}
+
+/** Returns the order that describes a member without faults. */
+function nothingOf(op: FaultOrder['op']): FaultOrder {
+  return op === 'set-links' ? { op, rules: [] } : { op, rule: null };
+}
+
+function isAwake({ state, paused }: FaultProcess): boolean {
+  return state === 'running' && !paused;
+}
+
+function orderOf(rule: LinkRule, peer: string, direction: 'in' | 'out'): AdminLinkRule {
+  const { cut, mode, delayMs, jitterMs, loss, messages = null } = rule;
+  return { peer, direction, cut: cut ? mode : null, delayMs, jitterMs, loss, messages };
+}
+
+function push<V>(map: Map<string, V[]>, key: string, value: V): void {
+  map.set(key, [...(map.get(key) ?? []), value]);
+}
+
+/** Writes the whole file or nothing, because a member may read it at any moment. */
+function writeOrders(path: string, orders: AdminOrders): Result<void, string> {
+  const file = path + adminOrdersSuffix;
+  try {
+    writeFileSync(`${file}.new`, JSON.stringify(orders), { mode: 0o600 });
+    renameSync(`${file}.new`, file);
+    return ok(undefined);
+  } catch (error) {
+    return err(`cannot write its orders: ${messageOf(error)}`);
+  }
+}

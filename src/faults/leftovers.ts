@@ -1,0 +1,39 @@
+/** Finishes what a run could not undo because it was killed in the middle of a fault: members that were removed, and alarms. */
+import { hasToBeReplaced, readAlarmNote, removeAlarmNote } from '../supervisor/etcd/fault-notes.ts';
+import { until } from './procedures/steps.ts';
+import type { FaultProcesses } from './processes.ts';
+
+const patienceMs = 60_000;
+
+/** Never rejects. What cannot be done is said in the log of the member. */
+export async function settleLeftovers(
+  processes: FaultProcesses,
+  replace: (name: string) => Promise<{ readonly ok: boolean }>,
+  disarm: (name: string, memberId: bigint) => Promise<void>,
+  over: AbortSignal,
+): Promise<void> {
+  const members = processes
+    .all()
+    .flatMap(({ name, generated }) => (generated === null ? [] : [{ name, ...generated }]));
+  // Alarms come first, because no member counts as ready before they are disarmed.
+  for (const { name, dataDir } of members) {
+    const alarm = readAlarmNote(dataDir);
+    if (alarm === null) continue;
+    processes.note(name, 'the last run has ended with an alarm of this member: disarming it');
+    const isDisarmed = () =>
+      disarm(name, alarm).then(
+        () => true,
+        () => false,
+      );
+    if (await until(isDisarmed, over, patienceMs)) removeAlarmNote(dataDir);
+    else processes.note(name, 'the alarm cannot be disarmed: use etcdctl alarm disarm');
+  }
+  for (const { name, dataDir } of members) {
+    if (!hasToBeReplaced(dataDir)) continue;
+    const hasOther = () => processes.all().some((one) => one.isEtcd && one.ready && one.name !== name);
+    if (!(await until(hasOther, over, patienceMs))) return;
+    processes.note(name, 'the last run has ended while this member was removed: replacing it');
+    const replaced = await replace(name);
+    if (!replaced.ok) processes.note(name, `it has not been replaced: use clusterctl fault replace ${name}`);
+  }
+}

@@ -1,0 +1,111 @@
+/** Asks a cluster for changes of its membership. A cluster that has just lost a member refuses them for a while, so calls are repeated. */
+
+import { isAboutRights } from '../../etcd/client/call-failure.ts';
+import { environmentUser } from '../../etcd/client/environment-user.ts';
+import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
+import { targetOf } from '../../etcd/client/member-socket.ts';
+import { rpcErrors } from '../../etcd/grpc/status.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import { mayBeOneCluster } from '../../supervisor/etcd/members.ts';
+import type { FaultProcess } from '../processes.ts';
+import { type ProcedureTools, processCalled } from './steps.ts';
+
+const callTimeoutMs = 5_000;
+/** Servers refuse changes for 5 s after they have lost a connection, and for as long as there is no leader. */
+const patienceMs = 30_000;
+const pauseMs = 100;
+
+/**
+ * Returns the etcds of the run that may belong to the same cluster as this one, whether they run or not. It is among them itself, unless a
+ * reload has taken it out of the run.
+ */
+export function clusterOf(member: FaultProcess, { processes }: ProcedureTools): readonly FaultProcess[] {
+  return processes
+    .all()
+    .filter(
+      (one) =>
+        one.endpoint !== null &&
+        (one.generated === null) === (member.generated === null) &&
+        mayBeOneCluster(one.cluster(), member.cluster()),
+    );
+}
+
+/** Returns a client of the running members among these processes. */
+export async function clientOf(members: readonly FaultProcess[]): Promise<EtcdClient> {
+  const endpoints = endpointsOf(members);
+  if (endpoints.length === 0) throw new Error('no other member runs that could be asked');
+  return clientFor(endpoints);
+}
+
+/** Returns a client of the other running members of this one's cluster. */
+export async function clientWithout(name: string, tools: ProcedureTools): Promise<EtcdClient> {
+  return clientOf(othersOf(name, tools));
+}
+
+/** Returns the endpoints of the other running members of this one's cluster. */
+export function endpointsWithout(name: string, tools: ProcedureTools): readonly MemberEndpoint[] {
+  return endpointsOf(othersOf(name, tools));
+}
+
+/** Returns the other members of this one's cluster, whether they run or not. */
+export function othersOf(name: string, tools: ProcedureTools): readonly FaultProcess[] {
+  return clusterOf(processCalled(name, tools), tools).filter((one) => one.name !== name);
+}
+
+function endpointsOf(members: readonly FaultProcess[]): readonly MemberEndpoint[] {
+  return members.flatMap(({ endpoint, state, paused }) =>
+    endpoint === null || state !== 'running' || paused ? [] : [endpoint],
+  );
+}
+
+export async function clientFor(endpoints: readonly MemberEndpoint[]): Promise<EtcdClient> {
+  const { EtcdClient } = await import('../../etcd/client/etcd-client.ts');
+  const [first] = endpoints;
+  return new EtcdClient({
+    endpoints: endpoints.map(({ url }) => url),
+    tls: first === undefined ? null : targetOf(first).tls,
+    user: environmentUser(),
+  });
+}
+
+/**
+ * Throws if the cluster has authentication, and the run no user who may change its members. Must be called before anything is done to a member
+ * that only such a change can undo.
+ */
+export async function requireRoot(name: string, tools: ProcedureTools): Promise<void> {
+  const client = await clientWithout(name, tools);
+  // Only root may ask for this. If there is no answer, the change itself waits for a leader.
+  const users = await client.call('/etcdserverpb.Auth/UserList', {}, callOptions);
+  client.close();
+  if (users.ok || !isAboutRights(users.error)) return;
+  throw new Error(`${users.error.message} (only root may change the members: ${loginHint})`);
+}
+
+const loginHint = 'start the run with ETCDCTL_USER=root:PASSWORD';
+
+/** Returns the message of an error. If the cluster has authentication, and the run no user, says how to give it one. */
+export function explained({ message }: { readonly message: string }): string {
+  return message === rpcErrors.userEmpty.message ? `${message} (${loginHint})` : message;
+}
+
+/**
+ * Tries until the step succeeds. Returns its value, or throws the last error when the time is up, the fault is over, or this client lacks the
+ * rights.
+ */
+export async function insist<T>(
+  step: () => Promise<
+    { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: { readonly message: string } }
+  >,
+  over: AbortSignal,
+): Promise<T> {
+  const endMs = performance.now() + patienceMs;
+  for (;;) {
+    const done = await step();
+    if (done.ok) return done.value;
+    const isFinal = over.aborted || performance.now() > endMs || isAboutRights(done.error);
+    if (isFinal) throw new Error(explained(done.error));
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  }
+}
+
+export const callOptions = { timeoutMs: callTimeoutMs } as const;

@@ -1,0 +1,68 @@
+import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
+import type { ClusterHint } from '../supervisor/etcd/members.ts';
+
+/** A process of the run as faults see it. It comes from a supervisor, or from a test. */
+export interface FaultProcess {
+  readonly name: string;
+  readonly state: 'running' | 'stopped' | 'changing';
+  /** Whether its ready check has succeeded since the last start. For an etcd that means that it knows a leader. */
+  readonly ready: boolean;
+  readonly paused: boolean;
+  /** Whether it would run if nothing had ended it: nobody has told it to end, and it is not a task that is done. */
+  readonly isWanted: boolean;
+  /** Whether a fault has killed or stopped it since its last start. */
+  readonly wasEndedByFault: boolean;
+  /** Returns whether the kernel has suspended its process group, or null on systems that cannot tell. */
+  isSuspended(): boolean | null;
+  /** Returns whether any process of its group is suspended, which the supervisor shows as paused. */
+  isPartlySuspended(): boolean;
+  /** Sends a signal to its process group. The supervisor does not show the process as paused then. */
+  signal(signal: 'SIGSTOP' | 'SIGCONT'): void;
+  /** Returns the ids of all processes in its group. */
+  pids(): readonly number[];
+  /** Returns the names of the processes that it waits for when it is started, directly or indirectly. */
+  needs(): ReadonlySet<string>;
+  /** How often it has been started. */
+  readonly starts: number;
+  readonly isEtcd: boolean;
+  /** How clients reach it, if it is an etcd. */
+  readonly endpoint: MemberEndpoint | null;
+  /** Returns what it is told about its cluster, if it is an etcd. */
+  cluster(): ClusterHint;
+  /** The path of the admin socket, if it is a bundled member. */
+  readonly adminSocket: string | null;
+  /** Null unless it is a member of a generated cluster. Faults never touch the data of other processes. */
+  readonly generated: GeneratedMember | null;
+}
+
+export interface GeneratedMember {
+  readonly dataDir: string;
+  /** The URL by which the other members know it. */
+  readonly peerUrl: string;
+}
+
+/** Says why a fault does not touch the data of a process, and what to do instead. */
+export function notGenerated(name: string, instead = 'use clusterctl start --members 3'): string {
+  return `${name} is not a member of a generated cluster, and faults never touch other data: ${instead}`;
+}
+
+export interface FaultProcesses {
+  all(): readonly FaultProcess[];
+  /** Sends SIGKILL to the whole process. Resolves when nothing of it is alive. It stays down, whatever its restart policy. */
+  kill(name: string): Promise<void>;
+  /**
+   * Does the same as `clusterctl run`: only `start` also starts what the process needs. Resolves when that is done: to null, or to the reason
+   * why it failed.
+   */
+  control(command: 'start' | 'stop' | 'restart', name: string): Promise<string | null>;
+  /** Starts a member that has no data yet, so that it joins its running cluster instead of founding it again. */
+  startNewMember(name: string): Promise<string | null>;
+  /** Restarts these processes one after the other, as `clusterctl run restart --rolling` does. */
+  rollingRestart(names: readonly string[]): Promise<string | null>;
+  pause(name: string): void;
+  resume(name: string): void;
+  /** Keeps the run from ending while nothing runs, until the returned function is called. */
+  hold(): () => void;
+  /** Writes a line about the process into its log. */
+  note(name: string, text: string): void;
+}

@@ -1,0 +1,226 @@
+/** Connects the faults of a run to its supervisor: which processes there are, who leads, and how faults reach them. */
+import { randomInt } from 'node:crypto';
+import { pause } from '../base/pause.ts';
+import { err, type Result } from '../base/result.ts';
+import { withDependencies } from '../supervisor/dependency-order.ts';
+import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
+import type { MemberFacts, Observation, RunEvent } from '../supervisor/observe/model.ts';
+import type { Observer } from '../supervisor/observe/observer.ts';
+import { trySignal } from '../supervisor/process/alive.ts';
+import type { SupervisedProcess } from '../supervisor/process/process.ts';
+import { isWanted } from '../supervisor/process/process-status.ts';
+import { isGroupPartlySuspended, isGroupSuspended, pidsOfGroup } from '../supervisor/process/scan.ts';
+import type { Supervisor } from '../supervisor/supervisor.ts';
+import { AdminBackend } from './admin-backend.ts';
+import { AllLinks } from './all-links.ts';
+import { FaultController } from './controller.ts';
+import type { LinkBackend } from './link-backend.ts';
+import { Procedures } from './procedures/procedures.ts';
+import type { FaultProcess, FaultProcesses } from './processes.ts';
+import type { ProcessView } from './view.ts';
+
+/**
+ * How long to wait for members to say who leads. The supervisor mostly knows that already, and a paused or cut-off member does not answer,
+ * however long we wait.
+ */
+const viewPatienceMs = 300;
+/** A transfer takes at most an election timeout. etcd answers within this time, whatever the outcome. */
+const moveTimeoutMs = 10_000;
+/** How long the end of a run waits for a cluster that has no quorum. */
+const endPatienceMs = 3_000;
+
+export interface RunFaultsOptions {
+  readonly supervisor: Supervisor;
+  /** Knows the ids of etcds that are not bundled, and who of them leads. */
+  readonly observer: Pick<Observer, 'look' | 'observation'>;
+  /** Carries the links between members that are not bundled. */
+  readonly fabric: LinkBackend;
+  readonly onEvent: (event: RunEvent) => void;
+}
+
+export function newRunFaults({ supervisor, observer, fabric, onEvent }: RunFaultsOptions): FaultController {
+  const processes = new SupervisedFaultProcesses(supervisor);
+  const factsOf = async () => factsIn(await observer.look(viewPatienceMs));
+  const admin = new AdminBackend(processes, async () => {
+    const facts = [...(await factsOf())];
+    return new Map(facts.flatMap(([name, { memberId }]) => (memberId === null ? [] : [[name, memberId] as const])));
+  });
+  const views = () => viewsOf(processes, admin, observer);
+  const moveLeader = (from: string, to: string) => moveLeadership(from, to, processes, admin, factsOf);
+  const leaderOf = async (names: readonly string[]) =>
+    (await views()).find(({ name, member }) => member?.leads === true && names.includes(name))?.name ?? null;
+  return new FaultController({
+    processes,
+    views,
+    links: new AllLinks(admin, fabric),
+    members: admin,
+    procedures: new Procedures({ processes, status: (name) => admin.status(name), leaderOf, moveLeader }),
+    moveLeader,
+    random: { below: (bound) => randomInt(bound) },
+    now: () => Date.now(),
+    onEvent,
+  });
+}
+
+/**
+ * Heals the faults of a run that is to end, if one of them would outlast it. Resolves when the processes may be told to end. Null means at
+ * once.
+ */
+export function healBeforeEnd(faults: FaultController): Promise<void> | null {
+  if (!faults.wantsMembers) return null;
+  const healed = new AbortController();
+  void faults.close().finally(() => healed.abort());
+  return pause(endPatienceMs, healed.signal);
+}
+
+function factsIn({ processes }: Observation): ReadonlyMap<string, MemberFacts> {
+  return new Map(processes.flatMap(({ name, member }) => (member === null ? [] : [[name, member] as const])));
+}
+
+interface Standing {
+  readonly cluster: string;
+  readonly term: number;
+  readonly leads: boolean;
+}
+
+/** Returns the current state of all processes. Bundled members are asked directly. For others, the observer knows what they said last. */
+async function viewsOf(
+  processes: FaultProcesses,
+  admin: AdminBackend,
+  observer: RunFaultsOptions['observer'],
+): Promise<readonly ProcessView[]> {
+  const all = processes.all();
+  const hasOthers = all.some(({ isEtcd, adminSocket }) => isEtcd && adminSocket === null);
+  const facts = factsIn(hasOthers ? await observer.look(viewPatienceMs) : observer.observation());
+  const standings = new Map<string, Standing>();
+  await Promise.all(
+    all.map(async ({ name, isEtcd, adminSocket }) => {
+      if (!isEtcd) return;
+      const standing = adminSocket === null ? standingOf(facts.get(name)) : await admin.standing(name);
+      if (standing !== null) standings.set(name, standing);
+    }),
+  );
+  return all.map(({ name, state, paused, isEtcd }) => {
+    const standing = standings.get(name);
+    // A member that is paused or still starting says nothing, but may have named its cluster earlier.
+    const cluster = standing?.cluster ?? facts.get(name)?.clusterId ?? null;
+    const member = { cluster, leads: leads(standing, [...standings.values()]) };
+    return { name, state, paused, member: isEtcd ? member : null };
+  });
+}
+
+function standingOf(facts: MemberFacts | undefined): Standing | null {
+  if (facts === undefined || facts.clusterId === null) return null;
+  return { cluster: facts.clusterId, term: facts.term ?? 0, leads: facts.role === 'leader' };
+}
+
+/** Whether a member leads. An old leader that has not heard of the new one does not count. */
+function leads(standing: Standing | undefined, all: readonly Standing[]): boolean {
+  if (standing === undefined || !standing.leads) return false;
+  return !all.some((one) => one.cluster === standing.cluster && one.leads && one.term > standing.term);
+}
+
+async function moveLeadership(
+  from: string,
+  to: string,
+  processes: FaultProcesses,
+  admin: AdminBackend,
+  factsOf: () => Promise<ReadonlyMap<string, MemberFacts>>,
+): Promise<Result<void, string>> {
+  const leader = processes.all().find(({ name }) => name === from);
+  if (leader?.adminSocket != null) return admin.moveLeader(from, to);
+  const heir = (await factsOf()).get(to)?.memberId ?? null;
+  if (leader?.endpoint == null || heir === null) return err(`${heir === null ? to : from} does not report its id`);
+  const { moveLeader } = await import('../etcd/client/move-leader.ts');
+  return moveLeader(leader.endpoint, heir, moveTimeoutMs);
+}
+
+class SupervisedFaultProcesses implements FaultProcesses {
+  readonly #supervisor: Supervisor;
+  /** How often each process had been started when a fault last killed or stopped it. */
+  readonly #endedAt = new WeakMap<SupervisedProcess, number>();
+
+  constructor(supervisor: Supervisor) {
+    this.#supervisor = supervisor;
+  }
+
+  all(): readonly FaultProcess[] {
+    const { processes } = this.#supervisor;
+    const needs = (name: string) =>
+      withDependencies(new Map(processes.map(({ spec }) => [spec.name, spec.dependsOn])), [name]);
+    return processes.map((process) => ({
+      name: process.spec.name,
+      state: process.over ? 'stopped' : process.settled && process.state.type === 'running' ? 'running' : 'changing',
+      ready: process.ready,
+      paused: process.paused,
+      isWanted: isWanted(process),
+      wasEndedByFault: this.#endedAt.get(process) === process.starts,
+      isSuspended: () => isGroupSuspended(process.pid),
+      isPartlySuspended: () => isGroupPartlySuspended(process.pid),
+      signal: (signal) => void trySignal(-process.pid, signal),
+      pids: () => pidsOfGroup(process.pid),
+      needs: () => needs(process.spec.name),
+      starts: process.starts,
+      isEtcd: process.spec.endpoint !== null,
+      endpoint: process.spec.endpoint,
+      cluster: () => clusterHintOf(process.spec.command, process.spec.env),
+      adminSocket: process.spec.adminSocket,
+      generated: process.spec.generated,
+    }));
+  }
+
+  async kill(name: string): Promise<void> {
+    const process = this.#find(name);
+    this.#noteEnd(process);
+    process?.kill();
+    await process?.until(() => process.over);
+  }
+
+  async control(command: 'start' | 'stop' | 'restart', name: string): Promise<string | null> {
+    if (command === 'stop') this.#noteEnd(this.#find(name));
+    const done = await this.#supervisor.obey({ command, names: [name] });
+    return done.ok ? null : done.error;
+  }
+
+  async startNewMember(name: string): Promise<string | null> {
+    const process = this.#find(name);
+    if (process === undefined) return `there is no process ${name} any more`;
+    const dependsOn = process.spec.dependsOn.filter((other) => other !== name);
+    const spec = { ...process.spec, dependsOn };
+    const joining = { ...spec, env: { ...spec.env, ...joiningEnv } };
+    process.adopt(joining);
+    const problem = await this.control('start', name);
+    // A reload may have brought another one.
+    if (process.spec === joining) process.adopt(spec);
+    return problem;
+  }
+
+  async rollingRestart(names: readonly string[]): Promise<string | null> {
+    const done = await this.#supervisor.obey({ command: 'rolling-restart', names });
+    return done.ok ? null : done.error;
+  }
+
+  pause(name: string): void {
+    this.#find(name)?.pause();
+  }
+
+  resume(name: string): void {
+    this.#find(name)?.resume();
+  }
+
+  hold(): () => void {
+    return this.#supervisor.hold();
+  }
+
+  note(name: string, text: string): void {
+    this.#find(name)?.note(text);
+  }
+
+  #noteEnd(process: SupervisedProcess | undefined): void {
+    if (process !== undefined) this.#endedAt.set(process, process.starts);
+  }
+
+  #find(name: string): SupervisedProcess | undefined {
+    return this.#supervisor.processes.find(({ spec }) => spec.name === name);
+  }
+}

@@ -1,0 +1,195 @@
+/** Lays out one log line as rows of the pane, with time, name, level and message, cut or wrapped. Pure. */
+
+import { characterAt, displayWidth } from '../../base/display-width.ts';
+import type { HistoryStream } from '../../supervisor/history/format.ts';
+import type { StyleName, Theme } from '../theme.ts';
+import { processStyle } from '../theme.ts';
+import { padTo, shortName } from '../view-model/line.ts';
+import type { Level } from './level.ts';
+import { levelOf } from './level.ts';
+import { lineSpans } from './line-text.ts';
+import type { MemberNames } from './member-names.ts';
+import { withNames } from './member-names.ts';
+import type { Highlight, Range, StyledLine } from './styled-line.ts';
+import { columnsFrom, oneColumnEach, paintRange, styledLine, wrapped } from './styled-line.ts';
+
+/** How lines are laid out. */
+export interface RowOptions {
+  readonly width: number;
+  readonly wrap: boolean;
+  /** Whether zap lines are shown as they were written. */
+  readonly raw: boolean;
+  /** How many columns of the message are left out on the left. Only for lines that are not wrapped. */
+  readonly offset: number;
+  /** The columns for names. */
+  readonly nameWidth: number;
+  /** Members whose names stand in for their ids, unless lines are shown as they were written. */
+  readonly members: MemberNames;
+}
+
+/** What is known about a line and its process. */
+export interface LineFacts {
+  readonly timeMs: number;
+  readonly name: string;
+  readonly colourIndex: number;
+  readonly stream: HistoryStream;
+  readonly bytes: Buffer;
+  /** The length of the whole line. It is more than that of `bytes` if those are only the beginning. */
+  readonly length: number;
+}
+
+export interface LineRows {
+  readonly facts: LineFacts;
+  readonly level: Level;
+  readonly body: StyledLine;
+  /** The parts of the body, one for each row. */
+  readonly ranges: readonly Range[];
+}
+
+/** How a row stands out. */
+export interface RowMarks {
+  readonly highlights: readonly Highlight[];
+  /** True if the line matches, even if only in a part that is not shown. */
+  readonly matches: boolean;
+  readonly selected: boolean;
+}
+
+/** If there are fewer columns than this, the time is left out … */
+const timeWidthMin = 50;
+/** … and from this many on it has milliseconds. */
+const millisecondsWidthMin = 110;
+const nameColumnsMax = 16;
+/** The message has at least this many columns. If necessary, everything else is left out. */
+const bodyWidthMin = 20;
+
+/** Returns how many columns names take. */
+export function nameColumns(names: readonly string[], width: number): number {
+  const widest = Math.max(0, ...names.map(displayWidth));
+  return Math.min(widest, nameColumnsMax, Math.max(0, Math.floor(width / 4)));
+}
+
+export function lineRows(facts: LineFacts, options: RowOptions): LineRows {
+  const { bytes, length, stream } = facts;
+  const level = stream === 'n' ? 'note' : levelOf(bytes, 0, bytes.length);
+  const text = bytes.toString('utf8');
+  const cut = length > bytes.length ? [{ text: ` … ${length} bytes`, style: 'dim' as const, sgr: '' }] : [];
+  const spans = lineSpans(text, options.raw || stream === 'n').map((span) => ({
+    ...span,
+    text: options.raw ? span.text : withNames(span.text, options.members),
+    style: stream === 'n' && span.sgr === '' ? 'accent' : span.style,
+  }));
+  const body = styledLine([...spans, ...cut]);
+  const bodyWidth = options.width - prefixWidth(options);
+  const ranges = options.wrap ? wrapped(body, bodyWidth, bodyWidth) : [visible(body, options.offset, bodyWidth)];
+  return { facts, level, body, ranges };
+}
+
+function visible(body: StyledLine, offset: number, width: number): Range {
+  const from = offset === 0 ? 0 : columnsFrom(body, 0, offset).to;
+  return { from, to: columnsFrom(body, from, width).to };
+}
+
+/** Returns how many columns there are before the message. */
+export function prefixWidth(options: RowOptions): number {
+  const width = timeText(0, options.width).length + (options.nameWidth > 0 ? options.nameWidth + 1 : 0) + 2;
+  return options.width - width >= bodyWidthMin ? width : 0;
+}
+
+/** Paints row number `row` of a line. */
+export function paintRow(rows: LineRows, row: number, options: RowOptions, marks: RowMarks, theme: Theme): string {
+  const range = rows.ranges[row] ?? { from: 0, to: 0 };
+  const prefix = prefixWidth(options);
+  const paint = marks.selected ? selecting(theme) : theme;
+  const cut = options.wrap ? null : cutRange(rows.body, range, options.width - prefix);
+  const body =
+    cut === null
+      ? wrappedBody(rows.body, range, options.width - prefix, marks, paint)
+      : cutBody(rows.body, cut, marks, paint);
+  if (prefix === 0) return body;
+  if (row > 0) return paint.paint('text', ' '.repeat(prefix)) + body;
+  const { timeMs, name, colourIndex } = rows.facts;
+  const time = timeText(timeMs, options.width);
+  const isSeen = marks.highlights.some(({ from, to }) => cut === null || (to > cut.from && from < cut.to));
+  const timeStyle = marks.matches && !isSeen ? (marks.highlights[0]?.style ?? 'match') : 'dim';
+  return (
+    (time === '' ? '' : paint.paint(timeStyle, time.trimEnd()) + paint.paint('text', ' ')) +
+    (options.nameWidth === 0 ? '' : paint.paint(processStyle(colourIndex), `${padded(name, options.nameWidth)} `)) +
+    paint.paint(levelStyles[rows.level], `${levelLetters[rows.level]} `) +
+    body
+  );
+}
+
+function wrappedBody(body: StyledLine, range: Range, width: number, { highlights }: RowMarks, theme: Theme): string {
+  const isWhole = columnsFrom(body, range.from, width).to >= range.to;
+  return isWhole ? paintRange(body, range, highlights, theme) : theme.paint('dim', '…');
+}
+
+/** The part of a message that is drawn, and where an ellipsis stands for the rest. */
+interface CutRange extends Range {
+  readonly cutLeft: boolean;
+  readonly cutRight: boolean;
+}
+
+function cutRange(body: StyledLine, range: Range, width: number): CutRange {
+  const cutLeft = range.from > 0 && range.to > range.from && width > 2;
+  const cutRight = range.to < body.text.length;
+  let from = cutLeft ? columnsFrom(body, range.from, 1).to : range.from;
+  // At the end of a line, a wide character makes room for the ellipsis only as a whole.
+  if (cutLeft && !cutRight && from === range.from) from += characterAt(body.text, from).length;
+  const to = cutRight ? columnsFrom(body, from, Math.max(0, width - 1 - (cutLeft ? 1 : 0))).to : range.to;
+  return { from, to: Math.max(from, to), cutLeft, cutRight };
+}
+
+function cutBody(body: StyledLine, cut: CutRange, { highlights }: RowMarks, theme: Theme): string {
+  const ellipsis = theme.paint('dim', '…');
+  return (cut.cutLeft ? ellipsis : '') + paintRange(body, cut, highlights, theme) + (cut.cutRight ? ellipsis : '');
+}
+
+/** Returns a theme in which everything but matches looks selected. */
+function selecting(theme: Theme): Theme {
+  return {
+    name: 'mono', // so that a process's own colours do not hide it
+    paint: (style, text) => theme.paint(style === 'match' || style === 'current-match' ? style : 'selected', text),
+  };
+}
+
+/** Returns a mark across the pane. */
+export function markRow(timeMs: number, width: number, theme: Theme): string {
+  const text = `── mark ${clock(timeMs, false)} `;
+  return theme.paint('accent', (text + '─'.repeat(Math.max(0, width - text.length))).slice(0, width));
+}
+
+const levelLetters: Readonly<Record<Level, string>> = {
+  debug: 'D',
+  info: ' ',
+  warn: 'W',
+  error: 'E',
+  unknown: '?',
+  note: '*',
+};
+
+const levelStyles: Readonly<Record<Level, StyleName>> = {
+  debug: 'dim',
+  info: 'dim',
+  warn: 'warn',
+  error: 'bad',
+  unknown: 'dim',
+  note: 'accent',
+};
+
+/** Returns the time with a space after it, or an empty text if there is no room. */
+function timeText(timeMs: number, width: number): string {
+  return width < timeWidthMin ? '' : `${clock(timeMs, width >= millisecondsWidthMin)} `;
+}
+
+/** Formats a local time, as in `15:04:05`, with `.123` if `milliseconds` is true. */
+export function clock(timeMs: number, milliseconds: boolean): string {
+  const time = new Date(timeMs);
+  const parts = [time.getHours(), time.getMinutes(), time.getSeconds()].map((part) => String(part).padStart(2, '0'));
+  return parts.join(':') + (milliseconds ? `.${String(time.getMilliseconds()).padStart(3, '0')}` : '');
+}
+
+function padded(name: string, columns: number): string {
+  if (oneColumnEach.test(name) && name.length <= columns) return name.padEnd(columns);
+  return padTo(shortName(name, columns), columns);
+}

@@ -1,0 +1,120 @@
+/** Shows the links between members, with a row for each sender and a column for each receiver, and the active faults. Pure. */
+
+import { displayWidth } from '../../base/display-width.ts';
+import { elapsedText, latencyText } from '../../supervisor/observe/format.ts';
+import { isCut } from '../../supervisor/observe/links.ts';
+import type { FaultFacts, LinkFacts, Observation } from '../../supervisor/observe/model.ts';
+import { processStyle } from '../theme.ts';
+import type { Line, Span } from './line.ts';
+import { clipLine, clipStart, lineWidth, padTo, printable, shortName, span } from './line.ts';
+
+const wideCell = 15;
+/** A cell of this width has room for two faults. */
+const widestCell = 19;
+const narrowCell = 7;
+const labelWidthMax = 10;
+
+export interface LinksView {
+  readonly lines: readonly Line[];
+}
+
+/** Returns the preferred width of the matrix for this many members. */
+export function linksWidth(members: number): number {
+  return labelWidthMax + 2 + members * wideCell;
+}
+
+export function linksView(
+  observation: Observation,
+  { width, height }: { readonly width: number; readonly height: number },
+): LinksView {
+  const members = observation.processes.filter((one) => one.member !== null);
+  if (members.length === 0) return { lines: [[span('No etcd members run here: links are theirs.', 'dim')]] };
+  const labelWidth = Math.min(labelWidthMax, Math.max(...members.map((one) => displayWidth(one.name)))) + 2;
+  const share = Math.floor((width - labelWidth) / members.length);
+  const isWide = share >= wideCell;
+  const cellWidth = isWide ? Math.min(widestCell, share) : narrowCell;
+  const head: Span[] = [span(padTo('→', labelWidth), 'dim')];
+  // The ends of their names are what tells members apart.
+  for (const { name, colourIndex } of members)
+    head.push(span(padTo(clipStart(printable(name), cellWidth - 1), cellWidth), processStyle(colourIndex)));
+  const rows = members.map((from): Line => {
+    const cells = members.map((to): Line => {
+      if (from === to) return [span(padTo('·', cellWidth), 'dim')];
+      const link = observation.links.find((one) => one.from === from.name && one.to === to.name);
+      if (link === undefined) return fitCell(unknown, cellWidth);
+      const late = delayOf(link, observation);
+      const felt = link.rttMs === null ? link : { ...link, rttMs: link.rttMs + late };
+      return fitCell(cell(felt, observation.faults, isWide), cellWidth);
+    });
+    return [
+      span(padTo(shortName(printable(from.name), labelWidth - 2), labelWidth), processStyle(from.colourIndex)),
+      ...cells.flat(),
+    ];
+  });
+  const matrix = [head, ...rows];
+  const room = height - matrix.length;
+  const faults = room > 0 ? faultLines(observation, width, room) : [];
+  return { lines: [...matrix, ...faults].slice(0, height).map((line) => clipLine(line, width)) };
+}
+
+const unknown: Line = [span('?', 'dim')];
+
+function cell(link: LinkFacts, faults: readonly FaultFacts[], isWide: boolean): Line {
+  const signs = faults
+    .filter((fault) => link.faults.includes(fault.id))
+    .map((fault) => `${faultSign(fault)}${fault.id}`);
+  // Where there is no room for both, the faults of a link say more than whether it is up.
+  if (!isWide && signs.length > 0) return [span(signs.join(''), 'fault')];
+  const state: Span =
+    link.up === null
+      ? span('?', 'dim')
+      : link.up
+        ? span(isWide && link.rttMs !== null ? `● ${latencyText(link.rttMs)}` : '●', 'good')
+        : span(isWide ? '✗ down' : '✗', 'bad');
+  // For a link that is cut, nothing else matters.
+  const shown = isCut(faults, link.from, link.to) && link.up !== true ? span('≠ cut', 'fault') : state;
+  return signs.length === 0 ? [shown] : [shown, span(` ${signs.join(' ')}`, 'fault')];
+}
+
+/**
+ * Returns how much later faults make the answer to a message, on its way there and back. The members measure round trips with requests of
+ * their own, which no fault delays.
+ */
+function delayOf({ from, to }: LinkFacts, { links, faults }: Observation): number {
+  const both = links.filter((one) => (one.from === from && one.to === to) || (one.from === to && one.to === from));
+  const ids = both.flatMap((link) => link.faults);
+  return faults.reduce((sum, { id, delayMs }) => sum + ids.filter((one) => one === id).length * (delayMs ?? 0), 0);
+}
+
+/** Returns a sign for what a fault does. */
+function faultSign({ type }: FaultFacts): string {
+  if (type === 'delay') return '~';
+  return type === 'loss' ? '%' : '≠';
+}
+
+function fitCell(line: Line, width: number): Line {
+  const clipped = clipLine(line, width - 1);
+  const used = clipped.reduce((sum, one) => sum + displayWidth(one.text), 0);
+  return [...clipped, span(' '.repeat(width - used))];
+}
+
+/** Describes each fault, and says whether its effect has been observed, in one line or, if that is too long and there is room, in two. */
+function faultLines({ faults, atMs }: Observation, width: number, room: number): Line[] {
+  if (faults.length === 0) return [[span('No faults.', 'dim')]];
+  const shown = faults.slice(-room);
+  let spare = room - shown.length;
+  return shown.flatMap((fault): Line[] => {
+    const id = span(`${fault.id} `, 'fault');
+    const what = span(printable(fault.text));
+    const bites =
+      fault.bitMs === null ? 'not seen to bite yet' : `bit after ${latencyText(fault.bitMs - fault.injectedMs)}`;
+    const state = span(`${elapsedText(atMs - fault.injectedMs)}, ${bites}`, fault.bitMs === null ? 'warn' : 'dim');
+    const line = [id, what, span('  '), state];
+    if (lineWidth(line) <= width || spare === 0) return [line];
+    spare--;
+    return [
+      [id, what],
+      [span(' '.repeat(lineWidth([id]))), state],
+    ];
+  });
+}

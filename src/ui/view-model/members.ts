@@ -1,0 +1,294 @@
+/** The table of processes: which columns fit, and what they contain. Pure. */
+
+import { displayWidth } from '../../base/display-width.ts';
+import { ageText, bytesText, countText, latencyText, percentText, sparkline } from '../../supervisor/observe/format.ts';
+import type { MemberFacts, Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
+import { processStyle } from '../theme.ts';
+import type { Line, Span } from './line.ts';
+import { clip, lineWidth, padTo, printable, shortName, span } from './line.ts';
+import { failedBadge, reachOf, roleView } from './roles.ts';
+
+export interface MembersView {
+  /** Null if there is room for only one row. */
+  readonly header: Line | null;
+  /** One row for each process that is shown. */
+  readonly rows: readonly Line[];
+  /** The indexes of these processes. */
+  readonly shown: readonly number[];
+  /** How many processes there are. */
+  readonly total: number;
+}
+
+interface Column {
+  readonly title: string;
+  readonly align: 'left' | 'right';
+  /** If there is no room, the columns with the lowest priority are left out first. */
+  readonly priority: number;
+  /** The smallest width, for cells whose width keeps changing, so that columns do not move. The default is the width of the title. */
+  readonly widthMin?: number;
+  /** Wider cells are clipped. */
+  readonly widthMax: number;
+  cell(process: ProcessFacts, observation: Observation): Span;
+}
+
+const nothing = span('-', 'dim');
+const sparkWidth = 8;
+/** On narrower screens, columns are only as wide as their cells, and may move. */
+const steadyWidth = 60;
+/** A lag of more entries than this is coloured. */
+const lagWarn = 100;
+const slowSyncMs = 100;
+const slowHealthMs = 500;
+const nameWidthMax = 20;
+const gap = 2;
+const markerWidth = 2;
+
+const columns: readonly Column[] = [
+  {
+    title: 'NAME',
+    align: 'left',
+    priority: 100,
+    widthMax: nameWidthMax,
+    cell: (one) => span(shortName(printable(one.name), nameWidthMax), processStyle(one.colourIndex)),
+  },
+  {
+    title: 'ROLE',
+    align: 'left',
+    priority: 99,
+    // `≠ cut off, no leader` is the longest role that members often have.
+    widthMin: 20,
+    widthMax: 24,
+    cell: (one, observation) => {
+      const role = roleView(one, reachOf(one.name, observation));
+      return span(`${role.badge} ${role.text}`, role.style);
+    },
+  },
+  { title: 'TERM', align: 'right', priority: 95, widthMax: 8, cell: memberCell((one) => number(one.term)) },
+  { title: 'INDEX', align: 'right', priority: 90, widthMax: 12, cell: memberCell((one) => number(one.raftIndex)) },
+  { title: 'APPLIED', align: 'right', priority: 62, widthMax: 12, cell: memberCell((one) => number(one.appliedIndex)) },
+  {
+    title: 'LAG',
+    align: 'right',
+    priority: 85,
+    widthMax: sparkWidth + 6,
+    cell: memberCell(({ lag }) => {
+      const last = lag.at(-1);
+      if (last === undefined) return null;
+      return span(`${sparkline(lag, sparkWidth)} ${countText(last).padStart(3)}`, last > lagWarn ? 'warn' : 'text');
+    }),
+  },
+  {
+    title: 'COMMIT/S',
+    align: 'right',
+    priority: 80,
+    widthMax: 8,
+    cell: rateCell((one) => (one.commitsPerSecond === null ? null : span(countText(one.commitsPerSecond)))),
+  },
+  {
+    title: 'DB/IN USE',
+    align: 'right',
+    priority: 64,
+    widthMax: 12,
+    cell: memberCell(({ dbBytes, dbInUseBytes }) => {
+      if (dbBytes === null) return null;
+      return span(`${bytesText(dbBytes)}/${dbInUseBytes === null ? '-' : bytesText(dbInUseBytes)}`);
+    }),
+  },
+  {
+    title: 'SYNC99',
+    align: 'right',
+    priority: 66,
+    widthMax: 7,
+    cell: rateCell((one) => latency(one.syncP99Ms, slowSyncMs)),
+  },
+  {
+    title: 'HEARD/CAMPAIGN',
+    align: 'right',
+    priority: 68,
+    widthMax: 14,
+    // A process that stands still does not count down.
+    cell: (one) => {
+      const { heardMs = null, campaignInMs = null } = one.state === 'running' && one.member !== null ? one.member : {};
+      if (heardMs === null || campaignInMs === null) return nothing;
+      const text = `${(heardMs / 1000).toFixed(1)}s/${(campaignInMs / 1000).toFixed(1)}s`;
+      return span(text, heardMs > campaignInMs ? 'warn' : 'text');
+    },
+  },
+  {
+    title: 'HEALTH',
+    align: 'right',
+    priority: 75,
+    widthMax: 7,
+    cell: (one) => {
+      if (one.member === null || one.state === 'stopped') return nothing;
+      const { healthMs, clientError } = one.member;
+      return latency(healthMs, slowHealthMs) ?? (clientError === null ? nothing : span('none', 'bad'));
+    },
+  },
+  {
+    title: 'CPU',
+    align: 'right',
+    priority: 70,
+    widthMin: 4,
+    widthMax: 5,
+    cell: (one) => (one.cpu === null ? nothing : span(percentText(one.cpu))),
+  },
+  {
+    title: 'RSS',
+    align: 'right',
+    priority: 69,
+    widthMin: 4,
+    widthMax: 5,
+    cell: (one) => (one.rssBytes === null ? nothing : span(bytesText(one.rssBytes))),
+  },
+  {
+    title: 'UP',
+    align: 'right',
+    priority: 72,
+    widthMin: 5,
+    widthMax: 7,
+    cell: (one, { atMs }) =>
+      one.startedMs === null || one.pid === null ? nothing : span(ageText(atMs - one.startedMs)),
+  },
+  {
+    title: 'STARTS',
+    align: 'right',
+    priority: 60,
+    widthMax: 6,
+    cell: (one) => span(one.startedMs === null ? '0' : String(one.restarts + 1), one.restarts > 0 ? 'warn' : 'text'),
+  },
+  {
+    title: 'PID',
+    align: 'right',
+    priority: 58,
+    widthMin: 7,
+    widthMax: 8,
+    cell: (one) => (one.pid === null ? nothing : span(String(one.pid))),
+  },
+  {
+    title: 'ENDPOINT',
+    align: 'left',
+    priority: 50,
+    widthMax: 28,
+    cell: (one) => {
+      const where = one.member?.clientUrl ?? (one.port === null ? null : `:${one.port}`);
+      return where === null ? nothing : span(printable(where.replace(/^http:\/\//, '')));
+    },
+  },
+  {
+    title: 'VERSION',
+    align: 'left',
+    priority: 40,
+    widthMax: 12,
+    cell: memberCell(({ version }) => (version === null ? null : span(printable(version)))),
+  },
+];
+
+const plainTitles = ['NAME', 'ROLE', 'CPU', 'RSS', 'UP', 'STARTS', 'PID', 'ENDPOINT'];
+/** Without members, `✗ down, exit 137` is the longest role that is common. */
+const plainColumns = columns
+  .filter(({ title }) => plainTitles.includes(title))
+  .map((column) => (column.title === 'ROLE' ? { ...column, widthMin: 16 } : column));
+
+/** Makes a cell from the facts about a member. It is a dash if the process is not an etcd, or if the fact is unknown. */
+function memberCell(cell: (member: MemberFacts) => Span | null): Column['cell'] {
+  return ({ member, state }) => {
+    const known = member === null || state === 'stopped' ? null : cell(member);
+    return known ?? nothing;
+  };
+}
+
+/** The same for what is measured over the last seconds. While a process stands still, there is nothing to measure. */
+function rateCell(cell: (member: MemberFacts) => Span | null): Column['cell'] {
+  const ofMember = memberCell(cell);
+  return (process, observation) => (process.state === 'paused' ? nothing : ofMember(process, observation));
+}
+
+function number(value: number | null): Span | null {
+  return value === null ? null : span(String(value));
+}
+
+function latency(ms: number | null, slowMs: number): Span | null {
+  return ms === null ? null : span(latencyText(ms), ms > slowMs ? 'warn' : 'text');
+}
+
+/** Returns the table. `height` includes the header. The selected process is always among the rows. */
+export function membersView(
+  observation: Observation,
+  selected: string | null,
+  width: number,
+  height: number,
+): MembersView {
+  const { processes } = observation;
+  const hasMembers = processes.some((one) => one.member !== null);
+  const useful = hasMembers ? columns : plainColumns;
+  const cells = processes.map((process) => useful.map((column) => column.cell(process, observation)));
+  const widths = useful.map((column, index) => {
+    const least = Math.max(column.title.length, width < steadyWidth ? 0 : (column.widthMin ?? 0));
+    const widest = Math.max(least, ...cells.map((row) => displayWidth(row[index]?.text ?? '')));
+    return Math.min(column.widthMax, widest);
+  });
+  const shown = fitting(useful, widths, width - markerWidth);
+  const at = Math.max(
+    0,
+    processes.findIndex((one) => one.name === selected),
+  );
+  const visible = visibleRows(processes, at, Math.max(1, height - 1));
+  const rows = visible.map((index) => {
+    const row = cells[index] ?? [];
+    const isSelected = processes[index]?.name === selected;
+    const line: Span[] = [span(isSelected ? '▸ ' : '  ', 'accent')];
+    for (const [position, column] of shown.entries()) {
+      const cell = row[column] ?? nothing;
+      const { align } = useful[column] ?? { align: 'left' };
+      const text = padTo(cell.text, widths[column] ?? 0, align);
+      // Only the name looks selected. The rest of the row keeps its colours, because they have a meaning.
+      line.push({ text, style: isSelected && position === 0 ? 'selected' : cell.style }, span(' '.repeat(gap)));
+    }
+    return trimmed(line, width);
+  });
+  const header: Span[] = [span(' '.repeat(markerWidth))];
+  for (const column of shown) {
+    const { title, align } = useful[column] ?? { title: '', align: 'left' };
+    header.push(span(padTo(title, widths[column] ?? 0, align), 'dim'), span(' '.repeat(gap)));
+  }
+  return { header: height > 1 ? trimmed(header, width) : null, rows, shown: visible, total: processes.length };
+}
+
+/** Returns the indexes of the processes that fit: the selected one, those that have failed, and then the neighbours of the selected one. */
+function visibleRows(processes: readonly ProcessFacts[], selected: number, room: number): readonly number[] {
+  const first = Math.max(0, Math.min(selected - Math.floor(room / 2), processes.length - room));
+  const rank = (index: number) => {
+    const process = processes[index];
+    if (index === selected) return 0;
+    if (process !== undefined && roleView(process, 'whole').badge === failedBadge) return 1;
+    return index >= first && index < first + room ? 2 : 3;
+  };
+  return [...processes.keys()]
+    .sort((a, b) => rank(a) - rank(b) || a - b)
+    .slice(0, room)
+    .sort((a, b) => a - b);
+}
+
+/** Returns the indexes of the columns that fit, in order. The most important one stays, whatever the width. */
+function fitting(all: readonly Column[], widths: readonly number[], width: number): number[] {
+  const ranked = all.map((_, index) => index).sort((a, b) => (all[b]?.priority ?? 0) - (all[a]?.priority ?? 0));
+  const taken: number[] = [];
+  let used = -gap;
+  for (const index of ranked) {
+    const more = gap + (widths[index] ?? 0);
+    if (taken.length > 0 && used + more > width) continue;
+    taken.push(index);
+    used += more;
+  }
+  return taken.sort((a, b) => a - b);
+}
+
+/** Removes the gap after the last column. */
+function trimmed(line: readonly Span[], width: number): Line {
+  const last = line.at(-1);
+  const body = last !== undefined && last.text.trim() === '' ? line.slice(0, -1) : line;
+  if (lineWidth(body) <= width) return body;
+  const [marker = span(''), name = span('')] = body;
+  return [marker, { ...name, text: clip(name.text, Math.max(1, width - markerWidth)) }];
+}

@@ -1,0 +1,65 @@
+/** The palette offers everything that can be done, and finds it by a few of its letters. Pure. */
+import { parseFault } from '../../faults/parse.ts';
+import type { Observation } from '../../supervisor/observe/model.ts';
+import type { Binding } from '../input/bindings.ts';
+import { screenBindings } from '../input/bindings.ts';
+import type { Keymap } from '../input/keymap.ts';
+import { keyText } from '../input/keymap.ts';
+import { commandText } from '../source.ts';
+import type { Choice } from './actions.ts';
+import { allChoices } from './actions.ts';
+import { fuzzyFilter } from './fuzzy.ts';
+
+export type PaletteItem =
+  | { readonly type: 'choice'; readonly label: string; readonly hint: string; readonly choice: Choice }
+  | { readonly type: 'binding'; readonly label: string; readonly hint: string; readonly binding: Binding };
+
+/** What the palette offers besides actions on the run. */
+const offered: readonly Binding[] = [
+  'load',
+  'overview',
+  'leadership',
+  'links',
+  'logs',
+  'zoom',
+  'closer',
+  'wider',
+  'live',
+  'first',
+  'copy',
+  'theme',
+  'help',
+  'redraw',
+  'suspend',
+  'quit',
+];
+
+/** Returns the items that match, the best first. */
+export function paletteItems(query: string, observation: Observation, keymap: Keymap): readonly PaletteItem[] {
+  const choices = allChoices(observation).map((choice): PaletteItem => {
+    return { type: 'choice', label: choice.label, hint: commandText(choice.action), choice };
+  });
+  const bindings = offered.map((binding): PaletteItem => {
+    return {
+      type: 'binding',
+      label: screenBindings[binding].help,
+      hint: keymap.keysOf(binding).map(keyText).join(' '),
+      binding,
+    };
+  });
+  const found = fuzzyFilter(query, [...choices, ...bindings], (item) => `${item.label} ${item.hint}`);
+  const typed = typedFault(query);
+  return typed === null ? found : [typed, ...found.filter((item) => item.hint !== typed.hint)];
+}
+
+/** Returns the fault that the query spells out, such as `delay 300ms`. What somebody types in full is what they want. */
+function typedFault(query: string): PaletteItem | null {
+  const words = (query.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replaceAll("'", ''));
+  const [first] = words;
+  const fault = words.slice(first === 'clusterctl' ? 2 : first === 'fault' ? 1 : 0);
+  const parsed = parseFault(fault);
+  if (!parsed.ok || parsed.value.type === 'list') return null;
+  const action = { words: ['fault', ...fault] };
+  const hint = commandText(action);
+  return { type: 'choice', label: 'As typed', hint, choice: { label: 'As typed', action, question: null } };
+}

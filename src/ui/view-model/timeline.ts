@@ -1,0 +1,278 @@
+/** The leadership timeline: a lane for each member, marks for elections and faults on the same axis, and what happened in words. Pure. */
+
+import { displayWidth } from '../../base/display-width.ts';
+import type { WriteFacts } from '../../chaos/load/write-facts.ts';
+import { ballotsText, campaignIn, isFailed, reasonText } from '../../supervisor/observe/campaigns.ts';
+import { clockMsText, clockText, elapsedText, latencyText } from '../../supervisor/observe/format.ts';
+import type { Observation, ProcessFacts, RunEvent } from '../../supervisor/observe/model.ts';
+import type { NameOf } from '../../supervisor/observe/process-names.ts';
+import { namesIn } from '../../supervisor/observe/process-names.ts';
+import type { StyleName } from '../theme.ts';
+import { processStyle } from '../theme.ts';
+import type { Axis, Cell } from './axis.ts';
+import { axisOf, columnOf, covered, joined } from './axis.ts';
+import type { Interval, TimelineLane } from './leadership.ts';
+import { lanesOf } from './leadership.ts';
+import type { Line } from './line.ts';
+import { clipLine, padTo, printable, shortName, span, spread } from './line.ts';
+import type { Step } from './steps.ts';
+import { stepLines } from './steps.ts';
+import { costText, writesLine } from './writes.ts';
+
+/** How many milliseconds of the run are shown at once. Null shows all of it. */
+export const zoomLevels: readonly (number | null)[] = [
+  10_000,
+  30_000,
+  60_000,
+  300_000,
+  900_000,
+  3_600_000,
+  21_600_000,
+  null,
+];
+export const defaultZoom = 2;
+
+export interface TimelineWindow {
+  /** An index into `zoomLevels`. */
+  readonly zoom: number;
+  /** The right end in Unix milliseconds. Null follows the present. */
+  readonly endMs: number | null;
+}
+
+export interface TimelineView {
+  /** The text for the title: `1m00s`, or `1m00s, to 15:04:05` if the timeline does not follow the present. */
+  readonly range: string;
+  readonly lines: readonly Line[];
+}
+
+/** Returns the interval that is shown. Its right end is always within the run, and it is never empty. */
+export function windowOf({ zoom, endMs }: TimelineWindow, { startedMs, atMs }: Observation): Interval {
+  const spanMs = zoomLevels[zoom] ?? Math.max(1_000, atMs - startedMs);
+  const toMs = Math.max(Math.min(endMs ?? atMs, atMs), startedMs + Math.min(spanMs, Math.max(1, atMs - startedMs)));
+  return { fromMs: toMs - spanMs, toMs };
+}
+
+/** The steps that people go through one by one, and the place where they are. */
+export interface ShownSteps {
+  readonly all: readonly Step[];
+  readonly at: number;
+}
+
+/**
+ * `steps` take the place of the events, if somebody goes through them. `offsetMinutes` is local time minus UTC. `writes` are those of the
+ * gentle load, which have a row of their own if the window has any.
+ */
+export function timelineView(
+  observation: Observation,
+  window: TimelineWindow,
+  steps: ShownSteps | null,
+  size: { readonly width: number; readonly height: number },
+  offsetMinutes: number,
+  writes: readonly WriteFacts[] = [],
+): TimelineView {
+  const { width, height } = size;
+  const shown = windowOf(window, observation);
+  const members = observation.processes.filter((one) => one.member !== null);
+  const lanes = lanesOf(observation.events, namesIn(observation));
+  const range = `${elapsedText(shown.toMs - shown.fromMs)}${window.endMs === null ? '' : `, to ${clockText(shown.toMs, offsetMinutes)}`}`;
+  const labelWidth = Math.min(12, Math.max(4, ...members.map((one) => displayWidth(one.name)))) + 1;
+  const columns = Math.max(1, width - labelWidth - 1);
+  const axis = axisOf(shown, columns, observation.startedMs, zoomLevels[window.zoom] === null);
+  const full = height > members.length && members.length > 0;
+  const lines = full
+    ? members.map((one) => laneLine(one, lanes.get(one.name), axis, labelWidth))
+    : height > 1 && members.length > 0
+      ? [stripLine(members, lanes, axis, labelWidth)]
+      : [];
+  const load = height > lines.length ? writesLine(writes, axis, labelWidth, observation.atMs) : null;
+  const drawn = load === null ? lines : [...lines, load];
+  let left = height - drawn.length - 1;
+  const marks = left > 0 ? [marksLine(observation.events, axis, labelWidth)] : [];
+  left -= marks.length;
+  const scale = left > 0 && full ? [axisLine(axis, labelWidth, offsetMinutes, window.endMs === null)] : [];
+  left -= scale.length;
+  const room = 1 + Math.max(0, left);
+  const said =
+    steps === null
+      ? eventLines(observation, shown, { count: room, width }, offsetMinutes)
+      : stepLines(steps.all, steps.at, { width, height: room }, observation, offsetMinutes, eventSpans);
+  return {
+    range,
+    lines: [...drawn, ...marks, ...scale, ...said].slice(0, height).map((line) => clipLine(line, width)),
+  };
+}
+
+/** The columns of the section's name, the lines around it, and some more, so that they still look like a border. */
+const titleFrameColumns = 20;
+
+/** Returns how long the last change of leaders took, what it cost the writes of the load if there is room for that, and the range. */
+export function timelineTitle(
+  { events, atMs }: Observation,
+  writes: readonly WriteFacts[],
+  range: string,
+  width: number,
+): string {
+  const last = events.findLast((event) => event.type === 'leader-changed' && event.downtimeMs !== null);
+  if (last?.type !== 'leader-changed') return range;
+  const took = `last change took ${latencyText(last.downtimeMs ?? 0)}`;
+  const cost = costText(writes, last, atMs);
+  const whole = `${took} · ${cost} · ${range}`;
+  return cost !== '' && whole.length <= width - titleFrameColumns ? whole : `${took} · ${range}`;
+}
+
+function laneLine(process: ProcessFacts, lane: TimelineLane | undefined, axis: Axis, labelWidth: number): Line {
+  const leads = covered(lane?.leads ?? [], axis);
+  const down = covered(lane?.down ?? [], axis);
+  const faulted = covered(lane?.faulted ?? [], axis);
+  const born = columnOf(axis.startedMs, axis);
+  const cells = leads.map((isLeading, column): Cell => {
+    if (column < born) return [' ', 'text'];
+    if (isLeading) return faulted[column] === true ? ['▓', 'fault'] : ['█', processStyle(process.colourIndex)];
+    if (down[column] === true) return ['×', 'bad'];
+    return faulted[column] === true ? ['░', 'fault'] : ['─', 'dim'];
+  });
+  return [
+    span(padTo(shortName(printable(process.name), labelWidth - 1), labelWidth), processStyle(process.colourIndex)),
+    ...joined(cells),
+  ];
+}
+
+/** Returns one lane for all members. It shows the number of the one that leads, counted from 1 in the order of the table. */
+function stripLine(
+  members: readonly ProcessFacts[],
+  lanes: ReadonlyMap<string, TimelineLane>,
+  axis: Axis,
+  labelWidth: number,
+): Line {
+  const born = columnOf(axis.startedMs, axis);
+  const cells: Cell[] = Array.from({ length: axis.columns }, (_, column) =>
+    column < born ? [' ', 'text'] : ['─', 'dim'],
+  );
+  for (const [index, member] of members.entries()) {
+    for (const [column, isLeading] of covered(lanes.get(member.name)?.leads ?? [], axis).entries()) {
+      if (isLeading) cells[column] = [String((index + 1) % 10), processStyle(member.colourIndex)];
+    }
+  }
+  return [span(padTo('leads', labelWidth), 'dim'), ...joined(cells)];
+}
+
+/** The signs for events. If several fall on the same column, the first one in this list is shown. */
+const marks: readonly { readonly type: RunEvent['type']; readonly sign: string; readonly style: StyleName }[] = [
+  { type: 'fault-injected', sign: '!', style: 'fault' },
+  { type: 'fault-healed', sign: '+', style: 'good' },
+  { type: 'leader-changed', sign: '★', style: 'leader' },
+  { type: 'leader-lost', sign: '∘', style: 'bad' },
+  { type: 'election', sign: '▲', style: 'warn' },
+  { type: 'member-exited', sign: '×', style: 'bad' },
+  { type: 'member-started', sign: '↑', style: 'good' },
+];
+
+function marksLine(events: readonly RunEvent[], axis: Axis, labelWidth: number): Line {
+  const ranks = new Map<number, number>();
+  for (const event of events) {
+    if (event.atMs < axis.fromMs || event.atMs > axis.toMs) continue;
+    const rank = marks.findIndex((mark) => mark.type === event.type);
+    const column = Math.min(axis.columns - 1, columnOf(event.atMs, axis));
+    if (rank >= 0) ranks.set(column, Math.min(rank, ranks.get(column) ?? rank));
+  }
+  const cells = Array.from({ length: axis.columns }, (_, column): Cell => {
+    const mark = marks[ranks.get(column) ?? -1];
+    return mark === undefined ? [' ', 'text'] : [mark.sign, mark.style];
+  });
+  return [span(padTo('', labelWidth)), ...joined(cells)];
+}
+
+function axisLine(axis: Axis, labelWidth: number, offsetMinutes: number, isLive: boolean): Line {
+  const start = clockText(axis.fromMs, offsetMinutes);
+  const end = isLive ? 'now' : clockText(axis.toMs, offsetMinutes);
+  return [span(padTo('', labelWidth)), ...spread([span(`└${start}`, 'dim')], [span(`${end}┘`, 'dim')], axis.columns)];
+}
+
+/** With fewer rows than this for events, those that only explain how something came about are left out. */
+const rowsForAll = 4;
+
+/** Returns the last events up to the end of the window, the latest first. */
+function eventLines(
+  observation: Observation,
+  shown: Interval,
+  { count, width }: { readonly count: number; readonly width: number },
+  offsetMinutes: number,
+): Line[] {
+  const lines: Line[] = [];
+  const { events } = observation;
+  const nameOf = namesIn(observation);
+  const led = new Set<string>();
+  for (let at = events.length - 1; at >= 0 && lines.length < count; at--) {
+    const event = events[at];
+    if (event === undefined || event.atMs > shown.toMs) continue;
+    if (count < rowsForAll && isDetail(event, led)) continue;
+    if (event.type === 'leader-changed') led.add(event.cluster);
+    lines.push([span(`${clockMsText(event.atMs, offsetMinutes)} `, 'dim'), ...eventSpans(event, nameOf)]);
+    const why = explanationOf(event, observation, nameOf, width - explanationIndent);
+    if (why !== null && lines.length < count) lines.push([span(' '.repeat(explanationIndent)), span(why, 'dim')]);
+  }
+  return lines;
+}
+
+/** The width of the time and the sign before the text of an event. */
+const explanationIndent = 15;
+
+/**
+ * Says how a leader was elected, or why a campaign failed. Null if there is nothing to say, or nobody has reported the votes. If not all of it
+ * fits, the votes are left, because they decide.
+ */
+function explanationOf(event: RunEvent, observation: Observation, nameOf: NameOf, width: number): string | null {
+  if (event.type !== 'leader-changed' && event.type !== 'election') return null;
+  const member = nameOf(event.type === 'election' ? event.member : event.to);
+  const campaign = campaignIn(observation, member, event.term);
+  if (campaign === null || (event.type === 'election' && !isFailed(campaign))) return null;
+  const votes = printable(ballotsText(campaign));
+  if (votes === '') return reasonText(campaign);
+  const whole = `${reasonText(campaign)} · ${votes}`;
+  return displayWidth(whole) <= width ? whole : votes;
+}
+
+/** Whether an event only explains another. `led` are the clusters that are known to have had a leader afterwards. */
+function isDetail(event: RunEvent, led: ReadonlySet<string>): boolean {
+  switch (event.type) {
+    case 'election':
+    case 'fault-effective':
+      return true;
+    case 'leader-lost':
+      return led.has(event.cluster);
+    default:
+      return false;
+  }
+}
+
+/** Returns what happened as a sentence. */
+export function eventSpans(event: RunEvent, nameOf: NameOf): Line {
+  const mark = marks.find((one) => one.type === event.type);
+  const sign = span(`${mark?.sign ?? '·'} `, mark?.style ?? 'dim');
+  switch (event.type) {
+    case 'leader-changed': {
+      const { to, from, term, downtimeMs } = event;
+      const subject = [sign, span(printable(nameOf(to)), 'title'), span(` leads in term ${term}`)];
+      if (downtimeMs === null) return subject;
+      const after =
+        from === null || nameOf(from) === nameOf(to) ? 'without a leader' : `after ${printable(nameOf(from))}`;
+      return [...subject, span(', '), span(latencyText(downtimeMs), 'leader'), span(` ${after}`)];
+    }
+    case 'leader-lost':
+      return [sign, span(`${printable(nameOf(event.from))} leads no more (term ${event.term})`)];
+    case 'election':
+      return [sign, span(`${printable(nameOf(event.member))} campaigns in term ${event.term}`)];
+    case 'fault-injected':
+      return [sign, span(`${event.fault.id} `, 'fault'), span(printable(event.fault.text))];
+    case 'fault-effective':
+      return [sign, span(`${event.id} `, 'fault'), span(`bites after ${latencyText(event.afterMs)}`)];
+    case 'fault-healed':
+      return [sign, span(`${event.id} `, 'fault'), span(`healed: ${printable(event.command)}`)];
+    case 'member-started':
+      return [sign, span(`${printable(event.name)} started as process ${event.pid}`)];
+    case 'member-exited': {
+      const how = event.signal === null ? `exited with code ${event.code}` : `terminated by ${event.signal}`;
+      return [sign, span(`${printable(event.name)} ${how}`)];
+    }
+  }
+}

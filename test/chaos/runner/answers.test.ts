@@ -1,0 +1,168 @@
+/** What a scenario expects of the cluster and of the application, at the end of a fault. */
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { pause } from '../../../src/base/pause.ts';
+import { clockMs } from '../../../src/chaos/recording/recorder.ts';
+import { checkAnswers, statusOf } from '../../../src/chaos/runner/answers.ts';
+import { Program } from '../../../src/chaos/runner/program.ts';
+import type { StepExpectations } from '../../../src/chaos/scenario/scenario.ts';
+import { statusCode } from '../../../src/etcd/grpc/status.ts';
+import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
+import type { FaultFacts } from '../../../src/supervisor/observe/model.ts';
+import { cutLinks } from '../../support/fault-links.ts';
+import { answerWith, fail, grpcServer } from '../../support/grpc-answers.ts';
+import { calm, facts } from '../../ui/observations.ts';
+
+const nothing: StepExpectations = { majority: null, minority: null, http: new Map(), commands: [] };
+const never = new AbortController().signal;
+/** How long the fault lasts. */
+const faultMs = 500;
+
+const bridge: FaultFacts = {
+  id: 'f1',
+  type: 'partition',
+  delayMs: null,
+  command: 'partition --bridge etcd2',
+  text: '',
+  targets: ['etcd1', 'etcd2', 'etcd3'],
+  links: cutLinks('etcd1>etcd3', 'etcd3>etcd1'),
+  injectedMs: 0,
+  bitMs: 0,
+  healsMs: null,
+};
+
+let folder = '';
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+});
+afterEach(() => rmSync(folder, { recursive: true, force: true }));
+
+function stageWith(url: string, interrupted = never): Parameters<typeof checkAnswers>[1] {
+  return {
+    interrupted,
+    members: new Map([['etcd1', plainEndpoint(url)]]),
+    look: async () => ({ ...calm, processes: [facts(0)] }),
+    start: (command) =>
+      new Program({ command, cwd: folder, env: process.env, log: join(folder, 'log'), tag: 'answers-test' }),
+    end: (program) => program.end(1_000),
+  };
+}
+
+describe('what is expected during a fault', () => {
+  it('is not met by a write that only the heal lets through', async () => {
+    const endMs = clockMs() + faultMs;
+    const server = await grpcServer(async (stream) => {
+      await pause(endMs - clockMs() + 1, never);
+      if (!stream.destroyed) answerWith(stream, '/etcdserverpb.KV/Put', {});
+    });
+    const [result] = await checkAnswers({ ...nothing, majority: 'accepts' }, stageWith(server.url), endMs);
+    server.close();
+    expect(result).toMatchObject({ outcome: 'failed', detail: expect.stringContaining('etcd1 accepts no writes: ') });
+  });
+
+  it('is met by a quorum if the others reach the leader only through it', async () => {
+    const accepting = await grpcServer((stream) => answerWith(stream, '/etcdserverpb.KV/Put', {}));
+    const refusing = await grpcServer((stream) => fail(stream, statusCode.unavailable, 'etcdserver: no leader'));
+    const urls = { etcd1: accepting.url, etcd2: accepting.url, etcd3: refusing.url };
+    const endMs = clockMs() + 60_000;
+    const [result] = await checkAnswers(
+      { ...nothing, majority: 'accepts' },
+      {
+        ...stageWith(''),
+        members: new Map(Object.entries(urls).map(([name, url]) => [name, plainEndpoint(url)])),
+        look: async () => ({ ...calm, faults: [bridge] }),
+      },
+      endMs,
+    );
+    accepting.close();
+    refusing.close();
+    expect(result).toMatchObject({ outcome: 'passed', detail: 'etcd1, etcd2 accept writes' });
+    expect(clockMs()).toBeLessThan(endMs);
+  });
+
+  it('is not met by an answer of the application that comes after the heal', async () => {
+    const endMs = clockMs() + faultMs;
+    const server = createServer(async (_, response) => {
+      await pause(endMs - clockMs() + 1, never);
+      response.end();
+    });
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+    const [result] = await checkAnswers({ ...nothing, http: new Map([[url, 200]]) }, stageWith(url), endMs);
+    server.closeAllConnections();
+    server.close();
+    expect(result).toMatchObject({ outcome: 'failed' });
+  });
+
+  it('is not met for the reason of the last complete answer, even if the end cuts a later try short', async () => {
+    let isFirst = true;
+    const server = createServer((_, response) => {
+      if (isFirst) response.writeHead(503).end();
+      isFirst = false;
+    });
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+    const expected = { ...nothing, http: new Map([[url, 200]]) };
+    const [result] = await checkAnswers(expected, stageWith(url), clockMs() + faultMs);
+    server.closeAllConnections();
+    server.close();
+    expect(isFirst).toBe(false);
+    expect(result).toMatchObject({ outcome: 'failed', detail: 'answers with 503, expected 200' });
+  });
+
+  it('is a redirect itself, or the status of the page to which it leads', async () => {
+    const server = createServer(({ url }, response) => {
+      if (url === '/login') response.end();
+      else response.writeHead(302, { location: '/login' }).end();
+    });
+    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+    const check = async (status: number) =>
+      (await checkAnswers({ ...nothing, http: new Map([[url, status]]) }, stageWith(url), clockMs() + faultMs))[0];
+    const [moved, found] = [await check(302), await check(200)];
+    const ready = await statusOf(url, never);
+    server.closeAllConnections();
+    server.close();
+    expect(moved).toMatchObject({ outcome: 'passed' });
+    expect(found).toMatchObject({ outcome: 'passed' });
+    expect(ready).toBe(200);
+  });
+
+  it('is tried again with a command that has failed', async () => {
+    const command = 'test -e second || { touch second; exit 1; }';
+    const results = await checkAnswers({ ...nothing, commands: [command] }, stageWith(''), clockMs() + 10_000);
+    expect(results).toMatchObject([{ outcome: 'passed' }]);
+  });
+
+  it('is not met by a command that hangs, which ends with the fault or the run', async () => {
+    const commands = ['exec sleep 60'];
+    const inTime = await checkAnswers({ ...nothing, commands }, stageWith(''), clockMs() + faultMs);
+    expect(inTime).toMatchObject([{ outcome: 'failed', detail: 'not done in time: ' }]);
+    const interrupted = new AbortController();
+    const checking = checkAnswers({ ...nothing, commands }, stageWith('', interrupted.signal), clockMs() + 60_000);
+    interrupted.abort();
+    expect(await checking).toMatchObject([{ outcome: 'failed' }]);
+  });
+});
+
+it('gives up an address that does not answer, even if garbage is collected meanwhile', async () => {
+  setFlagsFromString('--expose-gc');
+  const collecting = setInterval(runInNewContext('gc'), 20);
+  const server = createServer(() => {});
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  try {
+    expect(await statusOf(url, AbortSignal.any([never]), { timeoutMs: 300 })).toBe('no answer within 300 ms');
+  } finally {
+    clearInterval(collecting);
+    server.closeAllConnections();
+    server.close();
+  }
+});

@@ -1,0 +1,167 @@
+/** How the steps of a scenario are carried out, and how its faults end when they are done. */
+
+import { describe, expect, it } from 'vitest';
+import type { EnvironmentVariables } from '../../../src/base/environment-variables.ts';
+import { err, ok, type Result } from '../../../src/base/result.ts';
+import type { Stage } from '../../../src/chaos/runner/stage.ts';
+import { StepRunner } from '../../../src/chaos/runner/steps.ts';
+import type { PlannedStep } from '../../../src/chaos/scenario/schedule.ts';
+import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
+import type { FaultCommand } from '../../../src/faults/command.ts';
+import type { FaultOutcome } from '../../../src/faults/controller.ts';
+import type { FaultFacts } from '../../../src/supervisor/observe/model.ts';
+
+const never = new AbortController().signal;
+
+/** A step that raises an alarm whose time is over at once. */
+const alarm: PlannedStep = {
+  text: 'fault alarm etcd1 --nospace --for 1ms',
+  name: 'fault alarm etcd1 --nospace --for 1ms',
+  line: 1,
+  atMs: null,
+  task: { type: 'fault', words: ['alarm', 'etcd1', '--nospace'], forMs: 1, order: [] },
+  expect: { majority: null, minority: null, http: new Map(), commands: [] },
+};
+const fault: FaultFacts = {
+  id: 'f1',
+  type: 'alarm',
+  delayMs: null,
+  command: 'alarm etcd1 --nospace --for 1ms',
+  text: 'etcd1 has no space left',
+  targets: ['etcd1'],
+  links: [],
+  injectedMs: 0,
+  bitMs: 0,
+  healsMs: 1,
+};
+
+/** Carries out the alarm, in a cluster that lacks a quorum to disarm it until everything is healed. `healAll` does that. */
+async function afterAlarm(healAll: () => Promise<Result<FaultOutcome, string>>): Promise<StepRunner> {
+  const active = new Set<FaultFacts>();
+  let healed = () => {};
+  const isHealed = new Promise<void>((resolve) => {
+    healed = resolve;
+  });
+  const run = {
+    supervisor: { processes: [] },
+    changed: () => new Promise(setImmediate),
+    faults: {
+      faults: () => [...active],
+      obey: async ({ type }: { readonly type: string }) => {
+        if (type !== 'heal') {
+          active.add(fault);
+          return ok({ text: `f1: ${fault.text}`, faults: [fault] });
+        }
+        const done = await healAll();
+        if (done.ok) {
+          active.clear();
+          healed();
+        }
+        return done;
+      },
+    },
+  };
+  const stage = { run, interrupted: never, faults: { healed: () => isHealed } } as unknown as Stage;
+  const steps = new StepRunner(stage, { begin: () => {}, end: () => {}, check: () => {} });
+  await steps.carryOut([alarm]);
+  expect(steps.results).toMatchObject([{ outcome: 'passed' }]);
+  return steps;
+}
+
+describe('a fault that cannot be undone when its time is over', () => {
+  it('is healed together with those that keep the others down', async () => {
+    const steps = await afterAlarm(async () => ok({ text: '', faults: [fault] }));
+    expect(await steps.heal(never)).toBeNull();
+  });
+
+  it('is reported if it cannot be healed at all', async () => {
+    const steps = await afterAlarm(async () => err('no leader'));
+    expect(await steps.heal(never)).toBe('no leader');
+  });
+
+  it('holds up nobody who interrupts the run', async () => {
+    const stopped = new AbortController();
+    const steps = await afterAlarm(() => {
+      stopped.abort();
+      return new Promise(() => {});
+    });
+    expect(await steps.heal(stopped.signal)).toBeNull();
+  });
+});
+
+describe('a fault whose target is open', () => {
+  const task = (words: readonly string[], order: readonly string[] = []) =>
+    ({ ...alarm, task: { type: 'fault', words, forMs: null, order } }) as const;
+
+  /** Carries out the steps on two running members. Returns what happened, in order. */
+  async function carriedOut(...steps: readonly PlannedStep[]): Promise<readonly string[]> {
+    const done: string[] = [];
+    const stage = {
+      interrupted: never,
+      until: async () => {
+        done.push('leader');
+        return null;
+      },
+      run: {
+        supervisor: {
+          processes: ['a', 'b'].map((name) => ({ spec: { name }, state: { type: 'running' }, paused: false })),
+        },
+        faults: {
+          obey: async (command: FaultCommand) => {
+            done.push('target' in command ? `${command.type} ${command.target}` : command.type);
+            return ok({ text: '', faults: [] });
+          },
+        },
+      },
+    } as unknown as Stage;
+    await new StepRunner(stage, { begin: () => {}, end: () => {}, check: () => {} }).carryOut(steps);
+    return done;
+  }
+
+  it('hits another member than a fault at the same time, unless there is no other', async () => {
+    const both = [task(['kill', 'random'], ['a', 'b']), task(['pause', 'random'], ['a', 'b'])];
+    const parallel = (steps: readonly PlannedStep[]) => ({ ...alarm, task: { type: 'parallel', steps } }) as const;
+    expect(await carriedOut(parallel(both))).toEqual(['kill a', 'pause b']);
+    expect(await carriedOut(parallel([...both, ...both]))).toEqual(['kill a', 'pause b', 'kill a', 'pause a']);
+    expect(await carriedOut(...both)).toEqual(['kill a', 'pause a']);
+  });
+
+  it.each([['--majority'], ['--minority'], ['--isolate', 'leader']])(
+    'waits for a leader if it needs one: partition %s',
+    async (...words) => {
+      expect(await carriedOut(task(['partition', ...words]))).toEqual(['leader', 'partition']);
+    },
+  );
+
+  it('waits for no leader if that is who was paused: nobody may lead before', async () => {
+    expect(await carriedOut(task(['resume', 'leader']))).toEqual(['resume leader']);
+  });
+});
+
+describe('an etcdctl step', () => {
+  /** Carries out the step on two members. Returns what its process gets as ETCDCTL_ENDPOINTS. */
+  async function endpointsOf(line: string): Promise<string | undefined> {
+    const started: EnvironmentVariables[] = [];
+    const log = '/dev/null';
+    const program = { log, endedWithin: async () => ({ code: 0, signal: null }) };
+    const stage = {
+      interrupted: never,
+      members: new Map(['http://a:1', 'http://b:2'].map((url) => [url, plainEndpoint(url)])),
+      start: (_command: string, _name: string, env: EnvironmentVariables) => {
+        started.push(env);
+        return program;
+      },
+      end: async () => {},
+    } as unknown as Stage;
+    const steps = new StepRunner(stage, { begin: () => {}, end: () => {}, check: () => {} });
+    await steps.carryOut([{ ...alarm, task: { type: 'etcdctl', line, withinMs: 1 } }]);
+    expect(steps.results).toMatchObject([{ outcome: 'passed' }]);
+    return started[0]?.['ETCDCTL_ENDPOINTS'];
+  }
+
+  it('can name one member, as a snapshot must, because etcdctl takes no flag beside the variable', async () => {
+    expect(await endpointsOf('get --prefix ""')).toBe('http://a:1,http://b:2');
+    expect(await endpointsOf('snapshot save a.db --endpoints http://b:2')).toBeUndefined();
+    expect(await endpointsOf("'--endpoints=http://a:1' get x")).toBeUndefined();
+  });
+});

@@ -1,0 +1,153 @@
+import { describe, expect, it } from 'vitest';
+import { faultVerbs } from '../../src/faults/command.ts';
+import { faultFlags, parseFault } from '../../src/faults/parse.ts';
+import { formatMs } from '../../src/faults/words.ts';
+
+const words = (line: string) => line.split(' ').filter((word) => word !== '');
+const parsed = (line: string) => {
+  const command = parseFault(words(line));
+  if (!command.ok) throw new Error(command.error);
+  return command.value;
+};
+const refused = (line: string) => {
+  const command = parseFault(words(line));
+  return command.ok ? 'accepted' : command.error;
+};
+
+const kill = { type: 'kill', losesUnsynced: false, tearsWal: false };
+const partition = { type: 'partition', mode: 'hold', messages: null };
+
+describe('the words of a fault', () => {
+  it.each([
+    ['kill leader', { ...kill, target: 'leader' }],
+    ['kill leader --for 5s', { ...kill, target: 'leader', forMs: 5_000 }],
+    ['partition --halves --for=1m', { ...partition, partition: { type: 'halves', group: null }, forMs: 60_000 }],
+    ['resume etcd1', { type: 'resume', target: 'etcd1' }],
+    ['move-leader', { type: 'move-leader', to: null }],
+    ['move-leader etcd2', { type: 'move-leader', to: 'etcd2' }],
+    ['partition --isolate=leader', { ...partition, partition: { type: 'isolate', target: 'leader' } }],
+    ['partition -isolate leader', { ...partition, partition: { type: 'isolate', target: 'leader' } }],
+    ['partition --halves', { ...partition, partition: { type: 'halves', group: null } }],
+    ['partition --halves a,b', { ...partition, partition: { type: 'halves', group: ['a', 'b'] } }],
+    ['partition --ring --mode drop', { ...partition, mode: 'drop', partition: { type: 'ring' } }],
+    ['partition --halves --mode reset', { ...partition, mode: 'reset', partition: { type: 'halves', group: null } }],
+    ['partition --ring', { ...partition, partition: { type: 'ring' } }],
+    [
+      'partition --link a>b,c=d --link e<f',
+      {
+        ...partition,
+        partition: {
+          type: 'links',
+          links: [
+            { from: 'a', to: 'b', bothWays: false },
+            { from: 'c', to: 'd', bothWays: true },
+            { from: 'f', to: 'e', bothWays: false },
+          ],
+        },
+      },
+    ],
+    [
+      'partition --bridge b --messages MsgApp,MsgSnap',
+      { ...partition, partition: { type: 'bridge', target: 'b' }, messages: ['MsgApp', 'MsgSnap'] },
+    ],
+    ['delay 50ms', { type: 'delay', links: { type: 'all' }, delayMs: 50, jitterMs: 0, messages: null }],
+    [
+      'delay --member a 1.5s±200ms',
+      { type: 'delay', links: { type: 'member', target: 'a' }, delayMs: 1_500, jitterMs: 200, messages: null },
+    ],
+    ['delay 50ms+-20ms', { type: 'delay', links: { type: 'all' }, delayMs: 50, jitterMs: 20, messages: null }],
+    ['loss 5%', { type: 'loss', links: { type: 'all' }, share: 0.05, messages: null }],
+    ['disk leader --slow 200ms', { type: 'disk', target: 'leader', rule: { slowMs: 200, error: null, isFull: false } }],
+    ['disk --fail EIO a', { type: 'disk', target: 'a', rule: { slowMs: 0, error: 'EIO', isFull: false } }],
+    ['disk --full a', { type: 'disk', target: 'a', rule: { slowMs: 0, error: null, isFull: true } }],
+    ['kill a --lose-unsynced --tear-wal', { ...kill, target: 'a', losesUnsynced: true, tearsWal: true }],
+    ['clock --jump -1h a', { type: 'clock', target: 'a', rule: { jumpMs: -3_600_000, strobeMs: 0, rate: 1 } }],
+    ['clock --strobe 1m a', { type: 'clock', target: 'a', rule: { jumpMs: 0, strobeMs: 60_000, rate: 1 } }],
+    ['clock --drift -10% a', { type: 'clock', target: 'a', rule: { jumpMs: 0, strobeMs: 0, rate: 0.9 } }],
+    ['damage --wal a', { type: 'damage', target: 'a', what: 'wal', isForced: false }],
+    ['damage a --wipe --force', { type: 'damage', target: 'a', what: 'wipe', isForced: true }],
+    ['replace a', { type: 'replace', target: 'a', isLearnerFirst: false, isForced: false }],
+    ['replace leader --learner', { type: 'replace', target: 'leader', isLearnerFirst: true, isForced: false }],
+    ['remove a --force', { type: 'remove', target: 'a', isForced: true }],
+    ['alarm a --corrupt', { type: 'alarm', target: 'a', alarm: 'corrupt' }],
+    ['compact', { type: 'compact' }],
+    ['defrag a', { type: 'defrag', target: 'a' }],
+    ['rolling-restart', { type: 'rolling-restart' }],
+    ['elections', { type: 'elections', everyMs: 1_000 }],
+    ['elections --every 2s', { type: 'elections', everyMs: 2_000 }],
+    ['throttle a 20%', { type: 'throttle', target: 'a', share: 0.2 }],
+    ['throttle 20% a', { type: 'throttle', target: 'a', share: 0.2 }],
+    ['limit a --files', { type: 'limit', target: 'a', limit: { resource: 'files', more: 0 } }],
+    ['limit a --files=5', { type: 'limit', target: 'a', limit: { resource: 'files', more: 5 } }],
+    ['limit a --memory 2M', { type: 'limit', target: 'a', limit: { resource: 'memory', more: 2_097_152 } }],
+    ['outdate follower', { type: 'outdate', target: 'follower' }],
+    ['partition --ring --flap 2s', { ...partition, partition: { type: 'ring' }, flapMs: 2_000 }],
+    ['heal f1 f2 f1', { type: 'heal', ids: ['f1', 'f2'] }],
+    ['heal --all', { type: 'heal', ids: 'all' }],
+    ['heal all', { type: 'heal', ids: 'all' }],
+    ['list', { type: 'list' }],
+  ])('%s', (line, command) => expect(parsed(line)).toEqual(command));
+
+  it.each([
+    ['', /^fault needs a verb; there are kill, stop, restart, .*, heal, list$/],
+    ['explode', /^fault: there is no explode; there are kill, /],
+    ['kill', /^fault kill: say whom: the name of a process, or leader, follower or random$/],
+    ['kill a b', /^fault kill: one at a time: a, then b$/],
+    ['kill a --force', /^fault kill: there is no --force; there are --lose-unsynced, --tear-wal, --for$/],
+    ['kill a --for soon', /^fault kill: --for soon: expected a time such as 5s or 500ms, of 24h0m0s at most$/],
+    ['kill a --for 5', /^fault kill: --for 5: expected/],
+    ['kill a --for -5s', /^fault kill: --for -5s: expected/],
+    ['kill a --for 0s', /^fault kill: --for 0s: expected/],
+    ['kill a --for 25h', /^fault kill: --for 25h: expected/],
+    ['restart a --for 5s', /^fault restart: there is no --for; it takes no flags$/],
+    ['partition', /^fault partition: say how; there are --isolate, --halves, .*--messages, --flap, --for$/],
+    ['partition leader', /^fault partition: leader: say how with a flag, as in --isolate leader$/],
+    ['partition --isolate', /^fault partition: --isolate needs a value$/],
+    ['partition --ring=yes', /^fault partition: --ring takes no value$/],
+    ['partition --ring --majority', /^fault partition: --ring and --majority are two partitions: /],
+    ['partition --isolate a --isolate b', /^fault partition: --isolate is given twice$/],
+    ['partition --ring --mode lose', /^fault partition: --mode is hold, drop or reset, not lose$/],
+    [
+      'partition --link a-b',
+      /^fault partition: a-b is no link: write 'etcd1>etcd2' for one direction, etcd1=etcd2 for/,
+    ],
+    ['partition --link a>a', /^fault partition: a>a: a member has no link to itself$/],
+    ['partition --ring --messages app', /^fault partition: --messages takes types of Raft messages such as MsgApp/],
+    ['delay', /^fault delay: say how much, as in 50ms or 50ms±20ms$/],
+    ['delay soon', /^fault delay: soon is no delay such as 50ms or 50ms±20ms, of 1m0s at most$/],
+    ['delay 2m', /^fault delay: 2m is no delay such as/],
+    ['delay 0s', /^fault delay: 0s is no delay such as/],
+    ['delay 10ms±20ms', /^fault delay: 10ms±20ms: it cannot vary by more than the delay$/],
+    ['delay 10ms --member a --link a=b', /^fault delay: --link and --member exclude each other$/],
+    ['loss 0%', /^fault loss: 0% is no share of messages such as 5%$/],
+    ['loss 101%', /^fault loss: 101% is no share/],
+    ['disk a', /^fault disk: say what is wrong with the disk: --slow 200ms, --fail EIO or --full$/],
+    ['disk a --slow never', /^fault disk: --slow never: expected a time such as 200ms/],
+    ['disk a --fail EPERM', /^fault disk: --fail EPERM: syncs can fail with EIO, ENOSPC, EDQUOT, EROFS$/],
+    ['disk --slow 1s', /^fault disk: say whose disk/],
+    ['partition --ring --flap 1ms', /^fault partition: --flap 1ms: expected a time/],
+    ['clock a', /^fault clock: say what is wrong with the clock: --jump 1h, --strobe 1h or --drift 10%$/],
+    ['clock a --jump 0s', /^fault clock: --jump 0s: expected how far, such as 1h or -1h/],
+    ['clock a --drift 95%', /^fault clock: --drift 95%: expected how much too fast or slow/],
+    ['clock a --jump 1h --drift 1%', /^fault clock: --jump and --drift are two faults/],
+    ['damage a', /^fault damage: say what to damage; there are --wal, --database, --snapshot, --wipe, --force, --for$/],
+    ['damage a --wal --wipe', /^fault damage: --wal and --wipe are two faults/],
+    ['throttle a', /^fault throttle: say whom, and which share of the time is left, as in throttle leader 20%$/],
+    ['throttle a 100%', /^fault throttle: say whom/],
+    ['limit a', /^fault limit: say what is limited: --files, or --memory 100M$/],
+    ['limit a --memory 5', /^fault limit: --memory 5: expected how much more it may take, such as 100M$/],
+    ['limit a --files=many', /^fault limit: --files many: expected how many more it may open/],
+    ['alarm a', /^fault alarm: say which alarm; there are --nospace, --corrupt, --for$/],
+    ['compact a', /^fault compact: it takes no names$/],
+    ['elections --every 1ms', /^fault elections: --every 1ms: expected a time such as 2s, of 100 ms at least$/],
+    ['heal', /^fault heal: say which, as in heal f1, or heal --all$/],
+    ['heal --all f1', /^fault heal: --all takes no ids$/],
+    ['list all', /^fault list: it takes no words$/],
+  ])('%s is refused in words', (line, error) => expect(refused(line)).toMatch(error));
+
+  it('has flags for every verb', () => expect(Object.keys(faultFlags)).toEqual([...faultVerbs]));
+
+  it('writes times as they are typed', () => {
+    expect([50, 1_500, 60_000, 0.5].map(formatMs)).toEqual(['50ms', '1.5s', '1m0s', '500µs']);
+  });
+});

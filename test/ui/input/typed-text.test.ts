@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import { InputParser } from '../../../src/ui/input/parser.ts';
+import { typedText } from '../../../src/ui/input/typed-text.ts';
+
+const plain = [
+  'a',
+  'ü漢',
+  '\r',
+  '\t',
+  '\x7f',
+  '\x03',
+  '\x1d',
+  '\x1b[A',
+  '\x1b[D',
+  '\x1b[5~',
+  '\x1b[Z',
+  '\x1bb',
+  ' ',
+  '\x1bOP',
+];
+const modified = [
+  '\x1b[21~',
+  '\x1b[1;5D',
+  '\x1b[1;3A',
+  '\x1b[3;5~',
+  '\x1b[1;6C',
+  '\x1b[1;2Q',
+  '\x1b\r',
+  '\x1b-',
+  '\x1b ',
+  '\x1b\x06',
+  '\x1b\0',
+];
+
+it.each([...plain, ...modified])('%j reaches a program as it was typed', (typed) => {
+  const events = new InputParser().feed(typed);
+  expect(events.map((event) => (event.type === 'key' ? typedText(event) : '?')).join('')).toBe(typed);
+});
+
+it('enters each line of a paste', () => {
+  expect(typedText({ type: 'paste', text: 'one\ntwo\r\n' })).toBe('one\rtwo\r');
+});

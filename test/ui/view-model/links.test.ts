@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import type { FaultFacts } from '../../../src/supervisor/observe/model.ts';
+import { linksView } from '../../../src/ui/view-model/links.ts';
+import { calm, links } from '../observations.ts';
+
+it('shows how long an answer takes while a fault delays it', () => {
+  const delay: FaultFacts = {
+    id: 'f1',
+    type: 'delay',
+    delayMs: 2_000,
+    command: 'delay 2s±100ms --member etcd3',
+    text: 'all links of etcd3 are slow',
+    targets: ['etcd3'],
+    links: [],
+    injectedMs: calm.atMs,
+    bitMs: calm.atMs,
+    healsMs: null,
+  };
+  const late = links((from, to) => (from === 'etcd3' || to === 'etcd3' ? { faults: ['f1'] } : {}));
+  const { lines } = linksView({ ...calm, links: late, faults: [delay] }, { width: 80, height: 8 });
+  const rows = lines.map((line) =>
+    line
+      .map((one) => one.text)
+      .join('')
+      .replace(/ +/g, ' ')
+      .trim(),
+  );
+  expect(rows[1]).toBe('etcd1 · ● 0.5ms ● 4.0s ~f1');
+  expect(rows[3]).toBe('etcd3 ● 4.0s ~f1 ● 4.0s ~f1 ·');
+});
