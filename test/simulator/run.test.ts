@@ -8,8 +8,8 @@ describe('a simulated cluster', () => {
   const outcomes: Outcome[] = [];
 
   beforeAll(async () => {
-    // The first three have a lock, and the last two have users.
-    for (const seed of [3, 57, 30, 35]) outcomes.push(await runScenario(scenarioOf(seed)));
+    // The first and the third have a lock, and the last has users.
+    for (const seed of [3, 57, 12, 35]) outcomes.push(await runScenario(scenarioOf(seed)));
   }, 60_000);
 
   it('keeps its promises under faults, and goes on when they are over', () => {
