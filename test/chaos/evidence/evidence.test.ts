@@ -85,7 +85,10 @@ it.each([
   expect(Math.abs(Number(x) - 500)).toBeLessThan(20);
   const [entry] = lost.witness;
   const check = { ...lost, witness: entry === undefined ? [] : [{ ...entry, callMs: middleMs }] };
-  expect(onClock(check, runClock(nowMs, originMs || hrtimeOriginMs())).witness[0]?.callMs).toBeCloseTo(nowMs + result.durationMs / 2, 0);
+  expect(onClock(check, runClock(nowMs, originMs || hrtimeOriginMs())).witness[0]?.callMs).toBeCloseTo(
+    nowMs + result.durationMs / 2,
+    0,
+  );
 });
 
 it('gives the job page the verdict, the operations, and the time without a leader', () => {
