@@ -83,7 +83,8 @@ export class TlsGate {
       noDelay: true,
       allowHalfOpen: true,
       ALPNCallback(this: TLSSocket, { protocols }) {
-        if (announcing !== null) this.setKeyCert(announcing);
+        // Node 21 to 22.4 cannot change the context, so clients are not told which authorities count.
+        if (announcing !== null && typeof this.setKeyCert === 'function') this.setKeyCert(announcing);
         return served.find((one) => protocols.includes(one));
       },
     });
