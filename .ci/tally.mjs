@@ -1,6 +1,5 @@
 // tally.mjs FOLDER PASSED FAILED: adds the results that reporter.mjs wrote to the counts of the checks that are not vitest suites. Names
-// every test that failed, and every test that failed before its file ran again. `tally.mjs --failed FILE` lists the files to run again:
-// those that start processes, or none if another test has failed too.
+// every test that failed, and every test that failed before its file ran again. `tally.mjs --failed FILE` lists the files to run again.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 
 const read = (file) =>
@@ -13,8 +12,7 @@ const read = (file) =>
 const [folder, passedChecks, failedChecks] = process.argv.slice(2);
 if (folder === '--failed') {
   const failed = read(passedChecks).filter(({ state }) => state === 'failed');
-  const files = [...new Set(failed.map(({ file }) => file))];
-  if (files.every((file) => /^test\/(?:e2e|interop|long)\//.test(file))) console.log(files.join('\n'));
+  console.log([...new Set(failed.map(({ file }) => file))].join('\n'));
 } else {
   const count = { passed: Number(passedChecks), failed: Number(failedChecks), skipped: 0 };
   for (const name of readdirSync(folder).filter((name) => name.endsWith('.results'))) {
