@@ -72,7 +72,8 @@ process.exitCode = survived.length === 0 ? 0 : 1;
 /** Returns the mutants that --changed asks for. A file that has only moved, or has only other imports, has not changed. */
 async function inChangedFiles(names) {
   if (values.changed === undefined) return names;
-  const diff = ['diff', '--find-renames', '--numstat', '-z', "--ignore-matching-lines=from '", values.changed];
+  const imports = "^import |^} from '|^  (type )?[A-Za-z0-9]+,$";
+  const diff = ['diff', '--find-renames', '--numstat', '-z', `--ignore-matching-lines=${imports}`, values.changed];
   const { stdout } = await execa('git', diff, { cwd: root });
   // Each file has its added and deleted lines, and one path, or two if it has moved.
   const files = [...stdout.matchAll(/(\d+)\t(\d+)\t(?:\0[^\0]+\0)?([^\0]+)\0/g)];
