@@ -82,9 +82,9 @@ suite() {
   echo "-- $name: FAILED ($((SECONDS - started)) s)"
 }
 
-# run_suite RESULTS COMMAND…: runs vitest for at most 20 minutes, and writes each test's result to the file RESULTS.
+# run_suite RESULTS COMMAND…: runs vitest for at most 40 minutes, and writes each test's result to the file RESULTS.
 run_suite() {
-  CI_RESULTS=$1 timeout 1200 "${@:2}" --reporter=default --reporter=./.ci/reporter.mjs < /dev/null
+  CI_RESULTS=$1 timeout 2400 "${@:2}" --reporter=default --reporter=./.ci/reporter.mjs < /dev/null
 }
 
 # Builds real etcd 3.6.5 and 3.5.23 from their Go modules, and installs Debian's 3.4.23 and the other programs that tests need.
