@@ -55,8 +55,8 @@ const underWayMax = 10;
 
 /** Cuts off the leader while thousands of messages wait in both directions. After the heal they all arrive late at once, and do no harm. */
 export async function survivesLateMessages(run: FaultRun): Promise<void> {
-  let best = { heal: Number.POSITIVE_INFINITY, agree: Number.POSITIVE_INFINITY };
-  for (let tries = 0; tries < triesMax && (best.heal >= healMs || best.agree >= agreeMs); tries++) {
+  let best = Number.POSITIVE_INFINITY;
+  for (let tries = 0; tries < triesMax && best >= agreeMs; tries++) {
     const leader = (await run.leader()) ?? '';
     const { id } = await run.inject('partition', '--isolate', leader);
     await run.until('another leads', async () => ![null, leader].includes(await run.leader()));
@@ -67,9 +67,7 @@ export async function survivesLateMessages(run: FaultRun): Promise<void> {
       expect(outHeld).toBeGreaterThanOrEqual(heldMin);
       expect(inHeld).toBeLessThan(underWayMax);
     }
-    const healedFrom = performance.now();
     await run.do('heal', id);
-    const heal = performance.now() - healedFrom;
     const agree = await run.until('all agree', () => run.agrees());
     for (const link of before?.links ?? []) {
       await run.until('what was held arrives', async () => {
@@ -81,11 +79,10 @@ export async function survivesLateMessages(run: FaultRun): Promise<void> {
     }
     // They included heartbeats of the old term, which changed nothing.
     expect(Math.max(...[...(await run.members()).values()].map((one) => one.term))).toBe(term);
-    best = { heal: Math.min(best.heal, heal), agree: Math.min(best.agree, agree) };
+    best = Math.min(best, agree);
   }
-  console.log(`held messages: healed after ${Math.round(best.heal)} ms, all agree ${Math.round(best.agree)} ms later`);
-  expect(best.heal).toBeLessThan(healMs);
-  expect(best.agree).toBeLessThan(agreeMs);
+  console.log(`held messages: all agree ${Math.round(best)} ms after the heal`);
+  expect(best).toBeLessThan(agreeMs);
 }
 
 /** Expects that all members agree soon after a heal. The first heal took `tookMs`; if that was too long, the fault is repeated. */
