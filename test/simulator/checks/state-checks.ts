@@ -59,6 +59,8 @@ export class StateChecks {
     const { index } = state.applied;
     const last = this.#looks.get(name);
     if (last?.state === state && (last.index === index || nowMs - last.atMs < lookIntervalMs)) return;
+    // While a snapshot is being installed, the old state shares its membership with the new one, which restores it first.
+    if (last?.state === state && member.raftView().firstIndex > index + 1) return;
     this.#looks.set(name, { state, index, atMs: nowMs });
     this.check(state, name);
     if (member.store !== state.store) throw new Violation('state', `${name} shows its clients an old state`);
