@@ -72,8 +72,8 @@ const processes = 3;
 const size = { cols: 120, rows: 50 };
 const memorySamples = 10;
 const keyEveryMs = 300;
-const keyPatienceMs = 5_000;
-const endPatienceMs = 15_000;
+const keyTimeoutMs = 5_000;
+const endTimeoutMs = 15_000;
 const clockTicks = 100;
 const mprocsVersion = '0.9.6';
 const processComposeVersion = 'v1.122.1';
@@ -247,7 +247,7 @@ async function measure(tool: Tool): Promise<Figures> {
 
   if (tool.quit === null) pty.kill('SIGTERM');
   else pty.write(tool.quit);
-  if (!(await Promise.race([ended, sleep(endPatienceMs, false)]))) {
+  if (!(await Promise.race([ended, sleep(endTimeoutMs, false)]))) {
     console.log(`${tool.name} does not end: it is killed`);
     pty.kill('SIGKILL');
     for (const pid of end.generators) killIfThere(pid);
@@ -287,7 +287,7 @@ class Screen {
       };
     });
     this.#pty.write(key);
-    const ms = await Promise.race([shown, sleep(keyPatienceMs, keyPatienceMs)]);
+    const ms = await Promise.race([shown, sleep(keyTimeoutMs, keyTimeoutMs)]);
     this.#onData = () => {};
     this.#pty.write(key);
     return ms;

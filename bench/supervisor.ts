@@ -33,7 +33,7 @@ const lineBytes = 100;
 const kernelTicksPerSecond = 100;
 const sampleIntervalMs = 20;
 /** A tool that does not end in time is reported, killed and left out of later rounds. */
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 function option(name: string): string | undefined {
   const at = process.argv.indexOf(`--${name}`);
@@ -182,10 +182,10 @@ function run(tool: Tool, commands: readonly string[], stdout: number | 'pipe'): 
   }, sampleIntervalMs);
   const ended = new Promise<boolean>((done) => {
     const timer = setTimeout(() => {
-      console.log(`${tool.name} hangs: it did not end in ${patienceMs / 1000} s`);
+      console.log(`${tool.name} hangs: it did not end in ${timeoutMs / 1000} s`);
       if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
       done(false);
-    }, patienceMs);
+    }, timeoutMs);
     child.once('exit', () => {
       clearInterval(look);
       clearTimeout(timer);

@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const [columns, rows] = [100, 26];
-const lookMs = 500;
+const pollMs = 500;
 /** How long the last moment stays before the picture begins again. */
 const restMs = 4_000;
 const [cellWidth, cellHeight, margin] = [8.43, 18, 12];
@@ -21,7 +21,7 @@ const tmux = (...args) => execFileSync('tmux', ['-S', socket, ...args], { encodi
 
 /** Adds what the terminal shows to `frames` until it matches the pattern, and for `moreMs` after that. */
 async function record(frames, pattern, moreMs) {
-  for (let endMs = null; endMs === null || performance.now() < endMs; await sleep(lookMs)) {
+  for (let endMs = null; endMs === null || performance.now() < endMs; await sleep(pollMs)) {
     frames.push({ atMs: performance.now(), rows: tmux('capture-pane', '-e', '-p').split('\n').slice(0, rows) });
     if (endMs === null && pattern.test(tmux('capture-pane', '-p'))) endMs = performance.now() + moreMs;
   }

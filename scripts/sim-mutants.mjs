@@ -22,8 +22,8 @@ const usage = `Usage: npm run sim:mutants -- [NAME…] [--seeds N] [--from S] [-
  * A run is killed after this time and some more for each seed, because a bug may put a member into an endless loop. It is long because CI
  * leaves these runs only the processor time that other tests do not need.
  */
-const patienceMs = 180_000;
-const patienceForSeedMs = 5_000;
+const timeoutMs = 180_000;
+const timeoutPerSeedMs = 5_000;
 /** V8 optimizes later than usual, because most runs have so few seeds that it does not pay. */
 const nodeFlags = ['--interrupt-budget=400000'];
 
@@ -186,7 +186,7 @@ async function firstFailure(bundle, from, seeds, members, mode) {
     stdin: 'ignore',
     all: true,
     reject: false,
-    timeout: patienceMs + seeds * patienceForSeedMs,
+    timeout: timeoutMs + seeds * timeoutPerSeedMs,
     killSignal: 'SIGKILL',
   });
   const failure = /^seed (\d+) fails: ([^:]+): /m.exec(all);

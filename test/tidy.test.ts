@@ -262,7 +262,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/library': [
     'src/base/launch',
     'src/chaos/check/time-axis.ts',
-    ...['cast', 'command', 'parse-links', 'parse-resources', 'view'].map((file) => `src/faults/${file}.ts`),
+    ...['target-resolver', 'command', 'parse-links', 'parse-resources', 'view'].map((file) => `src/faults/${file}.ts`),
     'src/chaos/load',
     'src/chaos/runner/judge.ts',
     'src/supervisor',
@@ -377,7 +377,7 @@ const pureFolders = [
   ),
   ...['leaderless', 'record', 'scenario', 'schedule', 'sides'].map((file) => `src/chaos/scenario/${file}.ts`),
   ...[
-    'cast',
+    'target-resolver',
     'check-command',
     'command',
     'compose',

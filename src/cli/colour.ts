@@ -3,7 +3,7 @@ import { isatty } from 'node:tty';
 import type { ColourChoice } from './syntax.ts';
 
 /** Returns both. Whatever a terminal shows is contained, with colours or without. */
-export function wantedLook(choice: ColourChoice): { readonly colour: boolean; readonly contained: boolean } {
+export function wantedStyle(choice: ColourChoice): { readonly colour: boolean; readonly contained: boolean } {
   const colour = wantsColour(choice);
   return { colour, contained: colour || isatty(1) };
 }

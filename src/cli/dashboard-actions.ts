@@ -9,8 +9,8 @@ import type { Supervisor } from '../supervisor/supervisor.ts';
 
 /** What the dashboard can act on. */
 export interface ActedOn {
-  readonly supervisor: Pick<Supervisor, 'obey'>;
-  readonly faults: Pick<FaultController, 'obey'>;
+  readonly supervisor: Pick<Supervisor, 'execute'>;
+  readonly faults: Pick<FaultController, 'execute'>;
 }
 
 /** Resolves to a sentence about what has happened. */
@@ -21,7 +21,7 @@ export async function actOn(
   const [verb = '', word = '', ...rest] = words;
   if (verb === 'fault') {
     const command = parseFault(words.slice(1));
-    const done = command.ok ? await faults.obey(command.value) : command;
+    const done = command.ok ? await faults.execute(command.value) : command;
     return done.ok ? ok(done.value.text) : done;
   }
   const command: ControlCommand | undefined = rest.includes('--rolling')
@@ -29,6 +29,6 @@ export async function actOn(
     : controlCommands.find((one) => one === word);
   if (verb !== 'run' || command === undefined) return err(`there is no command ${words.join(' ')}`);
   const names = rest.filter((one) => !one.startsWith('--'));
-  const done = await supervisor.obey({ command, names, ...(rest.includes('--tty') && { tty: true }) });
+  const done = await supervisor.execute({ command, names, ...(rest.includes('--tty') && { tty: true }) });
   return done.ok ? ok('done') : done;
 }

@@ -6,7 +6,7 @@ import { formatProblem } from '../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
-import type { DashboardWishes } from '../supervisor/config/settings.ts';
+import type { DashboardConfig } from '../supervisor/config/settings.ts';
 import type { Keymap } from '../ui/input/keymap.ts';
 import { keymapOf, keyProblems } from '../ui/input/keymap.ts';
 import type { ThemeName } from '../ui/theme.ts';
@@ -37,7 +37,7 @@ function userFile(): string | null {
  * overrides. The error is for the user and contains the name of the file.
  */
 export async function dashboardSettings(
-  ofRun: DashboardWishes,
+  ofRun: DashboardConfig,
   { options, given }: Pick<RunRequest, 'options' | 'given'>,
 ): Promise<Result<DashboardSettings | null, string>> {
   const own = await readOwn();
@@ -50,7 +50,7 @@ export async function dashboardSettings(
   return ok({ keymap: keymap.value, theme: chosen ?? terminalTheme(), isThemeGuessed: chosen === null });
 }
 
-async function readOwn(): Promise<Result<DashboardWishes, string>> {
+async function readOwn(): Promise<Result<DashboardConfig, string>> {
   const file = userFile();
   if (file === null) return ok({ tui: null, keys: {}, theme: null });
   let text: string;
@@ -59,9 +59,9 @@ async function readOwn(): Promise<Result<DashboardWishes, string>> {
   } catch (error) {
     return err(`${file}: ${error instanceof Error ? error.message : String(error)}`);
   }
-  const { parseDashboardWishes } = await import('../supervisor/config/parse.ts');
-  const { wishes, problems } = parseDashboardWishes(file, text, keyProblems);
-  return problems.length > 0 ? err(problems.map(formatProblem).join('\n')) : ok(wishes);
+  const { parseDashboardConfig } = await import('../supervisor/config/parse.ts');
+  const { dashboard, problems } = parseDashboardConfig(file, text, keyProblems);
+  return problems.length > 0 ? err(problems.map(formatProblem).join('\n')) : ok(dashboard);
 }
 
 /** Guesses the theme from COLORFGBG. Where a terminal sets it, it ends with the number of the background colour: 7 and 15 are light. */

@@ -10,7 +10,7 @@ import { closedDebuggerFlags, nodeFlags } from '../base/launch/debugger.ts';
 import { launch } from '../base/launch/handover.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { sourceOf } from '../run/options.ts';
-import { readyPatienceMs } from '../run/ready.ts';
+import { readyTimeoutMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
 import { controlFolder, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { readIfThere, removeIfThere } from '../supervisor/small-files.ts';
@@ -116,14 +116,14 @@ export function detachedTask({ options }: RunRequest): RunTask | null {
   if (file === undefined || process.send === undefined) return null;
   // After a failure the file stays, with what was printed before.
   process.once('exit', (code) => code === exitCode.ok && removeIfThere(file));
-  return new DetachedTask(options.deadline ?? readyPatienceMs);
+  return new DetachedTask(options.deadline ?? readyTimeoutMs);
 }
 
 class DetachedTask implements RunTask {
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
 
-  constructor(patienceMs: number) {
-    this.#patienceMs = patienceMs;
+  constructor(timeoutMs: number) {
+    this.#timeoutMs = timeoutMs;
   }
 
   async begin(run: Run): Promise<number | null> {
@@ -131,7 +131,7 @@ class DetachedTask implements RunTask {
     const left = () => run.stop();
     process.once('disconnect', left);
     // If there is no control, the reason has been reported already.
-    const code = run.hasControl ? await becomeReady(run, this.#patienceMs) : exitCode.failed;
+    const code = run.hasControl ? await becomeReady(run, this.#timeoutMs) : exitCode.failed;
     process.off('disconnect', left);
     const ready: Ready = { processes: run.supervisor.processes.length };
     if (code === null && process.connected) {

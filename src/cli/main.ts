@@ -44,13 +44,13 @@ async function main(argv: readonly string[]): Promise<number> {
       return process.exit(await (await import('./commands/tour.ts')).tour(words, values, given));
     default: {
       const settled = await withSettingsFiles(parsed.value);
-      return settled.ok ? obey(command, settled.value) : settled.error;
+      return settled.ok ? execute(command, settled.value) : settled.error;
     }
   }
 }
 
 /** Carries out a command that reads the user's files. */
-async function obey(command: string, { commandLine, settings }: Settled): Promise<number> {
+async function execute(command: string, { commandLine, settings }: Settled): Promise<number> {
   const { words, values, given } = commandLine;
   const from = process.cwd();
   if (values.basedir !== '') process.chdir(values.basedir);

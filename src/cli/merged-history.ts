@@ -8,7 +8,7 @@ import type { OutputStyle } from '../supervisor/output/line-format.ts';
 import { linePrefix, prefixLines, prefixLinesForTerminal } from '../supervisor/output/line-format.ts';
 import { clockText } from '../supervisor/output/log-mux.ts';
 import { eventRecord, lineRecords } from '../supervisor/output/ndjson-format.ts';
-import { wantedLook } from './colour.ts';
+import { wantedStyle } from './colour.ts';
 import { outputTaken } from './output-end.ts';
 import type { Options } from './syntax.ts';
 
@@ -147,7 +147,7 @@ export function wantedLines(sinceMs: number, { grep }: Options): (line: HistoryL
 export function styleOf(names: readonly string[], options: Options): OutputStyle | 'ndjson' {
   if (options.output === 'ndjson') return 'ndjson';
   return {
-    ...wantedLook(options.color),
+    ...wantedStyle(options.color),
     timestamps: options.timestamps,
     nameWidth: Math.max(...names.map(displayWidth)),
   };

@@ -5,11 +5,11 @@ import type { Result } from '../base/result.ts';
 import type { RunOptions } from '../run/options.ts';
 import { planRun } from '../run/plan.ts';
 import { openRun } from '../run/run.ts';
-import type { DashboardWishes } from '../supervisor/config/settings.ts';
+import type { DashboardConfig } from '../supervisor/config/settings.ts';
 import { flushToReader } from '../supervisor/output/flush-to-reader.ts';
 import { describeExit } from '../supervisor/process/machine.ts';
 import { keyProblems } from '../ui/input/keymap.ts';
-import { wantedLook } from './colour.ts';
+import { wantedStyle } from './colour.ts';
 import { complain } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
 import { exitCodeOf, startedNothing } from './exit-policy.ts';
@@ -23,17 +23,17 @@ export interface RunHere {
   readonly flags: Pick<Options, 'color' | 'timestamps' | 'output' | 'exit-code'>;
   /** Null if the run has no other purpose. It then ends by itself, or when it is told to. */
   readonly task: RunTask | null;
-  /** Returns what shows the run. `wishes` are those of `clusterctl.yaml`. */
-  screenFor(wishes: DashboardWishes): Promise<Result<RunScreen, string>>;
+  /** Returns what shows the run. `dashboard` comes from `clusterctl.yaml`. */
+  screenFor(dashboard: DashboardConfig): Promise<Result<RunScreen, string>>;
 }
 
 /** How long to wait at the end for a terminal that takes nothing, and for any other reader if somebody has ended the run. */
-const flushPatienceMs = 1_000;
+const flushTimeoutMs = 1_000;
 /**
  * How long another reader may take nothing if the run has ended by itself. Some programs wait for our exit before they read, and must get
  * it.
  */
-const readerPatienceMs = 30_000;
+const readerTimeoutMs = 30_000;
 
 /** Resolves to the exit code when nothing of the run is alive any more. */
 export async function runHere({ options, flags, task, screenFor }: RunHere): Promise<number> {
@@ -47,11 +47,12 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
   }
   const screen = shown.value;
   const { output } = screen;
-  const look = flags.output === 'ndjson' ? flags.output : { ...wantedLook(flags.color), timestamps: flags.timestamps };
-  const opened = await openRun(plan.value, { ...reader, output, look });
+  const style =
+    flags.output === 'ndjson' ? flags.output : { ...wantedStyle(flags.color), timestamps: flags.timestamps };
+  const opened = await openRun(plan.value, { ...reader, output, style });
   if (!opened.ok) {
     screen.close();
-    await screen.flush(flushPatienceMs);
+    await screen.flush(flushTimeoutMs);
     return exitCode[opened.error];
   }
   const run = opened.value;
@@ -108,11 +109,11 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
     isOver = true;
     // A program that reads slowly gets everything, such as a pager in which somebody has not come to the end yet.
     const isLimited = isInterrupted || result.wasOrdered || isatty(1);
-    const flushed = isLimited ? output.flush(flushPatienceMs) : flushToReader(output, process.stdout, readerPatienceMs);
+    const flushed = isLimited ? output.flush(flushTimeoutMs) : flushToReader(output, process.stdout, readerTimeoutMs);
     await Promise.race([flushed, givenUp]);
     if (task === null && startedNothing(result)) complain('nothing could be started');
     if (result.failure !== null) complain(`${result.failure.name} ${describeExit(result.failure.exit)}`);
-    await Promise.race([screen.flush(flushPatienceMs), givenUp]);
+    await Promise.race([screen.flush(flushTimeoutMs), givenUp]);
     return taskCode ?? exitCodeOf(result, flags['exit-code']);
   } finally {
     await run.close();

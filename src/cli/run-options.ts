@@ -50,6 +50,6 @@ export function runOptions({ names, options, given }: RunRequest): RunOptions {
       tcp: options['control-tcp'],
       tokenFile: options['control-token-file'],
     },
-    isApart: false,
+    isIsolated: false,
   };
 }

@@ -30,7 +30,7 @@ export interface RunScreen {
   /** Gives the terminal back. From now on, lines go to standard output. */
   close(): void;
   /** Resolves when everything said on standard error is written, or when the terminal has taken nothing for this long. */
-  flush(patienceMs: number): Promise<void>;
+  flush(timeoutMs: number): Promise<void>;
 }
 
 /** Shows only lines. Messages on standard error do not wait either for a terminal that is held with Ctrl-S. */
@@ -42,8 +42,8 @@ export function lineScreen(): RunScreen {
     open: async () => {},
     lent: () => null,
     close: () => {},
-    flush: async (patienceMs) => {
-      await errors?.flush(patienceMs);
+    flush: async (timeoutMs) => {
+      await errors?.flush(timeoutMs);
     },
   };
 }

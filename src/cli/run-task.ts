@@ -16,8 +16,8 @@ export interface RunTask {
 }
 
 /** Resolves to null when all processes are ready. If one has failed, says why, quotes its output, and resolves to the exit code. */
-export async function becomeReady(run: Run, patienceMs: number): Promise<number | null> {
-  const problem = await untilReady(run, patienceMs);
+export async function becomeReady(run: Run, timeoutMs: number): Promise<number | null> {
+  const problem = await untilReady(run, timeoutMs);
   if (problem === null) return null;
   complain(problem.reason);
   if (problem.words !== '') process.stderr.write(plainText(`${problem.words.replace(/^/gm, '  ')}\n`));

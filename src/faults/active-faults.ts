@@ -115,7 +115,7 @@ export class ActiveFaults {
   }
 
   /** Tells that the effect of a fault has been observed. */
-  bitten(active: ActiveFault): void {
+  markEffective(active: ActiveFault): void {
     const { id, injectedMs } = active.facts;
     const bitMs = Math.max(this.#options.now(), injectedMs);
     active.facts = { ...active.facts, bitMs };

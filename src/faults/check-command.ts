@@ -8,7 +8,7 @@ import {
   damages,
   type FaultCommand,
   type LinkChoice,
-  type LinkWish,
+  type LinkSpec,
   type Partition,
   type ResourceLimit,
   type UntimedCommand,
@@ -37,7 +37,7 @@ const share = numberFrom(shareMin, 1);
 
 const links = listOf(
   where(
-    object<LinkWish>({ from: target, to: target, bothWays: flag }),
+    object<LinkSpec>({ from: target, to: target, bothWays: flag }),
     ({ from, to }) => from !== to,
     'a link between two members',
   ),

@@ -5,7 +5,7 @@ import type { AdminClockRule, CutMode } from '../etcd/admin-protocol.ts';
 export type Target = string;
 
 /** A link as people write it: `A>B` is one direction, `A=B` is both. */
-export interface LinkWish {
+export interface LinkSpec {
   readonly from: Target;
   readonly to: Target;
   readonly bothWays: boolean;
@@ -20,7 +20,7 @@ export type Partition =
   | { readonly type: 'bridge'; readonly target: Target }
   /** Each member hears only its two neighbours. */
   | { readonly type: 'ring' }
-  | { readonly type: 'links'; readonly links: readonly LinkWish[] }
+  | { readonly type: 'links'; readonly links: readonly LinkSpec[] }
   /** The leader hears the others, but they do not hear it. */
   | { readonly type: 'leader-outbound' }
   /** The others hear the leader, but it hears nobody. */
@@ -36,7 +36,7 @@ export type LinkChoice =
   | { readonly type: 'all' }
   /** All links to and from a member. */
   | { readonly type: 'member'; readonly target: Target }
-  | { readonly type: 'links'; readonly links: readonly LinkWish[] };
+  | { readonly type: 'links'; readonly links: readonly LinkSpec[] };
 
 export interface Timed {
   /** The fault heals by itself after this time. */

@@ -99,7 +99,7 @@ export class FaultController {
   }
 
   /** Carries out a command. Resolves when the effect has been observed, or after a few seconds. */
-  async obey(command: FaultCommand): Promise<Result<FaultOutcome, string>> {
+  async execute(command: FaultCommand): Promise<Result<FaultOutcome, string>> {
     switch (command.type) {
       case 'list':
         return ok(this.#list());
@@ -113,7 +113,7 @@ export class FaultController {
   }
 
   /** Call this when the state of a process may have changed. It ends faults that somebody else has undone. */
-  look(): void {
+  reconcile(): void {
     for (const active of this.#active.all) {
       const { effect, before } = active;
       const process = this.#options.processes.all().find(({ name }) => name === processOf(effect));
@@ -131,7 +131,8 @@ export class FaultController {
   /** Puts in order what an earlier run has left in the middle of a fault. Call this when the processes have been told to start. */
   async settle(): Promise<void> {
     const { processes, procedures } = this.#options;
-    const replace = (target: string) => this.obey({ type: 'replace', target, isLearnerFirst: false, isForced: true });
+    const replace = (target: string) =>
+      this.execute({ type: 'replace', target, isLearnerFirst: false, isForced: true });
     await settleLeftovers(processes, replace, (name, memberId) => procedures.disarm(name, memberId), this.#over.signal);
   }
 
@@ -168,8 +169,8 @@ export class FaultController {
       giveUp.signal.addEventListener('abort', () => clearTimeout(timer));
     });
     // A fault of several steps has its own time limits.
-    const isPatient = isMomentary(active.effect) || active.effect.type === 'procedure';
-    const problem = await (isPatient ? done : Promise.race([done, late]));
+    const waitsForEnd = isMomentary(active.effect) || active.effect.type === 'procedure';
+    const problem = await (waitsForEnd ? done : Promise.race([done, late]));
     giveUp.abort();
     if (problem !== null) return err(problem);
     const { id, text, injectedMs, bitMs } = active.facts;
@@ -208,12 +209,12 @@ export class FaultController {
 
   #watch(active: ActiveFault, action: Promise<string | null>): Promise<string | null> {
     if (isMomentary(active.effect)) return this.#finish(active, action);
-    return active.effect.type === 'procedure' ? this.#proceed(active, action) : this.#bite(active);
+    return active.effect.type === 'procedure' ? this.#proceed(active, action) : this.#awaitEffect(active);
   }
 
   async #finish(active: ActiveFault, action: Promise<string | null>): Promise<string | null> {
     const problem = await action;
-    if (problem === null) this.#active.bitten(active);
+    if (problem === null) this.#active.markEffective(active);
     this.#active.end(active);
     if (bringsNewMember(active.effect)) await this.#turns.take(() => this.#setLinks());
     return problem;
@@ -224,7 +225,7 @@ export class FaultController {
     const problem = await action;
     if (active.over.signal.aborted) return null;
     if (problem === null) {
-      this.#active.bitten(active);
+      this.#active.markEffective(active);
       return null;
     }
     const healed = await this.#heal([active.facts.id]);
@@ -235,9 +236,9 @@ export class FaultController {
     if (this.#closing === null) await this.#options.links.setLinks(composeLinks(this.#active.effects));
   }
 
-  async #bite(active: ActiveFault): Promise<null> {
+  async #awaitEffect(active: ActiveFault): Promise<null> {
     const seen = await seeEffect(active.effect, active.before, this.#options, active.over.signal);
-    if (seen && !active.over.signal.aborted) this.#active.bitten(active);
+    if (seen && !active.over.signal.aborted) this.#active.markEffective(active);
     return null;
   }
 

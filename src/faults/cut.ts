@@ -1,9 +1,9 @@
 /** Decides which links a partition cuts. Pure. */
 import { unreachable } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import type { Cast } from './cast.ts';
 import type { Partition, Target } from './command.ts';
-import { between, type Link, meshOf, namesOf, noLinks, othersThan, wishedLinks } from './links.ts';
+import { between, type Link, meshOf, namesOf, noLinks, othersThan, specifiedLinks } from './links.ts';
+import type { TargetResolver } from './target-resolver.ts';
 
 export interface Cut {
   readonly links: readonly Link[];
@@ -12,13 +12,13 @@ export interface Cut {
   readonly targets: readonly string[];
 }
 
-export function cutOf(partition: Partition, cast: Cast): Result<Cut, string> {
+export function cutOf(partition: Partition, resolver: TargetResolver): Result<Cut, string> {
   switch (partition.type) {
     case 'isolate': {
-      const found = cast.member(partition.target);
+      const found = resolver.member(partition.target);
       if (!found.ok) return found;
       const { name } = found.value;
-      const others = othersThan([name], namesOf(cast.clusterOf(name)));
+      const others = othersThan([name], namesOf(resolver.clusterOf(name)));
       if (others.length === 0) return noLinks;
       return ok({
         links: between([name], others),
@@ -28,13 +28,13 @@ export function cutOf(partition: Partition, cast: Cast): Result<Cut, string> {
       });
     }
     case 'halves':
-      return cutHalves(partition.group, cast);
+      return cutHalves(partition.group, resolver);
     case 'bridge':
-      return cutBridge(partition.target, cast);
+      return cutBridge(partition.target, resolver);
     case 'ring':
-      return cutRing(cast);
+      return cutRing(resolver);
     case 'links': {
-      const chosen = wishedLinks(partition.links, cast);
+      const chosen = specifiedLinks(partition.links, resolver);
       if (!chosen.ok) return chosen;
       const { links, flags, where } = chosen.value;
       const targets = [...new Set(links.flatMap(({ from, to }) => [from, to]))];
@@ -42,29 +42,29 @@ export function cutOf(partition: Partition, cast: Cast): Result<Cut, string> {
     }
     case 'leader-outbound':
     case 'leader-inbound':
-      return cutLeader(partition.type, cast);
+      return cutLeader(partition.type, resolver);
     case 'majority':
     case 'minority':
-      return cutAround(partition.type, cast);
+      return cutAround(partition.type, resolver);
     default:
       return unreachable(partition);
   }
 }
 
-function cutHalves(group: readonly Target[] | null, cast: Cast): Result<Cut, string> {
+function cutHalves(group: readonly Target[] | null, resolver: TargetResolver): Result<Cut, string> {
   if (group === null) {
-    const cluster = cast.cluster();
+    const cluster = resolver.cluster();
     if (!cluster.ok) return cluster;
     const names = namesOf(cluster.value);
     return halves(names.slice(0, Math.ceil(names.length / 2)), names);
   }
   const chosen: string[] = [];
   for (const target of group) {
-    const found = cast.member(target);
+    const found = resolver.member(target);
     if (!found.ok) return found;
     chosen.push(found.value.name);
   }
-  const names = namesOf(cast.clusterOf(chosen[0] ?? ''));
+  const names = namesOf(resolver.clusterOf(chosen[0] ?? ''));
   const stranger = chosen.find((name) => !names.includes(name));
   if (stranger !== undefined) return err(`${chosen[0]} and ${stranger} are members of two clusters`);
   return halves(
@@ -84,11 +84,11 @@ function halves(group: readonly string[], names: readonly string[]): Result<Cut,
   });
 }
 
-function cutBridge(target: Target, cast: Cast): Result<Cut, string> {
-  const found = cast.member(target);
+function cutBridge(target: Target, resolver: TargetResolver): Result<Cut, string> {
+  const found = resolver.member(target);
   if (!found.ok) return found;
   const { name } = found.value;
-  const names = namesOf(cast.clusterOf(name));
+  const names = namesOf(resolver.clusterOf(name));
   const others = othersThan([name], names);
   if (others.length < 2) return err('a bridge needs three members or more');
   const left = others.slice(0, Math.ceil(others.length / 2));
@@ -101,8 +101,8 @@ function cutBridge(target: Target, cast: Cast): Result<Cut, string> {
   });
 }
 
-function cutRing(cast: Cast): Result<Cut, string> {
-  const cluster = cast.cluster();
+function cutRing(resolver: TargetResolver): Result<Cut, string> {
+  const cluster = resolver.cluster();
   if (!cluster.ok) return cluster;
   const names = namesOf(cluster.value);
   const size = names.length;
@@ -114,11 +114,11 @@ function cutRing(cast: Cast): Result<Cut, string> {
   return ok({ links, flags: '--ring', text: `ring: ${[...names, names[0]].join(' – ')}`, targets: names });
 }
 
-function cutLeader(type: 'leader-outbound' | 'leader-inbound', cast: Cast): Result<Cut, string> {
-  const leader = cast.process('leader');
+function cutLeader(type: 'leader-outbound' | 'leader-inbound', resolver: TargetResolver): Result<Cut, string> {
+  const leader = resolver.process('leader');
   if (!leader.ok) return leader;
   const { name } = leader.value;
-  const others = othersThan([name], namesOf(cast.clusterOf(name)));
+  const others = othersThan([name], namesOf(resolver.clusterOf(name)));
   if (others.length === 0) return noLinks;
   const isOut = type === 'leader-outbound';
   const links = others.map((other) => (isOut ? { from: name, to: other } : { from: other, to: name }));
@@ -129,11 +129,11 @@ function cutLeader(type: 'leader-outbound' | 'leader-inbound', cast: Cast): Resu
 }
 
 /** Leaves the leader in the smallest majority, or in the minority beside one. The others are chosen in the order of the processes. */
-function cutAround(type: 'majority' | 'minority', cast: Cast): Result<Cut, string> {
-  const leader = cast.process('leader');
+function cutAround(type: 'majority' | 'minority', resolver: TargetResolver): Result<Cut, string> {
+  const leader = resolver.process('leader');
   if (!leader.ok) return leader;
   const { name } = leader.value;
-  const names = namesOf(cast.clusterOf(name));
+  const names = namesOf(resolver.clusterOf(name));
   if (names.length < 3) return err(`--${type} needs three members or more`);
   const quorum = Math.floor(names.length / 2) + 1;
   const company = othersThan([name], names).slice(0, (type === 'majority' ? quorum : names.length - quorum) - 1);

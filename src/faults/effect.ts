@@ -27,12 +27,12 @@ export interface Baseline {
 }
 
 /**
- * The delays between two looks: short at first, because most faults show within some milliseconds, then longer, for as long as it takes.
+ * The delays between two polls: short at first, because most faults show within some milliseconds, then longer, for as long as it takes.
  */
 const firstLookMs = 2;
 const earlyLookMs = 10;
 const earlyMs = 500;
-const lookMs = 250;
+const pollMs = 250;
 
 export async function baselineOf(effect: FaultEffect, sources: EffectSources): Promise<Baseline> {
   const links = new Map<string, number>();
@@ -56,7 +56,7 @@ export async function seeEffect(
   const startMs = performance.now();
   for (let waitMs = firstLookMs; !over.aborted; waitMs = Math.min(2 * waitMs, earlyLookMs)) {
     if (await isSeen(effect, before, sources)) return true;
-    await pause(performance.now() - startMs < earlyMs ? waitMs : lookMs, over);
+    await pause(performance.now() - startMs < earlyMs ? waitMs : pollMs, over);
   }
   return false;
 }

@@ -3,7 +3,7 @@ import { hasToBeReplaced, readAlarmNote, removeAlarmNote } from '../supervisor/e
 import { until } from './procedures/steps.ts';
 import type { FaultProcesses } from './processes.ts';
 
-const patienceMs = 60_000;
+const timeoutMs = 60_000;
 
 /** Never rejects. What cannot be done is said in the log of the member. */
 export async function settleLeftovers(
@@ -25,13 +25,13 @@ export async function settleLeftovers(
         () => true,
         () => false,
       );
-    if (await until(isDisarmed, over, patienceMs)) removeAlarmNote(dataDir);
+    if (await until(isDisarmed, over, timeoutMs)) removeAlarmNote(dataDir);
     else processes.note(name, 'the alarm cannot be disarmed: use etcdctl alarm disarm');
   }
   for (const { name, dataDir } of members) {
     if (!hasToBeReplaced(dataDir)) continue;
     const hasOther = () => processes.all().some((one) => one.isEtcd && one.ready && one.name !== name);
-    if (!(await until(hasOther, over, patienceMs))) return;
+    if (!(await until(hasOther, over, timeoutMs))) return;
     processes.note(name, 'the last run has ended while this member was removed: replacing it');
     const replaced = await replace(name);
     if (!replaced.ok) processes.note(name, `it has not been replaced: use clusterctl fault replace ${name}`);

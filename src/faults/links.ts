@@ -1,8 +1,8 @@
 /** Finds the links of a cluster that are meant: certain ones, those of a member, or all. Pure. */
 import { unreachable } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import type { Cast } from './cast.ts';
-import type { LinkChoice, LinkWish } from './command.ts';
+import type { LinkChoice, LinkSpec } from './command.ts';
+import type { TargetResolver } from './target-resolver.ts';
 import type { ProcessView } from './view.ts';
 
 /** One direction of a link. */
@@ -19,23 +19,23 @@ export interface ChosenLinks {
   readonly where: string;
 }
 
-export function chosenLinks(choice: LinkChoice, cast: Cast): Result<ChosenLinks, string> {
+export function chosenLinks(choice: LinkChoice, resolver: TargetResolver): Result<ChosenLinks, string> {
   switch (choice.type) {
     case 'all': {
-      const cluster = cast.cluster();
+      const cluster = resolver.cluster();
       if (!cluster.ok) return cluster;
       const names = namesOf(cluster.value);
       return names.length < 2 ? noLinks : ok({ links: meshOf(names), flags: '', where: 'all links' });
     }
     case 'member': {
-      const found = cast.member(choice.target);
+      const found = resolver.member(choice.target);
       if (!found.ok) return found;
       const { name } = found.value;
-      const links = between([name], othersThan([name], namesOf(cast.clusterOf(name))));
+      const links = between([name], othersThan([name], namesOf(resolver.clusterOf(name))));
       return links.length === 0 ? noLinks : ok({ links, flags: ` --member ${name}`, where: `all links of ${name}` });
     }
     case 'links':
-      return wishedLinks(choice.links, cast);
+      return specifiedLinks(choice.links, resolver);
     default:
       return unreachable(choice);
   }
@@ -43,30 +43,30 @@ export function chosenLinks(choice: LinkChoice, cast: Cast): Result<ChosenLinks,
 
 export const noLinks = err('a cluster of one member has no links');
 
-export function wishedLinks(wishes: readonly LinkWish[], cast: Cast): Result<ChosenLinks, string> {
+export function specifiedLinks(specs: readonly LinkSpec[], resolver: TargetResolver): Result<ChosenLinks, string> {
   const links: Link[] = [];
   const flags: string[] = [];
-  for (const { from: a, to: b, bothWays } of wishes) {
-    const from = cast.member(a);
+  for (const { from: a, to: b, bothWays } of specs) {
+    const from = resolver.member(a);
     if (!from.ok) return from;
-    const to = cast.member(b);
+    const to = resolver.member(b);
     if (!to.ok) return to;
     const [x, y] = [from.value.name, to.value.name];
     if (x === y) return err(`${a} and ${b} are both ${x}: a member has no link to itself`);
-    if (!cast.clusterOf(x).includes(to.value)) return err(`${x} and ${y} are members of two clusters`);
+    if (!resolver.clusterOf(x).includes(to.value)) return err(`${x} and ${y} are members of two clusters`);
     links.push({ from: x, to: y }, ...(bothWays ? [{ from: y, to: x }] : []));
     flags.push(`${x}${bothWays ? '=' : '>'}${y}`);
   }
   const text = flags.join(',');
   // A shell would take `>` for a redirection.
-  return ok({ links, flags: ` --link ${text.includes('>') ? `'${text}'` : text}`, where: linkTexts(wishes, flags) });
+  return ok({ links, flags: ` --link ${text.includes('>') ? `'${text}'` : text}`, where: linkTexts(specs, flags) });
 }
 
-function linkTexts(wishes: readonly LinkWish[], flags: readonly string[]): string {
+function linkTexts(specs: readonly LinkSpec[], flags: readonly string[]): string {
   return flags
     .map((flag, at) => {
       const [from = '', to = ''] = flag.split(/[=>]/);
-      return wishes[at]?.bothWays === true ? `${from} and ${to}` : `${from} to ${to}`;
+      return specs[at]?.bothWays === true ? `${from} and ${to}` : `${from} to ${to}`;
     })
     .join(', ');
 }

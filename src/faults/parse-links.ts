@@ -2,7 +2,7 @@
 
 import { err, ok, type Result } from '../base/result.ts';
 import { type CutMode, cutModes } from '../etcd/admin-protocol.ts';
-import type { FaultCommand, LinkChoice, LinkWish, Partition } from './command.ts';
+import type { FaultCommand, LinkChoice, LinkSpec, Partition } from './command.ts';
 import { delayMaxMs, messageType } from './limits.ts';
 import { type Flags, formatMs, milliseconds, only, possibleFlags, shareOf, type Words } from './words.ts';
 
@@ -84,8 +84,8 @@ function messagesOf({ flags }: Words): Result<readonly string[] | null, string> 
 }
 
 /** Parses links such as `A>B,C=D`. */
-export function parseLinks(values: readonly string[]): Result<readonly LinkWish[], string> {
-  const links: LinkWish[] = [];
+export function parseLinks(values: readonly string[]): Result<readonly LinkSpec[], string> {
+  const links: LinkSpec[] = [];
   for (const text of values.flatMap((value) => value.split(','))) {
     const [, from, sign, to] = /^([^<>=,]+)([<>=])([^<>=,]+)$/.exec(text) ?? [];
     if (from === undefined || to === undefined) {

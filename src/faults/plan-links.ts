@@ -1,18 +1,18 @@
 /** Plans faults on links. Pure. */
 import { ok, type Result } from '../base/result.ts';
-import type { Cast } from './cast.ts';
 import type { FaultCommand } from './command.ts';
 import { cutOf } from './cut.ts';
 import type { UntimedPlan } from './effects.ts';
 import type { LinkRule } from './link-backend.ts';
 import { type ChosenLinks, chosenLinks, type Link } from './links.ts';
+import type { TargetResolver } from './target-resolver.ts';
 import { formatMs, formatShare } from './words.ts';
 
 export type LinkCommand = Extract<FaultCommand, { type: 'partition' | 'delay' | 'loss' }>;
 
-export function planLinkFault(command: LinkCommand, cast: Cast): Result<UntimedPlan, string> {
-  if (command.type === 'partition') return planPartition(command, cast);
-  const links = chosenLinks(command.links, cast);
+export function planLinkFault(command: LinkCommand, resolver: TargetResolver): Result<UntimedPlan, string> {
+  if (command.type === 'partition') return planPartition(command, resolver);
+  const links = chosenLinks(command.links, resolver);
   if (!links.ok) return links;
   const { messages } = command;
   if (command.type === 'delay') {
@@ -52,9 +52,9 @@ function messagesFlag(messages: readonly string[] | null): string {
 
 function planPartition(
   { partition, mode, messages }: Extract<FaultCommand, { type: 'partition' }>,
-  cast: Cast,
+  resolver: TargetResolver,
 ): Result<UntimedPlan, string> {
-  const cut = cutOf(partition, cast);
+  const cut = cutOf(partition, resolver);
   if (!cut.ok) return cut;
   const { links, flags, text, targets } = cut.value;
   if (links.length === 0) return { ok: false, error: 'that would cut no link' };

@@ -2,9 +2,9 @@
 
 import { err, ok, type Result } from '../base/result.ts';
 import type { AdminClockRule } from '../etcd/admin-protocol.ts';
-import type { Cast } from './cast.ts';
 import type { DiskRule, FaultCommand, Target } from './command.ts';
 import type { FaultEffect, UntimedPlan } from './effects.ts';
+import type { TargetResolver } from './target-resolver.ts';
 import { formatMs, formatShare } from './words.ts';
 
 const processTexts = {
@@ -17,9 +17,9 @@ const processTexts = {
 export function planProcess(
   type: 'stop' | 'restart' | 'pause',
   target: Target,
-  cast: Cast,
+  resolver: TargetResolver,
 ): Result<UntimedPlan, string> {
-  const found = cast.process(target);
+  const found = resolver.process(target);
   if (!found.ok) return found;
   const { name, state, paused } = found.value;
   if (state !== 'running' && type !== 'restart') return err(`${name} does not run`);
@@ -29,9 +29,9 @@ export function planProcess(
 
 export function planKill(
   { target, losesUnsynced, tearsWal }: Extract<FaultCommand, { type: 'kill' }>,
-  cast: Cast,
+  resolver: TargetResolver,
 ): Result<UntimedPlan, string> {
-  const found = losesUnsynced || tearsWal ? cast.member(target) : cast.process(target);
+  const found = losesUnsynced || tearsWal ? resolver.member(target) : resolver.process(target);
   if (!found.ok) return found;
   const { name, state } = found.value;
   if (state !== 'running') return err(`${name} does not run`);
@@ -44,8 +44,8 @@ export function planKill(
   return ok(planOne(name, 'kill', text, { type: 'kill', name, losesUnsynced, tearsWal }, flags));
 }
 
-export function planDisk(target: Target, rule: DiskRule, cast: Cast): Result<UntimedPlan, string> {
-  const found = cast.member(target);
+export function planDisk(target: Target, rule: DiskRule, resolver: TargetResolver): Result<UntimedPlan, string> {
+  const found = resolver.member(target);
   if (!found.ok) return found;
   const { name } = found.value;
   const { slowMs, error, isFull } = rule;
@@ -65,8 +65,8 @@ export function planDisk(target: Target, rule: DiskRule, cast: Cast): Result<Unt
   });
 }
 
-export function planClock(target: Target, rule: AdminClockRule, cast: Cast): Result<UntimedPlan, string> {
-  const found = cast.member(target);
+export function planClock(target: Target, rule: AdminClockRule, resolver: TargetResolver): Result<UntimedPlan, string> {
+  const found = resolver.member(target);
   if (!found.ok) return found;
   const { name } = found.value;
   const { jumpMs, strobeMs, rate } = rule;

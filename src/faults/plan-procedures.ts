@@ -1,34 +1,34 @@
 /** Plans the faults that take several steps. Pure. */
 import { unreachable } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import type { Cast } from './cast.ts';
 import type { Damage, FaultCommand, ResourceLimit, Target } from './command.ts';
 import type { Procedure, UntimedPlan } from './effects.ts';
 import { namesOf } from './links.ts';
+import type { TargetResolver } from './target-resolver.ts';
 import { formatMs, formatShare } from './words.ts';
 
 /** The commands whose faults are procedures. */
 export type ProcedureCommand = Extract<FaultCommand, { type: Procedure['type'] }>;
 
-export function planProcedure(command: ProcedureCommand, cast: Cast): Result<UntimedPlan, string> {
+export function planProcedure(command: ProcedureCommand, resolver: TargetResolver): Result<UntimedPlan, string> {
   switch (command.type) {
     case 'damage':
     case 'replace':
     case 'outdate':
     case 'remove':
-      return planLoss(command, cast);
+      return planLoss(command, resolver);
     case 'compact':
-      return planCluster({ type: command.type }, '', 'forgets all earlier revisions', cast);
+      return planCluster({ type: command.type }, '', 'forgets all earlier revisions', resolver);
     case 'rolling-restart':
-      return planCluster({ type: command.type }, '', 'is restarted, one member after the other', cast);
+      return planCluster({ type: command.type }, '', 'is restarted, one member after the other', resolver);
     case 'elections': {
       const every = formatMs(command.everyMs);
       const { type, everyMs } = command;
-      return planCluster({ type, everyMs }, ` --every ${every}`, `gets another leader every ${every}`, cast);
+      return planCluster({ type, everyMs }, ` --every ${every}`, `gets another leader every ${every}`, resolver);
     }
     case 'defrag':
     case 'alarm': {
-      const found = running(command.target, cast);
+      const found = running(command.target, resolver);
       if (!found.ok) return found;
       const name = found.value;
       return command.type === 'defrag'
@@ -37,7 +37,7 @@ export function planProcedure(command: ProcedureCommand, cast: Cast): Result<Unt
     }
     case 'throttle':
     case 'limit': {
-      const found = cast.process(command.target);
+      const found = resolver.process(command.target);
       if (!found.ok) return found;
       const { name, state, paused } = found.value;
       if (state !== 'running') return err(`${name} does not run`);
@@ -81,14 +81,14 @@ const damageTexts: Readonly<Record<Damage, string>> = {
 /** Plans a fault that takes a member away. The other members must still be a quorum. */
 function planLoss(
   command: Extract<ProcedureCommand, { type: 'damage' | 'replace' | 'outdate' | 'remove' }>,
-  cast: Cast,
+  resolver: TargetResolver,
 ): Result<UntimedPlan, string> {
   const isForced = 'isForced' in command && command.isForced;
-  const found = expendable(command.target, isForced, cast);
+  const found = expendable(command.target, isForced, resolver);
   if (!found.ok) return found;
   const name = found.value;
   const isAboutMembers = command.type === 'replace' || command.type === 'remove';
-  if (isAboutMembers && !isForced && !canAgreeWithout(name, cast)) {
+  if (isAboutMembers && !isForced && !canAgreeWithout(name, resolver)) {
     return err(`without ${name}, no member reaches a quorum: heal the links between the others first`);
   }
   const force = isForced ? ' --force' : '';
@@ -113,11 +113,11 @@ function planLoss(
 }
 
 /** Returns the name of a member without which the others still are a quorum. */
-function expendable(target: Target, isForced: boolean, cast: Cast): Result<string, string> {
-  const found = cast.member(target);
+function expendable(target: Target, isForced: boolean, resolver: TargetResolver): Result<string, string> {
+  const found = resolver.member(target);
   if (!found.ok) return found;
   const { name } = found.value;
-  const cluster = cast.clusterOf(name);
+  const cluster = resolver.clusterOf(name);
   const left = cluster.filter((one) => one.name !== name && one.state === 'running' && !one.paused).length;
   const quorum = Math.floor(cluster.length / 2) + 1;
   if (isForced || left >= quorum) return ok(name);
@@ -127,15 +127,15 @@ function expendable(target: Target, isForced: boolean, cast: Cast): Result<strin
 }
 
 /** Whether a member other than this one reaches a quorum, which is needed to change who belongs to the cluster. */
-function canAgreeWithout(name: string, cast: Cast): boolean {
-  const cluster = cast.clusterOf(name);
+function canAgreeWithout(name: string, resolver: TargetResolver): boolean {
+  const cluster = resolver.clusterOf(name);
   const others = cluster.filter((one) => one.name !== name && one.state === 'running' && !one.paused);
   const quorum = Math.floor(cluster.length / 2) + 1;
   return others.some(({ cutFrom }) => others.filter((one) => cutFrom?.has(one.name) !== true).length >= quorum);
 }
 
-function running(target: Target, cast: Cast): Result<string, string> {
-  const found = cast.member(target);
+function running(target: Target, resolver: TargetResolver): Result<string, string> {
+  const found = resolver.member(target);
   if (!found.ok) return found;
   const { name, state, paused } = found.value;
   return state === 'running' && !paused ? ok(name) : err(`${name} does not run`);
@@ -153,9 +153,9 @@ function planCluster(
   what: WithoutNames<Procedure>,
   flags: string,
   text: string,
-  cast: Cast,
+  resolver: TargetResolver,
 ): Result<UntimedPlan, string> {
-  const cluster = cast.cluster();
+  const cluster = resolver.cluster();
   if (!cluster.ok) return cluster;
   const names = namesOf(cluster.value);
   const effect = { type: 'procedure', procedure: { ...what, names } } as const;

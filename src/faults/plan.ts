@@ -2,12 +2,12 @@
 import { unreachable } from '../base/assert.ts';
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { Cast } from './cast.ts';
 import type { FaultCommand, Target } from './command.ts';
 import type { UntimedPlan } from './effects.ts';
 import { planLinkFault } from './plan-links.ts';
 import { planClock, planDisk, planKill, planProcess } from './plan-members.ts';
 import { planProcedure } from './plan-procedures.ts';
+import { TargetResolver } from './target-resolver.ts';
 import type { ProcessView } from './view.ts';
 import { formatMs } from './words.ts';
 
@@ -31,7 +31,7 @@ export function planFault(
   processes: readonly ProcessView[],
   random: Random,
 ): Result<FaultPlan, string> {
-  const planned = planUntimed(command, new Cast(processes, random));
+  const planned = planUntimed(command, new TargetResolver(processes, random));
   if (!planned.ok) return planned;
   const { forMs = null, flapMs = null } = command;
   const flap = flapMs === null ? '' : formatMs(flapMs);
@@ -47,24 +47,24 @@ export function planFault(
   });
 }
 
-function planUntimed(command: PlannedCommand, cast: Cast): Result<UntimedPlan, string> {
+function planUntimed(command: PlannedCommand, resolver: TargetResolver): Result<UntimedPlan, string> {
   switch (command.type) {
     case 'kill':
-      return planKill(command, cast);
+      return planKill(command, resolver);
     case 'stop':
     case 'restart':
     case 'pause':
-      return planProcess(command.type, command.target, cast);
+      return planProcess(command.type, command.target, resolver);
     case 'move-leader':
-      return planMove(command.to, cast);
+      return planMove(command.to, resolver);
     case 'partition':
     case 'delay':
     case 'loss':
-      return planLinkFault(command, cast);
+      return planLinkFault(command, resolver);
     case 'disk':
-      return planDisk(command.target, command.rule, cast);
+      return planDisk(command.target, command.rule, resolver);
     case 'clock':
-      return planClock(command.target, command.rule, cast);
+      return planClock(command.target, command.rule, resolver);
     case 'damage':
     case 'replace':
     case 'outdate':
@@ -76,16 +76,16 @@ function planUntimed(command: PlannedCommand, cast: Cast): Result<UntimedPlan, s
     case 'elections':
     case 'throttle':
     case 'limit':
-      return planProcedure(command, cast);
+      return planProcedure(command, resolver);
     default:
       return unreachable(command);
   }
 }
 
-function planMove(to: Target | null, cast: Cast): Result<UntimedPlan, string> {
-  const wanted = to === null ? null : cast.member(to);
+function planMove(to: Target | null, resolver: TargetResolver): Result<UntimedPlan, string> {
+  const wanted = to === null ? null : resolver.member(to);
   if (wanted !== null && !wanted.ok) return wanted;
-  const cluster = wanted === null ? cast.cluster() : ok(cast.clusterOf(wanted.value.name));
+  const cluster = wanted === null ? resolver.cluster() : ok(resolver.clusterOf(wanted.value.name));
   if (!cluster.ok) return cluster;
   const running = cluster.value.filter(({ state, paused }) => state === 'running' && !paused);
   const leader = running.find(({ member }) => member?.leads === true);

@@ -23,16 +23,16 @@ import type { ProcessView } from './view.ts';
  * How long to wait for members to say who leads. The supervisor mostly knows that already, and a paused or cut-off member does not answer,
  * however long we wait.
  */
-const viewPatienceMs = 300;
+const viewTimeoutMs = 300;
 /** A transfer takes at most an election timeout. etcd answers within this time, whatever the outcome. */
 const moveTimeoutMs = 10_000;
 /** How long the end of a run waits for a cluster that has no quorum. */
-const endPatienceMs = 3_000;
+const endTimeoutMs = 3_000;
 
 export interface RunFaultsOptions {
   readonly supervisor: Supervisor;
   /** Knows the ids of etcds that are not bundled, and who of them leads. */
-  readonly observer: Pick<Observer, 'look' | 'observation'>;
+  readonly observer: Pick<Observer, 'poll' | 'observation'>;
   /** Carries the links between members that are not bundled. */
   readonly fabric: LinkBackend;
   readonly onEvent: (event: RunEvent) => void;
@@ -40,7 +40,7 @@ export interface RunFaultsOptions {
 
 export function newRunFaults({ supervisor, observer, fabric, onEvent }: RunFaultsOptions): FaultController {
   const processes = new SupervisedFaultProcesses(supervisor);
-  const factsOf = async () => factsIn(await observer.look(viewPatienceMs));
+  const factsOf = async () => factsIn(await observer.poll(viewTimeoutMs));
   const admin = new AdminBackend(processes, async () => {
     const facts = [...(await factsOf())];
     return new Map(facts.flatMap(([name, { memberId }]) => (memberId === null ? [] : [[name, memberId] as const])));
@@ -70,7 +70,7 @@ export function healBeforeEnd(faults: FaultController): Promise<void> | null {
   if (!faults.wantsMembers) return null;
   const healed = new AbortController();
   void faults.close().finally(() => healed.abort());
-  return pause(endPatienceMs, healed.signal);
+  return pause(endTimeoutMs, healed.signal);
 }
 
 function factsIn({ processes }: Observation): ReadonlyMap<string, MemberFacts> {
@@ -91,7 +91,7 @@ async function viewsOf(
 ): Promise<readonly ProcessView[]> {
   const all = processes.all();
   const hasOthers = all.some(({ isEtcd, adminSocket }) => isEtcd && adminSocket === null);
-  const facts = factsIn(hasOthers ? await observer.look(viewPatienceMs) : observer.observation());
+  const facts = factsIn(hasOthers ? await observer.poll(viewTimeoutMs) : observer.observation());
   const standings = new Map<string, Standing>();
   await Promise.all(
     all.map(async ({ name, isEtcd, adminSocket }) => {
@@ -178,7 +178,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
 
   async control(command: 'start' | 'stop' | 'restart', name: string): Promise<string | null> {
     if (command === 'stop') this.#noteEnd(this.#find(name));
-    const done = await this.#supervisor.obey({ command, names: [name] });
+    const done = await this.#supervisor.execute({ command, names: [name] });
     return done.ok ? null : done.error;
   }
 
@@ -196,7 +196,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
   }
 
   async rollingRestart(names: readonly string[]): Promise<string | null> {
-    const done = await this.#supervisor.obey({ command: 'rolling-restart', names });
+    const done = await this.#supervisor.execute({ command: 'rolling-restart', names });
     return done.ok ? null : done.error;
   }
 

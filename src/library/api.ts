@@ -192,12 +192,15 @@ export interface CheckOptions {
 }
 
 /** A promise of etcd that was kept. */
-export interface Kept {
+export interface PassedCheck {
   /** `serializability`, `lost writes`, `watches`, `leases`, `locks`, `hashes`… */
   readonly name: string;
   /** What was checked. */
   readonly detail: string;
 }
+
+/** @deprecated Use `PassedCheck`. */
+export type Kept = PassedCheck;
 
 /** A running cluster. All methods reject with a ClusterError. */
 export interface Cluster extends AsyncDisposable {
@@ -271,7 +274,7 @@ export interface Cluster extends AsyncDisposable {
    * Heals all faults, ends the load, and checks whether the cluster has kept its promises to the clients. Rejects with `broken-promise` if
    * not; the message shows the few operations that contradict each other.
    */
-  check(options?: CheckOptions): Promise<readonly Kept[]>;
+  check(options?: CheckOptions): Promise<readonly PassedCheck[]>;
 
   /** Ends all processes of the cluster, and resolves when none is left. */
   close(): Promise<void>;

@@ -6,7 +6,7 @@ import { timeAxis } from '../chaos/check/time-axis.ts';
 import type { LoadTarget, RunningLoad } from '../chaos/load/api.ts';
 import { loadPlan, usualLoad } from '../chaos/load/plan.ts';
 import { startLoad } from '../chaos/load/start-load.ts';
-import type { Kept, Load, LoadOptions } from './api.ts';
+import type { Load, LoadOptions, PassedCheck } from './api.ts';
 import { ClusterError } from './api.ts';
 import { milliseconds } from './time.ts';
 
@@ -27,16 +27,16 @@ export class CheckedLoad implements Load {
   static async start(
     target: LoadTarget,
     folder: string,
-    { timeout, seed = 1, history, ...wishes }: LoadOptions,
+    { timeout, seed = 1, history, ...rates }: LoadOptions,
   ): Promise<CheckedLoad> {
     const timeoutMs = timeout === undefined ? undefined : milliseconds(timeout, 'timeout');
-    const isUsual = operations.every((operation) => wishes[operation] === undefined);
+    const isUsual = operations.every((operation) => rates[operation] === undefined);
     const file = history ?? join(folder, 'history.jsonl');
     try {
       const load = await startLoad({
         program: join(__dirname, 'load.js'),
         target,
-        plan: loadPlan({ ...wishes, ...(isUsual && usualLoad), timeoutMs }),
+        plan: loadPlan({ ...rates, ...(isUsual && usualLoad), timeoutMs }),
         seed,
         history: file,
       });
@@ -52,7 +52,7 @@ export class CheckedLoad implements Load {
   }
 
   /** Ends the load and judges it. The cluster must be healed before. Without a limit, `writeGapMs` is null. */
-  async check(writeGapMs: number | null): Promise<readonly Kept[]> {
+  async check(writeGapMs: number | null): Promise<readonly PassedCheck[]> {
     try {
       await this.#load.finish();
     } catch (error) {

@@ -1,6 +1,6 @@
 /** Translates the calls of a cluster into typed faults. What somebody writes as a text, such as a link, is read here. Pure. */
 import type { Result } from '../base/result.ts';
-import type { Damage, FaultCommand, LinkChoice, LinkWish, Partition, Timed } from '../faults/command.ts';
+import type { Damage, FaultCommand, LinkChoice, LinkSpec, Partition, Timed } from '../faults/command.ts';
 import { parseLinks } from '../faults/parse-links.ts';
 import { parseMemory } from '../faults/parse-resources.ts';
 import type {
@@ -125,7 +125,7 @@ function flapping(options: MessageOptions): Timed {
   return { ...timed(options), ...(options.flap !== undefined && { flapMs: milliseconds(options.flap, 'flap') }) };
 }
 
-function linksOf(texts: readonly string[]): readonly LinkWish[] {
+function linksOf(texts: readonly string[]): readonly LinkSpec[] {
   if (!Array.isArray(texts)) throw new TypeError(`links: expected a list such as ['etcd1>etcd2'], not ${texts}`);
   return accepted(parseLinks(texts));
 }

@@ -7,8 +7,8 @@ import { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { clearTimeout, setTimeout } from 'node:timers'; // those of jsdom, in which tests may run, return numbers
+import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { closedDebuggerFlags } from '../base/launch/debugger.ts';
-import { slowVariable, slowVariableAside } from '../base/slow-variable.ts';
 import type { ClusterRequest, HostReply, HostRequest } from './host-protocol.ts';
 
 /** Only this many characters from the end of the host's standard error are kept. */
@@ -44,11 +44,11 @@ export class HostProcess {
   #leaving: NodeJS.Timeout | null = null;
 
   /** Only `takeHost` calls this. */
-  constructor(kind: string, { [slowVariable]: slow, ...environment }: NodeJS.ProcessEnv) {
+  constructor(kind: string, { [extraCaVariable]: extraCa, ...environment }: NodeJS.ProcessEnv) {
     this.kind = kind;
     const flags = closedDebuggerFlags([environment['NODE_OPTIONS'] ?? '']);
     const child = spawn(process.execPath, [...flags, join(__dirname, 'host.js')], {
-      env: slow === undefined ? environment : { ...environment, [slowVariableAside]: slow },
+      env: extraCa === undefined ? environment : { ...environment, [extraCaVariableAside]: extraCa },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
     this.#child = child;

@@ -1,9 +1,9 @@
 /** The program that runs clusters for another program (`host-process.ts`), one after the other, and ends with it. */
 import { resolve } from 'node:path';
+import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
-import { slowVariable, slowVariableAside } from '../base/slow-variable.ts';
 import { apartRun } from '../run/apart.ts';
 import { besideProject } from '../run/beside-project.ts';
 import { clientEnv, keptCertificates } from '../run/certificates.ts';
@@ -64,8 +64,8 @@ async function host(request: ClusterRequest): Promise<HostEnd> {
     // The lines are not printed, but they are in the log history.
     const output = new Output((_, done) => done(null), null);
     output.linesWanted = 0;
-    const look = { colour: false, contained: false, timestamps: true };
-    const opened = await openRun(plan.value, { ...reader, output, look });
+    const style = { colour: false, contained: false, timestamps: true };
+    const opened = await openRun(plan.value, { ...reader, output, style });
     if (!opened.ok) return { type: 'failed', code: 'not-ready' };
     const run = opened.value;
     const stop = (signal: NodeJS.Signals) => run.stop(signal === 'SIGINT' ? signal : 'SIGTERM');
@@ -162,9 +162,9 @@ function say(message: string): void {
 
 // When the terminal is closed, the program decides whether it ends, and its clusters follow.
 process.on('SIGHUP', () => {});
-const slow = process.env[slowVariableAside];
-delete process.env[slowVariableAside];
-if (slow !== undefined) process.env[slowVariable] = slow;
+const extraCa = process.env[extraCaVariableAside];
+delete process.env[extraCaVariableAside];
+if (extraCa !== undefined) process.env[extraCaVariable] = extraCa;
 hostAll().then(
   (code) => process.exit(code),
   (error: unknown) => {

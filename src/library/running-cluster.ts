@@ -1,8 +1,8 @@
 /** A running cluster as programs see it. Each method sends requests to the cluster's supervisor. */
 import { randomInt } from 'node:crypto';
 import { setTimeout } from 'node:timers';
-import { Cast } from '../faults/cast.ts';
 import type { FaultCommand } from '../faults/command.ts';
+import { TargetResolver } from '../faults/target-resolver.ts';
 import type { ProcessView } from '../faults/view.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import {
@@ -24,7 +24,6 @@ import type {
   Fault,
   FaultOptions,
   Forceable,
-  Kept,
   KillOptions,
   Leader,
   LinkOptions,
@@ -33,6 +32,7 @@ import type {
   Member,
   PartitionOptions,
   PartitionShape,
+  PassedCheck,
   RestartOptions,
   Shortage,
   Target,
@@ -58,13 +58,13 @@ import { writtenSince } from './process-log.ts';
 import type { SupervisorProcess } from './supervisor-process.ts';
 import { milliseconds } from './time.ts';
 
-const patienceMs = 10_000;
+const timeoutMs = 10_000;
 /** How long the members may take to catch up before a check. */
 const recoveryMs = 30_000;
 /** How long followers may take to hear of a leader that has just been elected. */
 const followMs = 1_000;
-/** The time between two looks at the cluster. */
-const lookMs = 20;
+/** The time between two polls of the cluster. */
+const pollMs = 20;
 
 export class RunningCluster implements Cluster {
   readonly members: readonly Member[];
@@ -131,13 +131,13 @@ export class RunningCluster implements Cluster {
     const name = etcd === undefined ? target : await this.#nameOf(target);
     if (etcd !== undefined)
       await this.#supervisor.ask({ command: 'choose-etcd', name, etcd: etcdProgram(etcd, 'etcd') });
-    await this.#obey({ type: 'restart', target: name });
+    await this.#execute({ type: 'restart', target: name });
     if (etcd !== undefined) await this.#becomeReady(name);
   }
 
   async moveLeader(to?: Target): Promise<void> {
     try {
-      await this.#obey({ type: 'move-leader', to: to ?? null });
+      await this.#execute({ type: 'move-leader', to: to ?? null });
     } catch (error) {
       // A member that leads already cannot be given the leadership, but nothing is missing.
       const leader = to === undefined ? null : await this.leader({ within: followMs }).catch(() => null);
@@ -182,7 +182,7 @@ export class RunningCluster implements Cluster {
   }
 
   async heal(): Promise<void> {
-    await this.#obey({ type: 'heal', ids: 'all' });
+    await this.#execute({ type: 'heal', ids: 'all' });
   }
 
   async during<T>(fault: Fault | Promise<Fault>, block: (fault: Fault) => T | Promise<T>): Promise<T> {
@@ -202,7 +202,7 @@ export class RunningCluster implements Cluster {
     if (this.#isChecking) throw stillChecking();
     if (this.#load !== null) throw new ClusterError('refused', 'there is a load already: call check() first');
     // A cluster that is closed or has ended says so. Its load would only say that nobody answers.
-    const running = this.#obey({ type: 'list' });
+    const running = this.#execute({ type: 'list' });
     const { load: target, stateDir } = this.#supervisor.ready;
     this.#load = running.then(() => CheckedLoad.start(target, stateDir, options));
     try {
@@ -213,7 +213,7 @@ export class RunningCluster implements Cluster {
     }
   }
 
-  async check({ writeGap, within = recoveryMs }: CheckOptions = {}): Promise<readonly Kept[]> {
+  async check({ writeGap, within = recoveryMs }: CheckOptions = {}): Promise<readonly PassedCheck[]> {
     const writeGapMs = writeGap === undefined ? null : milliseconds(writeGap, 'writeGap');
     if (this.#isChecking) throw stillChecking();
     this.#isChecking = true;
@@ -244,18 +244,18 @@ export class RunningCluster implements Cluster {
   }
 
   async #inject(command: FaultCommand): Promise<Fault> {
-    const [fault] = (await this.#obey(command)).faults;
+    const [fault] = (await this.#execute(command)).faults;
     if (fault === undefined) throw new ClusterError('refused', `nothing has come of ${command.type}`);
     const heal = async (): Promise<void> => {
-      const { faults } = await this.#obey({ type: 'list' });
-      if (faults.some(({ id }) => id === fault.id)) await this.#obey({ type: 'heal', ids: [fault.id] });
+      const { faults } = await this.#execute({ type: 'list' });
+      if (faults.some(({ id }) => id === fault.id)) await this.#execute({ type: 'heal', ids: [fault.id] });
     };
     return { id: fault.id, targets: fault.targets, heal, [Symbol.asyncDispose]: heal };
   }
 
   /** Tells whether a fault has shown its effect, also if it is over. */
   async #hadEffect(id: string): Promise<boolean> {
-    const { faults } = await this.#obey({ type: 'list' });
+    const { faults } = await this.#execute({ type: 'list' });
     const active = faults.find((fault) => fault.id === id);
     if (active !== undefined) return active.bitMs !== null;
     // An observation waits for members that cannot answer, so an active fault would last longer.
@@ -273,14 +273,14 @@ export class RunningCluster implements Cluster {
       const view = member === null ? null : { cluster: member.clusterId, leads: leaders.includes(name) };
       return { name, state: state === 'running' ? state : 'stopped', paused: state === 'paused', member: view };
     });
-    const found = new Cast(views, { below: (bound) => randomInt(bound) }).process(target);
+    const found = new TargetResolver(views, { below: (bound) => randomInt(bound) }).process(target);
     if (!found.ok) throw new ClusterError('refused', found.error);
     return found.value.name;
   }
 
   /** Waits for a process that has been started. One that keeps running may lack a quorum, so the time limit is no error. */
   async #becomeReady(name: string): Promise<void> {
-    for (const endMs = performance.now() + patienceMs; performance.now() < endMs; await nextLook()) {
+    for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; await nextPoll()) {
       const { status } = await this.#supervisor.ask({ command: 'status', names: [] });
       const process = status.processes.find((one) => one.name === name);
       if (process?.ready === true) return;
@@ -289,7 +289,7 @@ export class RunningCluster implements Cluster {
     }
   }
 
-  async #obey(command: FaultCommand): Promise<FaultReply> {
+  async #execute(command: FaultCommand): Promise<FaultReply> {
     const { fault } = await this.#supervisor.ask({ command: 'fault', fault: command });
     return fault ?? { text: '', faults: [] };
   }
@@ -304,7 +304,7 @@ export class RunningCluster implements Cluster {
 
   /** Looks at the cluster again and again until `problemOf` finds no problem. Rejects with the last problem when the time is up. */
   async #until(
-    { within = patienceMs }: WaitOptions,
+    { within = timeoutMs }: WaitOptions,
     problemOf: (observation: Observation) => string | null,
   ): Promise<Observation> {
     if (this.members.length === 0) throw noEtcd();
@@ -315,13 +315,13 @@ export class RunningCluster implements Cluster {
       const problem = observation === undefined ? 'its supervisor does not report it' : problemOf(observation);
       if (observation !== undefined && problem === null) return observation;
       if (performance.now() >= endMs) throw new ClusterError('timed-out', `after ${withinMs} ms: ${problem}`);
-      await nextLook();
+      await nextPoll();
     }
   }
 }
 
-function nextLook(): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, lookMs));
+function nextPoll(): Promise<void> {
+  return new Promise((resolve) => setTimeout(resolve, pollMs));
 }
 
 /** Whether a fault that is over had an effect. A run forgets its oldest events; then the fault counts. */

@@ -17,7 +17,7 @@ export class ControlSocket {
   readonly #servers: ControlServer[] = [];
   /** The process that runs the same source and has the socket, or null. */
   #holder: number | null = null;
-  #looking: Promise<void> | null = null;
+  #reconciling: Promise<void> | null = null;
   #isClosed = false;
 
   constructor(source: Source, handler: Handler, say: Say) {
@@ -32,18 +32,18 @@ export class ControlSocket {
   }
 
   /** Listens, unless the socket is there already or belongs to another living run. Rejects if it cannot. */
-  look(): Promise<void> {
+  reconcile(): Promise<void> {
     const isTaken = this.#holder !== null && isAlive(this.#holder);
     if (this.#isClosed || this.isOpen || isTaken) return Promise.resolve();
-    this.#looking ??= this.#listen().finally(() => {
-      this.#looking = null;
+    this.#reconciling ??= this.#listen().finally(() => {
+      this.#reconciling = null;
     });
-    return this.#looking;
+    return this.#reconciling;
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#looking?.catch(() => {});
+    await this.#reconciling?.catch(() => {});
     await Promise.all(this.#servers.map((server) => server.close()));
   }
 

@@ -34,7 +34,7 @@ export interface RunControl {
   /** True if others can reach the run through it. */
   readonly isOpen: boolean;
   /** Call this now and then. It opens the socket again if that is gone, or if the run that had it has ended. */
-  look(): void;
+  reconcile(): void;
   close(): Promise<void>;
 }
 
@@ -49,7 +49,7 @@ export async function openControl(
   const socket = options.socket ? new ControlSocket(run.source, handler, say) : null;
   let port: ControlServer | null = null;
   try {
-    await socket?.look();
+    await socket?.reconcile();
     if (options.tcp !== null) port = await onPort(run.source, options.tcp, options.tokenFile, handler, say);
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
@@ -59,7 +59,7 @@ export async function openControl(
     get isOpen() {
       return port !== null || socket?.isOpen === true;
     },
-    look: () => void socket?.look().catch(() => {}), // the folder may come back later
+    reconcile: () => void socket?.reconcile().catch(() => {}), // the folder may come back later
     close: async () => {
       await Promise.all([socket?.close(), port?.close()]);
     },
@@ -79,9 +79,9 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     faults: faults.faults(),
     processes: supervisor.processes.map((one) => one.status(new Date())),
   });
-  const obeyFault = async (request: FaultRequest): Promise<ControlReply> => {
+  const executeFault = async (request: FaultRequest): Promise<ControlReply> => {
     const command = request.fault === undefined ? parseFault(request.words) : checkFaultCommand(request.fault);
-    const done = command.ok ? await faults.obey(command.value) : command;
+    const done = command.ok ? await faults.execute(command.value) : command;
     return done.ok ? { ok: true, status: status(), fault: done.value } : { ok: false, error: done.error };
   };
   const called = (name: string) => supervisor.processes.filter(({ spec }) => spec.name === name || spec.entry === name);
@@ -104,13 +104,13 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       if (request.command === 'events' || request.command === 'lines') return { ok: true, status: status() };
       if (request.command === 'observation') {
         // The Raft messages are left out, because there can be many, and they are useful only as they come.
-        const observation = { ...(await observer.look()), messages: [] };
+        const observation = { ...(await observer.poll()), messages: [] };
         return { ok: true, status: status(), observation };
       }
-      if (request.command === 'fault') return obeyFault(request);
+      if (request.command === 'fault') return executeFault(request);
       const done = await (request.command === 'choose-etcd'
         ? run.chooseEtcd(request.name, request.etcd)
-        : supervisor.obey(request));
+        : supervisor.execute(request));
       return done.ok ? { ok: true, status: status() } : { ok: false, error: done.error };
     },
     follow: (sinceMs, hear) => {

@@ -15,7 +15,7 @@ import { procfileOf } from './options.ts';
 import type { RunPlan } from './plan.ts';
 import { planRun } from './plan.ts';
 import { alsoRunning } from './planned-specs.ts';
-import type { Equipment, Prepared } from './process-specs.ts';
+import type { Prepared, RunResources } from './process-specs.ts';
 import { prepare } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
 import { readProcfile } from './read-procfile.ts';
@@ -24,14 +24,14 @@ import type { Say } from './say.ts';
 export class SourceFiles implements RunFiles {
   #options: RunOptions;
   #specs: readonly Spec[];
-  readonly #equipment: Equipment;
+  readonly #resources: RunResources;
   readonly #reader: Reader;
 
   /** `specs` are what the run begins with. */
-  constructor(options: RunOptions, specs: readonly Spec[], equipment: Equipment, reader: Reader) {
+  constructor(options: RunOptions, specs: readonly Spec[], resources: RunResources, reader: Reader) {
     this.#options = options;
     this.#specs = specs;
-    this.#equipment = equipment;
+    this.#resources = resources;
     this.#reader = reader;
   }
 
@@ -100,7 +100,7 @@ export class SourceFiles implements RunFiles {
     try {
       const plan = await planRun(options, { ...this.#reader, say });
       if (!plan.ok) return err(said.join('\n'));
-      const prepared = await prepare(plan.value, this.#specs, this.#equipment);
+      const prepared = await prepare(plan.value, this.#specs, this.#resources);
       if (prepared.ok) return prepared;
       say(prepared.error);
     } catch (error) {
@@ -113,7 +113,7 @@ export class SourceFiles implements RunFiles {
 
 /** Returns the options without names that the Procfile does not have any more, unless no name would be left. */
 function withoutMissing(options: RunOptions): RunOptions {
-  const { names, formation, members, isApart } = options;
+  const { names, formation, members, isIsolated } = options;
   if (members !== null || (names.length === 0 && formation === null)) return options;
   const procfile = readProcfile(procfileOf(options), silently);
   if (!procfile.ok) return options;
@@ -122,7 +122,7 @@ function withoutMissing(options: RunOptions): RunOptions {
     [...(formation?.counts ?? [])].filter(([name]) => entries.some((entry) => entry.name === name)),
   );
   const there = { ...options, formation: formation === null ? null : { ...formation, counts } };
-  const choice = { formation: withAll(there).formation, only: [], basePort: 0, setPorts: false, isApart };
+  const choice = { formation: withAll(there).formation, only: [], basePort: 0, setPorts: false, isIsolated };
   const all = planProcesses(entries, choice);
   if (!all.ok) return there;
   const left = names.filter((name) => all.value.some((spec) => spec.name === name || spec.entry === name));

@@ -20,9 +20,9 @@ export interface ClusterAddress {
 const defaultElectionTimeoutMs = 1_000;
 
 /** How long members may take to say to which cluster they belong. */
-const patienceMs = 10_000;
-/** The longest time between two looks. */
-const lookMs = 50;
+const timeoutMs = 10_000;
+/** The longest time between two polls. */
+const pollMs = 50;
 
 /** Resolves to the cluster of the first etcd of the run, whose processes are ready. There are no endpoints if none of them is an etcd. */
 export async function firstCluster(
@@ -52,12 +52,12 @@ async function electionTimeoutOf(spec: ProcessSpec): Promise<number | null> {
 }
 
 async function firstNames(run: Parameters<typeof firstCluster>[0]): Promise<readonly string[]> {
-  const endMs = performance.now() + patienceMs;
+  const endMs = performance.now() + timeoutMs;
   for (;;) {
-    const { processes } = await run.observer.look();
+    const { processes } = await run.observer.poll();
     const isKnown = processes.every(({ member }) => member === null || member.clusterId !== null);
     if (isKnown || performance.now() >= endMs || run.ending.aborted)
       return (clustersOf(processes)[0] ?? []).map(({ name }) => name);
-    await run.changed(lookMs);
+    await run.changed(pollMs);
   }
 }

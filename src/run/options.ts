@@ -65,7 +65,7 @@ export interface RunOptions {
    * True if others may run the same Procfile or cluster at the same time. The run then uses no default ports, and is named by its state
    * folder.
    */
-  readonly isApart: boolean;
+  readonly isIsolated: boolean;
 }
 
 /** How other programs reach the run. */
@@ -111,7 +111,7 @@ export const defaultOptions: RunOptions = {
   exitOnStop: true,
   history: defaultHistoryLimits,
   control: { socket: true, tcp: null, tokenFile: null },
-  isApart: false,
+  isIsolated: false,
 };
 
 /** Returns the path of the Procfile, whether it exists or not. */
@@ -128,11 +128,11 @@ export function stateDirOf(options: Pick<RunOptions, 'stateDir' | 'members' | 'p
 
 /** Returns what names the run, so that others can find it. */
 export function sourceOf(
-  options: Pick<RunOptions, 'number' | 'stateDir' | 'members' | 'procfile' | 'isApart'>,
+  options: Pick<RunOptions, 'number' | 'stateDir' | 'members' | 'procfile' | 'isIsolated'>,
 ): Source {
-  const { number, members, stateDir, procfile, isApart } = options;
+  const { number, members, stateDir, procfile, isIsolated } = options;
   if (number !== null) return { type: 'number', number };
-  const isCluster = isApart || members !== null || (stateDir !== null && procfile === null);
+  const isCluster = isIsolated || members !== null || (stateDir !== null && procfile === null);
   return isCluster
     ? { type: 'cluster', stateDir: stateDirOf(options) }
     : { type: 'procfile', file: resolve(procfileOf(options)) };

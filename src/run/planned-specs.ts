@@ -2,7 +2,7 @@
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
-import type { PortWishes } from '../supervisor/etcd/cluster-state.ts';
+import type { PortOptions } from '../supervisor/etcd/cluster-state.ts';
 import { loadOrCreateCluster, renewCluster } from '../supervisor/etcd/cluster-state.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
 import type { GeneratedCluster, PeerLinks } from '../supervisor/etcd/members.ts';
@@ -75,9 +75,9 @@ function planFile(options: RunOptions, added: Readonly<Record<string, string>>, 
   const procfile = readProcfile(procfileOf(options), say);
   if (!procfile.ok) return procfile;
   const { entries } = procfile.value;
-  const { names, formation, setPorts, isApart } = options;
+  const { names, formation, setPorts, isIsolated } = options;
   const basePort = options.basePort ?? basePortIn(options, added) ?? defaultBasePort;
-  const choice = { formation, basePort, setPorts, isApart };
+  const choice = { formation, basePort, setPorts, isIsolated };
   const planned = planProcesses(entries, { ...choice, only: names });
   if (planned.ok) {
     const all = names.length === 0 ? planned : planProcesses(entries, { ...choice, only: [] });
@@ -114,7 +114,7 @@ export function basePortIn(
 }
 
 /** Returns what the options say about the ports of new clusters. */
-export function portWishes({ clientPort }: Pick<RunOptions, 'clientPort'>): PortWishes {
+export function portOptions({ clientPort }: Pick<RunOptions, 'clientPort'>): PortOptions {
   return { first: clientPort, start: 0, known: knownClustersFolder(process.env) };
 }
 
@@ -127,7 +127,7 @@ export async function clustersOf(
   stateDir: string,
   starting: readonly Spec[],
   links: WantedLinks,
-  ports: PortWishes,
+  ports: PortOptions,
 ): Promise<Result<ReadonlyMap<string, GeneratedCluster>, string>> {
   const clusters = new Map<string, GeneratedCluster>();
   for (const { cluster: name, clusterMembers, command } of specs) {
@@ -146,7 +146,7 @@ export async function beginAnew(
   specs: readonly Spec[],
   stateDir: string,
   links: WantedLinks,
-  ports: PortWishes,
+  ports: PortOptions,
   say: Say,
 ): Promise<Result<void, string>> {
   const clusters = new Map(specs.flatMap((spec) => (spec.cluster === null ? [] : [[spec.cluster, spec] as const])));

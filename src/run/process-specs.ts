@@ -26,7 +26,7 @@ import type { Etcds } from './etcds.ts';
 import type { RunOptions } from './options.ts';
 import { stateDirOf } from './options.ts';
 import type { RunPlan } from './plan.ts';
-import { clustersOf, portWishes } from './planned-specs.ts';
+import { clustersOf, portOptions } from './planned-specs.ts';
 import { readyCheckOf } from './process-ready.ts';
 import { processSettings } from './process-settings.ts';
 
@@ -37,7 +37,7 @@ export interface Prepared {
 }
 
 /** What the processes of a run have in common. */
-export interface Equipment {
+export interface RunResources {
   readonly etcds: Etcds;
   /** For the admin sockets of bundled members. Null if they offer none. */
   readonly admin: AdminFolder | null;
@@ -52,17 +52,17 @@ export interface Equipment {
 export async function prepare(
   plan: RunPlan,
   before: readonly Spec[],
-  equipment: Equipment,
+  resources: RunResources,
 ): Promise<Result<readonly Prepared[], string>> {
   const { options, planned } = plan;
   const specs = keepPorts(before, planned.specs);
   const starting = specs.filter((spec) => !before.some((one) => one.name === spec.name));
   const stateDir = stateDirOf(options);
-  const clusters = await clustersFor(options, specs, starting, equipment);
+  const clusters = await clustersFor(options, specs, starting, resources);
   if (!clusters.ok) return clusters;
   const prepared: Prepared[] = [];
   for (const spec of specs) {
-    const process = await processSpec(spec, plan, { ...equipment, clusters: clusters.value, stateDir, specs });
+    const process = await processSpec(spec, plan, { ...resources, clusters: clusters.value, stateDir, specs });
     if (!process.ok) return err(`${spec.name}.${process.error}`);
     prepared.push({ spec, process: process.value });
   }
@@ -83,11 +83,11 @@ async function clustersFor(
   options: RunOptions,
   specs: readonly Spec[],
   starting: readonly Spec[],
-  { fabric, ports }: Equipment,
+  { fabric, ports }: RunResources,
 ): Promise<Result<ReadonlyMap<string, GeneratedCluster>, string>> {
   const stateDir = stateDirOf(options);
-  const wishes = portWishes(options);
-  const found = options.isApart ? { ...wishes, start: portStartApart(), known: null } : wishes;
+  const portChoice = portOptions(options);
+  const found = options.isIsolated ? { ...portChoice, start: portStartApart(), known: null } : portChoice;
   const links = { route: fabric.route, tls: options.tls };
   const clusters = await clustersOf(specs, stateDir, starting, links, found);
   if (!clusters.ok) return clusters;
@@ -109,7 +109,7 @@ const withoutThoseOfOneEtcd = {
   ETCD_LISTEN_CLIENT_HTTP_URLS: undefined,
 };
 
-interface Surroundings extends Equipment {
+interface Surroundings extends RunResources {
   readonly clusters: ReadonlyMap<string, GeneratedCluster>;
   readonly stateDir: string;
   /** All specs of the run. */
@@ -133,7 +133,7 @@ async function processSpec(
   const { all: settings, cwd, port, graceMs, stopSignal } = ofProcess;
   const told = cluster === undefined || member === undefined ? {} : generatedEnv(cluster, member, stateDir);
   // Its members, or the project's own etcd beside this run, would get the same from the environment.
-  const isOneOfSeveral = cluster !== undefined && (cluster.members.length > 1 || options.isApart);
+  const isOneOfSeveral = cluster !== undefined && (cluster.members.length > 1 || options.isIsolated);
   // A port or a folder that the caller names is meant for the member only if there is no other.
   const meant = (cluster?.members.length ?? 1) === 1 ? options.variables : {};
   const env: Record<string, string | undefined> = {
@@ -143,7 +143,7 @@ async function processSpec(
     PATH: etcd.path,
     ...spec.env,
     ...settings.env,
-    ...(options.isApart && dataApart(spec.command, { ...environment, ...settings.env }, dataDir, meant)),
+    ...(options.isIsolated && dataApart(spec.command, { ...environment, ...settings.env }, dataDir, meant)),
     ...told,
     // With a config file, etcd would ignore what it is told here, and perhaps open the data of another one.
     ...(member !== undefined && { ETCD_CONFIG_FILE: undefined }),

@@ -12,15 +12,15 @@ export interface NotReady {
 }
 
 /** The default time limit. Building and migrating may take that long. */
-export const readyPatienceMs = 5 * 60_000;
-/** The longest delay between two looks. A process without a ready check becomes ready without any event. */
-const lookMs = 20;
+export const readyTimeoutMs = 5 * 60_000;
+/** The longest delay between two polls. A process without a ready check becomes ready without any event. */
+const pollMs = 20;
 /** How many of the last lines of a failed process are shown. */
 const lastWordsLines = 10;
 const lastWordsBytesMax = 16 * 1024;
 
 /** Resolves to null when all processes are ready, or to the reason why they are not. */
-export async function untilReady(run: Run, patienceMs: number): Promise<NotReady | null> {
+export async function untilReady(run: Run, timeoutMs: number): Promise<NotReady | null> {
   const said = new Map<string, Words>();
   const listening = new AbortController();
   const hear = (name: string, block: Buffer) => {
@@ -34,7 +34,7 @@ export async function untilReady(run: Run, patienceMs: number): Promise<NotReady
     });
   };
   run.listen(hear, listening.signal);
-  const endMs = performance.now() + patienceMs;
+  const endMs = performance.now() + timeoutMs;
   try {
     for (;;) {
       const { processes, stopping } = run.supervisor;
@@ -46,9 +46,9 @@ export async function untilReady(run: Run, patienceMs: number): Promise<NotReady
         return { type: 'failed', reason, words: textOf(said.get(standing.name)) };
       }
       if (performance.now() >= endMs) {
-        return { type: 'late', reason: `gave up after ${patienceMs / 1000} s: ${standing.reason}`, words: '' };
+        return { type: 'late', reason: `gave up after ${timeoutMs / 1000} s: ${standing.reason}`, words: '' };
       }
-      await run.changed(lookMs);
+      await run.changed(pollMs);
     }
   } finally {
     listening.abort();

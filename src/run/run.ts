@@ -28,27 +28,27 @@ import type { RunResult } from '../supervisor/supervisor.ts';
 import { Supervisor } from '../supervisor/supervisor.ts';
 import type { RunControl } from './control.ts';
 import { openControl } from './control.ts';
-import type { OpenEquipment } from './equipment.ts';
-import { openEquipment } from './equipment.ts';
 import { SourceFiles } from './files.ts';
 import type { RunHistory } from './history.ts';
 import { openHistory } from './history.ts';
 import { sourceOf, stateDirOf } from './options.ts';
 import type { RunPlan } from './plan.ts';
-import { beginAnew, portWishes } from './planned-specs.ts';
+import { beginAnew, portOptions } from './planned-specs.ts';
 import type { Prepared } from './process-specs.ts';
 import { prepare } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
+import type { OpenResources } from './resources.ts';
+import { openResources } from './resources.ts';
 import type { Refusal, Say } from './say.ts';
 
 /** How often a run looks whether others can still reach it. */
-const lookMs = 1_000;
+const pollMs = 1_000;
 
 export interface RunSurroundings extends Reader {
   /** Where the lines of the processes go. */
   readonly output: Output;
   /** How they are written: for people, or as records for programs. */
-  readonly look: Omit<OutputStyle, 'nameWidth'> | 'ndjson';
+  readonly style: Omit<OutputStyle, 'nameWidth'> | 'ndjson';
 }
 
 /** Gets everything ready for the processes of the plan, and starts none. */
@@ -58,24 +58,24 @@ export async function openRun(plan: RunPlan, surroundings: RunSurroundings): Pro
     say(message);
     return err('failed');
   };
-  const equipment = openEquipment(plan, say);
-  if (!equipment.ok) return failed(equipment.error);
+  const resources = openResources(plan, say);
+  if (!resources.ok) return failed(resources.error);
   let run: Run | null = null;
   try {
     if (plan.options.fresh) {
       const { options, planned } = plan;
-      const links = { route: equipment.value.fabric.route, tls: options.tls };
-      const renewed = await beginAnew(planned.specs, stateDirOf(options), links, portWishes(options), say);
+      const links = { route: resources.value.fabric.route, tls: options.tls };
+      const renewed = await beginAnew(planned.specs, stateDirOf(options), links, portOptions(options), say);
       if (!renewed.ok) return failed(renewed.error);
     }
-    const prepared = await prepare(plan, [], equipment.value);
+    const prepared = await prepare(plan, [], resources.value);
     if (!prepared.ok) return failed(prepared.error);
     await endOthers(say);
     if (!(await portsAreFree(prepared.value, say))) return err('failed');
-    run = new Run(plan, prepared.value, equipment.value, surroundings);
+    run = new Run(plan, prepared.value, resources.value, surroundings);
     return ok(run);
   } finally {
-    if (run === null) await equipment.value.close();
+    if (run === null) await resources.value.close();
   }
 }
 
@@ -104,7 +104,7 @@ export class Run {
   readonly faults: FaultController;
   readonly #plan: RunPlan;
   readonly #say: Say;
-  readonly #equipment: OpenEquipment;
+  readonly #resources: OpenResources;
   readonly #files: SourceFiles;
   readonly #mux: LogMux;
   #history: RunHistory;
@@ -117,7 +117,7 @@ export class Run {
   #opening: Promise<RunControl> | null = null;
   /** Null until it is open. */
   #control: RunControl | null = null;
-  #looking: NodeJS.Timeout | undefined;
+  #reconciling: NodeJS.Timeout | undefined;
   #isOver = false;
   #closing: Promise<void> | null = null;
   readonly #killNow = () => this.supervisor.killNow();
@@ -126,18 +126,18 @@ export class Run {
   constructor(
     plan: RunPlan,
     prepared: readonly Prepared[],
-    equipment: OpenEquipment,
-    { output, look, say, checkKeys }: RunSurroundings,
+    resources: OpenResources,
+    { output, style, say, checkKeys }: RunSurroundings,
   ) {
     const { options } = plan;
     const specs = prepared.map((one) => one.spec);
     this.#plan = plan;
     this.#say = say;
-    this.#equipment = equipment;
+    this.#resources = resources;
     this.source = sourceOf(options);
-    this.#files = new SourceFiles(options, specs, equipment, { say, checkKeys });
+    this.#files = new SourceFiles(options, specs, resources, { say, checkKeys });
     const nameWidth = Math.max(...specs.map((spec) => displayWidth(spec.name)));
-    this.#mux = new LogMux(output, look === 'ndjson' ? look : { ...look, nameWidth });
+    this.#mux = new LogMux(output, style === 'ndjson' ? style : { ...style, nameWidth });
     this.#history = openHistory(this.source, options.history, say);
     this.observer = new Observer({
       colourIndexOf: (name) => this.#colourIndexOf(name),
@@ -165,10 +165,10 @@ export class Run {
     this.faults = newRunFaults({
       supervisor: this.supervisor,
       observer: this.observer,
-      fabric: equipment.fabric,
+      fabric: resources.fabric,
       onEvent: (event) => this.observer.record(event),
     });
-    if (look === 'ndjson') {
+    if (style === 'ndjson') {
       const sinceStartMs = (atMs: number) => Math.max(0, performance.now() - (Date.now() - atMs));
       this.observer.follow((event) => output.write(runEventRecord(event, sinceStartMs(event.atMs))));
     }
@@ -203,7 +203,7 @@ export class Run {
     if (this.#closing !== null) return;
     this.#opening = openControl(this, this.#mux, this.#plan.options.control, this.#say);
     this.#control = await this.#opening;
-    this.#looking = setInterval(() => this.#look(), lookMs).unref();
+    this.#reconciling = setInterval(() => this.#reconcile(), pollMs).unref();
     this.supervisor.run();
     void this.faults.settle();
     launch().warmedUp();
@@ -231,7 +231,7 @@ export class Run {
     if (this.#plan.options.control.tcp !== null) return err('a run with --control-tcp keeps its etcds');
     if (programWord(process.spec.command) !== 'etcd')
       return err(`the command of ${name} names its program itself: call it etcd there, without a folder`);
-    const { etcds } = this.#equipment;
+    const { etcds } = this.#resources;
     const chosen = etcds.choose(name, etcd);
     if (!chosen.ok) return err(`${name}: ${chosen.error}`);
     const again = await this.#files.again(name);
@@ -243,7 +243,7 @@ export class Run {
 
   /** Returns why a process cannot go on with the etcd that has been chosen for it, or null if it can. */
   #changeProblem({ name, adminSocket }: ProcessSpec, next: ProcessSpec): string | null {
-    if (next.env['PATH'] !== this.#equipment.etcds.of(name).path)
+    if (next.env['PATH'] !== this.#resources.etcds.of(name).path)
       return `the settings of ${name} have a PATH, which decides which etcd it runs: remove it there`;
     const isOtherKind = (next.adminSocket === null) !== (adminSocket === null);
     const fault = isOtherKind ? this.faults.faultTiedTo(name) : null;
@@ -261,15 +261,15 @@ export class Run {
     return this.#mux.unfinished();
   }
 
-  /** Resolves when the state of a process may have changed, at the latest after `patienceMs`. */
-  changed(patienceMs: number): Promise<void> {
+  /** Resolves when the state of a process may have changed, at the latest after `timeoutMs`. */
+  changed(timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
       const wake = () => {
         clearTimeout(timer);
         this.#waiting.delete(wake);
         resolve();
       };
-      const timer = setTimeout(wake, patienceMs);
+      const timer = setTimeout(wake, timeoutMs);
       this.#waiting.add(wake);
     });
   }
@@ -279,12 +279,12 @@ export class Run {
       this.stop();
       await this.ended;
     }
-    clearInterval(this.#looking);
+    clearInterval(this.#reconciling);
     await (await this.#opening)?.close();
     this.#observing.abort();
     this.observer.close();
     await this.#history.close();
-    await this.#equipment.close();
+    await this.#resources.close();
     process.off('exit', this.#killNow);
   }
 
@@ -294,14 +294,14 @@ export class Run {
     if (this.supervisor.stopping) {
       void this.faults.close();
       this.#ending.abort();
-    } else this.faults.look();
+    } else this.faults.reconcile();
     for (const wake of [...this.#waiting]) wake();
   }
 
   /** Takes over what another run had when this one began, and replaces sockets that are gone. */
-  #look(): void {
-    this.#control?.look();
-    if (this.#equipment.admin?.restore() === true) this.faults.rewriteOrders();
+  #reconcile(): void {
+    this.#control?.reconcile();
+    if (this.#resources.admin?.restore() === true) this.faults.rewriteOrders();
     const { takenBy } = this.#history;
     if (takenBy === null || isAlive(takenBy)) return;
     this.#history = openHistory(this.source, this.#plan.options.history, this.#say);

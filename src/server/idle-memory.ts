@@ -6,7 +6,7 @@ import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Clock } from '../base/ports.ts';
 
-const lookMs = 10_000;
+const pollMs = 10_000;
 
 /** A member that used more of a processor since the last look is busy. Heartbeats and a few requests take less. */
 const busyShare = 0.05;
@@ -22,9 +22,9 @@ export class IdleMemory {
   #cpuMs = 0;
   #collectionsLeft = 0;
 
-  /** Must be called every `lookMs`, with the processor time that the process has used so far. Returns whether to collect garbage now. */
-  look(cpuMs: number, heapBytes: number): boolean {
-    const isBusy = cpuMs - this.#cpuMs > busyShare * lookMs;
+  /** Must be called every `pollMs`, with the processor time that the process has used so far. Returns whether to collect garbage now. */
+  poll(cpuMs: number, heapBytes: number): boolean {
+    const isBusy = cpuMs - this.#cpuMs > busyShare * pollMs;
     this.#cpuMs = cpuMs;
     if (isBusy) this.#collectionsLeft = collectionsAfterLoad;
     if (isBusy || this.#collectionsLeft === 0 || heapBytes > heapBytesMax) return false;
@@ -36,9 +36,9 @@ export class IdleMemory {
 /** Collects garbage whenever this process has become idle, as long as it runs. */
 export function collectWhenIdle(clock: Clock): void {
   const memory = new IdleMemory();
-  clock.every(lookMs, () => {
+  clock.every(pollMs, () => {
     const { user, system } = process.cpuUsage();
-    if (memory.look((user + system) / 1000, process.memoryUsage().heapUsed)) collectGarbage();
+    if (memory.poll((user + system) / 1000, process.memoryUsage().heapUsed)) collectGarbage();
   });
 }
 

@@ -42,7 +42,7 @@ export interface RunToChange {
 }
 
 /** How long a rolling restart waits for one process or its cluster to be ready again, unless the request says otherwise. */
-const rollingPatienceMs = 60_000;
+const rollingTimeoutMs = 60_000;
 
 const stopped = err('everything is being stopped already');
 
@@ -56,7 +56,7 @@ export class Orders {
   }
 
   /** Carries out a request of the remote control. Resolves when that is done. */
-  async obey(request: ControlRequest): Promise<Result<null, string>> {
+  async execute(request: ControlRequest): Promise<Result<null, string>> {
     const { processes } = this.#run;
     if (request.command === 'start') {
       const taken = await this.#takeIn(request.names.filter((name) => processes.called(name).length === 0));
@@ -95,7 +95,7 @@ export class Orders {
       case 'rolling-restart': {
         const running = () => processes.all.filter((one) => one.state.type === 'running');
         const chosen = () => (named.length === 0 ? running() : named);
-        return this.#turns.take(() => this.#rollingRestart(chosen(), request.timeoutMs ?? rollingPatienceMs));
+        return this.#turns.take(() => this.#rollingRestart(chosen(), request.timeoutMs ?? rollingTimeoutMs));
       }
       case 'reload': {
         const reloaded = await this.reload();
@@ -148,15 +148,15 @@ export class Orders {
     await Promise.all(restarted);
   }
 
-  #rollingRestart(processes: readonly SupervisedProcess[], patienceMs: number): Promise<Result<null, string>> {
+  #rollingRestart(processes: readonly SupervisedProcess[], waitMaxMs: number): Promise<Result<null, string>> {
     const rolling = processes.map((process) => ({
       name: process.spec.name,
-      health: process.spec.endpoint === null ? null : this.#healthAround(process, patienceMs),
+      health: process.spec.endpoint === null ? null : this.#healthAround(process, waitMaxMs),
       restart: () => this.#restart([process]),
       ready: async () => {
         const isOver = () => process.over || this.#run.isStopping();
-        const inTime = await process.until(() => process.ready || isOver(), patienceMs);
-        if (!inTime) return `${patienceMs / 1000} s have passed`;
+        const inTime = await process.until(() => process.ready || isOver(), waitMaxMs);
+        if (!inTime) return `${waitMaxMs / 1000} s have passed`;
         // Without a check, a process that cannot run looks ready until it ends, and again once its restart policy has started it.
         const hasEnded = () => isOver() || process.state.type === 'waiting';
         if (process.spec.ready.type === 'started') await process.until(hasEnded, steadyMs);
@@ -167,13 +167,13 @@ export class Orders {
   }
 
   /** Returns a function that waits until the cluster of an etcd is healthy. One that is down now is not waited for before its start. */
-  #healthAround(process: SupervisedProcess, patienceMs: number): () => Promise<string | null> {
+  #healthAround(process: SupervisedProcess, waitMaxMs: number): () => Promise<string | null> {
     const { starts } = process;
     const members = () => {
       const isDown = process.over && process.starts === starts;
       return this.#membersWith(process).filter(({ name }) => !isDown || name !== process.spec.name);
     };
-    return () => waitForHealth(members, patienceMs);
+    return () => waitForHealth(members, waitMaxMs);
   }
 
   /** Returns the etcds that may belong to the same cluster as this one, including itself. */

@@ -33,7 +33,7 @@ export interface PlanOptions {
   /** False leaves PORT alone. */
   readonly setPorts: boolean;
   /** True gives an etcd without addresses a cluster of its own even without a formation, instead of the one on etcd's default ports. */
-  readonly isApart?: boolean;
+  readonly isIsolated?: boolean;
 }
 
 /** The distance between the ports of two entries, as in goreman and foreman. Instances of one entry are 1 apart. */
@@ -72,7 +72,7 @@ function instancesOf(entry: Entry, options: PlanOptions, errors: string[]): Spec
   const count = countOf(formation, entry.name);
   const conflict = conflictingEtcdFlag(entry.command);
   const generated =
-    (formation !== null || options.isApart === true) && programOf(entry.command) === 'etcd' && conflict === null;
+    (formation !== null || options.isIsolated === true) && programOf(entry.command) === 'etcd' && conflict === null;
   if (conflict !== null && count > 1) {
     errors.push(
       `formation: ${entry.name} sets ${conflict} itself, so its instances would be one member: remove the flag`,

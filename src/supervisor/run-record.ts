@@ -21,7 +21,7 @@ export class RunRecord {
   readonly #table: typeof processTable;
   /** Groups whose start time is not in the file yet. */
   readonly #unwritten = new Set<number>();
-  #looking: Promise<void> | null = null;
+  #polling: Promise<void> | null = null;
   #closed = false;
 
   /** `runTag` is what the tags of all instances begin with. */
@@ -36,11 +36,11 @@ export class RunRecord {
   groupStarted(groupId: number): void {
     this.#unwritten.add(groupId);
     // Groups that start together share one look at the process table.
-    this.#looking ??= new Promise((resolve) => setImmediate(resolve))
-      .then(() => this.#look())
+    this.#polling ??= new Promise((resolve) => setImmediate(resolve))
+      .then(() => this.#poll())
       .catch(() => {}) // without ps, the next run may still find them by their tags
       .finally(() => {
-        this.#looking = null;
+        this.#polling = null;
       });
   }
 
@@ -52,17 +52,17 @@ export class RunRecord {
   /** Removes the file. Call this when nothing of the run is alive any more. */
   async close(): Promise<void> {
     this.#closed = true;
-    await this.#looking;
+    await this.#polling;
     removeIfThere(this.#file);
     giveUpOwnPath(this.#file);
   }
 
   /** Resolves when all groups that have started are in the file. */
   async written(): Promise<void> {
-    while (this.#looking !== null) await this.#looking;
+    while (this.#polling !== null) await this.#polling;
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const wanted = [...this.#unwritten];
     const table = await this.#table();
     for (const id of wanted) {
@@ -70,7 +70,7 @@ export class RunRecord {
       if (found !== undefined && this.#unwritten.has(id)) this.#append(`+${id} ${found.startedAt}`);
       this.#unwritten.delete(id);
     }
-    if (this.#unwritten.size > 0) await this.#look();
+    if (this.#unwritten.size > 0) await this.#poll();
   }
 
   #append(line: string): void {

@@ -48,7 +48,7 @@ export interface ProcessEnd {
 /** The exit codes of shells for a command that is not executable or does not exist. A command that we cannot start gets one of them too. */
 const unrunnableCodes = [126, 127];
 /** If a stop takes longer than this, the log names the processes that are still running. */
-const impatienceMs = 2_000;
+const slowAfterMs = 2_000;
 /** A timer with this interval does nothing but keep Node from exiting while a run that is meant to stay has no process. */
 const vigilMs = 1 << 30;
 
@@ -85,7 +85,7 @@ export class Supervisor {
   #isOver = false;
   #holds = 0;
   readonly #wereReady = new WeakSet<SupervisedProcess>();
-  #impatience: NodeJS.Timeout | null = null;
+  #slowTimer: NodeJS.Timeout | null = null;
   #vigil: NodeJS.Timeout | null = null;
 
   /** `log` returns the log channel of a spec, `files` are read on a reload, and `watcher` hears of everything that happens. */
@@ -207,7 +207,7 @@ export class Supervisor {
 
   #signalAll(signal: Signal): void {
     for (const process of this.processes) process.stop(signal);
-    this.#impatience = setTimeout(() => this.#nameTheLiving(signal), impatienceMs);
+    this.#slowTimer = setTimeout(() => this.#nameTheLiving(signal), slowAfterMs);
     this.#finishIfOver();
   }
 
@@ -219,8 +219,8 @@ export class Supervisor {
   }
 
   /** Carries out a request of the remote control. Resolves when that is done. */
-  obey(request: ControlRequest): Promise<Result<null, string>> {
-    return this.#orders.obey(request);
+  execute(request: ControlRequest): Promise<Result<null, string>> {
+    return this.#orders.execute(request);
   }
 
   /** Reads the files again and changes what runs. Unless the error says that it reloaded, everything is left as it was. */
@@ -265,7 +265,7 @@ export class Supervisor {
     if (!this.processes.every((process) => process.over)) return;
     if (!this.#stopping && (!this.#policy.exitOnStop || !this.#running || this.#holds > 0)) return;
     this.#isOver = true;
-    clearTimeout(this.#impatience ?? undefined);
+    clearTimeout(this.#slowTimer ?? undefined);
     clearInterval(this.#vigil ?? undefined);
     this.#pipes.close();
     void this.#guard.close().then(() => {
@@ -276,11 +276,9 @@ export class Supervisor {
   #nameTheLiving(signal: Signal): void {
     for (const process of this.processes) {
       if (process.over) continue;
-      const leftMs = process.spec.graceMs - impatienceMs;
+      const leftMs = process.spec.graceMs - slowAfterMs;
       if (leftMs <= 0) continue;
-      process.note(
-        `still running ${impatienceMs / 1000} s after ${signal}: killed in ${leftMs / 1000} s, or by Ctrl-C`,
-      );
+      process.note(`still running ${slowAfterMs / 1000} s after ${signal}: killed in ${leftMs / 1000} s, or by Ctrl-C`);
     }
   }
 }

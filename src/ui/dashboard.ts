@@ -104,7 +104,7 @@ export class Dashboard {
       terminal: this.#terminal,
       say: (text) => this.say(text),
       guarded: (work) => this.#guarded(work),
-      lookSoon: () => this.#lookSoon(),
+      pollSoon: () => this.#pollSoon(),
       quit: () => options.onQuit(),
     });
     this.#guide = new Guide(source, keymap, this.#scene, this.#effects);
@@ -179,7 +179,7 @@ export class Dashboard {
     this.#screen.paint();
   }
 
-  #lookSoon(): void {
+  #pollSoon(): void {
     clearTimeout(this.#echo ?? undefined);
     this.#echo = setTimeout(() => this.#guarded(() => this.#tick()), echoMs);
   }

@@ -22,7 +22,7 @@ export interface EffectTools {
   /** Runs what follows an action, unless the dashboard has been closed meanwhile. */
   guarded(work: () => void): void;
   /** Has the dashboard look for the answer of a terminal to what was typed. */
-  lookSoon(): void;
+  pollSoon(): void;
   quit(): void;
 }
 
@@ -83,7 +83,7 @@ export class Effects {
     const { source, scene, screen, guarded } = this.#tools;
     const done = await source.act(action);
     guarded(() => {
-      scene.look();
+      scene.poll();
       const said = done.ok ? done.value : done.error;
       scene.notify(
         done.ok ? 'done' : 'failed',
@@ -105,7 +105,7 @@ export class Effects {
   /** Types into a process, and shows soon what its terminal makes of that. */
   #type(into: string, text: string): void {
     if (this.#tools.source.type?.(into, text) !== true) this.#tools.say(`${into} has no terminal any more`);
-    this.#tools.lookSoon();
+    this.#tools.pollSoon();
   }
 
   async #open(url: string): Promise<void> {

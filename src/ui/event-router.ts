@@ -58,7 +58,7 @@ export class EventRouter {
   #update(event: InputEvent, drawn: Surroundings): void {
     const { scene, screen, effects } = this.#to;
     // What a key means depends on the state now, not on the one that was drawn.
-    scene.look();
+    scene.poll();
     const { observation, newest } = screen.frameInput();
     const next = update(scene.state, event, { ...drawn, observation, newest });
     scene.state = next.state;

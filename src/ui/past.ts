@@ -30,7 +30,7 @@ export class RecentPast implements Past {
 
   observationAt(atMs: number): Observation {
     const newest = this.#newest;
-    // Figures are as they were at the last look before that moment.
+    // Figures are as they were at the last poll before that moment.
     const lastOf = (all: readonly Observation[]) => all.findLast((one) => one.atMs <= atMs);
     const known = lastOf(this.#kept) ?? lastOf(this.#eventful) ?? this.#eventful[0];
     if (newest === null || known === undefined) throw new Error('nothing has been observed yet');

@@ -18,7 +18,7 @@ export class Scene {
   readonly #source: DashboardSource;
   #state: UiState;
   #observation: Observation;
-  /** What was known at the last looks. */
+  /** What was known at the last polls. */
   readonly #recent = new RecentPast();
   #ticksSince = 0;
   #noticed: { readonly notice: Notice | null; readonly sinceMs: number } = { notice: null, sinceMs: 0 };
@@ -47,12 +47,12 @@ export class Scene {
   /** Takes in what is known now, unless only figures have changed, and were updated a moment ago. */
   tick(newest: Observation): void {
     this.#ticksSince++;
-    if (this.#ticksSince >= ticksOfFigures || newest.events !== this.#observation.events) this.look(newest);
+    if (this.#ticksSince >= ticksOfFigures || newest.events !== this.#observation.events) this.poll(newest);
     this.#expireNotice();
   }
 
   /** Takes in what is known now. */
-  look(newest = this.#source.observation()): void {
+  poll(newest = this.#source.observation()): void {
     this.#ticksSince = 0;
     if (newest === this.#observation) return;
     this.#observation = newest;

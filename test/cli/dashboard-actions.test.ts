@@ -9,13 +9,13 @@ async function orders(line: string) {
   const requests: ControlRequest[] = [];
   const commands: FaultCommand[] = [];
   const supervisor = {
-    obey: async (request: ControlRequest) => {
+    execute: async (request: ControlRequest) => {
       requests.push(request);
       return ok(null);
     },
   };
   const faults = {
-    obey: async (command: FaultCommand) => {
+    execute: async (command: FaultCommand) => {
       commands.push(command);
       return ok({ text: 'f1: done', faults: [] });
     },

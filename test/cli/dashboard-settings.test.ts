@@ -23,17 +23,17 @@ afterEach(() => {
 
 const user = (text: string) => writeFileSync(join(folder, 'clusterctl', 'config.yaml'), text);
 
-type Wishes = Partial<Parameters<typeof dashboardSettings>[0]>;
+type Config = Partial<Parameters<typeof dashboardSettings>[0]>;
 
-function asked(wishes: Wishes, flags: readonly string[]) {
+function asked(dashboard: Config, flags: readonly string[]) {
   const parsed = parseArguments(syntax, ['start', ...flags]);
   if (!parsed.ok) throw new Error(parsed.error);
   const { values, given } = parsed.value;
-  return dashboardSettings({ tui: null, theme: null, keys: {}, ...wishes }, { options: values, given });
+  return dashboardSettings({ tui: null, theme: null, keys: {}, ...dashboard }, { options: values, given });
 }
 
-async function settings(wishes: Wishes = {}, flags: readonly string[] = ['--color']) {
-  const made = await asked(wishes, flags);
+async function settings(dashboard: Config = {}, flags: readonly string[] = ['--color']) {
+  const made = await asked(dashboard, flags);
   if (!made.ok) return made;
   if (made.value === null) throw new Error('no dashboard');
   return ok(made.value);

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import type { Tmux } from './dashboard-tmux.ts';
-import { patienceMs } from './dashboard-tmux.ts';
+import { timeoutMs } from './dashboard-tmux.ts';
 
 const goldens = fileURLToPath(new URL('../testdata/dashboard/tmux/', import.meta.url));
 const update = (process.env['UPDATE_GOLDEN'] ?? '') !== '';
@@ -36,7 +36,7 @@ export async function expectGoldens(terminal: Tmux, moment: string, look: Look):
       continue;
     }
     const golden = readFileSync(file, 'utf8');
-    const deadline = performance.now() + patienceMs;
+    const deadline = performance.now() + timeoutMs;
     let seen = '';
     while (seen !== golden && performance.now() < deadline) seen = await look.now(size);
     expect(seen, file).toBe(golden);

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { sweep } from '../support/sweep.ts';
 import type { Tmux } from './dashboard-tmux.ts';
-import { patienceMs, tmuxPlace, whyNoTmux } from './dashboard-tmux.ts';
+import { timeoutMs, tmuxPlace, whyNoTmux } from './dashboard-tmux.ts';
 
 const bin = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));
 const skipped = whyNoTmux();
@@ -56,15 +56,15 @@ describe.skipIf(skipped !== null)(`a terminal that the dashboard had${skipped ==
       await end(terminal);
       await terminal.until('the shell', (screen) => left.test(screen) && /^echo icanon isig/m.test(screen));
       expect(await terminal.facts(modes)).toBe('0 1 0 1');
-      await expect.poll(() => lives(pidOf('web')), { timeout: patienceMs }).toBe(false);
+      await expect.poll(() => lives(pidOf('web')), { timeout: timeoutMs }).toBe(false);
     },
   );
 
   it('is given back by the guard after SIGKILL: neither mouse reports nor another screen stay', async () => {
     const terminal = await openPlain();
     await signal('SIGKILL')();
-    await expect.poll(() => terminal.facts(modes), { timeout: patienceMs }).toBe('0 1 0 1');
-    await expect.poll(() => lives(pidOf('web')), { timeout: patienceMs }).toBe(false);
+    await expect.poll(() => terminal.facts(modes), { timeout: timeoutMs }).toBe('0 1 0 1');
+    await expect.poll(() => lives(pidOf('web')), { timeout: timeoutMs }).toBe(false);
   });
 
   it('is as it was before after a bug, which is told of on the screen that stays', async () => {
@@ -80,14 +80,14 @@ describe.skipIf(skipped !== null)(`a terminal that the dashboard had${skipped ==
       /Error: found by nobody[\s\S]*left with [1-9][\s\S]*^echo icanon isig/m.test(screen);
     await terminal.until('the shell', isTold);
     expect(await terminal.facts(modes)).toBe('0 1 0 1');
-    await expect.poll(() => lives(pidOf('web')), { timeout: patienceMs }).toBe(false);
+    await expect.poll(() => lives(pidOf('web')), { timeout: timeoutMs }).toBe(false);
   });
 
   it('stays with the shell after Ctrl-Z when it kills the job, and nothing runs any more', async () => {
     const terminal = await openPlain('', 'kill %1; kill -CONT %1; wait %1');
     await terminal.press('C-z');
-    await expect.poll(() => lives(pidOf('web')), { timeout: patienceMs }).toBe(false);
-    await expect.poll(() => lives(pidOf('dashboard')), { timeout: patienceMs }).toBe(false);
+    await expect.poll(() => lives(pidOf('web')), { timeout: timeoutMs }).toBe(false);
+    await expect.poll(() => lives(pidOf('dashboard')), { timeout: timeoutMs }).toBe(false);
     await terminal.until('the shell', (screen) => /^echo icanon isig/m.test(screen));
     expect(await terminal.facts(modes)).toBe('0 1 0 1');
   });
@@ -123,8 +123,8 @@ describe.skipIf(skipped !== null)(`a terminal that the dashboard had${skipped ==
   it('leaves nothing behind when its pane is taken away', async () => {
     const terminal = await openPlain();
     await terminal.killPane();
-    await expect.poll(() => lives(pidOf('dashboard')), { timeout: patienceMs }).toBe(false);
-    await expect.poll(() => lives(pidOf('web')), { timeout: patienceMs }).toBe(false);
+    await expect.poll(() => lives(pidOf('dashboard')), { timeout: timeoutMs }).toBe(false);
+    await expect.poll(() => lives(pidOf('web')), { timeout: timeoutMs }).toBe(false);
   });
 
   it('shows the whole frame after a storm of sizes, and no more than fits', async () => {

@@ -9,7 +9,7 @@
  * Text without a known form stays as it is, so that the comparison finds it. Rows and columns keep their places.
  */
 
-export interface Cast {
+export interface TargetResolver {
   readonly leads: string | null;
   /** The member that the last fault affected. */
   readonly hit: string | null;
@@ -56,7 +56,7 @@ export function membersOn(screen: string): ReadonlyMap<string, { readonly role: 
   return new Map(rows.map(([, name = '', role = '', term = '']) => [name, { role, term }]));
 }
 
-export function masked(screen: string, size: Size, cast: Cast): string {
+export function masked(screen: string, size: Size, cast: TargetResolver): string {
   return new Mask(screen, size, cast).text();
 }
 
@@ -64,10 +64,10 @@ class Mask {
   readonly #rows: readonly string[];
   readonly #width: number;
   readonly #names: readonly string[];
-  readonly #cast: Cast;
+  readonly #cast: TargetResolver;
   readonly #terms: readonly string[];
 
-  constructor(screen: string, { columns, rows }: Size, cast: Cast) {
+  constructor(screen: string, { columns, rows }: Size, cast: TargetResolver) {
     this.#width = columns;
     this.#rows = screen
       .split('\n')

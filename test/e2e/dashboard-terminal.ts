@@ -72,25 +72,25 @@ export class DashboardTerminal {
   }
 
   /** Resolves when the screen matches. Rejects with the screen if that takes too long or the program has ended. */
-  async shows(pattern: RegExp, patienceMs = 20_000): Promise<void> {
-    await this.#until(() => pattern.test(this.screen), pattern, patienceMs);
+  async shows(pattern: RegExp, timeoutMs = 20_000): Promise<void> {
+    await this.#until(() => pattern.test(this.screen), pattern, timeoutMs);
   }
 
   /** The same for everything that was written, wherever on the screen it went. */
-  async wrote(pattern: RegExp, patienceMs = 20_000): Promise<void> {
-    await this.#until(() => pattern.test(this.bytes), pattern, patienceMs);
+  async wrote(pattern: RegExp, timeoutMs = 20_000): Promise<void> {
+    await this.#until(() => pattern.test(this.bytes), pattern, timeoutMs);
   }
 
   kill(signal: string): void {
     if (!this.#over) this.#pty.kill(signal);
   }
 
-  async #until(condition: () => boolean, pattern: RegExp, patienceMs: number): Promise<void> {
+  async #until(condition: () => boolean, pattern: RegExp, timeoutMs: number): Promise<void> {
     let late = false;
     const timer = setTimeout(() => {
       late = true;
       this.#wake();
-    }, patienceMs);
+    }, timeoutMs);
     while (!condition()) {
       if (late || this.#over)
         throw new Error(`no ${pattern} on:\n${this.screen}\nlast bytes: ${JSON.stringify(this.bytes.slice(-600))}`);

@@ -9,7 +9,7 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { TestClient } from '../support/client.ts';
 import { freePorts } from '../support/ports.ts';
 import { expectGoldens, largeSize } from './dashboard-goldens.ts';
-import type { Cast } from './dashboard-screen.ts';
+import type { TargetResolver } from './dashboard-screen.ts';
 import { masked, membersOn } from './dashboard-screen.ts';
 import type { Tmux } from './dashboard-tmux.ts';
 import { tmuxPlace, whyNoTmux } from './dashboard-tmux.ts';
@@ -81,7 +81,12 @@ async function whole(terminal: Tmux): Promise<string> {
 }
 
 /** Expects the screens of a moment. `copied` is the command of the last action. */
-async function expectScreens(terminal: Tmux, moment: string, cast: Cast, copied: string | null): Promise<void> {
+async function expectScreens(
+  terminal: Tmux,
+  moment: string,
+  cast: TargetResolver,
+  copied: string | null,
+): Promise<void> {
   let saidMs = Number.NEGATIVE_INFINITY;
   await expectGoldens(terminal, moment, {
     settledMs: 3_000,

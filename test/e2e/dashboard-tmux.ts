@@ -9,9 +9,9 @@ import { until } from '../support/until.ts';
 import { environmentIn } from './dashboard-terminal.ts';
 
 /** How long something may take to appear on the slowest machine. */
-export const patienceMs = 40_000;
+export const timeoutMs = 40_000;
 /** How soon to look again at a screen that does not show it yet. */
-const lookAgainMs = 40;
+const pollMs = 40;
 
 /** Returns null if tmux is installed, or else the reason why the tests that need it are skipped. */
 export function whyNoTmux(): string | null {
@@ -122,7 +122,7 @@ export class Tmux {
 
   /** Returns the text in the pane a moment later. Polling is how a user watches, too. */
   async next(): Promise<string> {
-    await new Promise((resolve) => setTimeout(resolve, lookAgainMs));
+    await new Promise((resolve) => setTimeout(resolve, pollMs));
     return this.capture();
   }
 
@@ -133,7 +133,7 @@ export class Tmux {
       screen = await this.capture();
       return wanted(screen);
     };
-    return until(look, { what: () => `${what}, on:\n${screen}`, withinMs: patienceMs, everyMs: lookAgainMs });
+    return until(look, { what: () => `${what}, on:\n${screen}`, withinMs: timeoutMs, everyMs: pollMs });
   }
 
   /** Removes the pane while something runs in it. */
@@ -146,7 +146,7 @@ export class Tmux {
     const facts = () => this.facts('#{pane_dead} #{pane_pid}').catch(() => '1 0');
     const [isOver, pid] = (await facts()).split(' ');
     if (isOver !== '1') process.kill(Number(pid), 'SIGTERM');
-    await expect.poll(async () => (await facts()).startsWith('1'), { timeout: patienceMs }).toBe(true);
+    await expect.poll(async () => (await facts()).startsWith('1'), { timeout: timeoutMs }).toBe(true);
     await this.#run('kill-server').catch(() => {});
   }
 

@@ -126,7 +126,7 @@ class FakeProcesses implements FaultProcesses {
 class FakeLinks implements LinkBackend {
   rules: readonly LinkRule[] = [];
   /** If false, no message passes that the fault could affect. */
-  bites = true;
+  hits = true;
   failure: string | null = null;
   readonly unsupportedNames = new Set<string>();
   #looks = 0;
@@ -143,7 +143,7 @@ class FakeLinks implements LinkBackend {
 
   async observed(): Promise<readonly LinkObservation[]> {
     this.#looks++;
-    return this.rules.map(({ from, to }) => ({ from, to, passed: 0, hit: this.bites ? this.#looks : 0 }));
+    return this.rules.map(({ from, to }) => ({ from, to, passed: 0, hit: this.hits ? this.#looks : 0 }));
   }
 }
 
@@ -184,7 +184,7 @@ function setUp(undo: (procedure: Procedure) => Promise<string | null> = async ()
     now: () => Date.now(),
     onEvent: (event) => events.push(event),
   });
-  processes.onChange = () => faults.look();
+  processes.onChange = () => faults.reconcile();
   const told = () =>
     events.map((event) =>
       'id' in event ? `${event.type} ${event.id}` : `${event.type} ${'fault' in event ? event.fault.id : ''}`,
@@ -200,7 +200,7 @@ function setUp(undo: (procedure: Procedure) => Promise<string | null> = async ()
 
 async function text(faults: FaultController, line: string): Promise<string> {
   const command = parseFault(line.split(' '));
-  const done = command.ok ? await faults.obey(command.value) : command;
+  const done = command.ok ? await faults.execute(command.value) : command;
   return done.ok ? done.value.text : `refused: ${done.error}`;
 }
 
@@ -224,7 +224,7 @@ describe('a fault', () => {
 
   it('that somebody else heals meanwhile is said to be gone', async () => {
     const { faults, links, told } = setUp();
-    links.bites = false;
+    links.hits = false;
     const said = text(faults, 'partition --link a>b');
     await until(() => told().length === 1);
     expect(await text(faults, 'heal --all')).toBe('f1 healed: cut: a to b');
@@ -291,11 +291,11 @@ describe('a fault', () => {
 
   it('that nothing meets is said not to be seen yet, and told of when it bites', async () => {
     const { faults, links, told } = setUp();
-    links.bites = false;
+    links.hits = false;
     const said = text(faults, 'partition --link a>b');
     expect(await said).toBe('f1: cut: a to b (no effect observed yet: no message has passed there since)');
     expect(told()).toEqual(['fault-injected f1']);
-    links.bites = true;
+    links.hits = true;
     await until(() => told().length === 2);
     expect(told()[1]).toBe('fault-effective f1');
     await faults.close();
@@ -440,7 +440,7 @@ describe('several faults', () => {
   it('are healed once if a request names them twice', async () => {
     const { faults, told } = setUp();
     await text(faults, 'pause a');
-    const healed = await faults.obey({ type: 'heal', ids: ['f1', 'f1'] });
+    const healed = await faults.execute({ type: 'heal', ids: ['f1', 'f1'] });
     expect(healed).toMatchObject({ value: { text: 'f1 healed: a is paused (SIGSTOP)' } });
     expect(told().filter((one) => one.startsWith('fault-healed'))).toHaveLength(1);
   });

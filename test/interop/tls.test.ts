@@ -20,12 +20,12 @@ const mixes = [
 ];
 
 /** For calls that must succeed, even if an election has to come first. */
-const patient = ['--dial-timeout=10s', '--command-timeout=10s'];
+const longTimeouts = ['--dial-timeout=10s', '--command-timeout=10s'];
 /** For calls that must fail. */
 const brief = ['--dial-timeout=2s', '--command-timeout=2s'];
 
 describe.skipIf(etcdctl === null)('TLS with real etcd (needs REAL_ETCD_DIR)', () => {
-  const ctl = (...args: string[]) => run(etcdctl ?? '', [...patient, ...args]);
+  const ctl = (...args: string[]) => run(etcdctl ?? '', [...longTimeouts, ...args]);
   const refused = async (...args: string[]) => (await run(etcdctl ?? '', [...brief, ...args])).code !== 0;
 
   /** Writes at each member and reads at every other. Also uses a lease, about which the members that do not lead ask the leader. */

@@ -12,7 +12,7 @@ import { install, Run } from '../e2e/supervisor-harness.ts';
 const seconds = Number(process.env['SOAK_SECONDS'] ?? 180);
 const seed = Number(process.env['SOAK_SEED'] ?? 1);
 /** A supervisor that does not answer within this time hangs, however busy the machine is. */
-const statusPatienceMs = 20_000;
+const statusTimeoutMs = 20_000;
 
 const procfile = `obedient: exec sleep 1000
 talker: while :; do echo talk; sleep 0.02; done
@@ -56,7 +56,7 @@ it(`leaves nothing after ${seconds} s of chaos (seed ${seed})`, async () => {
   /** How many answers came more than two seconds late. */
   let slowAnswers = 0;
   const statusNow = async (): Promise<RunStatus> => {
-    const endMs = performance.now() + statusPatienceMs;
+    const endMs = performance.now() + statusTimeoutMs;
     let reply = await askSupervisor(socket, { command: 'status', names: [] });
     while (reply?.ok !== true && run.child.exitCode === null && performance.now() < endMs) {
       slowAnswers++;

@@ -19,7 +19,7 @@ import { Output } from '../../src/supervisor/output/output.ts';
 import { isAlive } from '../../src/supervisor/process/alive.ts';
 import { until } from '../support/until.ts';
 
-const patienceMs = 10_000;
+const timeoutMs = 10_000;
 const before = process.env['XDG_RUNTIME_DIR'];
 let folder = '';
 let said: string[] = [];
@@ -45,7 +45,7 @@ async function opened(name: string, procfile: string, more: Partial<RunOptions> 
   const plan = await planRun({ ...defaultOptions, procfile: file, history: null, exitOnStop: false, ...more }, reader);
   const output = new Output((_, done) => done(null), null);
   const look = { colour: false, contained: false, timestamps: false };
-  const run = plan.ok ? await openRun(plan.value, { ...reader, output, look }) : plan;
+  const run = plan.ok ? await openRun(plan.value, { ...reader, output, style }) : plan;
   if (!run.ok) throw new Error(said.join('\n'));
   open.push(run.value);
   return run.value;
@@ -57,7 +57,7 @@ describe('a run', () => {
   it('goes beside another one of the same process, and each leaves nothing when its owner closes it', async () => {
     const runs = [await opened('a', 'web: exec sleep 60\n'), await opened('b', 'web: exec sleep 60\ntask: true\n')];
     await Promise.all(runs.map((run) => run.start()));
-    expect(await Promise.all(runs.map((run) => untilReady(run, patienceMs)))).toEqual([null, null]);
+    expect(await Promise.all(runs.map((run) => untilReady(run, timeoutMs)))).toEqual([null, null]);
     const [first = [], second = []] = runs.map(pidsOf);
     await runs[0]?.close();
     expect([...first, second[0] ?? 0].map(isAlive)).toEqual([false, true]);
@@ -92,11 +92,11 @@ describe('a run', () => {
     expect(await given(3)).toEqual(['', '', '']);
     expect(await given(1)).toEqual(['shell shell shell']);
     // The project's own etcd may run beside this one.
-    expect(await given(1, { isApart: true })).toEqual(['']);
+    expect(await given(1, { isIsolated: true })).toEqual(['']);
     const variables = { ETCD_WAL_DIR: 'meant' };
-    expect(await given(1, { isApart: true, variables })).toEqual(['meant']);
+    expect(await given(1, { isIsolated: true, variables })).toEqual(['meant']);
     expect(await given(2, { variables })).toEqual(['', '']);
-    expect(await given(2, { isApart: true, variables })).toEqual(['', '']);
+    expect(await given(2, { isIsolated: true, variables })).toEqual(['', '']);
     writeFileSync(join(folder, 'clusterctl.yaml'), 'processes: { etcd2: { env: { ETCD_WAL_DIR: own } } }');
     expect(await given(3)).toEqual(['', 'own', '']);
   });
@@ -131,7 +131,7 @@ describe('a run', () => {
     rmSync(join(folder, 'a'));
     expect(await run.chooseEtcd('db', other ?? '')).toMatchObject({ ok: false });
     writeFileSync(join(folder, 'a'), procfile);
-    expect(await run.supervisor.obey({ command: 'reload', names: [] })).toMatchObject({ ok: true });
+    expect(await run.supervisor.execute({ command: 'reload', names: [] })).toMatchObject({ ok: true });
     expect(path()).toBe(before);
   });
 
@@ -142,7 +142,7 @@ describe('a run', () => {
     );
     const run = await opened('a', 'migrate: true\nweb: exec sleep 60\n');
     await run.start();
-    expect(await untilReady(run, patienceMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toBeNull();
     expect(run.supervisor.processes.map(({ starts }) => starts)).toEqual([1, 1]);
   });
 
@@ -153,9 +153,9 @@ describe('a run', () => {
     );
     const run = await opened('a', 'migrate: true\nweb: exec sleep 60\n');
     await run.start();
-    expect(await untilReady(run, patienceMs)).toBeNull();
-    await run.supervisor.obey({ command: 'stop', names: ['web'] });
-    expect(await run.supervisor.obey({ command: 'start', names: ['web'] })).toEqual({ ok: true, value: null });
+    expect(await untilReady(run, timeoutMs)).toBeNull();
+    await run.supervisor.execute({ command: 'stop', names: ['web'] });
+    expect(await run.supervisor.execute({ command: 'start', names: ['web'] })).toEqual({ ok: true, value: null });
     expect(run.supervisor.processes.map(({ spec, starts }) => [spec.name, starts])).toEqual([
       ['migrate', 1],
       ['web', 2],
@@ -172,12 +172,12 @@ describe('a run', () => {
     const db = `until test -s ${go}; do sleep 0.02; done; . ${go}`;
     const run = await opened('a', `web: exec sleep 60\nmigrate: true\ndb: ${db}\n`);
     await run.start();
-    expect(await untilReady(run, patienceMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toBeNull();
     const seen = () => run.supervisor.processes.map(({ starts, state }) => [starts, state.type]);
     const again = async () => {
-      await run.supervisor.obey({ command: 'stop', names: ['web', 'db'] });
+      await run.supervisor.execute({ command: 'stop', names: ['web', 'db'] });
       rmSync(go);
-      expect(await run.supervisor.obey({ command: 'start', names: ['web'] })).toEqual({ ok: true, value: null });
+      expect(await run.supervisor.execute({ command: 'start', names: ['web'] })).toEqual({ ok: true, value: null });
     };
 
     await again();
@@ -187,12 +187,12 @@ describe('a run', () => {
       [2, 'running'],
     ]);
     writeFileSync(go, 'echo up; exec sleep 60');
-    expect(await untilReady(run, patienceMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toBeNull();
 
     await again();
     writeFileSync(go, 'exit 1');
     const [web] = run.supervisor.processes;
-    expect(await web?.until(() => web.state.type !== 'waiting', patienceMs)).toBe(true);
+    expect(await web?.until(() => web.state.type !== 'waiting', timeoutMs)).toBe(true);
     expect(seen()).toEqual([
       [2, 'idle'],
       [1, 'idle'],
@@ -214,15 +214,15 @@ describe('a run', () => {
     const db = `until test -e ${go}; do sleep 0.02; done; echo up; exec sleep 60`;
     const run = await opened('a', `web: exec sleep 60\nprepare: true\nbuild: true\nmigrate: true\ndb: ${db}\n`);
     await run.start();
-    expect(await untilReady(run, patienceMs)).toBeNull();
-    await run.supervisor.obey({ command: 'stop', names: ['web', 'db'] });
+    expect(await untilReady(run, timeoutMs)).toBeNull();
+    await run.supervisor.execute({ command: 'stop', names: ['web', 'db'] });
     rmSync(go);
-    await run.supervisor.obey({ command: 'start', names: ['web'] });
+    await run.supervisor.execute({ command: 'start', names: ['web'] });
     const [web, prepare] = run.supervisor.processes;
-    expect(await prepare?.until(() => prepare.starts === 2 && prepare.over, patienceMs)).toBe(true);
+    expect(await prepare?.until(() => prepare.starts === 2 && prepare.over, timeoutMs)).toBe(true);
     expect(web?.state.type).toBe('waiting');
     writeFileSync(go, '');
-    expect(await web?.until(() => web.ready, patienceMs)).toBe(true);
+    expect(await web?.until(() => web.ready, timeoutMs)).toBe(true);
   });
 
   it('runs a finished task again before the process that waits for it, if both are to start', async () => {
@@ -234,13 +234,13 @@ describe('a run', () => {
     writeFileSync(go, '');
     const run = await opened('a', `web: exec sleep 60\nmigrate: until test -e ${go}; do sleep 0.02; done\n`);
     await run.start();
-    expect(await untilReady(run, patienceMs)).toBeNull();
-    await run.supervisor.obey({ command: 'stop', names: ['web'] });
+    expect(await untilReady(run, timeoutMs)).toBeNull();
+    await run.supervisor.execute({ command: 'stop', names: ['web'] });
     rmSync(go);
-    await run.supervisor.obey({ command: 'start', names: ['web', 'migrate'] });
+    await run.supervisor.execute({ command: 'start', names: ['web', 'migrate'] });
     expect(run.supervisor.processes.map(({ state }) => state.type)).toEqual(['waiting', 'running']);
     writeFileSync(go, '');
-    expect(await untilReady(run, patienceMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toBeNull();
   });
 
   it.each(['restart', 'reload'] as const)(
@@ -259,16 +259,16 @@ describe('a run', () => {
       const procfile = `web: exec sleep 60\nmigrate: true\ncache: exec sleep 60\ndb: ${db}\n`;
       const run = await opened('a', procfile);
       await run.start();
-      expect(await untilReady(run, patienceMs)).toBeNull();
-      await run.supervisor.obey({ command: 'stop', names: ['cache'] });
+      expect(await untilReady(run, timeoutMs)).toBeNull();
+      await run.supervisor.execute({ command: 'stop', names: ['cache'] });
       rmSync(go);
       writeFileSync(join(folder, 'a'), procfile.replaceAll('60', '61'));
-      await run.supervisor.obey({ command, names: command === 'restart' ? ['web', 'db'] : [] });
+      await run.supervisor.execute({ command, names: command === 'restart' ? ['web', 'db'] : [] });
       const [web, migrate, cache, database] = run.supervisor.processes;
-      expect(await database?.until(() => database.starts === 2, patienceMs)).toBe(true);
-      expect(await web?.until(() => web.state.type === 'waiting', patienceMs)).toBe(true);
+      expect(await database?.until(() => database.starts === 2, timeoutMs)).toBe(true);
+      expect(await web?.until(() => web.state.type === 'waiting', timeoutMs)).toBe(true);
       writeFileSync(go, '');
-      expect(await web?.until(() => web.ready, patienceMs)).toBe(true);
+      expect(await web?.until(() => web.ready, timeoutMs)).toBe(true);
       expect([database?.ready, migrate?.starts, cache?.over]).toEqual([true, 1, true]);
     },
   );
@@ -281,7 +281,7 @@ describe('a run', () => {
     const right = 'web: exec sleep 60\ndb: echo up; exec sleep 60\n';
     const run = await opened('a', right);
     await run.start();
-    expect(await untilReady(run, patienceMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toBeNull();
     const [web, db] = run.supervisor.processes;
     const change = async (procfile: string) => {
       writeFileSync(join(folder, 'a'), procfile);
@@ -289,21 +289,21 @@ describe('a run', () => {
     };
     const wrong = 'web: exec sleep 61\ndb: exit 1\n';
     await change(wrong);
-    expect(await web?.until(() => web.over, patienceMs)).toBe(true);
+    expect(await web?.until(() => web.over, timeoutMs)).toBe(true);
     await change(right);
-    expect(await web?.until(() => web.ready, patienceMs)).toBe(true);
+    expect(await web?.until(() => web.ready, timeoutMs)).toBe(true);
 
     await change(wrong);
-    expect(await web?.until(() => web.over, patienceMs)).toBe(true);
+    expect(await web?.until(() => web.over, timeoutMs)).toBe(true);
     // Only the process that it waits for changes.
     await change(wrong.replace('exit 1', 'echo up; exec sleep 60'));
-    expect(await web?.until(() => web.ready, patienceMs)).toBe(true);
+    expect(await web?.until(() => web.ready, timeoutMs)).toBe(true);
 
     await change(wrong);
-    await web?.until(() => db?.over === true, patienceMs);
-    await run.supervisor.obey({ command: 'stop', names: ['web'] });
+    await web?.until(() => db?.over === true, timeoutMs);
+    await run.supervisor.execute({ command: 'stop', names: ['web'] });
     await change(right);
-    expect(await db?.until(() => db.ready, patienceMs)).toBe(true);
+    expect(await db?.until(() => db.ready, timeoutMs)).toBe(true);
     expect(web?.over).toBe(true);
   });
 
@@ -313,7 +313,7 @@ describe('a run', () => {
     const run = await opened('a', `web: until [ -e ${stop} ]; do sleep 0.02; done; exit 1\n`, { exitOnStop: true });
     await run.start();
     const [web] = run.supervisor.processes;
-    expect(await web?.until(() => web.pid > 0, patienceMs)).toBe(true);
+    expect(await web?.until(() => web.pid > 0, timeoutMs)).toBe(true);
     writeFileSync(join(folder, 'clusterctl.yaml'), 'processes: {}');
     expect((await run.supervisor.reload()).ok).toBe(true);
     writeFileSync(stop, '');
@@ -324,7 +324,7 @@ describe('a run', () => {
     const run = await opened('a', 'web: exec sleep 60\n');
     await run.start();
     writeFileSync(join(folder, 'a'), 'web: exec sleep 60\nmail: exec sleep 60\nwork: exec sleep 60\n');
-    expect(await run.supervisor.obey({ command: 'start', names: ['mail'] })).toEqual({ ok: true, value: null });
+    expect(await run.supervisor.execute({ command: 'start', names: ['mail'] })).toEqual({ ok: true, value: null });
     expect(await run.supervisor.reload()).toMatchObject({ value: { start: ['work'], keep: ['web', 'mail'] } });
   });
 
@@ -334,7 +334,7 @@ describe('a run', () => {
     await run.ended;
     writeFileSync(join(folder, 'a'), 'web: sleep 0.1\nwork: sleep 0.1\n');
     expect(await run.supervisor.reload()).toMatchObject({ ok: false });
-    expect((await run.supervisor.obey({ command: 'start', names: ['web'] })).ok).toBe(false);
+    expect((await run.supervisor.execute({ command: 'start', names: ['web'] })).ok).toBe(false);
     expect(run.supervisor.processes.map(({ starts }) => starts)).toEqual([1]);
   });
 
@@ -383,9 +383,9 @@ describe('a run', () => {
     await run.start();
     await run.supervisor.processes[0]?.until(() => pidsOf(run)[0] !== 0);
     const stop = () =>
-      run.supervisor.obey({ command: 'stop-all', names: [] }).then((done) => [done.ok, pidsOf(run).map(isAlive)]);
+      run.supervisor.execute({ command: 'stop-all', names: [] }).then((done) => [done.ok, pidsOf(run).map(isAlive)]);
     const first = stop();
-    expect((await run.supervisor.obey({ command: 'start', names: ['web'] })).ok).toBe(false);
+    expect((await run.supervisor.execute({ command: 'start', names: ['web'] })).ok).toBe(false);
     const second = stop();
     run.supervisor.killAll();
     expect(await Promise.all([first, second])).toEqual([
@@ -404,7 +404,7 @@ describe('a run', () => {
       const [, work] = run.supervisor.processes;
       await work?.until(() => work.settled);
       writeFileSync(join(folder, 'broken'), '');
-      expect(await run.supervisor.obey({ command: 'rolling-restart', names: [] })).toEqual({
+      expect(await run.supervisor.execute({ command: 'rolling-restart', names: [] })).toEqual({
         ok: false,
         error: 'web is not ready after its restart: it has ended; not restarted: work',
       });
@@ -415,8 +415,8 @@ describe('a run', () => {
   it('starts a named process that is down, also if others are to restart one after the other', async () => {
     const run = await opened('a', 'web: exec sleep 60\n');
     await run.start();
-    await run.supervisor.obey({ command: 'stop', names: ['web'] });
-    await run.supervisor.obey({ command: 'rolling-restart', names: ['web'] });
+    await run.supervisor.execute({ command: 'stop', names: ['web'] });
+    await run.supervisor.execute({ command: 'rolling-restart', names: ['web'] });
     expect(pidsOf(run).map(isAlive)).toEqual([true]);
   });
 
@@ -469,9 +469,9 @@ describe('a run', () => {
   it('answers to start and reload when the processes run', async () => {
     const run = await opened('a', 'web: exec sleep 60\n');
     await run.start();
-    await run.supervisor.obey({ command: 'stop', names: ['web'] });
+    await run.supervisor.execute({ command: 'stop', names: ['web'] });
     const before = pidsOf(run);
-    await run.supervisor.obey({ command: 'start', names: ['web'] });
+    await run.supervisor.execute({ command: 'start', names: ['web'] });
     expect(pidsOf(run).map(isAlive)).toEqual([true]);
     expect(pidsOf(run)).not.toEqual(before);
     writeFileSync(join(folder, 'a'), 'web: exec sleep 60\nwork: exec sleep 60\n');
@@ -482,7 +482,7 @@ describe('a run', () => {
   it('says why it cannot be ready, with the words of the process at fault', async () => {
     const run = await opened('a', 'web: echo no database; exit 3\n');
     await run.start();
-    expect(await untilReady(run, patienceMs)).toEqual({
+    expect(await untilReady(run, timeoutMs)).toEqual({
       type: 'failed',
       reason: 'web exited with code 3, so not everything can be ready',
       words: 'no database',

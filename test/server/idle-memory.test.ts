@@ -8,7 +8,7 @@ it('an idle member collects garbage twice after each load, and not while it is b
   let cpuMs = 0;
   const look = (usedMs: number, heapBytes = 20 * megabyte) => {
     cpuMs += usedMs;
-    return memory.look(cpuMs, heapBytes);
+    return memory.poll(cpuMs, heapBytes);
   };
   expect([look(900), look(600), look(100), look(100), look(100)]).toEqual([false, false, true, true, false]);
   expect([look(5000), look(400), look(501), look(0), look(0), look(0)]).toEqual([

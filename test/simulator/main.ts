@@ -41,7 +41,7 @@ const workerFlags = [
 ];
 
 /** The processor time after which a seed counts as endless. The longest ones take a few seconds while V8 still compiles. */
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 
 async function main(): Promise<number> {
   const { values } = parseArgs({
@@ -90,7 +90,7 @@ async function main(): Promise<number> {
   };
   // V8 complains about flags that it does not know. These are those of Node 20.
   if (process.versions.node.startsWith('20.')) for (const flag of workerFlags) setFlagsFromString(flag);
-  await runInWorkers({ runs, members }, { script: new URL(import.meta.url), jobs, patienceMs }, take);
+  await runInWorkers({ runs, members }, { script: new URL(import.meta.url), jobs, timeoutMs }, take);
   const seconds = (performance.now() - begunMs) / 1000;
   const cpu = process.cpuUsage(begunCpu);
   const each = (sum: number): string => (sum / sums.seeds).toFixed(1);

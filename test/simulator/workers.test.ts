@@ -26,7 +26,7 @@ const script = new URL(`data:text/javascript,${encodeURIComponent(bundle?.text ?
 async function resultsOf(seeds: readonly number[], jobs: number, isEnough = (_: Result) => false): Promise<Result[]> {
   const results: Result[] = [];
   const runs = seeds.map((seed) => ({ seed, mode: 'quick' as const }));
-  await runInWorkers({ runs, members: 3 }, { script, jobs, patienceMs: 1_000 }, (result) => {
+  await runInWorkers({ runs, members: 3 }, { script, jobs, timeoutMs: 1_000 }, (result) => {
     results.push(result);
     return isEnough(result);
   });

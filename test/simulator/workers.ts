@@ -52,16 +52,16 @@ export interface WorkerOptions {
   readonly script: URL;
   readonly jobs: number;
   /** The processor time that a seed may take. The clock would not do, because other programs may leave the simulator little time. */
-  readonly patienceMs: number;
+  readonly timeoutMs: number;
 }
 
 /** How often the workers are looked at. */
-const lookMs = 250;
+const pollMs = 250;
 
 /** Runs the seeds in `jobs` workers. `take` gets the results as they come, and returns true if no more are wanted. */
 export async function runInWorkers(
   task: Task,
-  { script, jobs, patienceMs }: WorkerOptions,
+  { script, jobs, timeoutMs }: WorkerOptions,
   take: (result: Result) => boolean,
 ): Promise<void> {
   const takeOrStop = (result: Result): void => {
@@ -75,9 +75,9 @@ export async function runInWorkers(
     const working = all.filter((job) => !job.isOver);
     const nowMs = processorMs();
     // Node tells the time of the whole process only, which all workers share evenly.
-    for (const job of working) job.spend((nowMs - beforeMs) / working.length, patienceMs);
+    for (const job of working) job.spend((nowMs - beforeMs) / working.length, timeoutMs);
     beforeMs = nowMs;
-  }, lookMs);
+  }, pollMs);
   try {
     await Promise.all(all.map((job) => job.run()));
   } finally {
@@ -124,11 +124,11 @@ class Job {
     }
   }
 
-  /** Counts processor time for the current seed, and gives it up after `patienceMs`. */
-  spend(ms: number, patienceMs: number): void {
+  /** Counts processor time for the current seed, and gives it up after `timeoutMs`. */
+  spend(ms: number, timeoutMs: number): void {
     this.#spentMs += ms;
-    if (this.#spentMs < patienceMs) return;
-    const message = `the run has not ended after ${patienceMs / 1000} s of processor time`;
+    if (this.#spentMs < timeoutMs) return;
+    const message = `the run has not ended after ${timeoutMs / 1000} s of processor time`;
     this.#failure ??= { check: 'progress', message };
     void this.#worker?.terminate();
   }

@@ -76,7 +76,13 @@ describe('the plan', () => {
 
   it('gives an etcd without addresses a cluster of its own where others may run the same', () => {
     const entries = parseProcfile('f', 'db: etcd\nown: etcd --name infra1\nweb: node web.js').entries;
-    const result = planProcesses(entries, { formation: null, only: [], basePort: 5000, setPorts: true, isApart: true });
+    const result = planProcesses(entries, {
+      formation: null,
+      only: [],
+      basePort: 5000,
+      setPorts: true,
+      isIsolated: true,
+    });
     expect(result.ok && result.value.map((spec) => [spec.name, spec.clusterMembers])).toEqual([
       ['db', ['db']],
       ['own', []],

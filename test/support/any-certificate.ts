@@ -27,7 +27,7 @@ export interface Made {
   readonly der: Buffer;
 }
 
-export interface Wish {
+export interface CertificateSpec {
   readonly subject: Buffer;
   /** The default is the certificate itself. */
   readonly by?: Pick<Made, 'subject' | 'keys'>;
@@ -59,7 +59,7 @@ const algorithms: Readonly<Record<string, Buffer>> = {
   'rsa pss20': pss(),
 };
 
-export function make(wish: Wish): Made {
+export function make(spec: CertificateSpec): Made {
   const {
     subject,
     keys = ecKeys(),
@@ -67,13 +67,13 @@ export function make(wish: Wish): Made {
     extensions,
     years = [2000, 2100],
     digest = 'sha256',
-  } = wish;
+  } = spec;
   const key = by.keys.privateKey;
   const algorithm = algorithms[`${key.asymmetricKeyType} ${digest}`];
   if (algorithm === undefined) throw new Error(`a key of type ${key.asymmetricKeyType} cannot sign with ${digest}`);
   const signed = sequence(
     ...(extensions === null ? [] : [tagged(0, 'explicit', integer(2n))]),
-    wish.serial ?? integer(BigInt(randomInt(1, 2 ** 47))),
+    spec.serial ?? integer(BigInt(randomInt(1, 2 ** 47))),
     algorithm,
     by.subject,
     sequence(...years.map((year) => time(Date.UTC(year, 0)))),

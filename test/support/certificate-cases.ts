@@ -1,7 +1,7 @@
 /** Certificates that differ in usages, names, chains and dates, with Go's verdict. An interop test asks real etcd for the same verdicts. */
 import { generateKeyPairSync } from 'node:crypto';
 import { element, tag } from '../../src/base/certificates/der.ts';
-import { ecKeys, has, type Made, make, named, type Wish } from './any-certificate.ts';
+import { type CertificateSpec, ecKeys, has, type Made, make, named } from './any-certificate.ts';
 
 export type Role = 'client' | 'server';
 
@@ -18,7 +18,7 @@ export interface CertificateCase {
 
 type Chains = Pick<CertificateCase, 'presented' | 'trusted'> & { readonly host?: string };
 type Row = readonly [title: string, reason: string | null, make: () => Chains];
-type Changes = Partial<Wish> & { readonly with?: readonly Buffer[] };
+type Changes = Partial<CertificateSpec> & { readonly with?: readonly Buffer[] };
 
 const unknown = 'x509: certificate signed by unknown authority';
 const expired = 'x509: certificate has expired or is not yet valid: current time NOW is after 2001-01-01T00:00:00Z';

@@ -18,9 +18,9 @@ import { until } from './until.ts';
 
 const program = resolve(import.meta.dirname ?? '.', '../../bin/clusterctl');
 const answerTimeoutMs = 2_000;
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 /** The time between two looks at the members. Looking all the time would slow down what is awaited. */
-const lookMs = 15;
+const pollMs = 15;
 
 export class FaultRun implements AsyncDisposable {
   readonly cluster: Cluster;
@@ -184,7 +184,7 @@ export class FaultRun implements AsyncDisposable {
   /** Waits for the condition, and returns how many milliseconds that took. */
   async until(what: string, condition: () => Promise<boolean>): Promise<number> {
     const startMs = performance.now();
-    await until(condition, { what: () => `${what}\n${this.#lastWords()}`, withinMs: patienceMs, everyMs: lookMs });
+    await until(condition, { what: () => `${what}\n${this.#lastWords()}`, withinMs: timeoutMs, everyMs: pollMs });
     return performance.now() - startMs;
   }
 

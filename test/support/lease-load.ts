@@ -10,7 +10,7 @@ import { until } from './until.ts';
 export const ttl = 4;
 const renewalMs = 300;
 /** Expired leases are found within half a second. Under load, and while leaders change, it may take longer. */
-const endPatienceMs = 30_000;
+const endTimeoutMs = 30_000;
 
 interface Held {
   readonly id: string;
@@ -43,7 +43,7 @@ export class LeaseLoad {
   async end(): Promise<void> {
     this.#running = false;
     await Promise.all(this.#loops);
-    const deadline = Date.now() + endPatienceMs;
+    const deadline = Date.now() + endTimeoutMs;
     for (let i = 0; i < this.#loops.length; i++) {
       const prefix = `leased-${i}/`;
       while ((await this.#keys(prefix)) !== 0) {

@@ -29,7 +29,7 @@ interface Asked {
 export const onSocket = ['listen', 'advertise'].map((verb) => `--${verb}-client-urls=unix://localhost:1`);
 
 /** Each look at the members is a process. */
-const lookMs = 250;
+const pollMs = 250;
 
 /** Starts a cluster with these programs. */
 export async function startSecured(programs: readonly string[], options?: SecuredOptions): Promise<FaultRun> {
@@ -94,7 +94,7 @@ export async function expectKnown(run: Asked): Promise<void> {
     healthMs: expect.any(Number),
   };
   await expect
-    .poll(() => membersOf(run), { timeout: 20_000, interval: lookMs })
+    .poll(() => membersOf(run), { timeout: 20_000, interval: pollMs })
     .toMatchObject(run.names.map((name) => ({ name, ready: true, member })));
   const leaders = (await membersOf(run)).filter((one) => one.member['role'] === 'leader');
   expect(leaders).toHaveLength(1);
@@ -105,7 +105,7 @@ export async function expectKnownByLog(run: Asked, reason: RegExp): Promise<void
   const role = expect.stringMatching(/leader|follower/);
   const member = { role, raftIndex: null, healthMs: null, clientError: expect.stringMatching(reason) };
   await expect
-    .poll(() => membersOf(run), { timeout: 40_000, interval: lookMs })
+    .poll(() => membersOf(run), { timeout: 40_000, interval: pollMs })
     .toMatchObject(run.names.map((name) => ({ name, ready: false, member })));
   const { stdout } = await run.command('status', '--cluster');
   expect(stdout).toMatch(/^etcd1 does not report its status at https:.*, so only its log is known: /m);

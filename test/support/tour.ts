@@ -14,7 +14,7 @@ const bin = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));
 /** A member that is paused or down does not answer. */
 const statusTimeoutMs = 1_000;
 /** How long a lesson may take to notice an action on the slowest machine. */
-const patienceMs = 50_000;
+const waitMaxMs = 50_000;
 
 interface Status {
   readonly name: string;
@@ -45,9 +45,9 @@ export class TourWalk implements AsyncDisposable {
   /** Does what a lesson asks for, and answers its question. Ends on the first page of the next lesson. */
   async take(title: string, action: () => Promise<void>, answer: (all: readonly Status[]) => unknown): Promise<void> {
     const { terminal } = this;
-    await terminal.shows(new RegExp(`Tour \\d/8: ${title} [\\s\\S]*^▸ (?!etcd)`, 'm'), patienceMs);
+    await terminal.shows(new RegExp(`Tour \\d/8: ${title} [\\s\\S]*^▸ (?!etcd)`, 'm'), waitMaxMs);
     await action();
-    await terminal.shows(/^▸ Press > for a question\./m, patienceMs);
+    await terminal.shows(/^▸ Press > for a question\./m, waitMaxMs);
     terminal.type('>');
     await terminal.shows(/^a \S+ +b \S+ +c \S+$/m);
     const choices = /^a (\S+) +b (\S+) +c (\S+)$/m.exec(terminal.screen)?.slice(1) ?? [];

@@ -1,7 +1,7 @@
 /** Waits for states that nothing announces, such as those of other processes and files. */
 import { setTimeout as passed } from 'node:timers/promises';
 
-export interface Patience {
+export interface UntilOptions {
   /** What is awaited, for the error. The default is the code of the question. */
   readonly what?: string | (() => string);
   readonly withinMs?: number;
@@ -12,7 +12,7 @@ export interface Patience {
 /** Asks until the answer is neither false, null nor undefined, and resolves to it. Rejects when it has taken too long. */
 export async function until<T>(
   ask: () => T | Promise<T>,
-  { what = `${ask}`, withinMs = 20_000, everyMs = 2 }: Patience = {},
+  { what = `${ask}`, withinMs = 20_000, everyMs = 2 }: UntilOptions = {},
 ): Promise<Exclude<T, false | null | undefined>> {
   const deadline = performance.now() + withinMs;
   for (;;) {

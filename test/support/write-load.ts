@@ -50,12 +50,12 @@ export class WriteLoad {
     }
   }
 
-  /** Resolves when `count` more writes have been acknowledged. Rejects if that takes longer than `patienceMs`. */
-  async acknowledges(count: number, patienceMs = 20_000): Promise<void> {
+  /** Resolves when `count` more writes have been acknowledged. Rejects if that takes longer than `timeoutMs`. */
+  async acknowledges(count: number, timeoutMs = 20_000): Promise<void> {
     const target = this.acknowledgedWrites + count;
     const what = () =>
       `${target} acknowledged writes (there are ${this.acknowledgedWrites}; the last failure: ${this.#lastFailure})`;
-    await until(() => this.acknowledgedWrites >= target, { what, withinMs: patienceMs, everyMs: 2 });
+    await until(() => this.acknowledgedWrites >= target, { what, withinMs: timeoutMs, everyMs: 2 });
   }
 
   async stop(): Promise<void> {

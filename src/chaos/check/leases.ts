@@ -87,7 +87,7 @@ function hasWritten({ operations }: History, fromMs: number, toMs: number): bool
 function findLate(history: History, { leaseSightings }: Ledger, records: LeaseRecords): Failed | null {
   const { operations, leases, leaderMs, setting } = history;
   if (setting.electionTimeoutMs === null) return null;
-  const patienceMs = setting.electionTimeoutMs + revocationMs + records.size / revocationsPerMs;
+  const timeoutMs = setting.electionTimeoutMs + revocationMs + records.size / revocationsPerMs;
   for (const [lease, sighting] of leaseSightings) {
     const record = records.get(lease);
     if (record === undefined) continue;
@@ -97,9 +97,9 @@ function findLate(history: History, { leaseSightings }: Ledger, records: LeaseRe
       if (operations.callOf(renewal) < seenMs) renewedMs = Math.max(renewedMs, operations.returnOf(renewal));
     if (renewedMs === Number.NEGATIVE_INFINITY) continue;
     for (const ms of leaderMs) if (ms < seenMs) renewedMs = Math.max(renewedMs, ms);
-    if (seenMs <= renewedMs + record.ttlMs + patienceMs) continue;
+    if (seenMs <= renewedMs + record.ttlMs + timeoutMs) continue;
     const retriedMs = lastRefusalMs(history, seenMs) + retryMs + 2 * setting.electionTimeoutMs;
-    const endMs = Math.max(renewedMs + record.ttlMs, retriedMs) + patienceMs;
+    const endMs = Math.max(renewedMs + record.ttlMs, retriedMs) + timeoutMs;
     const lateMs = seenMs - endMs;
     if (lateMs <= 0 || !hasWritten(history, endMs, seenMs)) continue;
     const text = `lease ${leases.textOf(lease)} still lived ${lateMs.toFixed(0)} ms after it should have ended at the latest`;

@@ -22,7 +22,7 @@ export function electionsOf(run: Pick<Observation, 'processes' | 'messages' | 'e
     .map((term) => {
       const asked = campaigns.filter((campaign) => campaign.term === term);
       const known = news.filter((event) => event.term === term);
-      const wishes = known.filter(
+      const requests = known.filter(
         (event) => event.type === 'election' && !asked.some(({ member }) => member === event.member),
       );
       const changes = known.filter((event) => event.type === 'leader-changed');
@@ -31,7 +31,7 @@ export function electionsOf(run: Pick<Observation, 'processes' | 'messages' | 'e
         atMs: Math.min(...[...asked, ...known].map(({ atMs }) => atMs)),
         sentences: [
           ...asked.map((campaign) => `${campaignText(campaign)}.`),
-          ...wishes.map((event) => `${eventText(event)}.`),
+          ...requests.map((event) => `${eventText(event)}.`),
           ...changes.map((event) => `${eventText(event)}.`),
           ...(changes.length === 0 ? [`Nobody won term ${term}.`] : []),
         ],

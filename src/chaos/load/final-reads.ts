@@ -6,7 +6,7 @@ import type { KeyClient } from './key-client.ts';
 import { everyPage, keyPage } from './keys.ts';
 
 /** How long to go on asking a cluster that does not answer, or a member that has yet to catch up. */
-const patienceMs = 20_000;
+const timeoutMs = 20_000;
 const pauseMs = 50;
 
 /** Rejects if the cluster does not answer in time. */
@@ -46,11 +46,11 @@ export async function readHashes(members: ReadonlyMap<string, KeyClient>, journa
 
 /** Repeats the work until it succeeds, which is when it resolves to null rather than to the reason why it has failed. */
 async function insistently(complaint: string, work: () => Promise<string | null>): Promise<void> {
-  const deadlineMs = performance.now() + patienceMs;
+  const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
     const reason = await work();
     if (reason === null) return;
-    if (performance.now() > deadlineMs) throw new Error(`${complaint} within ${patienceMs / 1000} s: ${reason}`);
+    if (performance.now() > deadlineMs) throw new Error(`${complaint} within ${timeoutMs / 1000} s: ${reason}`);
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }

@@ -21,7 +21,7 @@ const nothing: LoadPlan = {
 };
 
 /** Returns the plan without the operations that are not named. Fields that are undefined count as not there. */
-export function loadPlan(wishes: { readonly [Field in keyof LoadPlan]?: number | undefined }): LoadPlan {
-  const said = Object.entries(wishes).filter(([, value]) => value !== undefined);
+export function loadPlan(rates: { readonly [Field in keyof LoadPlan]?: number | undefined }): LoadPlan {
+  const said = Object.entries(rates).filter(([, value]) => value !== undefined);
   return { ...nothing, ...Object.fromEntries(said) };
 }

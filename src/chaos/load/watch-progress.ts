@@ -1,12 +1,12 @@
 /** Finds out whether members answer correctly when a watch asks for its progress. */
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 
-const patienceMs = 2_000;
+const waitMaxMs = 2_000;
 
 /** Resolves to false if one of the members is known to answer too early. `clients` has one for each. */
 export async function tellTrueProgress(clients: readonly EtcdClient[]): Promise<boolean> {
   const answers = await Promise.all(
-    clients.map((client) => client.call('/etcdserverpb.Maintenance/Status', {}, { timeoutMs: patienceMs })),
+    clients.map((client) => client.call('/etcdserverpb.Maintenance/Status', {}, { timeoutMs: waitMaxMs })),
   );
   return answers.every((answer) => !answer.ok || tellsTrueProgress(answer.value.version));
 }

@@ -46,10 +46,10 @@ export class Recording {
     for (const event of observer.observation().events) this.#tell(event);
     this.#leave = [
       observer.follow((event) => this.#tell(event)),
-      observer.subscribe(() => this.#look()),
+      observer.subscribe(() => this.#poll()),
       observer.hearMessages((messages) => this.#hear(messages)),
     ];
-    this.#look();
+    this.#poll();
   }
 
   /** Notes that a step of a scenario begins (`outcome` is null) or has ended. */
@@ -59,7 +59,7 @@ export class Recording {
 
   /** Ends the recording. Resolves when it is complete on disk. The error says what is missing in it. */
   async close(): Promise<Result<void, string>> {
-    this.#look();
+    this.#poll();
     for (const leave of this.#leave) leave();
     this.#write({ type: 'end', at: roundedMs(clockMs()) });
     const error = await this.#file.close();
@@ -77,7 +77,7 @@ export class Recording {
     for (const message of messages) this.#write(messageRecord(message, nameOf));
   }
 
-  #look(): void {
+  #poll(): void {
     const now = this.#observer.observation();
     const at = roundedMs(clockMs());
     if (this.#missed > 0) {

@@ -12,7 +12,7 @@ import type { StepExpectations, WriteAnswer } from '../scenario/scenario.ts';
 import { sidesOf } from '../scenario/sides.ts';
 import { checkResult } from './judge.ts';
 import { lastWords } from './program.ts';
-import type { Stage } from './stage.ts';
+import type { StepContext } from './step-context.ts';
 
 /** The key that writes go to. The load has other keys. */
 const probeKey = Buffer.from('clusterctl/chaos/probe');
@@ -29,7 +29,7 @@ const cutShortMs = 20;
 const commandAgainMs = 500;
 const tooSoon = 'the fault is over too soon to tell';
 
-type Asked = Pick<Stage, 'interrupted' | 'members' | 'look' | 'start' | 'end'>;
+type Asked = Pick<StepContext, 'interrupted' | 'members' | 'poll' | 'start' | 'end'>;
 
 /**
  * Resolves to the result of each expectation. All must be met by `endMs`, when a fault may be over. A command that began before may take
@@ -37,20 +37,20 @@ type Asked = Pick<Stage, 'interrupted' | 'members' | 'look' | 'start' | 'end'>;
  */
 export async function checkAnswers(
   { majority, minority, http, commands }: StepExpectations,
-  stage: Asked,
+  context: Asked,
   endMs: number,
   commandEndMs = endMs,
 ): Promise<readonly CheckResult[]> {
   const results: Promise<CheckResult>[] = [];
   if (majority !== null || minority !== null) {
-    const sides = sidesOf(await stage.look());
+    const sides = sidesOf(await context.poll());
     // Whoever does not hear the leader refuses writes, although the cluster works.
     const enough = majority === 'accepts' ? sides.listeners : sides.majority.length;
-    if (majority !== null) results.push(checkSide('majority', majority, sides.majority, stage, endMs, enough));
-    if (minority !== null) results.push(checkSide('minority', minority, sides.minority, stage, endMs));
+    if (majority !== null) results.push(checkSide('majority', majority, sides.majority, context, endMs, enough));
+    if (minority !== null) results.push(checkSide('minority', minority, sides.minority, context, endMs));
   }
-  for (const [url, status] of http) results.push(checkHttp(url, status, stage, endMs));
-  for (const command of commands) results.push(checkCommand(command, stage, endMs, commandEndMs));
+  for (const [url, status] of http) results.push(checkHttp(url, status, context, endMs));
+  for (const command of commands) results.push(checkCommand(command, context, endMs, commandEndMs));
   return Promise.all(results);
 }
 
@@ -59,13 +59,13 @@ async function checkSide(
   side: 'majority' | 'minority',
   expected: WriteAnswer,
   names: readonly string[],
-  stage: Asked,
+  context: Asked,
   endMs: number,
   enough = names.length,
 ): Promise<CheckResult> {
   const title = `${side} ${expected}`;
   if (names.length === 0) return checkResult(title, 'inconclusive', `no running member is in the ${side}`);
-  const { members, interrupted } = stage;
+  const { members, interrupted } = context;
   const done = new AbortController();
   const stop = () => done.abort();
   interrupted.addEventListener('abort', stop);
@@ -102,7 +102,7 @@ async function untilAccepted(
   return problem?.outcome === 'failed' ? { ...problem, text: `${name} accepts no writes: ${problem.text}` } : problem;
 }
 
-interface Patience {
+interface Deadlines {
   /** No try begins later. */
   readonly endMs: number;
   /** What comes later does not count. This is `endMs` unless it is given. */
@@ -119,7 +119,7 @@ interface Patience {
  */
 async function untilMet(
   ask: (leftMs: number) => Promise<string | null>,
-  { endMs, lastMs = endMs, againMs, signal }: Patience,
+  { endMs, lastMs = endMs, againMs, signal }: Deadlines,
 ): Promise<Problem> {
   let problem: Problem = { outcome: 'inconclusive', text: tooSoon };
   for (;;) {
@@ -154,8 +154,8 @@ async function write(endpoint: MemberEndpoint, timeoutMs: number, signal: AbortS
   return answer.ok ? null : answer.error.message;
 }
 
-async function checkHttp(url: string, expected: number, stage: Asked, endMs: number): Promise<CheckResult> {
-  const signal = stage.interrupted;
+async function checkHttp(url: string, expected: number, context: Asked, endMs: number): Promise<CheckResult> {
+  const signal = context.interrupted;
   // Who expects a redirect asks for the address itself. Any other status is that of the page where a browser would end up.
   const redirect = expected >= 300 && expected < 400 ? 'manual' : 'follow';
   const ask = async (leftMs: number) => {
@@ -199,13 +199,13 @@ export async function statusOf(
   }
 }
 
-async function checkCommand(command: string, stage: Asked, endMs: number, lastMs: number): Promise<CheckResult> {
-  const signal = stage.interrupted;
+async function checkCommand(command: string, context: Asked, endMs: number, lastMs: number): Promise<CheckResult> {
+  const signal = context.interrupted;
   let said = '';
   const ask = async (leftMs: number) => {
-    const program = stage.start(command, 'commands');
+    const program = context.start(command, 'commands');
     const exit = await program.endedWithin(leftMs, signal);
-    await stage.end(program);
+    await context.end(program);
     said = `${exit === null ? 'not done in time' : describeExit(exit)}: ${lastWords(program)}`;
     return exit?.code === 0 ? null : said;
   };

@@ -25,7 +25,7 @@ import type { Program } from './program.ts';
 import { lastWords } from './program.ts';
 import type { ProgressListener } from './progress.ts';
 import type { ScenarioRequest } from './request.ts';
-import { Stage } from './stage.ts';
+import { StepContext } from './step-context.ts';
 import { recoveryProblem, StepRunner } from './steps.ts';
 import { startUserLoad } from './user-load.ts';
 
@@ -37,7 +37,7 @@ const recoveryMs = 30_000;
 const answerMs = 10_000;
 /** How long a command that checks the end may take. It may compare much data, but one that hangs must not hold up a CI system. */
 const commandMs = 10 * 60_000;
-const lookMs = 50;
+const pollMs = 50;
 
 /** Resolves to the result, or to null if the user has interrupted it. */
 export async function perform(run: Run, stateDir: string, request: ScenarioRequest): Promise<ScenarioResult | null> {
@@ -55,7 +55,7 @@ export async function perform(run: Run, stateDir: string, request: ScenarioReque
     },
     check: (result) => request.progress.check(result),
   };
-  const performance = new Performance(run, stateDir, { ...request, progress }, startMs);
+  const performance = new ScenarioRun(run, stateDir, { ...request, progress }, startMs);
   try {
     await performance.perform();
     return interrupted.aborted ? null : performance.result();
@@ -65,11 +65,11 @@ export async function perform(run: Run, stateDir: string, request: ScenarioReque
   }
 }
 
-class Performance {
+class ScenarioRun {
   readonly #run: Run;
   readonly #request: ScenarioRequest;
   readonly #startMs: number;
-  readonly #stage: Stage;
+  readonly #context: StepContext;
   readonly #steps: StepRunner;
   readonly #checks: CheckResult[] = [];
   readonly #leaderlessTime = new LeaderlessTime();
@@ -85,7 +85,7 @@ class Performance {
     this.#request = request;
     this.#startMs = startMs;
     const tls = keptCertificates(stateDir)?.client ?? null;
-    this.#stage = new Stage({
+    this.#context = new StepContext({
       run,
       env: () => ({
         ...process.env,
@@ -96,7 +96,7 @@ class Performance {
       logs: join(request.folder, 'logs'),
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#isPointless.signal]),
     });
-    this.#steps = new StepRunner(this.#stage, request.progress);
+    this.#steps = new StepRunner(this.#context, request.progress);
     this.#leave = run.observer.follow((event) => this.#leaderlessTime.hear(event));
   }
 
@@ -109,7 +109,7 @@ class Performance {
       return this.#check(checkResult('start', 'inconclusive', `${problem.reason} ${problem.words}`));
     const app = scenario.app === null ? null : await this.#startApp(scenario.app);
     if (!(await this.#startLoad())) return;
-    await this.#steps.carryOut(scheduleOf(scenario, seed, [...this.#stage.members.keys()]));
+    await this.#steps.carryOut(scheduleOf(scenario, seed, [...this.#context.members.keys()]));
     progress.begin('heal', 0);
     const unhealed = await this.#steps.heal(interrupted);
     if (interrupted.aborted) return;
@@ -152,7 +152,7 @@ class Performance {
       startMs: this.#startMs,
       durationMs: clockMs() - this.#startMs,
       etcd: { program: etcd ?? scenario.cluster.etcd ?? 'bundled', version },
-      members: [...this.#stage.members.keys()],
+      members: [...this.#context.members.keys()],
       steps,
       checks: this.#checks,
     };
@@ -162,7 +162,7 @@ class Performance {
   async close(): Promise<void> {
     this.#leave();
     await this.#load?.close();
-    await this.#stage.close();
+    await this.#context.close();
   }
 
   #check(result: CheckResult): void {
@@ -171,14 +171,14 @@ class Performance {
   }
 
   async #startApp({ command, env, ready }: AppPlan): Promise<Program> {
-    const app = this.#stage.start(command, 'app', env);
+    const app = this.#context.start(command, 'app', env);
     void app.ended.then(() => {
       if (app.hasLeft) this.#isPointless.abort();
     });
-    const { interrupted } = this.#stage;
+    const { interrupted } = this.#context;
     const endMs = clockMs() + readyMs;
     while (ready !== null && !interrupted.aborted && (await statusOf(ready, interrupted)) !== 200) {
-      if (clockMs() < endMs) await pause(lookMs, interrupted);
+      if (clockMs() < endMs) await pause(pollMs, interrupted);
       else {
         this.#check(checkResult('application', 'inconclusive', `${ready} has not answered with 200 in time`));
         this.#isPointless.abort();
@@ -194,7 +194,7 @@ class Performance {
     const history = join(folder, 'history.jsonl');
     if (load.type === 'none') return true;
     if (load.type === 'command') {
-      this.#load = startUserLoad(load.command, history, this.#stage);
+      this.#load = startUserLoad(load.command, history, this.#context);
       return true;
     }
     const target = await firstCluster(this.#run);
@@ -212,15 +212,15 @@ class Performance {
     const { scenario, folder, progress } = this.#request;
     const { expect } = scenario;
     progress.begin('wait until all members have caught up', 0);
-    const behind = await recoveryProblem(this.#stage, recoveryMs, this.#request.interrupted);
+    const behind = await recoveryProblem(this.#context, recoveryMs, this.#request.interrupted);
     this.#check(
       behind === null
         ? checkResult('recovery', 'passed', 'all members have caught up')
         : checkResult('recovery', 'failed', `not within ${recoveryMs / 1_000} s: ${behind}`),
     );
-    if (!this.#stage.interrupted.aborted) {
+    if (!this.#context.interrupted.aborted) {
       const nowMs = clockMs();
-      const answers = await checkAnswers(expect, this.#stage, nowMs + answerMs, nowMs + commandMs);
+      const answers = await checkAnswers(expect, this.#context, nowMs + answerMs, nowMs + commandMs);
       for (const answer of answers) this.#check(answer);
     }
     if (expect.leaderlessMs !== null) this.#check(this.#leaderless(expect.leaderlessMs));

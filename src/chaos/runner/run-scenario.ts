@@ -37,8 +37,8 @@ export async function runScenario(request: ScenarioRequest): Promise<Result<Scen
     // The lines of the processes go to files.
     const output = new Output((_, done) => done(null), null);
     output.linesWanted = 0;
-    const look = { colour: false, contained: false, timestamps: true };
-    const opened = await openRun(plan.value, { ...reader, output, look });
+    const style = { colour: false, contained: false, timestamps: true };
+    const opened = await openRun(plan.value, { ...reader, output, style });
     if (!opened.ok) return opened;
     const result = await withLogs(opened.value, request, async (run) => {
       run.supervisor.ownFolders(request.isTemporary ? [...apart.folders, request.folder] : apart.folders);

@@ -25,7 +25,7 @@ import { castRandom, countRandom } from '../scenario/schedule.ts';
 import { checkAnswers } from './answers.ts';
 import { lastWords } from './program.ts';
 import type { ProgressListener } from './progress.ts';
-import type { Stage } from './stage.ts';
+import type { StepContext } from './step-context.ts';
 
 const etcdctl = join(programsFolder, 'shims', 'etcdctl');
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
@@ -51,7 +51,7 @@ interface Done {
 type Single = Exclude<Task, { type: 'sequence' | 'parallel' }>;
 
 export class StepRunner {
-  readonly #stage: Stage;
+  readonly #context: StepContext;
   readonly #progress: ProgressListener;
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
@@ -60,8 +60,8 @@ export class StepRunner {
   readonly #chosen = new Set<string>();
   #hasStopped = false;
 
-  constructor(stage: Stage, progress: ProgressListener) {
-    this.#stage = stage;
+  constructor(context: StepContext, progress: ProgressListener) {
+    this.#context = context;
     this.#progress = progress;
   }
 
@@ -72,7 +72,7 @@ export class StepRunner {
 
   /** Carries out the steps one after the other. After one that fails, no other begins. */
   async carryOut(steps: readonly PlannedStep[]): Promise<void> {
-    const { interrupted } = this.#stage;
+    const { interrupted } = this.#context;
     const startMs = clockMs();
     for (const step of steps) {
       if (step.atMs !== null) await pause(startMs + step.atMs - clockMs(), interrupted);
@@ -93,7 +93,7 @@ export class StepRunner {
    * healed. When `stopped` aborts, it ends at once, because the run heals everything as it closes.
    */
   async heal(stopped: AbortSignal): Promise<string | null> {
-    const { run, interrupted } = this.#stage;
+    const { run, interrupted } = this.#context;
     // A fault whose time is over can still be active, because undoing it takes members that another fault keeps down.
     const isLasting = () => run.faults.faults().some(({ healsMs }) => healsMs !== null && healsMs > Date.now());
     while (!this.#hasStopped && isLasting() && !interrupted.aborted) {
@@ -105,7 +105,7 @@ export class StepRunner {
       stop = () => resolve(null);
     });
     stopped.addEventListener('abort', stop);
-    const healed = await Promise.race([run.faults.obey({ type: 'heal', ids: 'all' }), calledOff]);
+    const healed = await Promise.race([run.faults.execute({ type: 'heal', ids: 'all' }), calledOff]);
     stopped.removeEventListener('abort', stop);
     if (healed?.ok === false) return healed.error;
     // What could not be healed would never be over.
@@ -119,7 +119,7 @@ export class StepRunner {
     const done = await this.#do(task);
     const endMs = done.healsMs ?? clockMs() + expectWithinMs;
     const { outcome, detail } = done.outcome === 'passed' ? await this.#expect(step, done, endMs) : done;
-    if (this.#stage.interrupted.aborted) return;
+    if (this.#context.interrupted.aborted) return;
     const { text, name, line } = step;
     this.#note({ text, name, line, startMs, endMs: clockMs(), outcome, detail });
     if (done.fault !== undefined) this.#follow(this.#results.length - 1, done.fault);
@@ -137,7 +137,7 @@ export class StepRunner {
   }
 
   async #expect(step: PlannedStep, done: Done, endMs: number): Promise<Done> {
-    const answers = await checkAnswers(step.expect, this.#stage, endMs);
+    const answers = await checkAnswers(step.expect, this.#context, endMs);
     const bad =
       answers.find(({ outcome }) => outcome === 'failed') ?? answers.find(({ outcome }) => outcome !== 'passed');
     const said = bad === undefined ? answers.map(({ detail }) => detail) : [`expected ${bad.name}: ${bad.detail}`];
@@ -155,7 +155,7 @@ export class StepRunner {
 
   /** Completes the result of a fault when it is over. */
   #follow(at: number, id: string): void {
-    const over = this.#stage.faults.healed(id).then(() => {
+    const over = this.#context.faults.healed(id).then(() => {
       const result = this.#results[at];
       if (result !== undefined) this.#results[at] = { ...result, endMs: clockMs() };
       this.#lasting.delete(over);
@@ -168,7 +168,7 @@ export class StepRunner {
       case 'fault':
         return this.#inject(task);
       case 'pause':
-        await pause(task.ms, this.#stage.interrupted);
+        await pause(task.ms, this.#context.interrupted);
         return { outcome: 'passed', detail: '' };
       case 'wait':
         return this.#wait(task.until, task.withinMs);
@@ -179,7 +179,7 @@ export class StepRunner {
           // etcdctl refuses the flag if the variable is set as well.
           ETCDCTL_ENDPOINTS: endpointsFlag.test(task.line)
             ? undefined
-            : endpointsValue([...this.#stage.members.values()].map(({ url }) => url)),
+            : endpointsValue([...this.#context.members.values()].map(({ url }) => url)),
         });
       default:
         return unreachable(task);
@@ -188,10 +188,10 @@ export class StepRunner {
 
   async #inject({ words, forMs, order }: Extract<Task, { type: 'fault' }>): Promise<Done> {
     if (words[0] !== 'resume' && words.some((word) => leaderWord.test(word))) {
-      const problem = await this.#stage.until(leaderWithinMs, (now) => leaderProblem(now));
+      const problem = await this.#context.until(leaderWithinMs, (now) => leaderProblem(now));
       if (problem !== null) return { outcome: 'inconclusive', detail: `nobody leads: ${problem}` };
     }
-    const { run } = this.#stage;
+    const { run } = this.#context;
     const running = run.supervisor.processes.filter(({ state, paused }) => state.type === 'running' && !paused);
     const able = order.filter((name) => running.some(({ spec }) => spec.name === name));
     const names = [...able.filter((name) => !this.#chosen.has(name)), ...able.filter((name) => this.#chosen.has(name))];
@@ -200,7 +200,7 @@ export class StepRunner {
     const healsMs = forMs === null ? {} : { healsMs: clockMs() + forMs };
     const chosen = names.slice(0, countRandom(words));
     for (const name of chosen) this.#chosen.add(name);
-    const done = command.ok ? await run.faults.obey(command.value) : command;
+    const done = command.ok ? await run.faults.execute(command.value) : command;
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
     const said = done.value.text.replaceAll(/^f\d+: /gm, '');
@@ -209,8 +209,8 @@ export class StepRunner {
     if (fault === undefined || !isInjected) return { outcome: 'passed', detail: said };
     if (fault.bitMs !== null) return { outcome: 'passed', detail: said, fault: fault.id, ...healsMs };
     // Some faults show only with the next write.
-    const late = pause(effectWithinMs, this.#stage.interrupted).then(() => null);
-    const afterMs = await Promise.race([this.#stage.faults.effect(fault.id), late]);
+    const late = pause(effectWithinMs, this.#context.interrupted).then(() => null);
+    const afterMs = await Promise.race([this.#context.faults.effect(fault.id), late]);
     return afterMs === null
       ? { outcome: 'inconclusive', detail: `${fault.text}: no effect was observed` }
       : { outcome: 'passed', detail: `${fault.text} (after ${Math.round(afterMs)} ms)`, fault: fault.id, ...healsMs };
@@ -220,17 +220,20 @@ export class StepRunner {
     const startMs = clockMs();
     const problem =
       until === 'caught-up'
-        ? await recoveryProblem(this.#stage, withinMs, this.#stage.interrupted)
-        : await this.#stage.until(withinMs, (now) => problemWith(until, now));
+        ? await recoveryProblem(this.#context, withinMs, this.#context.interrupted)
+        : await this.#context.until(withinMs, (now) => problemWith(until, now));
     const tookMs = Math.round(clockMs() - startMs);
     if (problem !== null) return { outcome: 'failed', detail: `not within ${withinMs} ms: ${problem}` };
-    return { outcome: 'passed', detail: `after ${tookMs} ms${reached(until, this.#stage.run.observer.observation())}` };
+    return {
+      outcome: 'passed',
+      detail: `after ${tookMs} ms${reached(until, this.#context.run.observer.observation())}`,
+    };
   }
 
   async #command(command: string, withinMs: number, env: EnvironmentVariables): Promise<Done> {
-    const program = this.#stage.start(command, 'commands', env);
-    const exit = await program.endedWithin(withinMs, this.#stage.interrupted);
-    await this.#stage.end(program);
+    const program = this.#context.start(command, 'commands', env);
+    const exit = await program.endedWithin(withinMs, this.#context.interrupted);
+    await this.#context.end(program);
     if (exit === null) return { outcome: 'failed', detail: `not done within ${withinMs} ms` };
     const said = lastWords(program);
     return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: said === '' ? describeExit(exit) : said };
@@ -239,7 +242,7 @@ export class StepRunner {
 
 /** Waits until all members run and have applied what is committed now. Resolves to null, or to what is missing when the time is up. */
 export async function recoveryProblem(
-  stage: Pick<Stage, 'until'>,
+  context: Pick<StepContext, 'until'>,
   withinMs: number,
   signal: AbortSignal,
 ): Promise<string | null> {
@@ -250,7 +253,7 @@ export async function recoveryProblem(
     goal ??= committedIndexes(now);
     return behindProblem(now, goal);
   };
-  return stage.until(withinMs, problemOf, signal);
+  return context.until(withinMs, problemOf, signal);
 }
 
 /** Returns why the cluster has not reached this state, or null if it has. */

@@ -5,7 +5,7 @@ import { describeExit } from '../../supervisor/process/machine.ts';
 import type { RunningLoad } from '../load/api.ts';
 import type { Program } from './program.ts';
 import { lastWords } from './program.ts';
-import type { Stage } from './stage.ts';
+import type { StepContext } from './step-context.ts';
 
 /** Names the file that gets the history. */
 const historyVariable = 'CLUSTERCTL_HISTORY';
@@ -14,16 +14,20 @@ const historyVariable = 'CLUSTERCTL_HISTORY';
  * Starts the program. It may end by itself when it has done enough, or else is told to with SIGTERM. It runs in another folder than this
  * process, so it gets the absolute path of the history.
  */
-export function startUserLoad(command: string, history: string, stage: Stage): Pick<RunningLoad, 'finish' | 'close'> {
-  const program = stage.start(command, 'load', { [historyVariable]: resolve(history) });
+export function startUserLoad(
+  command: string,
+  history: string,
+  context: StepContext,
+): Pick<RunningLoad, 'finish' | 'close'> {
+  const program = context.start(command, 'load', { [historyVariable]: resolve(history) });
   return {
     async finish() {
       const failure = failureOf(program);
-      await stage.end(program);
+      await context.end(program);
       if (failure !== null) throw new Error(failure);
       if (!existsSync(history)) throw new Error(`${command} has not written the file in ${historyVariable}`);
     },
-    close: () => stage.end(program),
+    close: () => context.end(program),
   };
 }
 

@@ -16,7 +16,7 @@ import { printLines, styleOf, wantedLines } from '../merged-history.ts';
 import { hasEnded } from '../supervisor-end.ts';
 import type { Options } from '../syntax.ts';
 
-/** The delay between two looks at the growing files. */
+/** The delay between two polls of the growing files. */
 const intervalMs = 50;
 
 /** Whoever uses one of these flags wants lines. */

@@ -11,7 +11,7 @@ import { exitCode } from '../exit-codes.ts';
 import type { Options } from '../syntax.ts';
 
 /** If a supervisor takes longer than this, its names are guessed. People do not wait for the Tab key. */
-const patienceMs = 250;
+const timeoutMs = 250;
 
 /** Prints the completions. If anything goes wrong, there is nothing to complete and nothing to report. */
 export async function complete(typed: readonly string[]): Promise<number> {
@@ -55,7 +55,7 @@ async function runningNames(values: Options, given: ReadonlySet<string>): Promis
 
 /** Returns null if no supervisor answers in time. */
 async function runningStatus(values: Options, given: ReadonlySet<string>): Promise<RunStatus | null> {
-  const patience = new Promise<null>((resolve) => setTimeout(() => resolve(null), patienceMs).unref());
-  const found = await Promise.race([findSupervisor(values, given), patience]);
+  const timeout = new Promise<null>((resolve) => setTimeout(() => resolve(null), timeoutMs).unref());
+  const found = await Promise.race([findSupervisor(values, given), timeout]);
   return found?.ok === true ? found.value.status : null;
 }

@@ -9,7 +9,7 @@ import { generatedEnv } from '../../run/certificates.ts';
 import { bundledFolders, etcdFolder } from '../../run/etcd-choice.ts';
 import type { RunOptions } from '../../run/options.ts';
 import { stateDirOf } from '../../run/options.ts';
-import { clustersOf, planAll, portWishes } from '../../run/planned-specs.ts';
+import { clustersOf, planAll, portOptions } from '../../run/planned-specs.ts';
 import { endpointOf } from '../../run/process-endpoint.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { configFile, readConfig } from '../../run/read-config.ts';
@@ -111,7 +111,7 @@ async function unitsOf(
   if (!etcd.ok) return etcd;
   const stateDir = stateDirOf(options);
   // This starts nothing, so the cluster may be running.
-  const clusters = await clustersOf(specs, stateDir, [], { route: 'direct', tls: false }, portWishes(options));
+  const clusters = await clustersOf(specs, stateDir, [], { route: 'direct', tls: false }, portOptions(options));
   if (!clusters.ok) return clusters;
   for (const [name, { peers }] of clusters.value) {
     if (peers.route === 'fabric') {

@@ -12,11 +12,11 @@ import { exitCode } from '../exit-codes.ts';
 import { MergedHistory, printLines, showLines, styleOf, wantedLines } from '../merged-history.ts';
 import type { Options } from '../syntax.ts';
 
-/** The delay between two looks at the growing files. */
+/** The delay between two polls of the growing files. */
 const followIntervalMs = 100;
 
 /** Where the log history is. */
-interface Kept {
+interface HistoryFolder {
   readonly folder: string;
   /** The processes of the run that writes it. Empty if it has ended. */
   readonly processes: readonly ProcessStatus[];
@@ -78,7 +78,7 @@ function chooser(
 }
 
 /** Returns the folder of the run that is here now, or else of the last one. */
-async function folderHere(options: Options, given: ReadonlySet<string>): Promise<Result<Kept, string>> {
+async function folderHere(options: Options, given: ReadonlySet<string>): Promise<Result<HistoryFolder, string>> {
   const run = await findRunHere(options, given);
   if (run !== null) return folderOf(run);
   const folders = sourcesHere(options, given).map((source) => historyFolder(source, process.env, controlFolder));
@@ -93,12 +93,12 @@ async function folderHere(options: Options, given: ReadonlySet<string>): Promise
 }
 
 /** Returns the folder that a running supervisor names. A control port is always one of this machine, so the files are here too. */
-async function folderOfRun(options: Options, given: ReadonlySet<string>): Promise<Result<Kept, string>> {
+async function folderOfRun(options: Options, given: ReadonlySet<string>): Promise<Result<HistoryFolder, string>> {
   const target = await findSupervisorToShow(options, given);
   return target.ok ? folderOf(target.value) : target;
 }
 
-function folderOf({ status: { history, pid, processes } }: ControlTarget): Result<Kept, string> {
+function folderOf({ status: { history, pid, processes } }: ControlTarget): Result<HistoryFolder, string> {
   if (!history) return err(`process ${pid} keeps no log history: clusterctl attach shows new output`);
   try {
     accessSync(history, constants.R_OK | constants.X_OK);

@@ -1,7 +1,7 @@
 /** `clusterctl start` runs the Procfile or a generated cluster in this terminal, with the dashboard or with lines. */
 import type { Result } from '../../base/result.ts';
 import { ok } from '../../base/result.ts';
-import type { DashboardWishes } from '../../supervisor/config/settings.ts';
+import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
 import { runHere } from '../run-here.ts';
 import type { RunRequest } from '../run-options.ts';
@@ -17,13 +17,13 @@ export function start(request: RunRequest, task: RunTask | null): Promise<number
     options: runOptions(request),
     flags: request.options,
     task,
-    screenFor: async (wishes) => (task === null ? screenFor(request, wishes) : ok(noScreen())),
+    screenFor: async (dashboard) => (task === null ? screenFor(request, dashboard) : ok(noScreen())),
   });
 }
 
-async function screenFor(request: RunRequest, wishes: DashboardWishes): Promise<Result<RunScreen, string>> {
+async function screenFor(request: RunRequest, dashboard: DashboardConfig): Promise<Result<RunScreen, string>> {
   if (!wantsDashboard(request)) return ok(lineScreen());
-  const settings = await dashboardSettings(wishes, request);
+  const settings = await dashboardSettings(dashboard, request);
   if (!settings.ok) return settings;
   return ok(settings.value === null ? lineScreen() : await dashboardScreen(settings.value));
 }

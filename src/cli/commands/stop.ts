@@ -8,7 +8,7 @@ import type { Options } from '../syntax.ts';
 
 /** How long a supervisor may take to clean up when nothing runs any more. */
 const farewellMs = 5_000;
-const lookMs = 10;
+const pollMs = 10;
 
 export async function stop(names: readonly string[], options: Options, given: ReadonlySet<string>): Promise<number> {
   if (names.length > 0) {
@@ -22,7 +22,7 @@ export async function stop(names: readonly string[], options: Options, given: Re
   if (reply?.ok === false) return failed(reply.error);
   // Wait for the supervisor itself, so that the next start finds its files free.
   const endMs = performance.now() + farewellMs;
-  while (isAlive(pid) && performance.now() < endMs) await new Promise((resolve) => setTimeout(resolve, lookMs));
+  while (isAlive(pid) && performance.now() < endMs) await new Promise((resolve) => setTimeout(resolve, pollMs));
   return exitCode.ok;
 }
 

@@ -3,7 +3,7 @@ import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { ApartRun } from '../../run/apart.ts';
 import { apartRun } from '../../run/apart.ts';
-import { readyPatienceMs } from '../../run/ready.ts';
+import { readyTimeoutMs } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
 import { runVariables } from '../../run/variables.ts';
 import { endStrays } from '../../supervisor/process/end-strays.ts';
@@ -75,7 +75,7 @@ class CommandTask implements RunTask {
   async begin(run: Run): Promise<number> {
     this.#onBegun();
     if (!this.#options.keep) run.supervisor.ownFolders(this.#run.folders);
-    const notReady = await becomeReady(run, this.#options.deadline ?? readyPatienceMs);
+    const notReady = await becomeReady(run, this.#options.deadline ?? readyTimeoutMs);
     const code = notReady ?? (await this.#runCommand(run));
     // A command that cleans up and exits with 0 after an interrupt has not done its work either.
     return this.#interruptedBy === null ? code : signalCode(this.#interruptedBy);

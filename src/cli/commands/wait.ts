@@ -20,7 +20,7 @@ import { findSupervisor, mayRun } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import type { Options } from '../syntax.ts';
 
-/** The delay between two looks. */
+/** The delay between two polls. */
 const intervalMs = 50;
 /** The time limit of one health check. etcd itself searches longer for a leader. */
 const healthTimeoutMs = 1_000;

@@ -66,7 +66,7 @@ export class Alarm implements Steps {
   }
 }
 
-const patienceMs = 3_000;
+const timeoutMs = 3_000;
 
 /** Disarms whatever alarms a member has raised, which runs as `name`. Rejects if no quorum is there for some seconds. */
 export async function disarmAll(name: string, memberId: bigint, tools: ProcedureTools): Promise<void> {
@@ -76,7 +76,7 @@ export async function disarmAll(name: string, memberId: bigint, tools: Procedure
       const request = { action: actions.deactivate, memberId, alarm };
       await insist(
         () => client.call('/etcdserverpb.Maintenance/Alarm', request, callOptions),
-        AbortSignal.timeout(patienceMs),
+        AbortSignal.timeout(timeoutMs),
       );
     }
   } finally {

@@ -12,7 +12,7 @@ import { type ProcedureTools, processCalled } from './steps.ts';
 
 const callTimeoutMs = 5_000;
 /** Servers refuse changes for 5 s after they have lost a connection, and for as long as there is no leader. */
-const patienceMs = 30_000;
+const waitMaxMs = 30_000;
 const pauseMs = 100;
 
 /**
@@ -98,7 +98,7 @@ export async function insist<T>(
   >,
   over: AbortSignal,
 ): Promise<T> {
-  const endMs = performance.now() + patienceMs;
+  const endMs = performance.now() + waitMaxMs;
   for (;;) {
     const done = await step();
     if (done.ok) return done.value;

@@ -7,7 +7,7 @@ import type { Procedure } from '../effects.ts';
 import { damage } from '../member-files.ts';
 import { ownMember, type ProcedureTools, processCalled, type Steps, until } from './steps.ts';
 
-const patienceMs = 30_000;
+const timeoutMs = 30_000;
 
 export class Damaging implements Steps {
   readonly #procedure: Extract<Procedure, { type: 'damage' }>;
@@ -33,10 +33,10 @@ export class Damaging implements Steps {
       const { ready, state, starts: now } = this.#process();
       return now > starts && (ready || state === 'stopped' || now > starts + 1);
     };
-    const isSeen = await until(isDecided, over, patienceMs);
+    const isSeen = await until(isDecided, over, timeoutMs);
     this.#hasRun = this.#process().ready;
     if (this.#hasRun) processes.note(name, 'it runs in spite of the damage');
-    return isSeen || over.aborted ? null : `${name} neither runs nor ends within ${patienceMs / 1000} s`;
+    return isSeen || over.aborted ? null : `${name} neither runs nor ends within ${timeoutMs / 1000} s`;
   }
 
   async end(): Promise<string | null> {

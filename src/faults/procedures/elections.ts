@@ -4,7 +4,7 @@ import { pause } from '../../base/pause.ts';
 import type { Procedure } from '../effects.ts';
 import { type ProcedureTools, type Steps, until } from './steps.ts';
 
-const patienceMs = 10_000;
+const timeoutMs = 10_000;
 
 export class Elections implements Steps {
   readonly #procedure: Extract<Procedure, { type: 'elections' }>;
@@ -19,9 +19,9 @@ export class Elections implements Steps {
   }
 
   async begin(over: AbortSignal): Promise<string | null> {
-    const hasMoved = await until(() => this.#move(over), over, patienceMs);
+    const hasMoved = await until(() => this.#move(over), over, timeoutMs);
     this.#storm = this.#goOn(over);
-    return hasMoved || over.aborted ? null : `no other member has taken over leadership within ${patienceMs / 1000} s`;
+    return hasMoved || over.aborted ? null : `no other member has taken over leadership within ${timeoutMs / 1000} s`;
   }
 
   async end(): Promise<string | null> {

@@ -11,9 +11,9 @@ import type { Procedure } from '../effects.ts';
 import { callOptions, clientFor, clientWithout, endpointsWithout, insist, requireRoot } from './cluster-calls.ts';
 import { ownMember, type ProcedureTools, processCalled, type Steps, until } from './steps.ts';
 
-const startPatienceMs = 60_000;
+const startTimeoutMs = 60_000;
 /** How long to wait for members that do not learn of the new one, because they are cut off, for example. */
-const newsPatienceMs = 5_000;
+const newsTimeoutMs = 5_000;
 
 export class Replacement implements Steps {
   readonly #procedure: Extract<Procedure, { type: 'replace' }>;
@@ -81,7 +81,7 @@ async function startNewMember(name: string, tools: ProcedureTools, over: AbortSi
         const found = await memberAt(client, peerUrl, false);
         return found.ok && found.value?.name === '';
       };
-      await until(isKnown, over, newsPatienceMs);
+      await until(isKnown, over, newsTimeoutMs);
       client.close();
     }),
   );
@@ -89,8 +89,8 @@ async function startNewMember(name: string, tools: ProcedureTools, over: AbortSi
 }
 
 async function becomesReady(name: string, tools: ProcedureTools, over: AbortSignal): Promise<string | null> {
-  const isReady = await until(() => processCalled(name, tools).ready, over, startPatienceMs);
-  if (!isReady) return `the new ${name} is not ready after ${startPatienceMs / 1000} s`;
+  const isReady = await until(() => processCalled(name, tools).ready, over, startTimeoutMs);
+  if (!isReady) return `the new ${name} is not ready after ${startTimeoutMs / 1000} s`;
   dropFaultNote(ownMember(name, tools).dataDir);
   return null;
 }

@@ -32,18 +32,18 @@ export interface Closing {
   readonly over: AbortSignal;
 }
 
-const lookMs = 20;
+const pollMs = 20;
 
 /** Resolves to true as soon as the condition holds, or to false when the time is up or the fault is over. */
 export async function until(
   condition: () => boolean | Promise<boolean>,
   over: AbortSignal,
-  patienceMs: number,
+  timeoutMs: number,
 ): Promise<boolean> {
-  const endMs = performance.now() + patienceMs;
+  const endMs = performance.now() + timeoutMs;
   while (!(await condition())) {
     if (over.aborted || performance.now() > endMs) return false;
-    await pause(lookMs, over);
+    await pause(pollMs, over);
   }
   return true;
 }

@@ -28,7 +28,7 @@ import { parseAdminOrders } from './request.ts';
 import { SyncLatency } from './sync-latency.ts';
 
 /** How often the member looks whether its socket is still there. */
-const lookMs = 1_000;
+const pollMs = 1_000;
 
 export interface AdminOptions {
   /** The path of the socket. */
@@ -61,7 +61,7 @@ export class Admin {
   readonly #options: AdminOptions;
   readonly #latency: SyncLatency;
   #server: AdminServer | null = null;
-  #looking: NodeJS.Timeout | undefined;
+  #reconciling: NodeJS.Timeout | undefined;
   #listening: Promise<void> | null = null;
   #subject: Subject | null = null;
 
@@ -79,7 +79,7 @@ export class Admin {
     await admin.#listen().catch((error: unknown) => {
       logger.warn('cannot listen on the admin socket', { path, error: String(error) });
     });
-    admin.#looking = setInterval(() => admin.#look(), lookMs).unref();
+    admin.#reconciling = setInterval(() => admin.#reconcile(), pollMs).unref();
     return admin;
   }
 
@@ -91,11 +91,11 @@ export class Admin {
       answer: (request) => this.#answer(request),
       status: () => this.#status(),
     });
-    this.#obeyOrders();
+    this.#executeOrders();
   }
 
   /** The system deletes the socket with its folder when the user logs out. The supervisor makes the folder again. */
-  #look(): void {
+  #reconcile(): void {
     const { path } = this.#options;
     if (existsSync(path) || !existsSync(dirname(path))) return;
     this.#listening ??= this.#listen()
@@ -105,7 +105,7 @@ export class Admin {
       });
   }
 
-  #obeyOrders(): void {
+  #executeOrders(): void {
     const { path, logger } = this.#options;
     let text: string;
     try {
@@ -147,7 +147,7 @@ export class Admin {
   readonly raftChanged = (): void => this.#server?.changed();
 
   async close(): Promise<void> {
-    clearInterval(this.#looking);
+    clearInterval(this.#reconciling);
     await this.#listening;
     await this.#server?.close();
   }
@@ -161,11 +161,11 @@ export class Admin {
     if (request.op === 'lose-power') {
       return { id, ok: true, lostBytes: await this.diskFaults.unsynced.losePower() };
     }
-    const done = await this.#obey(request);
+    const done = await this.#execute(request);
     return done.ok ? { id, ok: true } : { id, ok: false, error: done.error };
   }
 
-  async #obey(request: Exclude<AdminRequest, { op: 'status' | 'lose-power' }>): Promise<Result<void, string>> {
+  async #execute(request: Exclude<AdminRequest, { op: 'status' | 'lose-power' }>): Promise<Result<void, string>> {
     switch (request.op) {
       case 'set-links':
         return this.linkFaults.setRules(request.rules);

@@ -35,7 +35,7 @@ export interface ClientPortOptions {
 }
 
 /** How long a port waits for what is in progress. */
-export interface Patience {
+export interface DrainLimits {
   /** The time for everything but calls, in milliseconds. */
   readonly graceMs: number;
   /** The time for calls that end by themselves, in milliseconds. */
@@ -61,7 +61,7 @@ export interface ClientPort {
    * Stops listening, tells HTTP/2 clients to go away, and resolves when all calls that end by themselves have ended. The others, such as
    * watches, go on until `close`.
    */
-  drain(patience: Patience): Promise<void>;
+  drain(limits: DrainLimits): Promise<void>;
   /**
    * Stops listening, tells HTTP/2 clients to go away, and waits at most `graceMs` for all calls and requests. Then it ends the rest.
    * Resolves when every connection is closed.
@@ -69,8 +69,8 @@ export interface ClientPort {
   close(graceMs: number): Promise<void>;
 }
 
-/** The interval between two looks at whether a port still has calls to wait for. */
-const lookMs = 5;
+/** The interval between two checks whether a port still has calls to wait for. */
+const pollMs = 5;
 
 /** The time limit for the bytes from which a client's protocol is recognised. */
 const sniffTimeoutMs = 120_000;
@@ -180,20 +180,20 @@ class SniffingPort implements ClientPort {
     for (const kind of this.#open.values()) if (kind instanceof Http2Connection) kind.output.endTurn();
   }
 
-  drain(patience: Patience): Promise<void> {
+  drain(limits: DrainLimits): Promise<void> {
     this.goAway();
     const { clock } = this.#host;
     const begunMs = clock.monotonicMs();
     return new Promise((resolve) => {
-      const look = clock.every(lookMs, () => {
-        if (this.#isWorthWaiting(clock.monotonicMs() - begunMs, patience)) return;
+      const look = clock.every(pollMs, () => {
+        if (this.#isWorthWaiting(clock.monotonicMs() - begunMs, limits)) return;
         look.cancel();
         resolve();
       });
     });
   }
 
-  #isWorthWaiting(waitedMs: number, { graceMs, callsMs, isHopeless }: Patience): boolean {
+  #isWorthWaiting(waitedMs: number, { graceMs, callsMs, isHopeless }: DrainLimits): boolean {
     const connections = [...this.#open.values()].filter((kind) => kind instanceof Http2Connection);
     const isAnswering = this.#options.grpc.isAnswering || connections.some((connection) => connection.isAnswering);
     if (waitedMs >= graceMs) return isAnswering && waitedMs < callsMs && !isHopeless();

@@ -37,10 +37,10 @@ export class Keepalive {
   }
 
   #arm(delayMs: number): Timer {
-    return this.#clock.after(Math.max(1, delayMs), () => this.#look());
+    return this.#clock.after(Math.max(1, delayMs), () => this.#poll());
   }
 
-  #look(): void {
+  #poll(): void {
     const { keepaliveMs, keepaliveTimeoutMs } = this.#policy;
     const nowMs = this.#clock.monotonicMs();
     const leftMs =

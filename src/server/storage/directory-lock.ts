@@ -81,7 +81,7 @@ async function lockDescriptor(
       }
       // Only readers share the lock, which keeps writers out until the next try.
       if (isShared || onLongWait === null || (await isTaken('-s')) !== false) return err(held(path, 'another process'));
-      if (waitedMs === patienceMs) onLongWait();
+      if (waitedMs === timeoutMs) onLongWait();
       await pause(pauseMs);
     }
   } finally {
@@ -91,7 +91,7 @@ async function lockDescriptor(
 
 /** How often a file is tried again while others read it, and after what time that counts as long, as in etcd. */
 const pauseMs = 100;
-const patienceMs = 10_000;
+const timeoutMs = 10_000;
 
 /** The exit code of flock(1), without any output, if -n finds the lock taken. */
 const exitHeld = 1;

@@ -17,8 +17,8 @@ const phases = { on: 0, remembering: 1, off: 2 } as const;
 /** How long writes remember what they replace. Under load, something is always unsynced at the end of this time. */
 const rememberMs = 100;
 /** If an operation takes longer than this, the power is lost without waiting for it. Its bytes may then be there or not, as in reality. */
-const patienceMs = 1_000;
-const lookMs = 2;
+const timeoutMs = 1_000;
+const pollMs = 2;
 /** Writes beyond this are not remembered, and have reached the disk. */
 const rememberedBytesMax = 64 * 1024 * 1024;
 
@@ -60,8 +60,8 @@ export class UnsyncedWrites {
       Atomics.store(this.#cells, phaseAt, phases.off);
     }
     this.#revertIfIdle();
-    const endMs = performance.now() + patienceMs;
-    while (Atomics.load(this.#cells, openAt) > 0 && performance.now() < endMs) await pause(lookMs);
+    const endMs = performance.now() + timeoutMs;
+    while (Atomics.load(this.#cells, openAt) > 0 && performance.now() < endMs) await pause(pollMs);
     return Atomics.load(this.#cells, lostBytesAt);
   }
 

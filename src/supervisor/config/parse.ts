@@ -11,7 +11,7 @@ import type { Signal } from '../process/machine.ts';
 import type { RestartPolicy } from '../process/restart-policy.ts';
 import type { RawConfig, RawSettings } from './schema.ts';
 import { configSchema, durationMs, knownKeys, userSchema } from './schema.ts';
-import type { Config, DashboardWishes, EtcdSettings, ReadySetting, Settings } from './settings.ts';
+import type { Config, DashboardConfig, EtcdSettings, ReadySetting, Settings } from './settings.ts';
 import { dependenciesOf, emptyConfig } from './settings.ts';
 
 export interface ParsedConfig {
@@ -27,7 +27,7 @@ export interface KnownProcesses {
 }
 
 /** Checks the keys of the dashboard that the file sets. The caller supplies this, because only the dashboard knows its keys. */
-export type CheckKeys = (keys: DashboardWishes['keys']) => readonly {
+export type CheckKeys = (keys: DashboardConfig['keys']) => readonly {
   readonly name: string;
   /** The position of the wrong key in its list, or null for the whole entry. */
   readonly index: number | null;
@@ -53,17 +53,17 @@ export function parseConfig(
   return { config: problems.length > 0 ? emptyConfig : config, problems };
 }
 
-/** Parses the user's own file, which applies to all runs. `wishes` is empty if there are problems. */
-export function parseDashboardWishes(
+/** Parses the user's own file, which applies to all runs. `dashboard` is empty if there are problems. */
+export function parseDashboardConfig(
   file: string,
   text: string,
   checkKeys: CheckKeys,
-): { readonly wishes: DashboardWishes; readonly problems: readonly Problem[] } {
+): { readonly dashboard: DashboardConfig; readonly problems: readonly Problem[] } {
   const read = readYaml(file, text, { schema: userSchema, keysAt, nameOf, readScalar });
-  if (!read.ok) return { wishes: emptyConfig.dashboard, problems: read.error };
-  const wishes = toWishes(read.value.data);
-  const problems = read.value.problemsOf([...wrongKeys(wishes, checkKeys)]);
-  return { wishes: problems.length > 0 ? emptyConfig.dashboard : wishes, problems };
+  if (!read.ok) return { dashboard: emptyConfig.dashboard, problems: read.error };
+  const dashboard = toDashboardConfig(read.value.data);
+  const problems = read.value.problemsOf([...wrongKeys(dashboard, checkKeys)]);
+  return { dashboard: problems.length > 0 ? emptyConfig.dashboard : dashboard, problems };
 }
 
 /** Reads variables as the text in the file: VERSION: 1.10 must not become 1.1. */
@@ -120,7 +120,7 @@ function* cycles(config: Config, { specs }: KnownProcesses): Generator<Complaint
   }
 }
 
-function* wrongKeys({ keys }: DashboardWishes, checkKeys: CheckKeys): Generator<Complaint> {
+function* wrongKeys({ keys }: DashboardConfig, checkKeys: CheckKeys): Generator<Complaint> {
   for (const { name, index, target, message, hint } of checkKeys(keys)) {
     const path = index === null ? ['keys', name] : ['keys', name, index];
     yield { path, target, message: `keys: ${message}`, ...(hint !== undefined && { hint }) };
@@ -132,11 +132,11 @@ function toConfig(raw: RawConfig): Config {
   return {
     defaults: toSettings(raw.defaults ?? {}),
     processes: new Map(processes.map(([name, settings]) => [name, toSettings(settings)])),
-    dashboard: toWishes(raw),
+    dashboard: toDashboardConfig(raw),
   };
 }
 
-function toWishes({ tui, theme, keys }: Pick<RawConfig, 'tui' | 'theme' | 'keys'>): DashboardWishes {
+function toDashboardConfig({ tui, theme, keys }: Pick<RawConfig, 'tui' | 'theme' | 'keys'>): DashboardConfig {
   return { tui: tui ?? null, theme: theme ?? null, keys: keys ?? {} };
 }
 

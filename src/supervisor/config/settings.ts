@@ -47,11 +47,11 @@ export interface Config {
   readonly defaults: Settings;
   /** Keyed by the name of an entry or an instance. */
   readonly processes: ReadonlyMap<string, Settings>;
-  readonly dashboard: DashboardWishes;
+  readonly dashboard: DashboardConfig;
 }
 
 /** What the user wants of the dashboard. Only the dashboard knows what the keys mean. */
-export interface DashboardWishes {
+export interface DashboardConfig {
   /** False prints lines instead of opening the dashboard. */
   readonly tui: boolean | null;
   readonly theme: 'dark' | 'light' | 'neutral' | 'colour-blind' | 'mono' | null;

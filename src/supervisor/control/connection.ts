@@ -48,7 +48,7 @@ export class ControlConnection {
   /** Returns whether one more client can be served. Called once, before the first answer. */
   readonly #admit: () => boolean;
   #admitted = false;
-  #impatience: NodeJS.Timeout | null = null;
+  #firstRequestTimer: NodeJS.Timeout | null = null;
   #proven: ProvenLines | null = null;
   /** Set once the client has asked for one. Everything it sends after that is for the terminal. */
   #terminal: RemoteTerminal | null = null;
@@ -65,7 +65,7 @@ export class ControlConnection {
     this.#admit = admit;
     socket.setEncoding('utf8');
     socket.once('data', () => {
-      this.#impatience = setTimeout(() => socket.destroy(), firstRequestMs);
+      this.#firstRequestTimer = setTimeout(() => socket.destroy(), firstRequestMs);
     });
     socket.on('data', this.#onData);
     socket.once('end', () => {
@@ -74,7 +74,7 @@ export class ControlConnection {
       if (this.#over || this.#terminal !== null) socket.end();
       else this.#take('');
     });
-    socket.once('close', () => clearTimeout(this.#impatience ?? undefined));
+    socket.once('close', () => clearTimeout(this.#firstRequestTimer ?? undefined));
   }
 
   /** Whether the client has closed its end. It may still be waiting for answers, as `nc -N` does. */
@@ -136,7 +136,7 @@ export class ControlConnection {
       return;
     }
     this.#admitted = true;
-    clearTimeout(this.#impatience ?? undefined);
+    clearTimeout(this.#firstRequestTimer ?? undefined);
     if (this.#terminal !== null) {
       const input = parseTerminalInput(text);
       if (input.ok) this.#terminal.take(input.value);

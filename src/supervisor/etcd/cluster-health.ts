@@ -10,17 +10,17 @@ export interface EtcdProcess {
   readonly state: 'running' | 'coming' | 'over';
 }
 
-/** The delay between two looks. */
+/** The delay between two polls. */
 const intervalMs = 50;
 const timeoutMs = 1_000;
 
 /**
  * Resolves to null once all members are healthy, which an etcd is only with a leader and a quorum. Otherwise it resolves to the reason:
- * after `patienceMs`, or at once if a member is down for good, because the cluster could lose its quorum if another one ended. `members` is
- * called before every look.
+ * after `waitMaxMs`, or at once if a member is down for good, because the cluster could lose its quorum if another one ended. `members` is
+ * called before every poll.
  */
-export async function waitForHealth(members: () => readonly EtcdProcess[], patienceMs: number): Promise<string | null> {
-  const endMs = performance.now() + patienceMs;
+export async function waitForHealth(members: () => readonly EtcdProcess[], waitMaxMs: number): Promise<string | null> {
+  const endMs = performance.now() + waitMaxMs;
   for (;;) {
     const now = members();
     const reason = (await Promise.all(now.map(unhealthy))).find((one) => one !== null) ?? null;

@@ -11,9 +11,9 @@ const portMax = 65_535;
 /** The distance between the client ports of members whose ports were chosen by the user. */
 const chosenStep = 10;
 
-/** Returns the first client port of a cluster whose folder begins at `wished`: the ports of the folder's other clusters are taken. */
-export function firstPort(wished: number, taken: ReadonlySet<number>): number {
-  return taken.has(wished) ? firstPort(wished + chosenStep, taken) : wished;
+/** Returns the first client port of a cluster whose folder begins at `start`: the ports of the folder's other clusters are taken. */
+export function firstPort(start: number, taken: ReadonlySet<number>): number {
+  return taken.has(start) ? firstPort(start + chosenStep, taken) : start;
 }
 
 /** Returns members at the ports from `first` on. The error says which port they cannot have. */

@@ -17,7 +17,7 @@ import { otherStateFolders, rememberStateFolder } from './known-clusters.ts';
 import type { GeneratedCluster, MemberAddress, PeerLinks } from './members.ts';
 
 /** Which ports a new cluster gets. */
-export interface PortWishes {
+export interface PortOptions {
   /** The client port of the first member; those of the others follow, 10 apart. Null means any ports that no other cluster has. */
   readonly first: number | null;
   /** The `start` of `portCandidates`. */
@@ -26,7 +26,7 @@ export interface PortWishes {
   readonly known: string | null;
 }
 
-const anyPorts: PortWishes = { first: null, start: 0, known: null };
+const anyPorts: PortOptions = { first: null, start: 0, known: null };
 
 /** Returns the folder that holds the data of a member. */
 export function memberDataDir(stateDir: string, memberName: string): string {
@@ -43,11 +43,11 @@ export async function loadOrCreateCluster(
   memberNames: readonly string[],
   starting: readonly string[],
   peers: PeerLinks,
-  wishes = anyPorts,
+  portChoice = anyPorts,
 ): Promise<Result<GeneratedCluster, string>> {
   const known = readClusters(stateDir);
   if (!known.ok) return known;
-  if (wishes.known !== null) rememberStateFolder(wishes.known, stateDir);
+  if (portChoice.known !== null) rememberStateFolder(portChoice.known, stateDir);
 
   const { kept, others } = oneOf(known.value, cluster);
   const taken = portsOf(others);
@@ -55,7 +55,7 @@ export async function loadOrCreateCluster(
     const keptNames = kept.members.map((member) => member.name);
     if (keptNames.join() === memberNames.join()) {
       const first = kept.members[0]?.clientPort ?? null;
-      if (wishes.first === null || firstPort(wishes.first, taken) === first) return checkPorts(kept, starting);
+      if (portChoice.first === null || firstPort(portChoice.first, taken) === first) return checkPorts(kept, starting);
       return err(
         `the first member of the cluster in ${stateDir} has client port ${first}: leave out --client-port, choose another --state-dir, ` +
           'or begin with empty data (--fresh)',
@@ -69,9 +69,9 @@ export async function loadOrCreateCluster(
     }
   }
   const members =
-    wishes.first === null
-      ? await allocate(memberNames, taken, wishes.start, portsElsewhere(wishes.known, stateDir))
-      : await allocateFrom(wishes.first, memberNames, taken);
+    portChoice.first === null
+      ? await allocate(memberNames, taken, portChoice.start, portsElsewhere(portChoice.known, stateDir))
+      : await allocateFrom(portChoice.first, memberNames, taken);
   if (!members.ok) return members;
 
   const created = { token: newToken(cluster), members: members.value, peers };
@@ -81,13 +81,13 @@ export async function loadOrCreateCluster(
 
 /**
  * Deletes the data of a generated cluster's members, after telling `say` what will be deleted. The next start creates a new cluster with
- * these links at the same ports, unless the user wishes for others (`first`). The error says why nothing is deleted.
+ * these links at the same ports, unless the user asks for others (`first`). The error says why nothing is deleted.
  */
 export async function renewCluster(
   stateDir: string,
   cluster: string,
   peers: PeerLinks,
-  first: PortWishes['first'],
+  first: PortOptions['first'],
   say: (message: string) => void,
 ): Promise<Result<void, string>> {
   const known = readClusters(stateDir);
@@ -113,9 +113,9 @@ export async function renewCluster(
   return ok(undefined);
 }
 
-/** Returns the members with the ports that the user wishes for. They keep theirs if `first` is null or fits them already. */
+/** Returns the members with the ports that the user asks for. They keep theirs if `first` is null or fits them already. */
 async function membersAt(
-  first: PortWishes['first'],
+  first: PortOptions['first'],
   members: readonly MemberAddress[],
   taken: ReadonlySet<number>,
 ): Promise<Result<readonly MemberAddress[], string>> {

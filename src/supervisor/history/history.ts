@@ -10,7 +10,7 @@ import type { HistoryStream } from './format.ts';
 import { headerText } from './format.ts';
 import { endOfRecords } from './tail.ts';
 
-const flushPatienceMs = 1_000;
+const flushTimeoutMs = 1_000;
 /** How long output is gathered before it is written. Readers look less often than this, and a flood is cheaper in larger pieces. */
 const gatherMs = 10;
 
@@ -144,7 +144,7 @@ export class HistoryWriter {
 
   /** Writes the rest and closes the file. It waits for a disk that stalls, but not at the end of the run. */
   async #finish(output: Output, descriptor: number): Promise<void> {
-    while (!(await output.flush(flushPatienceMs))) if (this.#ending) return; // a write is still under way: it stays open
+    while (!(await output.flush(flushTimeoutMs))) if (this.#ending) return; // a write is still under way: it stays open
     closeSync(descriptor);
   }
 }

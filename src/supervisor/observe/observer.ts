@@ -25,7 +25,7 @@ export interface ObserverOptions {
   openProbe(): Promise<Probe>;
 }
 
-/** The interval between two looks at etcds that do not report by themselves. */
+/** The interval between two polls of etcds that do not report by themselves. */
 const tickMs = 500;
 /** These three are in ticks. */
 const usageEvery = 2;
@@ -35,7 +35,7 @@ const metricsEvery = 10;
 const watchedPushMs = 500;
 const idlePushMs = 10_000;
 /** A little longer than one look can take. */
-const lookPatienceMs = 1_200;
+const pollTimeoutMs = 1_200;
 /** How long the observer keeps looking after a single request, so that the next one finds rates. */
 const leaseMs = 10_000;
 
@@ -123,8 +123,8 @@ export class Observer {
     };
   }
 
-  /** Looks at everything now. Resolves when all have answered or failed to, or after `patienceMs`. */
-  async look(patienceMs = lookPatienceMs): Promise<Observation> {
+  /** Polls everything now. Resolves when all have answered or failed to, or after `timeoutMs`. */
+  async poll(timeoutMs = pollTimeoutMs): Promise<Observation> {
     clearTimeout(this.#lease ?? undefined);
     this.#lease = setTimeout(() => {
       this.#lease = null;
@@ -142,7 +142,7 @@ export class Observer {
         member.checkHealth(probe),
         member.readMetrics(probe),
       ]);
-      await within(Promise.all(looks), patienceMs);
+      await within(Promise.all(looks), timeoutMs);
     }
     if (isFirst) this.#sampleLag();
     return this.observation();

@@ -6,12 +6,12 @@ import type { Output } from './output.ts';
 const foreverMs = 2 ** 31 - 1;
 
 /**
- * Resolves when `output`, which writes to `stream`, has written everything, or when the reader has taken nothing for `patienceMs`. It may
+ * Resolves when `output`, which writes to `stream`, has written everything, or when the reader has taken nothing for `timeoutMs`. It may
  * give up after half of that.
  */
-export async function flushToReader(output: Output, stream: NodeJS.WritableStream, patienceMs: number): Promise<void> {
+export async function flushToReader(output: Output, stream: NodeJS.WritableStream, timeoutMs: number): Promise<void> {
   if (!(stream instanceof Socket)) {
-    await output.flush(patienceMs);
+    await output.flush(timeoutMs);
     return;
   }
   let giveUp: () => void = () => {};
@@ -19,7 +19,7 @@ export async function flushToReader(output: Output, stream: NodeJS.WritableStrea
     giveUp = resolve;
   });
   // Only Node knows when a part of a write has been taken. It looks at each interval, and compares with what it saw the last time.
-  stream.setTimeout(patienceMs / 2, giveUp);
+  stream.setTimeout(timeoutMs / 2, giveUp);
   await Promise.race([output.flush(foreverMs), stalled]);
   stream.setTimeout(0, giveUp);
 }

@@ -140,13 +140,13 @@ export class Output {
     else setTimeout(gathered, this.#gatherMs);
   }
 
-  /** Resolves to true when everything is written or dropped, to false when nothing could be written for `patienceMs`. */
-  async flush(patienceMs: number): Promise<boolean> {
+  /** Resolves to true when everything is written or dropped, to false when nothing could be written for `timeoutMs`. */
+  async flush(timeoutMs: number): Promise<boolean> {
     while (!this.#failed && (this.#hasMore() || this.#sendingBytes > 0)) {
       const before = this.#sends;
       if (this.#sendingBytes === 0) this.#next();
       if (this.#sends !== before) continue;
-      await Promise.race([new Promise<void>((resolve) => this.#idle.push(resolve)), timeout(patienceMs)]);
+      await Promise.race([new Promise<void>((resolve) => this.#idle.push(resolve)), timeout(timeoutMs)]);
       if (this.#sends === before) return false;
     }
     return true;

@@ -27,7 +27,7 @@ export class UnfinishedLines {
   readonly #leave: () => void;
   /** Returns false while nobody reads the output as it comes. */
   readonly #isRead: () => boolean;
-  /** Streams with something to show, and how much they had at the last look. */
+  /** Streams with something to show, and how much they had at the last poll. */
   readonly #waiting = new Map<Unfinished, number>();
   #timer: NodeJS.Timeout | null = null;
   /** Streams that are quiet, but whose line nobody would read now. */
@@ -52,7 +52,7 @@ export class UnfinishedLines {
   /** Call this when a stream has an unfinished line, or more of it. */
   grown(of: Unfinished): void {
     this.#waiting.set(of, -1);
-    this.#timer ??= setTimeout(() => this.#look(), quietMs[this.#place] / 2).unref();
+    this.#timer ??= setTimeout(() => this.#poll(), quietMs[this.#place] / 2).unref();
   }
 
   /** Call this before whole lines of a stream, or of nobody, are printed. Returns how many bytes of the first one are there already. */
@@ -71,7 +71,7 @@ export class UnfinishedLines {
     return 0;
   }
 
-  #look(): void {
+  #poll(): void {
     this.#timer = null;
     for (const [of, before] of this.#waiting) {
       const bytes = of.bytes();
@@ -81,7 +81,7 @@ export class UnfinishedLines {
         else this.#kept.add(of);
       } else this.#waiting.set(of, bytes);
     }
-    if (this.#waiting.size > 0) this.#timer = setTimeout(() => this.#look(), quietMs[this.#place] / 2).unref();
+    if (this.#waiting.size > 0) this.#timer = setTimeout(() => this.#poll(), quietMs[this.#place] / 2).unref();
   }
 
   #show(of: Unfinished): void {

@@ -2,8 +2,8 @@
 import { isAlive, trySignal } from './alive.ts';
 import { ProcessScan } from './scan.ts';
 
-/** The delay between two looks. */
-const lookMs = 20;
+/** The delay between two polls. */
+const pollMs = 20;
 
 /** Ends all processes that carry the tag. They get SIGTERM first, and SIGKILL after the grace period or once `hurry` is aborted. */
 export async function endStrays(tag: string, graceMs: number, hurry: AbortSignal): Promise<void> {
@@ -20,6 +20,6 @@ export async function endStrays(tag: string, graceMs: number, hurry: AbortSignal
       told.add(pid);
     }
     if (late) return;
-    await new Promise((resolve) => setTimeout(resolve, lookMs));
+    await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
 }

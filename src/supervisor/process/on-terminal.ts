@@ -23,7 +23,7 @@ const outputBytesMax = 256 * 1024;
  * The library throws a terminal away 200 ms after its process has ended, read or not. So while the output waits for a slow reader, we look more
  * often whether the process is alive. Only a stall of the whole supervisor for that long can cut the end of the output.
  */
-const lookMs = 50;
+const pollMs = 50;
 
 /** Null until it is needed, because it is native code that a platform may lack. */
 let library: typeof import('@lydell/node-pty') | null = null;
@@ -134,7 +134,7 @@ export class TerminalLeader implements GroupLeader {
       const hasRoom = output.push(Buffer.from(lineEnds.push(chunk), 'latin1'));
       if (hasRoom || !mayWait || look !== null) return;
       pty.pause();
-      look = setInterval(lookForEnd, lookMs);
+      look = setInterval(lookForEnd, pollMs);
     });
     pty.onExit(() => {
       this.#hasEnded = true;

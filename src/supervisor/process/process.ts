@@ -32,7 +32,7 @@ export interface ProcessEvents {
   onChanged(): void;
 }
 
-/** The delay between two looks at leftovers that have been told to end. */
+/** The delay between two polls of leftovers that have been told to end. */
 const surveyIntervalMs = 20;
 /** How long a leader may survive SIGKILL before it is given up. */
 const lastMs = 1_000;
@@ -194,9 +194,9 @@ export class SupervisedProcess {
     return this.#exit;
   }
 
-  /** Resolves to true as soon as `condition` holds, or to false after `patienceMs`. The condition is checked after every change. */
-  until(condition: () => boolean, patienceMs: number | null = null): Promise<boolean> {
-    return this.#waiters.until(condition, patienceMs);
+  /** Resolves to true as soon as `condition` holds, or to false after `timeoutMs`. The condition is checked after every change. */
+  until(condition: () => boolean, timeoutMs: number | null = null): Promise<boolean> {
+    return this.#waiters.until(condition, timeoutMs);
   }
 
   status(now: Date): ProcessStatus {

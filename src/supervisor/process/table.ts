@@ -14,7 +14,7 @@ const columns = ['pid', 'pgid', 'stat', 'lstart', 'command'].flatMap((column) =>
 /** The most output that is read from ps. It is enough for thousands of processes with their environments. */
 const outputBytesMax = 256 * 1024 * 1024;
 /** A ps that takes longer than this is stuck, and is killed. */
-const patienceMs = 5_000;
+const timeoutMs = 5_000;
 
 /** Returns all processes. Rejects if there is no ps that understands these options. */
 export async function processTable(): Promise<readonly ListedProcess[]> {
@@ -27,7 +27,7 @@ export async function processTable(): Promise<readonly ListedProcess[]> {
     extendEnv: false,
     encoding: 'latin1',
     maxBuffer: outputBytesMax,
-    timeout: patienceMs,
+    timeout: timeoutMs,
     killSignal: 'SIGKILL',
   });
   return parseProcessTable(stdout);

@@ -9,14 +9,14 @@ export class Waiters {
     for (const resolve of waiting) resolve();
   }
 
-  /** Resolves to true as soon as `condition` holds, or to false after `patienceMs`. */
-  async until(condition: () => boolean, patienceMs: number | null): Promise<boolean> {
+  /** Resolves to true as soon as `condition` holds, or to false after `timeoutMs`. */
+  async until(condition: () => boolean, timeoutMs: number | null): Promise<boolean> {
     let late = false;
     const giveUp = () => {
       late = true;
       this.wake();
     };
-    const timer = patienceMs === null ? null : setTimeout(giveUp, patienceMs);
+    const timer = timeoutMs === null ? null : setTimeout(giveUp, timeoutMs);
     while (!condition() && !late) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     clearTimeout(timer ?? undefined);
     return condition();

@@ -7,54 +7,58 @@ import { shownUrl } from '../../base/shown-url.ts';
 import { messageOf as thrownMessageOf } from '../../base/thrown.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { ReadyCheck } from './check.ts';
-import type { CheckEnvironment } from './command-look.ts';
-import { commandSucceeds } from './command-look.ts';
+import type { CheckEnvironment } from './command-check.ts';
+import { commandSucceeds } from './command-check.ts';
 
 /** The checks that look at the process. The others wait for an event. */
-export type Look = Exclude<ReadyCheck, { type: 'started' | 'finished' | 'log' }>;
+export type PolledCheck = Exclude<ReadyCheck, { type: 'started' | 'finished' | 'log' }>;
 
 /** The most that is read of an answer. Only its status matters, and that comes first. */
 const answerBytesMax = 16 * 1024;
 const restMs = 1_000;
 
 /** Resolves to null if the look succeeds, else to the reason. Never rejects. Ends after `timeoutMs`, or at once when `signal` aborts. */
-export async function probe(look: Look, surroundings: CheckEnvironment, signal: AbortSignal): Promise<string | null> {
-  // AbortSignal.any would leave something behind on `signal`, which outlives many looks.
+export async function probe(
+  check: PolledCheck,
+  surroundings: CheckEnvironment,
+  signal: AbortSignal,
+): Promise<string | null> {
+  // AbortSignal.any would leave something behind on `signal`, which outlives many polls.
   const limit = new AbortController();
   const abort = () => limit.abort();
-  const timer = setTimeout(abort, look.timeoutMs);
+  const timer = setTimeout(abort, check.timeoutMs);
   signal.addEventListener('abort', abort);
   if (signal.aborted) abort();
-  const reason = await start(look, surroundings, limit.signal, signal).catch(messageOf);
+  const reason = await start(check, surroundings, limit.signal, signal).catch(messageOf);
   clearTimeout(timer);
   signal.removeEventListener('abort', abort);
-  return reason === null || !limit.signal.aborted ? reason : `no answer within ${look.timeoutMs / 1000} s`;
+  return reason === null || !limit.signal.aborted ? reason : `no answer within ${check.timeoutMs / 1000} s`;
 }
 
 function start(
-  look: Look,
+  check: PolledCheck,
   surroundings: CheckEnvironment,
   signal: AbortSignal,
   calledOff: AbortSignal,
 ): Promise<string | null> {
-  switch (look.type) {
+  switch (check.type) {
     case 'port':
-      return connects(look.port, signal);
+      return connects(check.port, signal);
     case 'http':
-      return answers(look, signal);
+      return answers(check, signal);
     case 'exec':
-      return commandSucceeds(look.command, surroundings, signal, calledOff);
+      return commandSucceeds(check.command, surroundings, signal, calledOff);
     case 'etcd':
-      return takesPart(look.endpoint, look.timeoutMs, signal);
+      return takesPart(check.endpoint, check.timeoutMs, signal);
     default:
-      return unreachable(look);
+      return unreachable(check);
   }
 }
 
 /** Resolves to null if the etcd is healthy, else to the reason. An etcd is healthy only while it knows a leader. */
 export function etcdHealth(endpoint: MemberEndpoint, timeoutMs: number): Promise<string | null> {
-  const look: Look = { type: 'etcd', endpoint, timeoutMs, intervalMs: 0 };
-  return probe(look, { cwd: '/', env: {} }, new AbortController().signal);
+  const check: PolledCheck = { type: 'etcd', endpoint, timeoutMs, intervalMs: 0 };
+  return probe(check, { cwd: '/', env: {} }, new AbortController().signal);
 }
 
 function connects(port: number, signal: AbortSignal): Promise<string | null> {
@@ -69,7 +73,7 @@ function connects(port: number, signal: AbortSignal): Promise<string | null> {
 }
 
 async function answers(
-  { url, otherUrl, status }: Extract<Look, { type: 'http' }>,
+  { url, otherUrl, status }: Extract<PolledCheck, { type: 'http' }>,
   signal: AbortSignal,
 ): Promise<string | null> {
   let asked = url;

@@ -2,7 +2,7 @@
 import type { LogChannel } from '../output/log-mux.ts';
 import type { LogEvent } from '../output/ndjson-format.ts';
 import type { ReadyCheck } from './check.ts';
-import type { CheckEnvironment } from './command-look.ts';
+import type { CheckEnvironment } from './command-check.ts';
 import { ReadyWatch } from './watch.ts';
 
 export class Readiness {
@@ -32,7 +32,7 @@ export class Readiness {
     this.#startMs = performance.now();
     this.#env = env;
     this.#isRunning = true;
-    this.#look(check, cwd);
+    this.#poll(check, cwd);
   }
 
   /** Applies another check to the running instance, if there is one. */
@@ -40,7 +40,7 @@ export class Readiness {
     // The log may have contained the expected line already, so a check for a line applies from the next start.
     if (check.type === 'log' || !this.#isRunning) return;
     this.#watch?.close();
-    this.#look(check, cwd);
+    this.#poll(check, cwd);
   }
 
   /** Call this when the instance has ended. */
@@ -51,7 +51,7 @@ export class Readiness {
     this.#isRunning = false;
   }
 
-  #look(check: ReadyCheck, cwd: string): void {
+  #poll(check: ReadyCheck, cwd: string): void {
     this.#watch = null;
     this.#ready = check.type === 'started';
     if (check.type === 'started' || check.type === 'finished') return;

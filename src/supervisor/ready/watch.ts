@@ -2,13 +2,13 @@
 
 import type { ReadyCheck } from './check.ts';
 import { describeCheck } from './check.ts';
-import type { CheckEnvironment } from './command-look.ts';
-import type { Look } from './probes.ts';
+import type { CheckEnvironment } from './command-check.ts';
+import type { PolledCheck } from './probes.ts';
 import { probe } from './probes.ts';
 
 /** If a process is not ready after this time, the log says what is missing. */
-const impatienceMs = 10_000;
-/** The shortest interval between two looks at a process that is ready. It is long enough to cost nothing. */
+const slowAfterMs = 10_000;
+/** The shortest interval between two polls of a process that is ready. It is long enough to cost nothing. */
 const livenessIntervalMs = 1_000;
 /** An etcd prints this when it begins to serve clients. The check is then repeated at once. */
 const servesClients = 'ready to serve client requests';
@@ -34,55 +34,55 @@ export interface ReadyEvents {
 export class ReadyWatch {
   readonly #abort = new AbortController();
   readonly #events: ReadyEvents;
-  readonly #impatience: NodeJS.Timeout;
+  readonly #slowTimer: NodeJS.Timeout;
   /** Why the last look failed. */
   #reason: string;
 
   constructor(check: Exclude<ReadyCheck, { type: 'started' | 'finished' }>, watched: Watched, events: ReadyEvents) {
     this.#events = events;
     this.#reason = `waiting for ${describeCheck(check)}`;
-    this.#impatience = setTimeout(() => events.onSlow(this.#reason), impatienceMs).unref();
+    this.#slowTimer = setTimeout(() => events.onSlow(this.#reason), slowAfterMs).unref();
     if (check.type === 'log') this.#listen(check.pattern, watched);
-    else void this.#look(check, watched);
+    else void this.#poll(check, watched);
   }
 
   /** Ends the watch together with any look that is under way. */
   close(): void {
-    clearTimeout(this.#impatience);
+    clearTimeout(this.#slowTimer);
     this.#abort.abort();
   }
 
   #ready(): void {
     if (this.#abort.signal.aborted) return;
-    clearTimeout(this.#impatience);
+    clearTimeout(this.#slowTimer);
     this.#events.onReady();
   }
 
-  async #look(look: Look, watched: Watched): Promise<void> {
+  async #poll(check: PolledCheck, watched: Watched): Promise<void> {
     const { signal } = this.#abort;
     /** Null if no such line is expected, or if the look that follows it has been taken. */
-    let served = look.type === 'etcd' ? this.#untilServed(watched) : null;
+    let served = check.type === 'etcd' ? this.#untilServed(watched) : null;
     while (!signal.aborted) {
-      const reason = await probe(look, watched, signal);
+      const reason = await probe(check, watched, signal);
       if (reason === null) {
         this.#ready();
         break;
       }
       this.#reason = reason;
-      const isServed = await Promise.race([pause(look.intervalMs), ...(served === null ? [] : [served])]);
+      const isServed = await Promise.race([pause(check.intervalMs), ...(served === null ? [] : [served])]);
       if (isServed) served = null;
     }
     // A command is not run again once it has succeeded: that would be a new process every second.
-    if (look.type !== 'exec') await this.#lookOn(look, watched);
+    if (check.type !== 'exec') await this.#keepPolling(check, watched);
   }
 
-  async #lookOn(look: Look, surroundings: CheckEnvironment): Promise<void> {
+  async #keepPolling(check: PolledCheck, surroundings: CheckEnvironment): Promise<void> {
     const { signal } = this.#abort;
     let failures = 0;
     for (;;) {
-      await pause(failures > 0 ? look.intervalMs : Math.max(look.intervalMs, livenessIntervalMs));
+      await pause(failures > 0 ? check.intervalMs : Math.max(check.intervalMs, livenessIntervalMs));
       if (signal.aborted) return;
-      const reason = await probe(look, surroundings, signal);
+      const reason = await probe(check, surroundings, signal);
       if (signal.aborted) return;
       if (reason === null && failures >= failuresUntilLost) this.#events.onRegained();
       failures = reason === null ? 0 : failures + 1;
@@ -90,7 +90,7 @@ export class ReadyWatch {
     }
   }
 
-  /** Resolves to true when the etcd says that it serves clients, which may be during a look. */
+  /** Resolves to true when the etcd says that it serves clients, which may be during a poll. */
   #untilServed(watched: Watched): Promise<true> {
     const listening = new AbortController();
     const end = () => listening.abort();

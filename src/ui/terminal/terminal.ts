@@ -21,9 +21,9 @@ export const leaveSequence =
 /** The delay before the next try when the terminal takes nothing. */
 const retryMs = 5;
 /** If a SIGTSTP has not stopped us after this time, as in a session without job control, the dashboard comes back. */
-const stopPatienceMs = 50;
+const stopTimeoutMs = 50;
 /** How often to look whether we are in the foreground again. A shell sends no signal to a job that runs already. */
-const lookMs = 250;
+const pollMs = 250;
 
 type Output = WriteStream & { readonly fd: number };
 
@@ -84,7 +84,7 @@ export class Terminal {
   enter(): void {
     if (this.#inside) return;
     if (this.#isInBackground) {
-      this.#waitForReturn(lookMs);
+      this.#waitForReturn(pollMs);
       return;
     }
     this.#inside = true;
@@ -141,7 +141,7 @@ export class Terminal {
   /** Does what Ctrl-Z does where it is a signal: it stops the whole foreground group, including npm and shells around us. */
   suspend(): void {
     this.leave();
-    this.#waitForReturn(stopPatienceMs);
+    this.#waitForReturn(stopTimeoutMs);
     process.kill(0, 'SIGTSTP');
   }
 
@@ -150,7 +150,7 @@ export class Terminal {
     this.leave();
     this.#stopWaiting();
     if (this.#isInBackground) {
-      this.#waitForReturn(lookMs);
+      this.#waitForReturn(pollMs);
       return;
     }
     process.emit('SIGWINCH', 'SIGWINCH'); // only the foreground is told of a new size
@@ -158,13 +158,13 @@ export class Terminal {
     this.#events.onReturned();
   }
 
-  #waitForReturn(patienceMs: number): void {
+  #waitForReturn(timeoutMs: number): void {
     process.on('SIGCONT', this.#onContinue);
     // After a stop, this timer has run out before SIGCONT is heard, which then comes first.
     const look = () => {
       if (this.#return !== null) this.#comeBack();
     };
-    this.#return = setTimeout(() => setImmediate(look), patienceMs);
+    this.#return = setTimeout(() => setImmediate(look), timeoutMs);
   }
 
   #stopWaiting(): void {

@@ -34,7 +34,7 @@ export interface TourStep {
 }
 
 /** How long the tour waits for what it has asked for. Starting a member takes a second or two. */
-const patienceMs = 5_000;
+const timeoutMs = 5_000;
 /** How often the key of the load is read. */
 const readEveryMs = 1_000;
 /** After an election, members report their new state within this time. */
@@ -63,7 +63,7 @@ export function watchMembers(tour: TourState, now: Observation, isLoadOn: boolea
   if (tour.begun === null) {
     const missing = preparation(lesson, now, isLoadOn);
     if (missing === 'nothing') return only({ ...tour, begun: now, asked: null });
-    return missing === 'time' ? only(tour) : ask(tour, missing, now.atMs, patienceMs);
+    return missing === 'time' ? only(tour) : ask(tour, missing, now.atMs, timeoutMs);
   }
   const outcome = lesson.outcome(tour.begun, now);
   if (outcome !== null) return only({ ...tour, page: 'seen', outcome, asked: null });

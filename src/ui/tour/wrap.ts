@@ -12,15 +12,15 @@ const opening = /^[（「『《“‘([]$/;
 interface Piece {
   readonly spans: Span[];
   /** Whether a blank stands before it, unless it begins a line. */
-  readonly isApart: boolean;
+  readonly followsSpace: boolean;
 }
 
 /** Returns lines of at most `width` columns. A longer word is clipped. */
 export function wrapLine(line: Line, width: number): readonly Line[] {
   const lines: Line[] = [];
   let current: Line = [];
-  for (const { spans, isApart } of piecesOf(line)) {
-    const longer = current.length > 0 && isApart ? [...current, { text: ' ', style: 'text' as const }] : current;
+  for (const { spans, followsSpace } of piecesOf(line)) {
+    const longer = current.length > 0 && followsSpace ? [...current, { text: ' ', style: 'text' as const }] : current;
     if (current.length > 0 && lineWidth(longer) + lineWidth(spans) > width) {
       lines.push(current);
       current = clipLine(spans, width);
@@ -31,21 +31,22 @@ export function wrapLine(line: Line, width: number): readonly Line[] {
 
 function piecesOf(line: Line): readonly Piece[] {
   const pieces: Piece[] = [];
-  let isApart = false;
+  let followsSpace = false;
   /** The character before, and whether a line may end after it. */
   let last = '';
   for (const { text, style } of line) {
     for (let at = 0, character = ''; at < text.length; at += character.length) {
       character = characterAt(text, at);
       if (character === ' ') {
-        isApart = true;
+        followsSpace = true;
         continue;
       }
       const isFree = (isWide(character) || isWide(last)) && !closing.test(character) && !opening.test(last);
       const piece = pieces.at(-1);
-      if (piece === undefined || isApart || isFree) pieces.push({ spans: [{ text: character, style }], isApart });
+      if (piece === undefined || followsSpace || isFree)
+        pieces.push({ spans: [{ text: character, style }], followsSpace });
       else append(piece.spans, { text: character, style });
-      isApart = false;
+      followsSpace = false;
       last = character;
     }
   }

@@ -12,7 +12,7 @@ export interface Choice {
   readonly question: string | null;
 }
 
-export type Wish =
+export type Intent =
   | { readonly type: 'do'; readonly choice: Choice }
   | { readonly type: 'choose'; readonly title: string; readonly choices: readonly Choice[] }
   /** There is nothing to do, for this reason. */
@@ -41,7 +41,7 @@ const losses = ['5%', '20%', '50%'];
 const syncDelays = ['50ms', '500ms', '5s'];
 
 /** Returns what the key of `binding` means while `process` is selected. */
-export function wishOf(binding: ActionBinding, process: ProcessFacts | null, observation: Observation): Wish {
+export function intentOf(binding: ActionBinding, process: ProcessFacts | null, observation: Observation): Intent {
   if (process === null) return { type: 'nothing', reason: 'There is no process.' };
   const { name } = process;
   switch (binding) {
@@ -132,8 +132,8 @@ export function allChoices(observation: Observation): readonly Choice[] {
   return [...ofAll, ...ofEach, ...wholeRun(processes.length)];
 }
 
-const noFaults: Wish = { type: 'nothing', reason: 'No fault is active.' };
-const noLeader: Wish = { type: 'nothing', reason: 'Nobody leads at the moment.' };
+const noFaults: Intent = { type: 'nothing', reason: 'No fault is active.' };
+const noLeader: Intent = { type: 'nothing', reason: 'Nobody leads at the moment.' };
 const healAll = choice('Heal all faults', 'fault', 'heal', '--all');
 
 function wholeRun(count: number): Choice[] {
@@ -243,16 +243,16 @@ export function isAlive({ state }: ProcessFacts): boolean {
   return state === 'running' || state === 'paused';
 }
 
-function ofMember(process: ProcessFacts, title: string, choices: readonly Choice[]): Wish {
+function ofMember(process: ProcessFacts, title: string, choices: readonly Choice[]): Intent {
   if (process.member === null) return { type: 'nothing', reason: `${process.name} is no etcd member.` };
   return { type: 'choose', title, choices };
 }
 
-function notRunning(name: string): Wish {
+function notRunning(name: string): Intent {
   return { type: 'nothing', reason: `${name} does not run.` };
 }
 
-function at(choice: Choice): Wish {
+function at(choice: Choice): Intent {
   return { type: 'do', choice };
 }
 

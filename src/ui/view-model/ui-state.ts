@@ -11,7 +11,7 @@ import type { ThemeName } from '../theme.ts';
 import { themeNames } from '../theme.ts';
 import type { TourState } from '../tour/tour-state.ts';
 import type { ActionBinding, Choice } from './actions.ts';
-import { isAlive, wishOf } from './actions.ts';
+import { intentOf, isAlive } from './actions.ts';
 import type { Dialog, DialogStep, DialogSurroundings } from './dialog-state.ts';
 import { pasteInto, pointAtDialog, stepDialog } from './dialog-state.ts';
 import type { Layout, SectionName, ViewName } from './layout.ts';
@@ -272,7 +272,7 @@ function perform(state: UiState, binding: Binding, around: Surroundings): UiTran
     case 'undo':
     case 'stop':
     case 'restart':
-      return wish(state, binding, around);
+      return followIntent(state, binding, around);
     default:
       return unreachable(binding);
   }
@@ -375,18 +375,18 @@ function zoomBy(state: UiState, by: number): UiState {
   return { ...state, window: { ...state.window, zoom } };
 }
 
-function wish(state: UiState, binding: ActionBinding, around: Surroundings): UiTransition {
+function followIntent(state: UiState, binding: ActionBinding, around: Surroundings): UiTransition {
   const process = around.newest.processes.find((one) => one.name === state.selected) ?? null;
-  const wished = wishOf(binding, process, around.newest);
-  switch (wished.type) {
+  const intent = intentOf(binding, process, around.newest);
+  switch (intent.type) {
     case 'nothing':
-      return only(said(state, wished.reason));
+      return only(said(state, intent.reason));
     case 'choose':
-      return only({ ...state, dialog: { type: 'menu', title: wished.title, choices: wished.choices, index: 0 } });
+      return only({ ...state, dialog: { type: 'menu', title: intent.title, choices: intent.choices, index: 0 } });
     case 'do':
-      return choose(state, wished.choice, around);
+      return choose(state, intent.choice, around);
     default:
-      return unreachable(wished);
+      return unreachable(intent);
   }
 }
 

@@ -48,7 +48,7 @@ function stageWith(url: string, interrupted = never): Parameters<typeof checkAns
   return {
     interrupted,
     members: new Map([['etcd1', plainEndpoint(url)]]),
-    look: async () => ({ ...calm, processes: [facts(0)] }),
+    poll: async () => ({ ...calm, processes: [facts(0)] }),
     start: (command) =>
       new Program({ command, cwd: folder, env: process.env, log: join(folder, 'log'), tag: 'answers-test' }),
     end: (program) => program.end(1_000),
@@ -77,7 +77,7 @@ describe('what is expected during a fault', () => {
       {
         ...stageWith(''),
         members: new Map(Object.entries(urls).map(([name, url]) => [name, plainEndpoint(url)])),
-        look: async () => ({ ...calm, faults: [bridge] }),
+        poll: async () => ({ ...calm, faults: [bridge] }),
       },
       endMs,
     );

@@ -3,7 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { EnvironmentVariables } from '../../../src/base/environment-variables.ts';
 import { err, ok, type Result } from '../../../src/base/result.ts';
-import type { Stage } from '../../../src/chaos/runner/stage.ts';
+import type { StepContext } from '../../../src/chaos/runner/step-context.ts';
 import { StepRunner } from '../../../src/chaos/runner/steps.ts';
 import type { PlannedStep } from '../../../src/chaos/scenario/schedule.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
@@ -47,7 +47,7 @@ async function afterAlarm(healAll: () => Promise<Result<FaultOutcome, string>>):
     changed: () => new Promise(setImmediate),
     faults: {
       faults: () => [...active],
-      obey: async ({ type }: { readonly type: string }) => {
+      execute: async ({ type }: { readonly type: string }) => {
         if (type !== 'heal') {
           active.add(fault);
           return ok({ text: `f1: ${fault.text}`, faults: [fault] });
@@ -61,8 +61,8 @@ async function afterAlarm(healAll: () => Promise<Result<FaultOutcome, string>>):
       },
     },
   };
-  const stage = { run, interrupted: never, faults: { healed: () => isHealed } } as unknown as Stage;
-  const steps = new StepRunner(stage, { begin: () => {}, end: () => {}, check: () => {} });
+  const context = { run, interrupted: never, faults: { healed: () => isHealed } } as unknown as StepContext;
+  const steps = new StepRunner(context, { begin: () => {}, end: () => {}, check: () => {} });
   await steps.carryOut([alarm]);
   expect(steps.results).toMatchObject([{ outcome: 'passed' }]);
   return steps;
@@ -96,7 +96,7 @@ describe('a fault whose target is open', () => {
   /** Carries out the steps on two running members. Returns what happened, in order. */
   async function carriedOut(...steps: readonly PlannedStep[]): Promise<readonly string[]> {
     const done: string[] = [];
-    const stage = {
+    const context = {
       interrupted: never,
       until: async () => {
         done.push('leader');
@@ -107,14 +107,14 @@ describe('a fault whose target is open', () => {
           processes: ['a', 'b'].map((name) => ({ spec: { name }, state: { type: 'running' }, paused: false })),
         },
         faults: {
-          obey: async (command: FaultCommand) => {
+          execute: async (command: FaultCommand) => {
             done.push('target' in command ? `${command.type} ${command.target}` : command.type);
             return ok({ text: '', faults: [] });
           },
         },
       },
-    } as unknown as Stage;
-    await new StepRunner(stage, { begin: () => {}, end: () => {}, check: () => {} }).carryOut(steps);
+    } as unknown as StepContext;
+    await new StepRunner(context, { begin: () => {}, end: () => {}, check: () => {} }).carryOut(steps);
     return done;
   }
 
@@ -144,7 +144,7 @@ describe('an etcdctl step', () => {
     const started: EnvironmentVariables[] = [];
     const log = '/dev/null';
     const program = { log, endedWithin: async () => ({ code: 0, signal: null }) };
-    const stage = {
+    const context = {
       interrupted: never,
       members: new Map(['http://a:1', 'http://b:2'].map((url) => [url, plainEndpoint(url)])),
       start: (_command: string, _name: string, env: EnvironmentVariables) => {
@@ -152,8 +152,8 @@ describe('an etcdctl step', () => {
         return program;
       },
       end: async () => {},
-    } as unknown as Stage;
-    const steps = new StepRunner(stage, { begin: () => {}, end: () => {}, check: () => {} });
+    } as unknown as StepContext;
+    const steps = new StepRunner(context, { begin: () => {}, end: () => {}, check: () => {} });
     await steps.carryOut([{ ...alarm, task: { type: 'etcdctl', line, withinMs: 1 } }]);
     expect(steps.results).toMatchObject([{ outcome: 'passed' }]);
     return started[0]?.['ETCDCTL_ENDPOINTS'];

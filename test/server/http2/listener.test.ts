@@ -293,7 +293,7 @@ describe('closing the client port', () => {
 });
 
 describe('draining the client port', () => {
-  const patience = { graceMs: 20, callsMs: 10_000, isHopeless: () => false };
+  const limits = { graceMs: 20, callsMs: 10_000, isHopeless: () => false };
 
   it('answers a call that takes longer than everything else may take, and does not wait for a watch', async () => {
     const { port, client, held, streams } = await startPort();
@@ -301,10 +301,10 @@ describe('draining the client port', () => {
     peer.send(peer.call(1, '/t.T/Hold'), peer.headers(3, requestFields('/t.T/Stream')));
     await until(() => held.length === 1 && streams.length === 1);
     let isDrained = false;
-    const drained = client.drain(patience).then(() => {
+    const drained = client.drain(limits).then(() => {
       isDrained = true;
     });
-    await new Promise((resolve) => setTimeout(resolve, 3 * patience.graceMs));
+    await new Promise((resolve) => setTimeout(resolve, 3 * limits.graceMs));
     expect(isDrained).toBe(false);
     held[0]?.respond(Buffer.from('done'));
     await peer.end(1);
@@ -317,12 +317,12 @@ describe('draining the client port', () => {
   it.each([
     ['when its time is up', { callsMs: 30 }],
     ['when no call can succeed any more', { isHopeless: () => true }],
-  ])('gives up %s', async (_when, impatience) => {
+  ])('gives up %s', async (_when, changes) => {
     const { port, client, held } = await startPort();
     const peer = await RawPeer.connect(port);
     peer.send(peer.call(1, '/t.T/Hold'));
     await until(() => held.length === 1);
-    await client.drain({ ...patience, ...impatience });
+    await client.drain({ ...limits, ...changes });
     expect(held[0]?.cancelled).toBe(false);
   });
 });

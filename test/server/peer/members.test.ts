@@ -68,7 +68,7 @@ describe('asking peers for their members', () => {
 
   it('of a founder goes on until half of them have said something', async () => {
     const reasons: (readonly string[])[] = [];
-    // Patience ends a hundred times sooner, so that the peer listens too late for the first attempts.
+    // Timeouts end a hundred times sooner, so that the peer listens too late for the first attempts.
     const clock: Clock = { ...nodeClock, after: (ms, callback) => nodeClock.after(ms / 100, callback) };
     const fetchMembers = findRunning({ ...asking, clock }, (errors) => reasons.push(errors));
     const socket = join(folder, 'later');

@@ -19,13 +19,13 @@ interface Known {
 
 export class CatchUpChecks {
   readonly #ports: CatchUpPorts;
-  readonly #patienceMs: number;
+  readonly #timeoutMs: number;
   /** For each leader, the members that lack entries. */
   readonly #behind = new Map<bigint, Map<bigint, Known>>();
 
-  /** `patienceMs` is the time for several heartbeats and their answers, even if some are lost and disks are slow. */
-  constructor(patienceMs: number, ports: CatchUpPorts) {
-    this.#patienceMs = patienceMs;
+  /** `timeoutMs` is the time for several heartbeats and their answers, even if some are lost and disks are slow. */
+  constructor(timeoutMs: number, ports: CatchUpPorts) {
+    this.#timeoutMs = timeoutMs;
     this.#ports = ports;
   }
 
@@ -48,14 +48,14 @@ export class CatchUpChecks {
       const known = behind.get(voter);
       const nowMs = this.#ports.nowMs();
       if (known?.term !== term || known.match !== match) behind.set(voter, { term, match, sinceMs: nowMs });
-      else if (known.sinceMs < nowMs - this.#patienceMs) this.#checkReached(id, name, voter, known);
+      else if (known.sinceMs < nowMs - this.#timeoutMs) this.#checkReached(id, name, voter, known);
     }
   }
 
   #checkReached(id: bigint, name: string, voter: bigint, { match, sinceMs }: Known): void {
     const nowMs = this.#ports.nowMs();
     const connectedMs = this.#ports.connectedSince(id, voter);
-    if (connectedMs === null || connectedMs > nowMs - this.#patienceMs) return;
+    if (connectedMs === null || connectedMs > nowMs - this.#timeoutMs) return;
     // A member has only what is on its disk.
     if (this.#ports.strainedUntil(voter) > nowMs) return;
     throw new Violation(

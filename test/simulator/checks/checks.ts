@@ -23,12 +23,12 @@ import { CommitChecks } from './commit-checks.ts';
 import { HearingChecks } from './hearing-checks.ts';
 import { LeadershipChecks } from './leadership-checks.ts';
 import { LeaseChecks } from './lease-checks.ts';
-import { PatienceChecks } from './patience-checks.ts';
 import { RaftChecks } from './raft-checks.ts';
 import { Reach } from './reach.ts';
 import { ReadChecks } from './read-checks.ts';
 import { SnapshotChecks } from './snapshot-checks.ts';
 import { StateChecks } from './state-checks.ts';
+import { TimeoutChecks } from './timeout-checks.ts';
 
 /** The longest time that a removed member may continue. */
 const removalMaxMs = 3_000;
@@ -62,7 +62,7 @@ export class Checks implements MachineWatcher {
   readonly #commits = new CommitChecks((id, index) => this.raft.termOf(id, index));
   readonly #leadership: LeadershipChecks;
   readonly #reads: ReadChecks;
-  readonly #patience: PatienceChecks;
+  readonly #timeouts: TimeoutChecks;
   readonly #hearing: HearingChecks;
   readonly #snapshots: SnapshotChecks;
   readonly #ports: ChecksPorts;
@@ -105,8 +105,8 @@ export class Checks implements MachineWatcher {
     });
     this.#leadership = new LeadershipChecks(scenario, { nowMs, runningSince, connectedSince });
     const heartbeats = links.lossPerMille < lossy.perMille ? 4 : lossy.heartbeats;
-    const patienceMs = this.#leadership.settledMs + heartbeats * elections.heartbeatMs;
-    this.#patience = new PatienceChecks(patienceMs, {
+    const waitMaxMs = this.#leadership.settledMs + heartbeats * elections.heartbeatMs;
+    this.#timeouts = new TimeoutChecks(waitMaxMs, {
       nowMs,
       reach,
       leader: () => this.#leadership.newest,
@@ -114,7 +114,7 @@ export class Checks implements MachineWatcher {
       voters: (id) => this.raft.votersOf(id),
       installedMs: (id) => this.#snapshots.installedMs(id),
     });
-    this.#catchUps = new CatchUpChecks(patienceMs, {
+    this.#catchUps = new CatchUpChecks(waitMaxMs, {
       nowMs,
       connectedSince,
       strainedUntil: (id) => machineOf(id)?.strainedUntilMs ?? 0,
@@ -153,7 +153,7 @@ export class Checks implements MachineWatcher {
   released(asked: Asked, member: LocalMember, error: RpcError | null): boolean {
     const { memberId } = member;
     this.clients.settled(asked);
-    this.verify(() => this.#patience.answered(memberId, asked.atMs));
+    this.verify(() => this.#timeouts.answered(memberId, asked.atMs));
     if (error !== null) return false;
     this.verify(() => this.clients.released(asked, member.appliedIndex()));
     return true;

@@ -42,7 +42,7 @@ export class LeadershipChecks {
   /** After this time every answer in progress has arrived, and every member knows who leads. */
   readonly settledMs: number;
   /** After this time a leader has noticed that nobody answers it. */
-  readonly #patienceMs: number;
+  readonly #waitMaxMs: number;
   /** Whether a new term needs a majority of pre-votes, and heartbeats are hardly ever lost. */
   readonly #isCalm: boolean;
   readonly #leaders = new Map<bigint, Leader>();
@@ -65,7 +65,7 @@ export class LeadershipChecks {
     // When a leader starts a transfer, it starts counting anew which members it hears.
     const planned = faults.filter(({ fault }) => fault.type === 'transfer' || fault.type === 'fallWhen').length;
     const handovers = planned + (trial === 'handovers' ? 2 : 0);
-    this.#patienceMs = (2 + handovers) * timeoutMs + 3 * heartbeatMs + delayMs;
+    this.#waitMaxMs = (2 + handovers) * timeoutMs + 3 * heartbeatMs + delayMs;
     this.#handoverMaxMs = timeoutMs + 2 * heartbeatMs;
     this.#isCalm = preVote && links.lossPerMille <= lossMax;
   }
@@ -101,7 +101,7 @@ export class LeadershipChecks {
       else if (known.counted === counted) this.#checkHeard(id, name, known, voters);
       else this.#leaders.set(id, { ...known, counted, countedMs: nowMs });
     } else if (known !== undefined) {
-      if (known.term === term && this.#isServing(id, known, voters, this.#patienceMs))
+      if (known.term === term && this.#isServing(id, known, voters, this.#waitMaxMs))
         throw new Violation('leadership', `${name} leads term ${term} no more, though a quorum answers it`);
       this.#leaders.delete(id);
     }
@@ -145,8 +145,8 @@ export class LeadershipChecks {
   }
 
   #checkHeard(id: bigint, name: string, { term, countedMs }: Leader, voters: readonly bigint[]): void {
-    const fromMs = this.#ports.nowMs() - this.#patienceMs;
-    if (countedMs > fromMs || !this.#hasRun(id, this.#patienceMs)) return;
+    const fromMs = this.#ports.nowMs() - this.#waitMaxMs;
+    if (countedMs > fromMs || !this.#hasRun(id, this.#waitMaxMs)) return;
     const isHeard = (voter: bigint) => voter === id || (this.#answers.last(voter, id) ?? 0) > fromMs;
     if (voters.filter(isHeard).length * 2 <= voters.length)
       throw new Violation('leadership', `${name} leads on in term ${term}, though no quorum has answered it for long`);

@@ -17,7 +17,7 @@ const beginMaxMs = 100;
 const holdMaxMs = 600;
 const timeoutMaxMs = 3_000;
 /** A client that is in no hurry waits for this long. It may have asked a member that does not know of its removal. */
-const patientMs = 12_000;
+const longTimeoutMs = 12_000;
 /** The most requests for the lock in one round. */
 const attemptsMax = 5;
 
@@ -93,7 +93,7 @@ export class LockClients {
 
   /** Asks for the lock. Resolves to the revision at which the place was created, or to null if the client has not got it. */
   async #ask(script: Script, lease: bigint, how: CallOptions): Promise<number | null> {
-    const options = { timeoutMs: patientMs, ...how };
+    const options = { timeoutMs: longTimeoutMs, ...how };
     const value = Buffer.from(`${this.#random.below(2)}`);
     const reply = await (this.#random.below(2) === 0
       ? script.ask('/v3lockpb.Lock/Lock', { name, lease }, options)

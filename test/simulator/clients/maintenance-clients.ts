@@ -22,7 +22,7 @@ import { openSaved } from './saved-database.ts';
 /** The longest time between a request's failure and the arrival of the database that caused it. */
 const replacementMs = 15_000;
 /** How soon clients give up reading. */
-const patienceMs = 60;
+const waitMaxMs = 60;
 /** How many requests a member gets at most until another database is in place, and the longest time between two of them. */
 const requestsMeanwhile = 40;
 const meanwhileGapMs = 10;
@@ -170,7 +170,7 @@ export class MaintenanceClients {
     const { member } = machine;
     if (member === null) return;
     const failed = this.#failed(machine, member);
-    const timeoutMs = this.#random.below(2) === 0 ? this.#random.below(patienceMs) : undefined;
+    const timeoutMs = this.#random.below(2) === 0 ? this.#random.below(waitMaxMs) : undefined;
     read(this.#cluster, machine, newRangeRequest({ ...allKeys, serializable: true }), { timeoutMs }, (reply) => {
       if (reply?.outcome.ok === false) failed(reply.outcome.error.message);
     });

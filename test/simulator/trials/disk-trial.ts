@@ -29,7 +29,7 @@ const crashes = 5;
 /** How long a machine stays down. */
 const restMs = 200;
 /** How long clients wait for a crash. */
-const patienceMs = 700;
+const timeoutMs = 700;
 const triesMax = 3;
 const keysMax = 8;
 const allKeys = Buffer.from([0]);
@@ -131,7 +131,7 @@ class Crash {
     this.#fallAt(this.#moment(work), true);
     await this.#do(work);
     for (let left = triesMax; left > 0 && this.#isDue; left--) {
-      await this.#cluster.pass(patienceMs);
+      await this.#cluster.pass(timeoutMs);
       this.#put();
       commit(machine);
     }

@@ -21,7 +21,7 @@ const restMs = 5_500;
 /** How often members are removed. Strict checks may refuse some. */
 const removalsMax = 6;
 /** The time between two looks of clients at a leader that is being removed, and how long they go on. */
-const lookMs = 50;
+const pollMs = 50;
 const looks = 30;
 /** How often, and at what interval, a new leader is asked for another change. */
 const updates = 8;
@@ -152,7 +152,7 @@ class MembersTrial {
         cluster.put(machine, 'members', `${left}`);
         readAt(cluster, machine);
       }
-      await this.#cluster.pass(lookMs);
+      await this.#cluster.pass(pollMs);
     }
     await recover(this.#cluster);
     return this.#voters().length === 1;

@@ -25,7 +25,7 @@ const segmentBytesMin = 512;
 /** How long a process takes at most to start, and writes to arrive everywhere. */
 const startMs = 200;
 /** How long it may take until the leader knows what a member has missed. */
-const patienceMs = 1_500;
+const timeoutMs = 1_500;
 
 export async function tryTornLogs(cluster: Cluster, random: Random): Promise<void> {
   for (let left = rounds; left > 0 && cluster.checks.violation === null; left--) {
@@ -47,7 +47,7 @@ async function tear(cluster: Cluster, random: Random, machine: Machine): Promise
   cluster.tell(machine, () => 'is to lose power while it saves what it has missed');
   losePowerWhileSaving(cluster, machine);
   cluster.start(machine);
-  await cluster.run(cluster.world.nowMs + patienceMs, () => !machine.isRunning);
+  await cluster.run(cluster.world.nowMs + timeoutMs, () => !machine.isRunning);
   cluster.sent.clear();
   machine.disk.watcher = null;
   for (let left = random.below(repairsMax + 1); left > 0; left--) {

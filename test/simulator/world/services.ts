@@ -17,7 +17,7 @@ import type { Life } from './life.ts';
 /** As in serve-clients.ts: the time that calls and streams get when the member stops. */
 const drainMs = 300;
 /** The time between two looks at the calls in progress. */
-const lookMs = 10;
+const pollMs = 10;
 /** A member that stops applies up to this many further changes until its clients have answered its GOAWAY. */
 const lastChangesMax = 3;
 /** Watch responses with at least this many bytes are divided. */
@@ -172,7 +172,7 @@ export class Services {
     const lastRevision = member.store.revision + this.#random.below(lastChangesMax + 1);
     await this.#life.betweenTurns(() => member.store.revision >= lastRevision, drainMs);
     while (this.#server.isAnswering && isWorthWaiting(clock.monotonicMs() - begunMs))
-      await this.#life.betweenTurns(() => !this.#server.isAnswering, lookMs);
+      await this.#life.betweenTurns(() => !this.#server.isAnswering, pollMs);
     leaving.cancel();
   }
 

@@ -50,9 +50,9 @@ describe('the state of generated clusters', () => {
 
   it('takes no port of a cluster that is not running, and gives a folder the same ports again', async () => {
     const known = join(folder, 'known');
-    const wishes = { first: null, start: 0, known };
+    const portChoice = { first: null, start: 0, known };
     const portsIn = async (where: string) => {
-      const made = await loadOrCreateCluster(join(folder, where), 'etcd', names, [], direct, wishes);
+      const made = await loadOrCreateCluster(join(folder, where), 'etcd', names, [], direct, portChoice);
       const ports = made.ok ? made.value.members.map(({ clientPort }) => clientPort) : [];
       for (const port of ports) await releasePort(port); // the run that used it is over
       return ports;
@@ -84,10 +84,10 @@ describe('the state of generated clusters', () => {
   it('takes the same order for two clusters of a folder again, and for other ports once they begin anew', async () => {
     const ports = await freePorts(2);
     const start = async (port: number) => {
-      const wishes = { first: port, start: 0, known: null };
+      const portChoice = { first: port, start: 0, known: null };
       const all: unknown[] = [];
       for (const name of ['a', 'b']) {
-        const made = await loadOrCreateCluster(folder, name, [name], [], direct, wishes);
+        const made = await loadOrCreateCluster(folder, name, [name], [], direct, portChoice);
         const ports = made.ok ? made.value.members.map(({ clientPort }) => clientPort) : [];
         for (const port of ports) await releasePort(port);
         all.push(made.ok ? ports[0] : made.error);

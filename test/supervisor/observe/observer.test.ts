@@ -160,7 +160,7 @@ describe('Observer', () => {
     observer.tap('a')(logLine('1 became leader at term 2'));
     observer.follow((event) => events.push(event));
     expect(events).toEqual([]);
-    await observer.look();
+    await observer.poll();
     expect(events).toMatchObject([{ type: 'leader-changed', from: null, to: 'a', term: 2, cluster: 'c1' }]);
   });
 
@@ -168,7 +168,7 @@ describe('Observer', () => {
     const { observer, events } = observe(new Map([['http://a', polled]]));
     observer.started(spec('a'), 11);
     const changed = new Promise<RunEvent>((resolve) => observer.follow(resolve));
-    await observer.look();
+    await observer.poll();
     expect(observer.observation().events.map((event) => event.type)).toEqual(['member-started']);
     expect(await changed).toMatchObject({ type: 'leader-changed', to: 'a' });
     expect(events).toEqual([]);
@@ -202,7 +202,7 @@ describe('Observer', () => {
         healsMs: null,
       },
     });
-    const { processes, links, faults } = await observer.look();
+    const { processes, links, faults } = await observer.poll();
     expect(processes.map(({ name, colourIndex, state, member }) => [name, colourIndex, state, member?.role])).toEqual([
       ['a', 3, 'running', 'leader'],
       ['b', 3, 'running', 'follower'],
@@ -315,7 +315,7 @@ describe('Observer', () => {
     const facts = { id: 'f1', delayMs: null, command: '', text: '', targets: ['a'], links: [], healsMs: null };
     const fault = { ...facts, type: 'throttle', injectedMs: Date.now(), bitMs: null };
     observer.record({ type: 'fault-injected', atMs: Date.now(), fault });
-    expect((await observer.look()).processes[0]?.state).toBe('running');
+    expect((await observer.poll()).processes[0]?.state).toBe('running');
     observer.record({ type: 'fault-healed', atMs: Date.now(), id: 'f1', command: '' });
     expect(observer.observation().processes[0]?.state).toBe('running');
     closers.push(observer.subscribe(() => {}));
@@ -408,7 +408,7 @@ describe('Observer of a bundled member', () => {
       ['leader-changed', 3],
     ]);
     expect(asked).toEqual([]);
-    await observer.look();
+    await observer.poll();
     expect(admin.asked.at(-1)).toMatchObject({ op: 'status', everyMs: 500 });
   });
 });

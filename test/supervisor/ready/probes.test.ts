@@ -11,7 +11,7 @@ import { newAuthority } from '../../../src/base/certificates/authority.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { resolveReady } from '../../../src/supervisor/config/settings.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
-import type { Look } from '../../../src/supervisor/ready/probes.ts';
+import type { PolledCheck } from '../../../src/supervisor/ready/probes.ts';
 import { etcdHealth, probe } from '../../../src/supervisor/ready/probes.ts';
 import { serveFakeMember } from '../../support/served-member.ts';
 
@@ -28,7 +28,7 @@ async function listen(server: Server, host = '127.0.0.1', port = 0): Promise<num
 
 const timing = { intervalMs: 10, timeoutMs: 1_000 };
 
-function look(what: Look, signal = new AbortController().signal): Promise<string | null> {
+function look(what: PolledCheck, signal = new AbortController().signal): Promise<string | null> {
   return probe(what, { cwd: '/', env: { PATH: process.env['PATH'], X: '7' } }, signal);
 }
 
@@ -115,7 +115,7 @@ describe('a look', () => {
     const url = `http://127.0.0.1:${await listen(silent)}/`;
     const reason = await look({ type: 'http', url, status: 200, intervalMs: 10, timeoutMs: 50 });
     expect(reason).toBe('no answer within 0.05 s');
-    const command: Look = { type: 'exec', command: 'sleep 60 & sleep 60', intervalMs: 10, timeoutMs: 50 };
+    const command: PolledCheck = { type: 'exec', command: 'sleep 60 & sleep 60', intervalMs: 10, timeoutMs: 50 };
     expect(await look(command)).toBe('no answer within 0.05 s');
   });
 

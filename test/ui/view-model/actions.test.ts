@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { remoteWords } from '../../../src/cli/syntax.ts';
 import { parseFault } from '../../../src/faults/parse.ts';
 import type { ActionBinding, Choice } from '../../../src/ui/view-model/actions.ts';
-import { allChoices, leaderOf, leadersOf, wishOf } from '../../../src/ui/view-model/actions.ts';
+import { allChoices, intentOf, leaderOf, leadersOf } from '../../../src/ui/view-model/actions.ts';
 import { calm, facts, leaderCutOff, leaderKilled, member, nothingRuns } from '../observations.ts';
 
 const moments = [calm, leaderKilled, leaderCutOff];
@@ -28,9 +28,9 @@ function* everything(): Generator<Choice> {
     yield* allChoices(observation);
     for (const process of observation.processes) {
       for (const binding of bindings) {
-        const wish = wishOf(binding, process, observation);
-        if (wish.type === 'do') yield wish.choice;
-        if (wish.type === 'choose') yield* wish.choices;
+        const intent = intentOf(binding, process, observation);
+        if (intent.type === 'do') yield intent.choice;
+        if (intent.type === 'choose') yield* intent.choices;
       }
     }
   }

@@ -3,9 +3,9 @@ import { readFileSync, write as writeInBackground, writeSync } from 'node:fs';
 import { isatty, ReadStream } from 'node:tty';
 import { bytesOfText, textOfBytes } from '../../../base/byte-text.ts';
 import type { EnvironmentVariables } from '../../../base/environment-variables.ts';
+import { extraCaVariable, extraCaVariableAside } from '../../../base/extra-ca-variable.ts';
 import { errnoCode, errnoText } from '../../../base/go/errno.ts';
 import { launch } from '../../../base/launch/handover.ts';
-import { slowVariable, slowVariableAside } from '../../../base/slow-variable.ts';
 import type { CommandEnd, Host } from './host.ts';
 import { inheritedDescriptors, type OpenFiles, openFiles } from './inherited-descriptors.ts';
 import { InputLines } from './input-lines.ts';
@@ -113,8 +113,8 @@ class ProcessHost implements Host {
 }
 
 /** Returns the environment as it was before the shim. Commands get all of it. */
-function givenVariables({ [slowVariableAside]: slow, ...env }: EnvironmentVariables): EnvironmentVariables {
-  return slow === undefined ? env : { ...env, [slowVariable]: slow };
+function givenVariables({ [extraCaVariableAside]: extraCa, ...env }: EnvironmentVariables): EnvironmentVariables {
+  return extraCa === undefined ? env : { ...env, [extraCaVariable]: extraCa };
 }
 
 /**

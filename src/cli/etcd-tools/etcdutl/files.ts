@@ -19,7 +19,7 @@ export function fileFailure(call: string, path: string, error: unknown): Error {
 }
 
 /** How long the lock of a file may be taken before the user is told. */
-const patienceMs = 1_000;
+const timeoutMs = 1_000;
 const pauseMs = 100;
 
 interface LockWait extends Pick<LockOptions, 'isShared'> {
@@ -39,7 +39,7 @@ export async function lockWhenFree(
     const locked = await lockFile(path, options);
     if (locked.ok) return locked.value;
     if (locked.error.type === 'failed') throw fileFailure(call, path, locked.error.cause);
-    if (waitedMs === patienceMs)
+    if (waitedMs === timeoutMs)
       host.complain(`waiting for etcd to close and release its lock on ${goQuote(path)}. ${hint}\n`);
     await pause(pauseMs);
   }

@@ -23,7 +23,7 @@ const peerCheckLimitMs = 5_000;
  * versions gives the cluster the lowest version there is, for some seconds. This is less than the time after which the others campaign
  * themselves.
  */
-const foundingPatienceMs = 150;
+const foundingTimeoutMs = 150;
 
 /** The ticks that remain when election ticks are fast-forwarded, so that a leader's heartbeat can still arrive in time. */
 const slackTicks = 2;
@@ -102,8 +102,8 @@ export class Elections {
       const active = connections.activePeers();
       const hasQuorum = active + 1 >= quorumOf(voters.length);
       quorumMs = hasQuorum ? Math.min(quorumMs, nowMs) : Number.POSITIVE_INFINITY;
-      const patient = founder && active + 1 < voters.length && nowMs - quorumMs < foundingPatienceMs;
-      const connected = hasQuorum && !patient;
+      const waitsForFounders = founder && active + 1 < voters.length && nowMs - quorumMs < foundingTimeoutMs;
+      const connected = hasQuorum && !waitsForFounders;
       const late = nowMs - startedMs >= peerCheckLimitMs;
       if (!connected && !late && driver.leaderId === 0n) return;
       timer.cancel();

@@ -13,8 +13,8 @@ import type { Connections } from './connections.ts';
 import type { RaftDriver } from './driver.ts';
 import type { Elections } from './elections.ts';
 
-/** The time between two looks at whether the transferee is still connected. */
-const lookMs = 10;
+/** The time between two checks whether the transferee is still connected. */
+const pollMs = 10;
 
 export interface LeadershipTransferPorts {
   readonly localId: bigint;
@@ -145,7 +145,7 @@ export class LeadershipTransfer {
       const look =
         isHopeless === undefined
           ? null
-          : clock.every(lookMs, () => {
+          : clock.every(pollMs, () => {
               if (isHopeless()) finish(false);
             });
       this.#waiting.add(finish);

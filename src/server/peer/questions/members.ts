@@ -9,19 +9,19 @@ import type { Requester } from '../requester.ts';
 import { askPeer } from './ask.ts';
 
 /** The time limit for the answer of one peer to a joining member. It is etcd's. */
-const joinerPatienceMs = 10_000;
+const joinerTimeoutMs = 10_000;
 
 /** How long the other peers may take once one has answered. */
-const laggardsPatienceMs = 1_000;
+const laggardsTimeoutMs = 1_000;
 
 /**
  * The time limit for the answer of one peer to a founder. It is etcd's. Founders that run etcd accept connections long before they answer,
  * so waiting for them is useless. Bundled ones immediately answer that they know nothing yet (EarlyRequests).
  */
-const founderPatienceMs = 1_000;
+const founderTimeoutMs = 1_000;
 
 /** The same for a peer that announces that it has data but must read it first. */
-const restartPatienceMs = 60_000;
+const restartTimeoutMs = 60_000;
 
 /** The time before another attempt. Peers that start at the same time may not be listening yet. */
 const founderRetryMs = 25;
@@ -42,10 +42,10 @@ export interface Asking {
 export function findCluster(asking: Asking, logger: Pick<StructuredLogger, 'warn'>): FetchMembers {
   return (peers) => {
     let isKnown = false;
-    return askAll(asking.clock, peers, laggardsPatienceMs, async (url, enough) => {
-      const patience = new Patience(asking.clock, enough, joinerPatienceMs);
-      const answer = await askMembers(asking.requester, url, patience.signal);
-      patience.end();
+    return askAll(asking.clock, peers, laggardsTimeoutMs, async (url, enough) => {
+      const timeout = new Timeout(asking.clock, enough, joinerTimeoutMs);
+      const answer = await askMembers(asking.requester, url, timeout.signal);
+      timeout.end();
       if (answer.type === 'members') isKnown = true;
       else if (!isKnown) logger.warn(answer.message, { address: `${url}/members`, ...answer.fields });
       return answer.type === 'members' ? answer : null;
@@ -74,18 +74,18 @@ export function findRunning(
     for (;;) {
       const heard = new Set<string>();
       const errors: string[] = [];
-      await askAll(clock, peers, restartPatienceMs, async (url, enough) => {
-        const patience = new Patience(clock, enough, founderPatienceMs);
-        const hasData = (): void => patience.renew(restartPatienceMs);
+      await askAll(clock, peers, restartTimeoutMs, async (url, enough) => {
+        const timeout = new Timeout(clock, enough, founderTimeoutMs);
+        const hasData = (): void => timeout.renew(restartTimeoutMs);
         let refusal: string | null = null;
         for (;;) {
-          const answer = await askMembers(requester, url, patience.signal, hasData);
-          if (answer.type === 'failed' && answer.isRefused && !patience.signal.aborted) {
+          const answer = await askMembers(requester, url, timeout.signal, hasData);
+          if (answer.type === 'failed' && answer.isRefused && !timeout.signal.aborted) {
             refusal = answer.fields.error;
             await rest();
             continue;
           }
-          patience.end();
+          timeout.end();
           if (answer.type === 'members' || answer.hasAnswered) heard.add(url);
           else errors.push(refusal ?? answer.fields.error);
           if (answer.type !== 'members') return null;
@@ -130,7 +130,7 @@ async function askAll(
 }
 
 /** Ends a question when its own time is over, or that for all of them. */
-class Patience {
+class Timeout {
   readonly signal: AbortSignal;
   readonly #clock: Clock;
   readonly #over = new AbortController();

@@ -30,11 +30,11 @@ const writes = {
 it.each(Object.entries(writes))('the member hears that the client of %s gave up', async (method, request) => {
   const { member, address } = served;
   const client = new TestClient(`http://${address}`);
-  const patience = new AbortController();
-  const outcome = client.call(method, request, { signal: patience.signal });
+  const abort = new AbortController();
+  const outcome = client.call(method, request, { signal: abort.signal });
   await expect.poll(() => member.asked).toBe(1);
   expect(member.givenUp).toBe(0);
-  patience.abort();
+  abort.abort();
   expect(await outcome).toMatchObject({ ok: false, code: 1 });
   await expect.poll(() => member.givenUp).toBe(1);
   client.close();

@@ -17,7 +17,7 @@ afterEach(async () => {
   await served.close();
 });
 
-const patience = { timeout: 10_000 };
+const polling = { timeout: 10_000 };
 
 interface Response {
   readonly watch_id: string;
@@ -66,9 +66,9 @@ describe('a stream of watches', () => {
     read();
     const count = 1_000;
     for (let i = 0; i < count; i++) stream.write(watchOf('a'));
-    await expect.poll(() => responses.length, patience).toBe(count);
+    await expect.poll(() => responses.length, polling).toBe(count);
     await client.put('a', 'v');
-    await expect.poll(() => responses.length, patience).toBe(2 * count);
+    await expect.poll(() => responses.length, polling).toBe(2 * count);
     const ids = responses.slice(count).map(({ watch_id }) => Number(watch_id));
     expect(ids.sort((a, b) => a - b)).toEqual(Array.from({ length: count }, (_, i) => i));
     stream.cancel();

@@ -11,13 +11,13 @@ import { FaultWatch } from './fault-watch.ts';
 import { Program } from './program.ts';
 
 /** How long to wait for members to say how they are. One that is paused or cut off does not answer. */
-const lookPatienceMs = 300;
-/** The longest time between two looks at the cluster. */
-const lookMs = 250;
+const pollTimeoutMs = 300;
+/** The longest time between two polls of the cluster. */
+const pollMs = 250;
 /** How long a program may take to end before it is killed. */
 const graceMs = 5_000;
 
-export interface StageOptions {
+export interface StepContextOptions {
   readonly run: Run;
   /** Variables for programs of the user. */
   env(): EnvironmentVariables;
@@ -29,16 +29,16 @@ export interface StageOptions {
   readonly interrupted: AbortSignal;
 }
 
-export class Stage {
+export class StepContext {
   readonly run: Run;
   readonly faults: FaultWatch;
   readonly interrupted: AbortSignal;
-  readonly #options: StageOptions;
+  readonly #options: StepContextOptions;
   readonly #programs = new Set<Program>();
   /** How many programs of each name there have been. */
   readonly #started = new Map<string, number>();
 
-  constructor(options: StageOptions) {
+  constructor(options: StepContextOptions) {
     this.run = options.run;
     this.interrupted = options.interrupted;
     this.faults = new FaultWatch(options.run.observer);
@@ -53,8 +53,8 @@ export class Stage {
     );
   }
 
-  look(): Promise<Observation> {
-    return this.run.observer.look(lookPatienceMs);
+  poll(): Promise<Observation> {
+    return this.run.observer.poll(pollTimeoutMs);
   }
 
   /** Looks at the cluster until `problemOf` finds no problem. Resolves to null, or to the last problem when the time is up. */
@@ -72,11 +72,11 @@ export class Stage {
     });
     try {
       for (;;) {
-        const problem = problemOf(await this.look());
+        const problem = problemOf(await this.poll());
         if (problem === null || clockMs() >= endMs || signal.aborted) return problem;
         await new Promise<void>((resolve) => {
           wake = resolve;
-          void pause(lookMs, signal).then(resolve);
+          void pause(pollMs, signal).then(resolve);
         });
       }
     } finally {

@@ -10,11 +10,11 @@ import { programOf } from '../supervisor/plan.ts';
 import { releasePort } from '../supervisor/ports/claims.ts';
 import { Etcds } from './etcds.ts';
 import type { RunPlan } from './plan.ts';
-import type { Equipment } from './process-specs.ts';
+import type { RunResources } from './process-specs.ts';
 import { programsFolder } from './programs.ts';
 import type { Say } from './say.ts';
 
-export interface OpenEquipment extends Equipment {
+export interface OpenResources extends RunResources {
   /** Call this when none of the processes is alive any more. */
   close(): Promise<void>;
 }
@@ -22,14 +22,14 @@ export interface OpenEquipment extends Equipment {
 /** How long to wait for the fabric to close. No process that could need it is running any more. */
 const farewellMs = 1_000;
 
-export function openEquipment(plan: RunPlan, say: Say): Result<OpenEquipment, string> {
+export function openResources(plan: RunPlan, say: Say): Result<OpenResources, string> {
   const { options, planned } = plan;
   const needsEtcd = planned.specs.some((spec) => programOf(spec.command) === 'etcd');
   const opened = Etcds.open(plan, needsEtcd || options.etcd !== null);
   if (!opened.ok) return opened;
   const etcds = opened.value;
   // In a run for a program, a member may be changed to the bundled etcd later.
-  const admin = etcds.haveBundled || options.isApart ? adminFolder(say) : null;
+  const admin = etcds.haveBundled || options.isIsolated ? adminFolder(say) : null;
   const fabric = new ClusterFabric(options.fabric, etcds.haveReal, join(programsFolder, 'fabric.js'), say);
   const ports = new Set<number>();
   return ok({

@@ -5,7 +5,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { roleTargets, type Target } from './command.ts';
 import type { ProcessView } from './view.ts';
 
-export class Cast {
+export class TargetResolver {
   readonly #processes: readonly ProcessView[];
   readonly #random: Random;
 

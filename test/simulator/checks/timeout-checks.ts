@@ -4,7 +4,7 @@ import type { Machine } from '../world/machine.ts';
 import type { NewestLeader } from './leadership-checks.ts';
 import type { Reach } from './reach.ts';
 
-export interface PatienceCheckPorts {
+export interface TimeoutCheckPorts {
   nowMs(): number;
   readonly reach: Reach;
   /** Returns the leader of the newest term, or null if nobody leads. */
@@ -18,25 +18,25 @@ export interface PatienceCheckPorts {
 
 const never = Number.POSITIVE_INFINITY;
 
-export class PatienceChecks {
-  readonly #ports: PatienceCheckPorts;
-  readonly #patienceMs: number;
+export class TimeoutChecks {
+  readonly #ports: TimeoutCheckPorts;
+  readonly #timeoutMs: number;
 
-  /** `patienceMs` is the time for several questions to the leader, even if some are lost. */
-  constructor(patienceMs: number, ports: PatienceCheckPorts) {
-    this.#patienceMs = patienceMs;
+  /** `timeoutMs` is the time for several questions to the leader, even if some are lost. */
+  constructor(timeoutMs: number, ports: TimeoutCheckPorts) {
+    this.#timeoutMs = timeoutMs;
     this.#ports = ports;
   }
 
   /** Must be called with each answer to a read, also if it is an error. */
   answered(id: bigint, askedMs: number): void {
     const nowMs = this.#ports.nowMs();
-    if (nowMs - askedMs <= this.#patienceMs) return;
+    if (nowMs - askedMs <= this.#timeoutMs) return;
     const ableMs = this.#ableSince(id);
     if (ableMs === null) return;
     const tookMs = nowMs - Math.max(askedMs, ableMs);
     const { name } = this.#ports.machineOf(id) ?? { name: 'a member' };
-    if (tookMs > this.#patienceMs)
+    if (tookMs > this.#timeoutMs)
       throw new Violation('reads in time', `${name} could answer a read, and took ${Math.round(tookMs)} ms`);
   }
 
