@@ -7,8 +7,17 @@
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { Load, Sample, Subject } from './support/member-load.ts';
-import { measure, median, realFolder, startCluster, stopCluster, usualLoads } from './support/member-load.ts';
+import {
+  type Load,
+  measure,
+  median,
+  realFolder,
+  type Sample,
+  type Subject,
+  startCluster,
+  stopCluster,
+  usualLoads,
+} from './support/member-load.ts';
 
 const { values, positionals } = parseArgs({
   args: process.argv.slice(2),

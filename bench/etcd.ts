@@ -5,12 +5,13 @@
  *   REAL_ETCD_DIR=<folder with etcd and benchmark> npm run bench -- etcd [--rounds 3] [--quick]
  */
 import { join, resolve } from 'node:path';
-import type { Sample, Subject } from './support/member-load.ts';
 import {
   largestMegabytes,
   measure,
   medianSample,
   realFolder,
+  type Sample,
+  type Subject,
   startCluster,
   stopCluster,
   usualLoads,

@@ -5,8 +5,7 @@
  */
 import { join, resolve } from 'node:path';
 import { EtcdClient } from '../src/etcd/client/etcd-client.ts';
-import type { Cluster, Subject } from './support/member-load.ts';
-import { median, realFolder, startCluster, stopCluster } from './support/member-load.ts';
+import { type Cluster, median, realFolder, type Subject, startCluster, stopCluster } from './support/member-load.ts';
 
 const at = process.argv.indexOf('--rounds');
 const rounds = at < 0 ? 5 : Number(process.argv[at + 1]);

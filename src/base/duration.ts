@@ -1,8 +1,7 @@
 /**
  * Reads and writes durations as Go does ("1h0m0s", "1.5s", "1µs"). etcd uses them in flags, environment variables, log fields and errors.
  */
-import type { Result } from './result.ts';
-import { err, ok } from './result.ts';
+import { err, ok, type Result } from './result.ts';
 
 const nanosecondsPerUnit: ReadonlyMap<string, bigint> = new Map([
   ['ns', 1n],

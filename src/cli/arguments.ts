@@ -5,8 +5,7 @@
  * is goreman's RPC port, after it foreman's base port.
  */
 import type { Flag, FlagTable, FlagValues } from '../base/go/flags.ts';
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import { suggest } from './suggest.ts';
 
 export interface Syntax<T extends FlagTable> {

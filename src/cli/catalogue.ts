@@ -1,8 +1,7 @@
 /** Describes every command and flag in a few words, for help and completion: what it does, what it takes, and where it belongs. Pure. */
 import { faultVerbs } from '../faults/command.ts';
 import { languages } from '../ui/tour/languages.ts';
-import type { Options } from './syntax.ts';
-import { remoteWords } from './syntax.ts';
+import { type Options, remoteWords } from './syntax.ts';
 
 /** What kind of words follow a command, or what kind of value a flag takes. */
 export type Kind =

@@ -2,8 +2,13 @@
 import { isatty } from 'node:tty';
 import { plainText } from '../base/plain-text.ts';
 import { timeAxis } from '../chaos/check/time-axis.ts';
-import type { CheckResult, Outcome, ScenarioResult, StepResult } from '../chaos/evidence/result.ts';
-import { sinceStart } from '../chaos/evidence/result.ts';
+import {
+  type CheckResult,
+  type Outcome,
+  type ScenarioResult,
+  type StepResult,
+  sinceStart,
+} from '../chaos/evidence/result.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
 import type { ProgressListener } from '../chaos/runner/progress.ts';
 import { wantsColour } from './colour.ts';

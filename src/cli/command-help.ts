@@ -1,6 +1,5 @@
 /** Writes `clusterctl COMMAND --help` for the commands without a text in help.ts, from the catalogue. Pure. */
-import type { Kind } from './catalogue.ts';
-import { commandInfos, flagInfos } from './catalogue.ts';
+import { commandInfos, flagInfos, type Kind } from './catalogue.ts';
 import { syntax } from './syntax.ts';
 
 const columnsMax = 80;

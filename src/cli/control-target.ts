@@ -1,16 +1,13 @@
 /** Finds the supervisor that a command in another terminal means: the one of this folder, or the one that flags name. */
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute, relative, resolve } from 'node:path';
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { tokenFileOf } from '../run/control.ts';
 import { defaultOptions, defaultProcfile, sourceOf, stateDirOf } from '../run/options.ts';
 import { runVariable } from '../run/variables.ts';
-import type { ControlAddress } from '../supervisor/control/client.ts';
-import { askSupervisor, mayListen } from '../supervisor/control/client.ts';
-import type { Source } from '../supervisor/control/path.ts';
-import { controlFolder, socketPath, socketsIn, sourceText } from '../supervisor/control/path.ts';
+import { askSupervisor, type ControlAddress, mayListen } from '../supervisor/control/client.ts';
+import { controlFolder, type Source, socketPath, socketsIn, sourceText } from '../supervisor/control/path.ts';
 import type { RunStatus } from '../supervisor/control/protocol.ts';
 import { readToken } from '../supervisor/control/token.ts';
 import { complain } from './complain.ts';

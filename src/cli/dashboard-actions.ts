@@ -1,10 +1,8 @@
 /** Does what the dashboard asks for as the command line would: `run stop web`, `fault kill leader`. */
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { parseFault } from '../faults/parse.ts';
-import type { ControlCommand } from '../supervisor/control/protocol.ts';
-import { controlCommands } from '../supervisor/control/protocol.ts';
+import { type ControlCommand, controlCommands } from '../supervisor/control/protocol.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 
 /** What the dashboard can act on. */

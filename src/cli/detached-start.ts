@@ -3,8 +3,7 @@
  * the other one reports that all is ready. What the other one prints goes to a file beside its control socket, and from there to our
  * standard error.
  */
-import type { ChildProcess } from 'node:child_process';
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { closedDebuggerFlags, nodeFlags } from '../base/launch/debugger.ts';
 import { launch } from '../base/launch/handover.ts';
@@ -17,10 +16,8 @@ import { readIfThere, removeIfThere } from '../supervisor/small-files.ts';
 import { complain } from './complain.ts';
 import { findRunOf } from './control-target.ts';
 import { exitCode, signalCode } from './exit-codes.ts';
-import type { RunRequest } from './run-options.ts';
-import { runOptions } from './run-options.ts';
-import type { RunTask } from './run-task.ts';
-import { becomeReady } from './run-task.ts';
+import { type RunRequest, runOptions } from './run-options.ts';
+import { becomeReady, type RunTask } from './run-task.ts';
 import type { Options } from './syntax.ts';
 
 /** Tells the other process its role, and the file that it prints to. */

@@ -1,8 +1,7 @@
 /** Follows the log history of a running supervisor: first its last lines, then what is new. */
 import type { RunStatus } from '../supervisor/control/protocol.ts';
 import { historyNames } from '../supervisor/history/files.ts';
-import type { HistoryLine } from './merged-history.ts';
-import { MergedHistory, showLines, wantedLines } from './merged-history.ts';
+import { type HistoryLine, MergedHistory, showLines, wantedLines } from './merged-history.ts';
 import type { Options } from './syntax.ts';
 
 /** How many earlier lines are shown, unless --lines or --since ask for more. */

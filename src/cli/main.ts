@@ -1,12 +1,10 @@
 /** The `clusterctl` command: reads the command line, then loads only what the command needs. */
 import { plainText } from '../base/plain-text.ts';
-import type { Arguments } from './arguments.ts';
-import { parseArguments } from './arguments.ts';
+import { type Arguments, parseArguments } from './arguments.ts';
 import { commandInfos } from './catalogue.ts';
 import { exitCode } from './exit-codes.ts';
 import { helpText } from './help.ts';
-import type { Settled } from './read-settings.ts';
-import { withSettingsFiles } from './read-settings.ts';
+import { type Settled, withSettingsFiles } from './read-settings.ts';
 import { suggest } from './suggest.ts';
 import { remoteWords, syntax } from './syntax.ts';
 

@@ -1,10 +1,8 @@
 /** Asks a running supervisor what it knows about its run, for the commands that print it. */
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { RunStatus } from '../supervisor/control/protocol.ts';
-import type { Observation } from '../supervisor/observe/model.ts';
-import { eventsMax } from '../supervisor/observe/model.ts';
+import { eventsMax, type Observation } from '../supervisor/observe/model.ts';
 import { findSupervisorToShow } from './control-target.ts';
 import type { Options } from './syntax.ts';
 

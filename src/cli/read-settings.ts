@@ -1,8 +1,7 @@
 /** Adds the settings in `.goreman` and `.foreman` of this folder to the command line, which wins. */
 
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import { distrustHere } from '../run/file-trust.ts';
 import { sayProblems } from '../run/say.ts';
 import type { Arguments } from './arguments.ts';

@@ -1,6 +1,5 @@
 /** Turns the command line into what a run is asked to do. */
-import type { RunOptions } from '../run/options.ts';
-import { defaultProcfile } from '../run/options.ts';
+import { defaultProcfile, type RunOptions } from '../run/options.ts';
 import type { Options } from './syntax.ts';
 
 /** The command line of a command that starts a run, or that needs to know what a run would start. */

@@ -5,11 +5,9 @@
 import { goScalar } from '../base/files/go-yaml.ts';
 import type { Problem } from '../base/files/problem.ts';
 import { YamlText } from '../base/files/yaml.ts';
-import type { Result } from '../base/result.ts';
-import { ok } from '../base/result.ts';
+import { ok, type Result } from '../base/result.ts';
 import { suggest } from './suggest.ts';
-import type { Options } from './syntax.ts';
-import { syntax } from './syntax.ts';
+import { type Options, syntax } from './syntax.ts';
 
 type FlagName = keyof Options & string;
 

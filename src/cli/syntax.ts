@@ -1,15 +1,12 @@
 /** Every flag of `clusterctl`, with the spellings of goreman and foreman. */
 
 import { parseDuration } from '../base/duration.ts';
-import type { Flag } from '../base/go/flags.ts';
-import { boolFlag, enumFlag, stringFlag, uintFlag } from '../base/go/flags.ts';
+import { boolFlag, enumFlag, type Flag, stringFlag, uintFlag } from '../base/go/flags.ts';
 import { err, ok } from '../base/result.ts';
 import { defaultBasePort, defaultGraceMs, defaultProcfile } from '../run/options.ts';
-import type { Formation } from '../supervisor/formation.ts';
-import { parseFormation } from '../supervisor/formation.ts';
+import { type Formation, parseFormation } from '../supervisor/formation.ts';
 import { defaultHistoryLimits } from '../supervisor/history/files.ts';
-import type { Language } from '../ui/tour/languages.ts';
-import { languages } from '../ui/tour/languages.ts';
+import { type Language, languages } from '../ui/tour/languages.ts';
 import type { Arguments, Syntax } from './arguments.ts';
 
 export type ColourChoice = 'auto' | 'always' | 'never';

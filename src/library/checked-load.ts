@@ -6,8 +6,7 @@ import { timeAxis } from '../chaos/check/time-axis.ts';
 import type { LoadTarget, RunningLoad } from '../chaos/load/api.ts';
 import { loadPlan, usualLoad } from '../chaos/load/plan.ts';
 import { startLoad } from '../chaos/load/start-load.ts';
-import type { Load, LoadOptions, PassedCheck } from './api.ts';
-import { ClusterError } from './api.ts';
+import { ClusterError, type Load, type LoadOptions, type PassedCheck } from './api.ts';
 import { milliseconds } from './time.ts';
 
 const operations = ['puts', 'gets', 'deletes', 'swaps', 'txns', 'leases', 'locks', 'watchers'] as const;

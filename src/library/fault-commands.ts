@@ -3,22 +3,22 @@ import type { Result } from '../base/result.ts';
 import type { Damage, FaultCommand, LinkChoice, LinkSpec, Partition, Timed } from '../faults/command.ts';
 import { parseLinks } from '../faults/parse-links.ts';
 import { parseMemory } from '../faults/parse-resources.ts';
-import type {
-  ClockTrouble,
-  ClusterChange,
-  DiskTrouble,
-  FaultOptions,
-  Forceable,
-  KillOptions,
-  LinkOptions,
-  MessageOptions,
-  PartitionOptions,
-  PartitionShape,
-  Shortage,
-  Target,
-  Time,
+import {
+  type ClockTrouble,
+  type ClusterChange,
+  ClusterError,
+  type DiskTrouble,
+  type FaultOptions,
+  type Forceable,
+  type KillOptions,
+  type LinkOptions,
+  type MessageOptions,
+  type PartitionOptions,
+  type PartitionShape,
+  type Shortage,
+  type Target,
+  type Time,
 } from './api.ts';
-import { ClusterError } from './api.ts';
 import { milliseconds, signedMilliseconds } from './time.ts';
 
 export function processFault(type: 'stop' | 'pause', target: Target, options: FaultOptions): FaultCommand {

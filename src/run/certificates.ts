@@ -3,8 +3,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { newAuthority } from '../base/certificates/authority.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
-import type { GeneratedCluster, MemberAddress } from '../supervisor/etcd/members.ts';
-import { fabricHostPrefix, memberEnv } from '../supervisor/etcd/members.ts';
+import { fabricHostPrefix, type GeneratedCluster, type MemberAddress, memberEnv } from '../supervisor/etcd/members.ts';
 import { makeFolder } from '../supervisor/make-folder.ts';
 
 /** The paths of three files, named as etcdctl's flags. */

@@ -3,8 +3,7 @@
  * the user logs out. So the run looks now and then whether it has to listen again.
  */
 import type { Handler } from '../supervisor/control/connection.ts';
-import type { Source } from '../supervisor/control/path.ts';
-import { controlFolder, socketPath, sourceText } from '../supervisor/control/path.ts';
+import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
 import type { Say } from './say.ts';

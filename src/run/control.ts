@@ -1,14 +1,12 @@
 /** Opens the remote control of a run on a private socket, and on a loopback port if that is asked for. */
 import { resolve } from 'node:path';
-import type { Result } from '../base/result.ts';
-import { ok } from '../base/result.ts';
+import { ok, type Result } from '../base/result.ts';
 import { checkFaultCommand } from '../faults/check-command.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { parseFault } from '../faults/parse.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { Handler } from '../supervisor/control/connection.ts';
-import type { Source } from '../supervisor/control/path.ts';
-import { controlFolder, socketPath, sourceText } from '../supervisor/control/path.ts';
+import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
 import type { ControlReply, FaultRequest, RunStatus } from '../supervisor/control/protocol.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { readOrMakeToken, renewToken } from '../supervisor/control/token.ts';

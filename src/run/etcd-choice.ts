@@ -1,10 +1,8 @@
 /** Finds the etcd that the options choose, among the programs of this installation or elsewhere. */
 import { statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
-import type { BundledFolders, EtcdChoice } from '../supervisor/etcd/binary.ts';
-import { chooseEtcd } from '../supervisor/etcd/binary.ts';
+import { err, ok, type Result } from '../base/result.ts';
+import { type BundledFolders, chooseEtcd, type EtcdChoice } from '../supervisor/etcd/binary.ts';
 import type { RunOptions } from './options.ts';
 import { programsFolder } from './programs.ts';
 

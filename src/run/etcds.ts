@@ -1,8 +1,6 @@
 /** Which `etcd` each process of a run finds. The members of a generated cluster may differ, and change while they run. */
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
-import type { EtcdChoice } from '../supervisor/etcd/binary.ts';
-import { findOnPath } from '../supervisor/etcd/binary.ts';
+import { err, ok, type Result } from '../base/result.ts';
+import { type EtcdChoice, findOnPath } from '../supervisor/etcd/binary.ts';
 import { etcdFor } from './etcd-choice.ts';
 import type { RunPlan } from './plan.ts';
 

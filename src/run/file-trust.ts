@@ -1,7 +1,6 @@
 /** Decides whether to trust files that the user has not named. */
 import { distrustOf } from '../supervisor/file-owner.ts';
-import type { RunOptions } from './options.ts';
-import { procfileOf } from './options.ts';
+import { procfileOf, type RunOptions } from './options.ts';
 
 /**
  * Returns why a file or folder found here is not trusted, or null if it is. It may belong to the user or to whoever owns the Procfile,

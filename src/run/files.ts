@@ -1,22 +1,17 @@
 /** Reads the files of a run again while it runs: on a reload, and when somebody asks for a process that the run has left out. */
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { dependenciesOf } from '../supervisor/config/settings.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { countOf } from '../supervisor/formation.ts';
 import type { RunFiles } from '../supervisor/orders.ts';
-import type { Spec } from '../supervisor/plan.ts';
-import { planProcesses } from '../supervisor/plan.ts';
+import { planProcesses, type Spec } from '../supervisor/plan.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ReloadPlan } from '../supervisor/reload-plan.ts';
-import type { RunOptions } from './options.ts';
-import { procfileOf } from './options.ts';
-import type { RunPlan } from './plan.ts';
-import { planRun } from './plan.ts';
+import { procfileOf, type RunOptions } from './options.ts';
+import { planRun, type RunPlan } from './plan.ts';
 import { alsoRunning } from './planned-specs.ts';
-import type { Prepared, RunResources } from './process-specs.ts';
-import { prepare } from './process-specs.ts';
+import { type Prepared, prepare, type RunResources } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
 import { readProcfile } from './read-procfile.ts';
 import type { Say } from './say.ts';

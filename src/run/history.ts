@@ -1,8 +1,6 @@
 /** Keeps the log history of a run, which `clusterctl logs` reads. If it cannot be written, the processes run without it. */
-import type { Source } from '../supervisor/control/path.ts';
-import { controlFolder } from '../supervisor/control/path.ts';
-import type { HistoryLimits } from '../supervisor/history/files.ts';
-import { historyFolder } from '../supervisor/history/files.ts';
+import { controlFolder, type Source } from '../supervisor/control/path.ts';
+import { type HistoryLimits, historyFolder } from '../supervisor/history/files.ts';
 import { HistoryWriter } from '../supervisor/history/history.ts';
 import { lockHistory } from '../supervisor/history/lock.ts';
 import { BlockPool } from '../supervisor/output/text-blocks.ts';

@@ -6,8 +6,7 @@ import { dirname, resolve } from 'node:path';
 import type { FabricChoice } from '../faults/fabric/cluster-fabric.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import type { Formation } from '../supervisor/formation.ts';
-import type { HistoryLimits } from '../supervisor/history/files.ts';
-import { defaultHistoryLimits } from '../supervisor/history/files.ts';
+import { defaultHistoryLimits, type HistoryLimits } from '../supervisor/history/files.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
 
 export interface RunOptions {

@@ -1,14 +1,11 @@
 /** Reads the files of a run. They say what to run, and with which settings. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import type { Result } from '../base/result.ts';
-import { ok } from '../base/result.ts';
+import { ok, type Result } from '../base/result.ts';
 import type { Config } from '../supervisor/config/settings.ts';
 import { effective } from '../supervisor/env-file/merge.ts';
 import type { RunOptions } from './options.ts';
-import type { Planned } from './planned-specs.ts';
-import { planAll } from './planned-specs.ts';
-import type { Reader } from './read-config.ts';
-import { readConfig } from './read-config.ts';
+import { type Planned, planAll } from './planned-specs.ts';
+import { type Reader, readConfig } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
 import type { Refusal } from './say.ts';
 

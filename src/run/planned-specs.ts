@@ -1,21 +1,15 @@
 /** Works out what the options choose to run: entries of the Procfile, or members of a generated cluster. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
-import type { PortOptions } from '../supervisor/etcd/cluster-state.ts';
-import { loadOrCreateCluster, renewCluster } from '../supervisor/etcd/cluster-state.ts';
+import { err, ok, type Result } from '../base/result.ts';
+import { loadOrCreateCluster, type PortOptions, renewCluster } from '../supervisor/etcd/cluster-state.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
-import type { GeneratedCluster, PeerLinks } from '../supervisor/etcd/members.ts';
-import { peerScheme } from '../supervisor/etcd/members.ts';
+import { type GeneratedCluster, type PeerLinks, peerScheme } from '../supervisor/etcd/members.ts';
 import { countOf, type Formation } from '../supervisor/formation.ts';
-import type { Spec } from '../supervisor/plan.ts';
-import { planMembers, planProcesses, programOf } from '../supervisor/plan.ts';
+import { planMembers, planProcesses, programOf, type Spec } from '../supervisor/plan.ts';
 import { distrustHere } from './file-trust.ts';
-import type { RunOptions } from './options.ts';
-import { defaultBasePort, procfileOf, stateDirOf } from './options.ts';
+import { defaultBasePort, procfileOf, type RunOptions, stateDirOf } from './options.ts';
 import { readProcfile } from './read-procfile.ts';
-import type { Refusal, Say } from './say.ts';
-import { sayAll } from './say.ts';
+import { type Refusal, type Say, sayAll } from './say.ts';
 
 /** Returns the options of the same run with entries, instances or members that it had left out. `entries` are those of the Procfile. */
 export function alsoRunning(options: RunOptions, more: readonly string[], entries: readonly string[]): RunOptions {

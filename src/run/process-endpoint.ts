@@ -3,13 +3,10 @@
 import { dirname, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
-import type { Result } from '../base/result.ts';
-import { ok } from '../base/result.ts';
+import { ok, type Result } from '../base/result.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
-import type { EtcdSettings } from '../supervisor/config/settings.ts';
-import { resolveEndpoint } from '../supervisor/config/settings.ts';
-import type { EtcdOption } from '../supervisor/etcd/endpoint.ts';
-import { commandOption, etcdEndpoint, fileOption, isMember } from '../supervisor/etcd/endpoint.ts';
+import { type EtcdSettings, resolveEndpoint } from '../supervisor/config/settings.ts';
+import { commandOption, type EtcdOption, etcdEndpoint, fileOption, isMember } from '../supervisor/etcd/endpoint.ts';
 import type { RunOptions } from './options.ts';
 import { configFile } from './read-config.ts';
 

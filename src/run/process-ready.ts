@@ -1,15 +1,12 @@
 /** Chooses how the supervisor tells that a process is ready. `start` and `check` both ask here, so that they refuse the same settings. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import type { Result } from '../base/result.ts';
-import { ok } from '../base/result.ts';
+import { ok, type Result } from '../base/result.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { resolveReady } from '../supervisor/config/settings.ts';
-import type { ReadyCheck } from '../supervisor/ready/check.ts';
-import { defaultTiming } from '../supervisor/ready/check.ts';
+import { defaultTiming, type ReadyCheck } from '../supervisor/ready/check.ts';
 import type { RunOptions } from './options.ts';
 import { endpointOf } from './process-endpoint.ts';
-import type { ProcessSettings } from './process-settings.ts';
-import { portIn } from './process-settings.ts';
+import { type ProcessSettings, portIn } from './process-settings.ts';
 
 export interface Checked {
   /** How clients reach the process, or null if it is not an etcd. */

@@ -2,12 +2,10 @@
 
 import { dirname, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import type { Config, Settings } from '../supervisor/config/settings.ts';
-import { over, ownSettings } from '../supervisor/config/settings.ts';
+import { type Config, over, ownSettings, type Settings } from '../supervisor/config/settings.ts';
 import type { Spec } from '../supervisor/plan.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
-import type { RunOptions } from './options.ts';
-import { defaultGraceMs } from './options.ts';
+import { defaultGraceMs, type RunOptions } from './options.ts';
 import { configFile } from './read-config.ts';
 
 export interface ProcessSettings {

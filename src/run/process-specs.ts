@@ -1,30 +1,24 @@
 /** Works out everything that is needed to start the processes of a run: ports, environment, folder and ready check. */
 
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import { adminSocketVariable } from '../etcd/admin-protocol.ts';
 import type { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
-import type { Settings } from '../supervisor/config/settings.ts';
-import { dependenciesOf, restartPolicy } from '../supervisor/config/settings.ts';
+import { dependenciesOf, restartPolicy, type Settings } from '../supervisor/config/settings.ts';
 import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import { endpointsVariable, isMember, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
 import { hasToBeReplaced, hasToJoin, undoDamage } from '../supervisor/etcd/fault-notes.ts';
-import type { GeneratedCluster } from '../supervisor/etcd/members.ts';
-import { joiningEnv } from '../supervisor/etcd/members.ts';
-import type { Spec } from '../supervisor/plan.ts';
-import { programOf, programWord } from '../supervisor/plan.ts';
+import { type GeneratedCluster, joiningEnv } from '../supervisor/etcd/members.ts';
+import { programOf, programWord, type Spec } from '../supervisor/plan.ts';
 import { loadTerminals } from '../supervisor/process/on-terminal.ts';
-import type { RestartPolicy } from '../supervisor/process/restart-policy.ts';
-import { defaultRestart } from '../supervisor/process/restart-policy.ts';
+import { defaultRestart, type RestartPolicy } from '../supervisor/process/restart-policy.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ReadyCheck } from '../supervisor/ready/check.ts';
 import { keepPorts } from '../supervisor/reload-plan.ts';
 import { dataApart, portStartApart } from './apart.ts';
 import { generatedEnv, makeCertificates } from './certificates.ts';
 import type { Etcds } from './etcds.ts';
-import type { RunOptions } from './options.ts';
-import { stateDirOf } from './options.ts';
+import { type RunOptions, stateDirOf } from './options.ts';
 import type { RunPlan } from './plan.ts';
 import { clustersOf, portOptions } from './planned-specs.ts';
 import { readyCheckOf } from './process-ready.ts';

@@ -2,17 +2,13 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
-import type { Config } from '../supervisor/config/settings.ts';
-import { emptyConfig } from '../supervisor/config/settings.ts';
+import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
 import { distrustHere } from './file-trust.ts';
-import type { RunOptions } from './options.ts';
-import { defaultProcfile, procfileOf } from './options.ts';
-import type { Refusal, Say } from './say.ts';
-import { sayProblems } from './say.ts';
+import { defaultProcfile, procfileOf, type RunOptions } from './options.ts';
+import { type Refusal, type Say, sayProblems } from './say.ts';
 
 type ConfigChoice = Pick<RunOptions, 'config' | 'members' | 'procfile'>;
 

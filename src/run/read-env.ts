@@ -1,16 +1,12 @@
 /** Reads the `.env` files that the user means, and says what is wrong with them. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { readTextFile } from '../base/files/text-file.ts';
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
-import type { Variable } from '../supervisor/env-file/merge.ts';
-import { mergeEnvFiles } from '../supervisor/env-file/merge.ts';
-import type { EnvFile } from '../supervisor/env-file/parse.ts';
-import { parseEnvFile } from '../supervisor/env-file/parse.ts';
+import { err, ok, type Result } from '../base/result.ts';
+import { mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
+import { type EnvFile, parseEnvFile } from '../supervisor/env-file/parse.ts';
 import { distrustHere } from './file-trust.ts';
 import type { RunOptions } from './options.ts';
-import type { Refusal, Say } from './say.ts';
-import { sayProblems } from './say.ts';
+import { type Refusal, type Say, sayProblems } from './say.ts';
 
 /** The options that name the files, and those on which trust in them depends. */
 export type EnvChoice = Pick<RunOptions, 'envFiles' | 'envRules' | 'members' | 'procfile'>;

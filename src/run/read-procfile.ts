@@ -1,12 +1,9 @@
 /** Reads and parses the Procfile that the user means, and says what is wrong with it. */
 import type { DecodedText } from '../base/decode-text.ts';
 import { readTextFile } from '../base/files/text-file.ts';
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
-import type { Procfile } from '../supervisor/procfile/parse.ts';
-import { parseProcfile } from '../supervisor/procfile/parse.ts';
-import type { Refusal, Say } from './say.ts';
-import { sayProblems } from './say.ts';
+import { err, ok, type Result } from '../base/result.ts';
+import { type Procfile, parseProcfile } from '../supervisor/procfile/parse.ts';
+import { type Refusal, type Say, sayProblems } from './say.ts';
 
 /** Returns a Procfile with at least one entry and no errors. `file` may be `-` for standard input. */
 export function readProcfile(file: string, say: Say): Result<Procfile, Refusal> {

@@ -1,11 +1,9 @@
 /** Opens what the processes of a run have in common: the `etcd` that they find, their admin sockets, and the fault fabric. */
 import { join } from 'node:path';
-import type { Result } from '../base/result.ts';
-import { ok } from '../base/result.ts';
+import { ok, type Result } from '../base/result.ts';
 import { within } from '../base/within.ts';
 import { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
-import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';
-import { openAdminFolder } from '../supervisor/etcd/admin-folder.ts';
+import { type AdminFolder, openAdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { programOf } from '../supervisor/plan.ts';
 import { releasePort } from '../supervisor/ports/claims.ts';
 import { Etcds } from './etcds.ts';

@@ -1,6 +1,5 @@
 /** How a run tells people what they should know: warnings, and the reasons why it cannot do something. */
-import type { Problem } from '../base/files/problem.ts';
-import { formatProblem } from '../base/files/problem.ts';
+import { formatProblem, type Problem } from '../base/files/problem.ts';
 
 /** Shows a sentence to the user. */
 export type Say = (message: string) => void;

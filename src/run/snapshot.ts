@@ -1,6 +1,5 @@
 /** Gives a generated cluster the state of a database snapshot, before it starts for the first time. */
-import type { Result } from '../base/result.ts';
-import { ok } from '../base/result.ts';
+import { ok, type Result } from '../base/result.ts';
 import type { RestoreProblem } from '../server/restore/restore.ts';
 import type { Run } from './run.ts';
 

@@ -1,6 +1,5 @@
 /** Parses how many instances of each entry run, as in foreman's `-m all=1,web=2`. Pure. */
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 
 /** One entry can have no more instances than this, because the ports of the next entry are 100 higher. */
 export const instancesMax = 100;

@@ -1,11 +1,9 @@
 /** Carries out what people ask of a run: to start, stop or restart processes, and to read its files again. */
 import { unreachable } from '../base/assert.ts';
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import { Turns } from '../base/turns.ts';
 import type { ControlRequest } from './control/protocol.ts';
-import type { EtcdProcess } from './etcd/cluster-health.ts';
-import { waitForHealth } from './etcd/cluster-health.ts';
+import { type EtcdProcess, waitForHealth } from './etcd/cluster-health.ts';
 import { clusterHintOf, mayBeOneCluster } from './etcd/members.ts';
 import { portConflicts } from './ports/preflight.ts';
 import { loadTerminals } from './process/on-terminal.ts';

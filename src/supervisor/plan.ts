@@ -1,6 +1,5 @@
 /** Decides what runs: entries, formation and chosen names become specs, one per instance. Pure. */
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import { countOf, type Formation } from './formation.ts';
 import type { Entry } from './procfile/parse.ts';
 

@@ -1,12 +1,10 @@
 /** Keeps the processes of a run, and decides which may start because everything that they wait for is ready. */
-import type { DependencyState } from './dependency-order.ts';
-import { decideStart, withDependencies } from './dependency-order.ts';
+import { type DependencyState, decideStart, withDependencies } from './dependency-order.ts';
 import type { Signal } from './process/machine.ts';
 import type { SupervisedProcess } from './process/process.ts';
 import { outcomeOf } from './process/process-status.ts';
 import type { ProcessSpec } from './process/spec.ts';
-import type { ReloadPlan } from './reload-plan.ts';
-import { planReload } from './reload-plan.ts';
+import { planReload, type ReloadPlan } from './reload-plan.ts';
 
 /** The reasons why processes are not started, keyed by the name of the process. */
 export type Refused = ReadonlyMap<string, readonly string[]>;

@@ -1,6 +1,5 @@
 /** Restarts processes one at a time. The next one follows only when the last one is ready again and its etcd cluster is healthy. */
-import type { Result } from '../base/result.ts';
-import { err, ok } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 
 /** What a rolling restart needs to know about one process. */
 export interface RollingProcess {

@@ -7,8 +7,7 @@ import { appendFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { giveUpOwnPath, ownerIn, takeOwnPath } from './own-path.ts';
 import { tagsIn } from './process/scan.ts';
-import type { ListedProcess } from './process/table.ts';
-import { processTable } from './process/table.ts';
+import { type ListedProcess, processTable } from './process/table.ts';
 import { readIfThere, removeIfThere } from './small-files.ts';
 
 const suffix = '.run';

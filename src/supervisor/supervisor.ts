@@ -2,8 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Result } from '../base/result.ts';
 import type { ControlRequest } from './control/protocol.ts';
-import type { RunFiles } from './orders.ts';
-import { Orders } from './orders.ts';
+import { Orders, type RunFiles } from './orders.ts';
 import type { LogChannel } from './output/log-mux.ts';
 import { portConflicts } from './ports/preflight.ts';
 import { Guard } from './process/guard.ts';

@@ -5,8 +5,7 @@ import type { Keymap } from './input/keymap.ts';
 import type { Pane } from './pane.ts';
 import type { Scene } from './scene.ts';
 import type { Screen } from './screen.ts';
-import type { DashboardAction, DashboardSource } from './source.ts';
-import { commandText } from './source.ts';
+import { commandText, type DashboardAction, type DashboardSource } from './source.ts';
 import type { Terminal } from './terminal/terminal.ts';
 import type { UiEffect } from './view-model/ui-state.ts';
 

@@ -10,8 +10,7 @@ import type { Pane } from './pane.ts';
 import type { Scene } from './scene.ts';
 import type { Screen } from './screen.ts';
 import type { Layout, Rect } from './view-model/layout.ts';
-import type { Surroundings } from './view-model/ui-state.ts';
-import { update } from './view-model/ui-state.ts';
+import { type Surroundings, update } from './view-model/ui-state.ts';
 
 export interface EventReceivers {
   readonly keymap: Keymap;

@@ -5,8 +5,7 @@ import type { KeyEvent } from './input/event.ts';
 import type { Keymap } from './input/keymap.ts';
 import type { Scene } from './scene.ts';
 import type { DashboardSource } from './source.ts';
-import type { TourEffect } from './tour/tour-state.ts';
-import { turnPage, watchMembers, withReads } from './tour/tour-state.ts';
+import { type TourEffect, turnPage, watchMembers, withReads } from './tour/tour-state.ts';
 
 export class Guide {
   readonly #source: DashboardSource;

@@ -1,7 +1,6 @@
 /** The way into the dashboard. Everything that React needs is loaded behind it, and only if a dashboard is wanted. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import type { DashboardOptions } from './dashboard.ts';
-import { Dashboard } from './dashboard.ts';
+import { Dashboard, type DashboardOptions } from './dashboard.ts';
 import { LogPane } from './logs/log-pane.ts';
 
 export interface OpenOptions extends Omit<DashboardOptions, 'pane'> {

@@ -4,8 +4,7 @@ import type { FrameInput } from './frame.tsx';
 import { RecentPast } from './past.ts';
 import type { DashboardSource } from './source.ts';
 import type { Layout, Size } from './view-model/layout.ts';
-import type { Notice, UiState } from './view-model/ui-state.ts';
-import { settle } from './view-model/ui-state.ts';
+import { type Notice, settle, type UiState } from './view-model/ui-state.ts';
 
 /** Figures that change all the time are updated only with every second tick. Events are shown with the next one. */
 const ticksOfFigures = 2;

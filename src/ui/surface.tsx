@@ -3,8 +3,7 @@
  * that has not changed is not laid out again.
  */
 import { EventEmitter } from 'node:events';
-import type { Instance } from 'ink';
-import { render } from 'ink';
+import { type Instance, render } from 'ink';
 import type { ReactNode } from 'react';
 import { CanvasProvider } from './components/canvas-context.ts';
 import { PaintedLines } from './components/painted-lines.ts';

@@ -2,8 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import type { HistoryLine } from '../../src/cli/merged-history.ts';
-import { MergedHistory, showLines } from '../../src/cli/merged-history.ts';
+import { type HistoryLine, MergedHistory, showLines } from '../../src/cli/merged-history.ts';
 import { historyFile } from '../../src/supervisor/history/files.ts';
 import { headerText } from '../../src/supervisor/history/format.ts';
 

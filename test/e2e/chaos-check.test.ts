@@ -2,8 +2,7 @@
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Installation } from './supervisor-harness.ts';
-import { install, Run } from './supervisor-harness.ts';
+import { type Installation, install, Run } from './supervisor-harness.ts';
 
 const page = readFileSync(new URL('../../docs/chaos-history.md', import.meta.url), 'utf8');
 /** The histories on the page. */

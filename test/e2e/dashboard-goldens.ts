@@ -3,8 +3,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
-import type { Tmux } from './dashboard-tmux.ts';
-import { timeoutMs } from './dashboard-tmux.ts';
+import { type Tmux, timeoutMs } from './dashboard-tmux.ts';
 
 const goldens = fileURLToPath(new URL('../testdata/dashboard/tmux/', import.meta.url));
 const update = (process.env['UPDATE_GOLDEN'] ?? '') !== '';

@@ -7,8 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { sweep } from '../support/sweep.ts';
-import type { Tmux } from './dashboard-tmux.ts';
-import { timeoutMs, tmuxPlace, whyNoTmux } from './dashboard-tmux.ts';
+import { type Tmux, timeoutMs, tmuxPlace, whyNoTmux } from './dashboard-tmux.ts';
 
 const bin = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));
 const skipped = whyNoTmux();

@@ -7,10 +7,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { describe, it } from 'vitest';
-import type { Look } from './dashboard-goldens.ts';
-import { expectGoldens, smallSize } from './dashboard-goldens.ts';
-import type { Tmux } from './dashboard-tmux.ts';
-import { tmuxPlace, whyNoTmux } from './dashboard-tmux.ts';
+import { expectGoldens, type Look, smallSize } from './dashboard-goldens.ts';
+import { type Tmux, tmuxPlace, whyNoTmux } from './dashboard-tmux.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const skipped = whyNoTmux();

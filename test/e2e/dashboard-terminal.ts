@@ -2,8 +2,7 @@
  * A pseudo-terminal that remembers all bytes it got, and what its screen shows. It understands only the sequences that the dashboard uses.
  */
 import { join } from 'node:path';
-import type { IPty } from '@lydell/node-pty';
-import { spawn } from '@lydell/node-pty';
+import { type IPty, spawn } from '@lydell/node-pty';
 
 export interface TerminalOptions {
   readonly file: string;

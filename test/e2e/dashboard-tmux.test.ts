@@ -9,10 +9,8 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { TestClient } from '../support/client.ts';
 import { freePorts } from '../support/ports.ts';
 import { expectGoldens, largeSize } from './dashboard-goldens.ts';
-import type { TargetResolver } from './dashboard-screen.ts';
-import { masked, membersOn } from './dashboard-screen.ts';
-import type { Tmux } from './dashboard-tmux.ts';
-import { tmuxPlace, whyNoTmux } from './dashboard-tmux.ts';
+import { masked, membersOn, type TargetResolver } from './dashboard-screen.ts';
+import { type Tmux, tmuxPlace, whyNoTmux } from './dashboard-tmux.ts';
 
 const bin = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));
 const skipped = whyNoTmux();

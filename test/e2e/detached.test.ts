@@ -3,8 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { until } from '../support/until.ts';
-import type { Run } from './supervisor-harness.ts';
-import { workplace } from './supervisor-harness.ts';
+import { type Run, workplace } from './supervisor-harness.ts';
 
 const place = workplace();
 

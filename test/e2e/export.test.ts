@@ -16,8 +16,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import type { Installation } from './supervisor-harness.ts';
-import { install, Run } from './supervisor-harness.ts';
+import { type Installation, install, Run } from './supervisor-harness.ts';
 
 let installation: Installation;
 let folder: string;

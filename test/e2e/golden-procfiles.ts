@@ -3,8 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, it } from 'vitest';
 import { isFull } from '../support/sweep.ts';
-import type { Installation } from './supervisor-harness.ts';
-import { install, Run } from './supervisor-harness.ts';
+import { type Installation, install, Run } from './supervisor-harness.ts';
 
 const cases = new URL('../testdata/procfile/', import.meta.url).pathname;
 

@@ -5,8 +5,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { socketPath } from '../../src/supervisor/control/path.ts';
 import { freePorts } from '../support/ports.ts';
 import { serveFakeMember } from '../support/served-member.ts';
-import type { Run } from './supervisor-harness.ts';
-import { workplace } from './supervisor-harness.ts';
+import { type Run, workplace } from './supervisor-harness.ts';
 
 const procfile = `web: trap "echo bye; exit 0" TERM; echo web up; while :; do sleep 0.05; done
 db: echo db up; exec sleep 60

@@ -3,8 +3,7 @@
  * foreman.txt has the lines of the processes and the exit code. `.1` is left out of names if there is no formation. Where foreman is right,
  * the results are equal. Every difference is listed here with its reason.
  */
-import type { Case } from './golden-procfiles.ts';
-import { compareWith, wholeLines } from './golden-procfiles.ts';
+import { type Case, compareWith, wholeLines } from './golden-procfiles.ts';
 
 const linesLost = 'foreman loses what is in its pipes when it ends';
 const endsAll = 'foreman ends all when one has ended, which is for --exit-on-error to say, and for failures only';

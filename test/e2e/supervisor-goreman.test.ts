@@ -2,8 +2,7 @@
  * Compares runs of the collected Procfiles with the output of goreman 0.3.19. Each goreman.txt has the lines of the processes and the exit
  * code. Where goreman is right, the results are equal. Every difference is listed here with its reason.
  */
-import type { Case } from './golden-procfiles.ts';
-import { compareWith, wholeLines } from './golden-procfiles.ts';
+import { type Case, compareWith, wholeLines } from './golden-procfiles.ts';
 
 const table: Readonly<Record<string, Case>> = {
   '01-simple': {},

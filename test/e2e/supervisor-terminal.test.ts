@@ -3,13 +3,11 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { IPty } from '@lydell/node-pty';
-import { spawn } from '@lydell/node-pty';
+import { type IPty, spawn } from '@lydell/node-pty';
 import { execaSync } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { until } from '../support/until.ts';
-import type { Installation } from './supervisor-harness.ts';
-import { install, pressedAgain } from './supervisor-harness.ts';
+import { type Installation, install, pressedAgain } from './supervisor-harness.ts';
 
 let installation: Installation;
 let cwd: string;

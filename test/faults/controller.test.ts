@@ -1,6 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
-import type { Result } from '../../src/base/result.ts';
-import { err, ok } from '../../src/base/result.ts';
+import { err, ok, type Result } from '../../src/base/result.ts';
 import { AllLinks } from '../../src/faults/all-links.ts';
 import type { DiskRule } from '../../src/faults/command.ts';
 import { FaultController } from '../../src/faults/controller.ts';

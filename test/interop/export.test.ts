@@ -8,8 +8,7 @@ import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFil
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import type { Installation } from '../e2e/supervisor-harness.ts';
-import { install, Run } from '../e2e/supervisor-harness.ts';
+import { type Installation, install, Run } from '../e2e/supervisor-harness.ts';
 
 const procfile = `migrate: echo "migrating $MODE in $(pwd)"
 db: trap 'echo got int; exit 0' INT; echo db up; while :; do sleep 0.1; done

@@ -3,8 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Installation } from '../e2e/supervisor-harness.ts';
-import { install, Run } from '../e2e/supervisor-harness.ts';
+import { type Installation, install, Run } from '../e2e/supervisor-harness.ts';
 import { run } from '../support/real-etcd.ts';
 
 const realEtcd = process.env['REAL_ETCD_DIR'];

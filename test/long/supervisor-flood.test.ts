@@ -6,8 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import type { Installation } from '../e2e/supervisor-harness.ts';
-import { install } from '../e2e/supervisor-harness.ts';
+import { type Installation, install } from '../e2e/supervisor-harness.ts';
 
 const seconds = Number(process.env['FLOOD_SECONDS'] ?? 120);
 const linesPerSecond = Number(process.env['FLOOD_LINES'] ?? 50_000);

@@ -6,8 +6,7 @@ import { afterAll, beforeAll, expect, it, onTestFailed } from 'vitest';
 import { seededRandom } from '../../src/base/prng.ts';
 import { askSupervisor } from '../../src/supervisor/control/client.ts';
 import type { RunStatus } from '../../src/supervisor/control/protocol.ts';
-import type { Installation } from '../e2e/supervisor-harness.ts';
-import { install, Run } from '../e2e/supervisor-harness.ts';
+import { type Installation, install, Run } from '../e2e/supervisor-harness.ts';
 
 const seconds = Number(process.env['SOAK_SECONDS'] ?? 180);
 const seed = Number(process.env['SOAK_SEED'] ?? 1);

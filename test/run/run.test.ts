@@ -4,12 +4,10 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { RunOptions } from '../../src/run/options.ts';
-import { defaultOptions } from '../../src/run/options.ts';
+import { defaultOptions, type RunOptions } from '../../src/run/options.ts';
 import { planRun } from '../../src/run/plan.ts';
 import { untilReady } from '../../src/run/ready.ts';
-import type { Run } from '../../src/run/run.ts';
-import { openRun } from '../../src/run/run.ts';
+import { openRun, type Run } from '../../src/run/run.ts';
 import { askSupervisor } from '../../src/supervisor/control/client.ts';
 import { controlFolder, socketPath } from '../../src/supervisor/control/path.ts';
 import { ControlServer } from '../../src/supervisor/control/server.ts';
@@ -44,7 +42,7 @@ async function opened(name: string, procfile: string, more: Partial<RunOptions> 
   const reader = { say: (message: string) => void said.push(message), checkKeys: () => [] };
   const plan = await planRun({ ...defaultOptions, procfile: file, history: null, exitOnStop: false, ...more }, reader);
   const output = new Output((_, done) => done(null), null);
-  const look = { colour: false, contained: false, timestamps: false };
+  const style = { colour: false, contained: false, timestamps: false };
   const run = plan.ok ? await openRun(plan.value, { ...reader, output, style }) : plan;
   if (!run.ok) throw new Error(said.join('\n'));
   open.push(run.value);

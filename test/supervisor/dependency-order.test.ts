@@ -1,7 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Dependencies, DependencyState } from '../../src/supervisor/dependency-order.ts';
-import { decideStart, findCycles, withDependencies } from '../../src/supervisor/dependency-order.ts';
+import {
+  type Dependencies,
+  type DependencyState,
+  decideStart,
+  findCycles,
+  withDependencies,
+} from '../../src/supervisor/dependency-order.ts';
 
 const names = ['a', 'b', 'c', 'd', 'e', 'f'];
 const graphs: fc.Arbitrary<Dependencies> = fc

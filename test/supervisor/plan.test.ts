@@ -2,8 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { displayWidth } from '../../src/base/display-width.ts';
 import { ephemeralPortMin, memberEnv, peerScheme, portCandidates } from '../../src/supervisor/etcd/members.ts';
 import { instancesMax, parseFormation } from '../../src/supervisor/formation.ts';
-import type { PlanOptions } from '../../src/supervisor/plan.ts';
-import { planMembers, planProcesses, programOf } from '../../src/supervisor/plan.ts';
+import { type PlanOptions, planMembers, planProcesses, programOf } from '../../src/supervisor/plan.ts';
 import { parseProcfile } from '../../src/supervisor/procfile/parse.ts';
 
 const { entries } = parseProcfile('Procfile', 'web: serve\nweb: again\ndb: store\netcd: etcd --logger=zap\n');

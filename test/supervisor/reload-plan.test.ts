@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Spec } from '../../src/supervisor/plan.ts';
-import { planProcesses } from '../../src/supervisor/plan.ts';
+import { planProcesses, type Spec } from '../../src/supervisor/plan.ts';
 import { defaultRestart } from '../../src/supervisor/process/restart-policy.ts';
 import type { ProcessSpec } from '../../src/supervisor/process/spec.ts';
 import { keepPorts, planReload } from '../../src/supervisor/reload-plan.ts';

@@ -1,6 +1,11 @@
 /** gRPC servers whose answers a test writes itself. They are made of Node's own HTTP/2 and share no code with the member. */
-import type { IncomingHttpHeaders, SecureServerOptions, ServerHttp2Stream } from 'node:http2';
-import { createSecureServer, createServer } from 'node:http2';
+import {
+  createSecureServer,
+  createServer,
+  type IncomingHttpHeaders,
+  type SecureServerOptions,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import type { AddressInfo } from 'node:net';
 import { type MethodPath, messagesOf, type ResponseOf } from '../../src/etcd/proto/methods.ts';
 

@@ -8,8 +8,7 @@ import type { Pane } from '../../src/ui/pane.ts';
 import { plainText, visibleWidth } from '../../src/ui/terminal/ansi.ts';
 import { themeNames } from '../../src/ui/theme.ts';
 import { stepsOf } from '../../src/ui/view-model/steps.ts';
-import type { UiState } from '../../src/ui/view-model/ui-state.ts';
-import { initialState } from '../../src/ui/view-model/ui-state.ts';
+import { initialState, type UiState } from '../../src/ui/view-model/ui-state.ts';
 import { keymap } from './keymap.ts';
 import { calm, facts, healed, leaderCutOff, leaderKilled, noQuorum, nothingRuns } from './observations.ts';
 

@@ -1,6 +1,5 @@
 /** The default keys, and others for tests. */
-import type { Keymap, KeySettings } from '../../src/ui/input/keymap.ts';
-import { keymapOf } from '../../src/ui/input/keymap.ts';
+import { type Keymap, type KeySettings, keymapOf } from '../../src/ui/input/keymap.ts';
 
 /** Throws if the settings have a mistake. */
 export function keymapWith(...files: readonly KeySettings[]): Keymap {

@@ -3,16 +3,16 @@
  * healed.
  */
 
-import type {
-  FaultFacts,
-  LinkFacts,
-  MemberFacts,
-  MessageFacts,
-  Observation,
-  ProcessFacts,
-  RunEvent,
+import {
+  type FaultFacts,
+  type LinkFacts,
+  leaderless,
+  type MemberFacts,
+  type MessageFacts,
+  type Observation,
+  type ProcessFacts,
+  type RunEvent,
 } from '../../src/supervisor/observe/model.ts';
-import { leaderless } from '../../src/supervisor/observe/model.ts';
 import { cutLinks } from '../support/fault-links.ts';
 
 /** 2026-11-22 12:00:00 UTC. */

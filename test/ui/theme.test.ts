@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { StyleName, ThemeName } from '../../src/ui/theme.ts';
-import { themeOf } from '../../src/ui/theme.ts';
+import { type StyleName, type ThemeName, themeOf } from '../../src/ui/theme.ts';
 
 const styles: readonly StyleName[] = [
   ...(['text', 'dim', 'title', 'accent', 'good', 'warn', 'bad', 'leader', 'fault'] as const),

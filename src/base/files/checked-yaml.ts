@@ -1,10 +1,8 @@
 /** Reads a YAML file that people write, by a schema. Whatever is wrong with the file becomes a problem with its line and column. */
 import type { core, ZodType } from 'zod';
-import type { Result } from '../result.ts';
-import { err, ok } from '../result.ts';
+import { err, ok, type Result } from '../result.ts';
 import type { Problem } from './problem.ts';
-import type { YamlPath } from './yaml.ts';
-import { YamlText } from './yaml.ts';
+import { type YamlPath, YamlText } from './yaml.ts';
 import type { ReadScalar, YamlProblem } from './yaml-values.ts';
 
 /** What a kind of file may contain, and how messages speak of it. */

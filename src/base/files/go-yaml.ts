@@ -4,8 +4,7 @@
 import type { Scalar } from 'yaml';
 import { findUndecoded } from '../decode-text.ts';
 import { parseGoInt, parseGoUint } from '../go/number.ts';
-import type { Result } from '../result.ts';
-import { err, ok } from '../result.ts';
+import { err, ok, type Result } from '../result.ts';
 import { YamlText } from './yaml.ts';
 
 /** Returns the values. Integers are bigints, and keys are in lower case. The error is for people, and names the line. */

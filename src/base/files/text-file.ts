@@ -1,7 +1,6 @@
 /** Reads whole files that people write, but never more than a stated size. So a wrong file name costs neither time nor memory. */
 import { closeSync, openSync, readSync } from 'node:fs';
-import type { DecodedText } from '../decode-text.ts';
-import { decodeText } from '../decode-text.ts';
+import { type DecodedText, decodeText } from '../decode-text.ts';
 
 /** The default limit, far more than a Procfile or an env file needs. The environment of a process cannot exceed 2 MiB on Linux. */
 const textBytesMax = 4 * 1024 * 1024;

@@ -1,9 +1,7 @@
 /** Turns the nodes of a YAML document into values for programs, including aliases and merged maps. */
-import type { Alias, Node, Pair, Scalar } from 'yaml';
-import { isAlias, isMap, isScalar, isSeq } from 'yaml';
+import { type Alias, isAlias, isMap, isScalar, isSeq, type Node, type Pair, type Scalar } from 'yaml';
 import { findUndecoded } from '../decode-text.ts';
-import type { Result } from '../result.ts';
-import { err, ok } from '../result.ts';
+import { err, ok, type Result } from '../result.ts';
 
 /** The most values that aliases may repeat. Each repetition counts. */
 const repeatedMax = 100_000;

@@ -1,10 +1,19 @@
 /** A user's YAML file, with its values and the place of each. The time to read it grows with its length, whatever it contains. */
-import type { Document, Node, ParsedNode } from 'yaml';
-import { Composer, isAlias, isMap, isSeq, Lexer, LineCounter, Parser, visit } from 'yaml';
-import type { Result } from '../result.ts';
-import { err } from '../result.ts';
-import type { ReadScalar, YamlProblem } from './yaml-values.ts';
-import { keyText, ValueReader } from './yaml-values.ts';
+import {
+  Composer,
+  type Document,
+  isAlias,
+  isMap,
+  isSeq,
+  Lexer,
+  LineCounter,
+  type Node,
+  type ParsedNode,
+  Parser,
+  visit,
+} from 'yaml';
+import { err, type Result } from '../result.ts';
+import { keyText, type ReadScalar, ValueReader, type YamlProblem } from './yaml-values.ts';
 
 /** How deeply lists and maps can be nested. */
 const depthMax = 100;

@@ -4,8 +4,7 @@
  * word that is not a flag, or `--`, ends the flags.
  */
 import { Duration, parseDuration } from '../duration.ts';
-import type { Result } from '../result.ts';
-import { err, ok } from '../result.ts';
+import { err, ok, type Result } from '../result.ts';
 import { parseGoBool, parseGoInt, parseGoUint } from './number.ts';
 import { goQuote } from './quote.ts';
 

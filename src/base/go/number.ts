@@ -1,6 +1,5 @@
 /** Parses integers and booleans as Go's strconv does with base 0: 0x1f, 0b1, 0o17, 017, 1_000. */
-import type { Result } from '../result.ts';
-import { err, ok } from '../result.ts';
+import { err, ok, type Result } from '../result.ts';
 
 /** 'syntax' is Go's ErrSyntax, 'range' its ErrRange. */
 export type NumberError = 'syntax' | 'range';

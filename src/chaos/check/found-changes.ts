@@ -3,8 +3,7 @@
  * a watch tells that of each event. They come from writes without an answer, and from leases that ended.
  */
 import type { History } from './history.ts';
-import type { RevisionOrder } from './revision-order.ts';
-import { nobody } from './revision-order.ts';
+import { nobody, type RevisionOrder } from './revision-order.ts';
 import { stepType } from './tables.ts';
 
 export interface FoundChange {

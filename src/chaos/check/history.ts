@@ -1,10 +1,8 @@
 /** A history: everything that clients of a cluster did and saw. Parsed from lines by parse.ts, judged by the checkers beside this file. */
-import type { KeyRange } from './key-range.ts';
-import { KeyOrder } from './key-range.ts';
+import { KeyOrder, type KeyRange } from './key-range.ts';
 import { Operations, Steps } from './tables.ts';
 import { Texts } from './texts.ts';
-import type { Watch } from './watch-tables.ts';
-import { Events, Messages } from './watch-tables.ts';
+import { Events, Messages, type Watch } from './watch-tables.ts';
 
 /** What the first line says about the cluster. */
 export interface Setting {

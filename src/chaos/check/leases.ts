@@ -4,8 +4,7 @@
  */
 import { counted, witnessOf } from './describe.ts';
 import type { History } from './history.ts';
-import type { LeaseRecord } from './lease-records.ts';
-import { leaseRecords } from './lease-records.ts';
+import { type LeaseRecord, leaseRecords } from './lease-records.ts';
 import type { Ledger } from './ledger.ts';
 import { nobody } from './revision-order.ts';
 import { operationFlag } from './tables.ts';

@@ -4,12 +4,10 @@
  */
 import { Changes } from './changes.ts';
 import { stateText, witnessOf } from './describe.ts';
-import type { FoundChange } from './found-changes.ts';
-import { findChanges } from './found-changes.ts';
+import { type FoundChange, findChanges } from './found-changes.ts';
 import type { History } from './history.ts';
 import { gone, KeyStates, someLease, unknownState, unknownValue } from './key-states.ts';
-import type { RevisionOrder } from './revision-order.ts';
-import { nobody } from './revision-order.ts';
+import { nobody, type RevisionOrder } from './revision-order.ts';
 import { operationFlag, stepType } from './tables.ts';
 import { UnknownWrites } from './unknown-writes.ts';
 import type { Failed, FailureCode } from './verdict.ts';

@@ -1,8 +1,7 @@
 /** Checks histories without revisions: is there an order of the operations on each key that explains all their answers? */
 import { counted, keyText, witnessOf } from './describe.ts';
 import type { History } from './history.ts';
-import type { OperationOnKey } from './key-operations.ts';
-import { anything, KeyOperations, never, pairsMax } from './key-operations.ts';
+import { anything, KeyOperations, never, type OperationOnKey, pairsMax } from './key-operations.ts';
 import { minimalPart } from './minimal.ts';
 import { anyState, searchOrder, usefulOf } from './search.ts';
 import type { Verdict } from './verdict.ts';

@@ -1,8 +1,7 @@
 /** Reads the other lines: what watches told clients, and what is known of the members. */
 import type { Fields } from './fields.ts';
 import type { History } from './history.ts';
-import type { LineReader } from './parse-operations.ts';
-import { readRange } from './parse-operations.ts';
+import { type LineReader, readRange } from './parse-operations.ts';
 import { messageType } from './watch-tables.ts';
 
 export const sightingReaders: Readonly<Record<string, LineReader>> = {

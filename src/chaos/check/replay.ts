@@ -4,8 +4,7 @@ import type { History } from './history.ts';
 import type { KeySpan } from './key-range.ts';
 import { isLive, unknownState, unknownValue } from './key-states.ts';
 import { Ledger } from './ledger.ts';
-import type { RevisionOrder } from './revision-order.ts';
-import { nobody } from './revision-order.ts';
+import { nobody, type RevisionOrder } from './revision-order.ts';
 import { isCondition, operationFlag, stepType } from './tables.ts';
 
 /** Returns what is known of the keys. It has the first answer that does not fit its revision. */

@@ -3,8 +3,7 @@
  * it is enough to verify this one. Hot path: see tables.ts.
  */
 import { countBelow, sortedPlaces } from './sort-numbers.ts';
-import type { Operations } from './tables.ts';
-import { operationFlag } from './tables.ts';
+import { type Operations, operationFlag } from './tables.ts';
 
 /** No operation. */
 export const nobody = -1;

@@ -7,8 +7,7 @@
  * - A write that may not have happened comes right before an operation that needs it, or not at all. Of several equal ones, the one that was
  *   asked for first is taken.
  */
-import type { OperationOnKey } from './key-operations.ts';
-import { anything, never } from './key-operations.ts';
+import { anything, never, type OperationOnKey } from './key-operations.ts';
 import type { Visited } from './visited.ts';
 
 export type SearchResult =

@@ -6,8 +6,7 @@ import type { History } from './history.ts';
 import type { KeySpan } from './key-range.ts';
 import { someLease } from './key-states.ts';
 import { RangeDeletes } from './range-deletes.ts';
-import type { RevisionOrder } from './revision-order.ts';
-import { nobody } from './revision-order.ts';
+import { nobody, type RevisionOrder } from './revision-order.ts';
 import { countBelow, sortedPlaces } from './sort-numbers.ts';
 import { operationFlag, stepType } from './tables.ts';
 

@@ -7,11 +7,9 @@ import { ChangesByKey, ExpectedChanges } from './expected-changes.ts';
 import type { History } from './history.ts';
 import { unknownValue } from './key-states.ts';
 import type { Ledger } from './ledger.ts';
-import type { RevisionOrder } from './revision-order.ts';
-import { nobody } from './revision-order.ts';
+import { nobody, type RevisionOrder } from './revision-order.ts';
 import type { Failed, FailureCode, Verdict } from './verdict.ts';
-import type { Watch } from './watch-tables.ts';
-import { messageType, noMessage } from './watch-tables.ts';
+import { messageType, noMessage, type Watch } from './watch-tables.ts';
 
 /** Returns null if the history has no messages of watches. */
 export function checkWatches(history: History, order: RevisionOrder, ledger: Ledger): Verdict | null {

@@ -1,6 +1,5 @@
 /** Tells each election as a few sentences: who asked for votes and why, who voted how, and who won. Pure. */
-import type { Campaign } from '../../supervisor/observe/campaigns.ts';
-import { ballotsText, campaignsOf, reasonText } from '../../supervisor/observe/campaigns.ts';
+import { ballotsText, type Campaign, campaignsOf, reasonText } from '../../supervisor/observe/campaigns.ts';
 import { eventText } from '../../supervisor/observe/event-text.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 

@@ -1,8 +1,14 @@
 /** Writes the result of a scenario as JUnit XML, which every CI system reads. Pure. */
 import { plainText } from '../../base/plain-text.ts';
 import { timeAxis } from '../check/time-axis.ts';
-import type { CheckResult, Outcome, ScenarioResult, StepResult } from './result.ts';
-import { severest, sinceStart } from './result.ts';
+import {
+  type CheckResult,
+  type Outcome,
+  type ScenarioResult,
+  type StepResult,
+  severest,
+  sinceStart,
+} from './result.ts';
 
 interface TestCase {
   /** Stays the same from run to run, so that CI systems can follow it. */

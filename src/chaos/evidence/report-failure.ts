@@ -1,8 +1,7 @@
 /** Draws the few operations that contradict each other, each with a bar on a common time axis. Pure. */
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { WitnessEntry } from '../check/verdict.ts';
-import type { Markup } from './markup.ts';
-import { html } from './markup.ts';
+import { html, type Markup } from './markup.ts';
 import { clockText } from './time-scale.ts';
 
 /** How wide the longest time between two moments is, compared with the shortest. */

@@ -1,9 +1,7 @@
 /** Draws the run over time: who led, which members were running, faults, throughput and latency. Pure. */
 import type { LoadBucket, LoadSeries } from './load-series.ts';
-import type { Markup } from './markup.ts';
-import { html } from './markup.ts';
-import type { FaultBand, Span, Story } from './story.ts';
-import { leaderlessText } from './story.ts';
+import { html, type Markup } from './markup.ts';
+import { type FaultBand, leaderlessText, type Span, type Story } from './story.ts';
 import { clockText, type TimeScale } from './time-scale.ts';
 
 /** Further faults that are active at the same time are drawn over the others. */

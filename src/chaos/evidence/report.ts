@@ -3,15 +3,13 @@ import { createHash } from 'node:crypto';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { Election } from './elections.ts';
 import type { LoadSeries } from './load-series.ts';
-import type { Markup } from './markup.ts';
-import { html, trusted } from './markup.ts';
+import { html, type Markup, trusted } from './markup.ts';
 import { failureFigure } from './report-failure.ts';
 import { runFigure } from './report-run.ts';
 import { momentData, reportScript } from './report-script.ts';
 import { reportStyle } from './report-style.ts';
 import type { CheckResult, Outcome, ScenarioResult, StepResult } from './result.ts';
-import type { FaultBand, Story } from './story.ts';
-import { leaderlessText } from './story.ts';
+import { type FaultBand, leaderlessText, type Story } from './story.ts';
 import { rerunCommand } from './summary.ts';
 import { clockText, TimeScale } from './time-scale.ts';
 

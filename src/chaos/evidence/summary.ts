@@ -3,10 +3,8 @@ import { plainText } from '../../base/plain-text.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { timeAxis } from '../check/time-axis.ts';
-import type { CheckResult, ScenarioResult } from './result.ts';
-import { sinceStart } from './result.ts';
-import type { Story } from './story.ts';
-import { leaderlessText } from './story.ts';
+import { type CheckResult, type ScenarioResult, sinceStart } from './result.ts';
+import { leaderlessText, type Story } from './story.ts';
 
 /** The most failures and faults that the summary shows. The report has all of them. */
 const failuresMax = 3;

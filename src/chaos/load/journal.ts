@@ -2,8 +2,7 @@
 import type { Result } from '../../base/result.ts';
 import type { CallFailure } from '../../etcd/client/call-failure.ts';
 import type { HistoryFile } from './history-file.ts';
-import type { OperationOutcome } from './outcome.ts';
-import { outcomeOf } from './outcome.ts';
+import { type OperationOutcome, outcomeOf } from './outcome.ts';
 import type { RecordedAnswer } from './parts.ts';
 import type { Tally } from './tally.ts';
 

@@ -5,8 +5,20 @@ import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import type { MethodPath, RequestOf, ResponseOf } from '../../etcd/proto/methods.ts';
 import type { KeyOperation } from './choice.ts';
 import type { Journal } from './journal.ts';
-import type { Condition, Delete, Get, Part, Put, RangeGet } from './parts.ts';
-import { answeredParts, deleteMessage, getAnswer, getMessage, putMessage, txnMessage } from './parts.ts';
+import {
+  answeredParts,
+  type Condition,
+  type Delete,
+  deleteMessage,
+  type Get,
+  getAnswer,
+  getMessage,
+  type Part,
+  type Put,
+  putMessage,
+  type RangeGet,
+  txnMessage,
+} from './parts.ts';
 import type { Values } from './values.ts';
 
 export class KeyClient {

@@ -2,8 +2,7 @@
 import type { LockOperation } from './choice.ts';
 import type { KeyClient } from './key-client.ts';
 import { fencedKey } from './keys.ts';
-import type { GrantedLease } from './lease-client.ts';
-import { grant, revoke } from './lease-client.ts';
+import { type GrantedLease, grant, revoke } from './lease-client.ts';
 import type { Pause } from './pause.ts';
 
 /** Takes a lock, writes, and unlocks. */

@@ -1,11 +1,13 @@
 /** Requests to the keys as a history describes them (docs/chaos-history.md), in the form of etcd's API, and the answers back. */
 import { compareResult, compareTarget } from '../../etcd/proto/etcdserverpb-kv.ts';
-import type {
-  RequestOpMessage,
-  ResponseOpMessage,
-  TxnRequestMessage,
+import {
+  deleteRangeRequest,
+  putRequest,
+  type RequestOpMessage,
+  type ResponseOpMessage,
+  rangeRequest,
+  type TxnRequestMessage,
 } from '../../etcd/proto/etcdserverpb-kv-tables.ts';
-import { deleteRangeRequest, putRequest, rangeRequest } from '../../etcd/proto/etcdserverpb-kv-tables.ts';
 import type { RequestRange } from './keys.ts';
 import type { Values } from './values.ts';
 

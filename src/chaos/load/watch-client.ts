@@ -4,8 +4,7 @@
  */
 import type { Random, Timer } from '../../base/ports.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
-import type { WatchUpdate } from '../../etcd/client/watch.ts';
-import { Watch } from '../../etcd/client/watch.ts';
+import { Watch, type WatchUpdate } from '../../etcd/client/watch.ts';
 import { eventType } from '../../etcd/proto/mvccpb.ts';
 import type { Journal } from './journal.ts';
 import { allKeys, keyPage } from './keys.ts';

@@ -1,6 +1,5 @@
 /** Writes lines to a file while the program goes on with its work. */
-import type { FileHandle } from 'node:fs/promises';
-import { open } from 'node:fs/promises';
+import { type FileHandle, open } from 'node:fs/promises';
 
 /** How long lines are gathered. A crash loses at most these, and what the disk has not taken yet. */
 const gatherMs = 200;

@@ -2,11 +2,15 @@
 
 import { readLines } from '../../base/files/lines.ts';
 import { errnoText } from '../../base/go/errno.ts';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import type { RecordingHeading, RecordingRecord } from './format.ts';
-import { headingSchema, recordingVersion, recordSchema } from './format.ts';
+import {
+  headingSchema,
+  type RecordingHeading,
+  type RecordingRecord,
+  recordingVersion,
+  recordSchema,
+} from './format.ts';
 
 /** The longest line. Ours are much shorter. */
 const lineBytesMax = 1024 * 1024;

@@ -1,13 +1,11 @@
 /** Records what a supervisor sees of a run, while the run goes on. */
 
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import type { AdminMessage } from '../../etcd/admin-protocol.ts';
 import type { Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import type { Observer } from '../../supervisor/observe/observer.ts';
 import { changesBetween, messageRecord, roundedMs } from './changes.ts';
-import type { RecordingHeading, RecordingRecord, StepRecord } from './format.ts';
-import { recordingVersion } from './format.ts';
+import { type RecordingHeading, type RecordingRecord, recordingVersion, type StepRecord } from './format.ts';
 import { LineFile } from './line-file.ts';
 
 export interface RecordingOptions {

@@ -1,7 +1,14 @@
 /** Brings back what a supervisor observed at any moment of a recorded run, forwards and backwards. Pure. */
 import { lagSamplesMax, unknownMember } from '../../supervisor/observe/member-facts.ts';
-import type { FaultFacts, LinkFacts, MessageFacts, Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
-import { eventsMax, messagesMax } from '../../supervisor/observe/model.ts';
+import {
+  eventsMax,
+  type FaultFacts,
+  type LinkFacts,
+  type MessageFacts,
+  messagesMax,
+  type Observation,
+  type ProcessFacts,
+} from '../../supervisor/observe/model.ts';
 import { faultsAfter } from '../../supervisor/observe/run-events.ts';
 import type { MemberRecord, MessageRecord, ProcessRecord, RecordingRecord } from './format.ts';
 import type { RecordedRun } from './read.ts';

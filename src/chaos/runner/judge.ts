@@ -3,10 +3,8 @@
 import { readLines } from '../../base/files/lines.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { errnoText } from '../../base/go/errno.ts';
-import type { Result } from '../../base/result.ts';
-import { err } from '../../base/result.ts';
-import type { Finding } from '../check/check.ts';
-import { checkHistory } from '../check/check.ts';
+import { err, type Result } from '../../base/result.ts';
+import { checkHistory, type Finding } from '../check/check.ts';
 import type { History } from '../check/history.ts';
 import { HistoryParser } from '../check/parse.ts';
 import type { CheckResult } from '../evidence/result.ts';

@@ -1,15 +1,13 @@
 /** Runs a scenario from the start of its cluster to the verdict. Nothing of it is left afterwards but the folder with the evidence. */
 import { cpSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { apartRun } from '../../run/apart.ts';
 import { besideProject } from '../../run/beside-project.ts';
 import { defaultOptions } from '../../run/options.ts';
 import { planRun } from '../../run/plan.ts';
-import type { Run } from '../../run/run.ts';
-import { openRun } from '../../run/run.ts';
+import { openRun, type Run } from '../../run/run.ts';
 import type { Refusal } from '../../run/say.ts';
 import { Output } from '../../supervisor/output/output.ts';
 import { makeDataFolder } from '../evidence/folder.ts';

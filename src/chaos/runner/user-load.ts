@@ -3,8 +3,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import type { RunningLoad } from '../load/api.ts';
-import type { Program } from './program.ts';
-import { lastWords } from './program.ts';
+import { lastWords, type Program } from './program.ts';
 import type { StepContext } from './step-context.ts';
 
 /** Names the file that gets the history. */

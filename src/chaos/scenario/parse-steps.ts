@@ -4,10 +4,15 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { shellWords } from '../../base/shell-word.ts';
 import { parseFault, takesTime } from '../../faults/parse.ts';
-import type { Action, Milestone, Step, StepExpectations, TimeSpan } from './scenario.ts';
-import { milestones } from './scenario.ts';
-import type { RawStep } from './schema.ts';
-import { timeMs, verbs } from './schema.ts';
+import {
+  type Action,
+  type Milestone,
+  milestones,
+  type Step,
+  type StepExpectations,
+  type TimeSpan,
+} from './scenario.ts';
+import { type RawStep, timeMs, verbs } from './schema.ts';
 
 /** How long a step may take that waits for the cluster, or runs a command. */
 const milestoneWithinMs = 10_000;

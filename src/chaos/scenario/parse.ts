@@ -1,19 +1,22 @@
 /** Reads a scenario from YAML, collecting every problem with its line and column. */
 import { toJSONSchema } from 'zod';
-import type { Complaint } from '../../base/files/checked-yaml.ts';
-import { readYaml } from '../../base/files/checked-yaml.ts';
+import { type Complaint, readYaml } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { LoadPlan } from '../load/api.ts';
 import { loadPlan, usualLoad } from '../load/plan.ts';
 import { parseSteps, stepExpectationsOf } from './parse-steps.ts';
-import type { AppPlan, ClusterPlan, Expectations, LoadChoice, Scenario } from './scenario.ts';
-import { promises } from './scenario.ts';
-import type { RawScenario } from './schema.ts';
-import { knownKeys, scenarioSchema, timeMs } from './schema.ts';
+import {
+  type AppPlan,
+  type ClusterPlan,
+  type Expectations,
+  type LoadChoice,
+  promises,
+  type Scenario,
+} from './scenario.ts';
+import { knownKeys, type RawScenario, scenarioSchema, timeMs } from './schema.ts';
 
 const membersDefault = 3;
 

@@ -6,13 +6,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { followLines, supervisorGone } from '../../supervisor/control/client.ts';
 import type { ProcessStatus } from '../../supervisor/control/protocol.ts';
 import { complain } from '../complain.ts';
-import type { ControlTarget } from '../control-target.ts';
-import { findSupervisor, findSupervisorToShow } from '../control-target.ts';
+import { type ControlTarget, findSupervisor, findSupervisorToShow } from '../control-target.ts';
 import { connectTerminal } from '../distant-terminal.ts';
 import { exitCode } from '../exit-codes.ts';
 import { followHistory } from '../follow-history.ts';
-import type { HistoryLine } from '../merged-history.ts';
-import { printLines, styleOf, wantedLines } from '../merged-history.ts';
+import { type HistoryLine, printLines, styleOf, wantedLines } from '../merged-history.ts';
 import { hasEnded } from '../supervisor-end.ts';
 import type { Options } from '../syntax.ts';
 

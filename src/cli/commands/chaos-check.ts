@@ -1,7 +1,6 @@
 /** `clusterctl chaos check` reads what clients of a cluster did and saw, and says whether the cluster kept its promises. */
 import { plainText } from '../../base/plain-text.ts';
-import type { Finding } from '../../chaos/check/check.ts';
-import { checkHistory } from '../../chaos/check/check.ts';
+import { checkHistory, type Finding } from '../../chaos/check/check.ts';
 import type { History } from '../../chaos/check/history.ts';
 import { timeAxis } from '../../chaos/check/time-axis.ts';
 import { readHistory } from '../../chaos/runner/judge.ts';

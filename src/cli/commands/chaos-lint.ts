@@ -3,8 +3,7 @@
 import { formatProblem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { errnoText } from '../../base/go/errno.ts';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import type { Scenario } from '../../chaos/scenario/scenario.ts';
 import { sayAll } from '../../run/say.ts';

@@ -1,8 +1,7 @@
 /** `clusterctl status --cluster` shows the state of the etcds of a run as a table, or everything that is known about them as JSON. */
 import { plainText } from '../../base/plain-text.ts';
 import { bytesText, countText, latencyText } from '../../supervisor/observe/format.ts';
-import type { MemberFacts, Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
-import { leaderless } from '../../supervisor/observe/model.ts';
+import { leaderless, type MemberFacts, type Observation, type ProcessFacts } from '../../supervisor/observe/model.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { observedRun } from '../observed-run.ts';

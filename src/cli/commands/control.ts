@@ -1,11 +1,14 @@
 /** `clusterctl run list|status|start|stop|…` and `clusterctl status`: the remote control of a running supervisor. */
 import { askSupervisor } from '../../supervisor/control/client.ts';
-import type { ControlRequest, ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
-import { controlCommands } from '../../supervisor/control/protocol.ts';
+import {
+  type ControlRequest,
+  controlCommands,
+  type ProcessStatus,
+  type RunStatus,
+} from '../../supervisor/control/protocol.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import { complain } from '../complain.ts';
-import type { ControlTarget } from '../control-target.ts';
-import { findSupervisor, findSupervisorToShow } from '../control-target.ts';
+import { type ControlTarget, findSupervisor, findSupervisorToShow } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import type { Options } from '../syntax.ts';
 import { tableLines } from '../table.ts';

@@ -8,14 +8,12 @@ import { basePortIn, planAll } from '../../run/planned-specs.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { configFile, readConfig } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
-import type { Variable } from '../../supervisor/env-file/merge.ts';
-import { effective } from '../../supervisor/env-file/merge.ts';
+import { effective, type Variable } from '../../supervisor/env-file/merge.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import type { ExplainedSetting } from '../read-settings.ts';
-import type { RunRequest } from '../run-options.ts';
-import { runOptions } from '../run-options.ts';
+import { type RunRequest, runOptions } from '../run-options.ts';
 
 /** `request` has no names. */
 export async function env(request: RunRequest, settings: readonly ExplainedSetting[]): Promise<number> {

@@ -1,37 +1,52 @@
 /** `clusterctl export FORMAT LOCATION` writes the files with which another init system runs the Procfile. */
-import type { Dirent } from 'node:fs';
-import { closeSync, openSync, readdirSync, readSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  type Dirent,
+  openSync,
+  readdirSync,
+  readSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { delimiter, dirname, join, resolve } from 'node:path';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { generatedEnv } from '../../run/certificates.ts';
 import { bundledFolders, etcdFolder } from '../../run/etcd-choice.ts';
-import type { RunOptions } from '../../run/options.ts';
-import { stateDirOf } from '../../run/options.ts';
+import { type RunOptions, stateDirOf } from '../../run/options.ts';
 import { clustersOf, planAll, portOptions } from '../../run/planned-specs.ts';
 import { endpointOf } from '../../run/process-endpoint.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { configFile, readConfig } from '../../run/read-config.ts';
 import { envFilesOf, readEnvFiles } from '../../run/read-env.ts';
 import { servicePath, systemPath } from '../../run/service-path.ts';
-import type { Config } from '../../supervisor/config/settings.ts';
-import { dependenciesOf, restartPolicy } from '../../supervisor/config/settings.ts';
+import { type Config, dependenciesOf, restartPolicy } from '../../supervisor/config/settings.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
 import type { GeneratedCluster } from '../../supervisor/etcd/members.ts';
-import type { ExportFile, Unit } from '../../supervisor/export/application.ts';
-import { applicationName, exportMode, signature } from '../../supervisor/export/application.ts';
-import type { ExportFormat } from '../../supervisor/export/generate.ts';
-import { exportFormats, generate, leftOut, neededLogFolder } from '../../supervisor/export/generate.ts';
+import {
+  applicationName,
+  type ExportFile,
+  exportMode,
+  signature,
+  type Unit,
+} from '../../supervisor/export/application.ts';
+import {
+  type ExportFormat,
+  exportFormats,
+  generate,
+  leftOut,
+  neededLogFolder,
+} from '../../supervisor/export/generate.ts';
 import { makeFolder } from '../../supervisor/make-folder.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { makeLogFolder } from '../log-folder.ts';
-import type { RunRequest } from '../run-options.ts';
-import { runOptions } from '../run-options.ts';
+import { type RunRequest, runOptions } from '../run-options.ts';
 import { suggest } from '../suggest.ts';
 
 export interface ExportRequest extends RunRequest {

@@ -1,13 +1,11 @@
 /** `clusterctl logs` prints what the processes of a run have printed, while it runs and afterwards. */
 import { accessSync, constants } from 'node:fs';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { controlFolder } from '../../supervisor/control/path.ts';
 import type { ProcessStatus } from '../../supervisor/control/protocol.ts';
 import { historyFolder, historyNames, lastWriteMs } from '../../supervisor/history/files.ts';
 import { complain } from '../complain.ts';
-import type { ControlTarget } from '../control-target.ts';
-import { findRunHere, findSupervisorToShow, sourcesHere } from '../control-target.ts';
+import { type ControlTarget, findRunHere, findSupervisorToShow, sourcesHere } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import { MergedHistory, printLines, showLines, styleOf, wantedLines } from '../merged-history.ts';
 import type { Options } from '../syntax.ts';

@@ -1,13 +1,10 @@
 /** `clusterctl start` runs the Procfile or a generated cluster in this terminal, with the dashboard or with lines. */
-import type { Result } from '../../base/result.ts';
-import { ok } from '../../base/result.ts';
+import { ok, type Result } from '../../base/result.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
 import { runHere } from '../run-here.ts';
-import type { RunRequest } from '../run-options.ts';
-import { runOptions } from '../run-options.ts';
-import type { RunScreen } from '../run-screen.ts';
-import { dashboardScreen, lineScreen, noScreen } from '../run-screen.ts';
+import { type RunRequest, runOptions } from '../run-options.ts';
+import { dashboardScreen, lineScreen, noScreen, type RunScreen } from '../run-screen.ts';
 import type { RunTask } from '../run-task.ts';
 import { wantsDashboard } from '../terminal-use.ts';
 

@@ -1,8 +1,7 @@
 /** `clusterctl test -- CMD…` starts everything, runs a command when it is ready, and stops everything. */
 import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import type { ApartRun } from '../../run/apart.ts';
-import { apartRun } from '../../run/apart.ts';
+import { type ApartRun, apartRun } from '../../run/apart.ts';
 import { readyTimeoutMs } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
 import { runVariables } from '../../run/variables.ts';
@@ -11,14 +10,12 @@ import type { Signal } from '../../supervisor/process/machine.ts';
 import { tagVariable } from '../../supervisor/process/scan.ts';
 import { complain } from '../complain.ts';
 import { exitCode, signalCode } from '../exit-codes.ts';
-import type { ForegroundCommand } from '../foreground.ts';
-import { runInForeground } from '../foreground.ts';
+import { type ForegroundCommand, runInForeground } from '../foreground.ts';
 import { removeOnSignal } from '../remove-on-signal.ts';
 import { runHere } from '../run-here.ts';
 import { runOptions } from '../run-options.ts';
 import { noScreen } from '../run-screen.ts';
-import type { RunTask } from '../run-task.ts';
-import { becomeReady } from '../run-task.ts';
+import { becomeReady, type RunTask } from '../run-task.ts';
 import type { Options } from '../syntax.ts';
 import { hasTerminal } from '../terminal-use.ts';
 

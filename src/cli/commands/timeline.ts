@@ -1,10 +1,8 @@
 /** `clusterctl timeline` shows who led when, and what happened in the meantime. */
 import { plainText } from '../../base/plain-text.ts';
 import { durationText, eventText } from '../../supervisor/observe/event-text.ts';
-import type { LeaderPeriod } from '../../supervisor/observe/leader-periods.ts';
-import { leaderPeriods } from '../../supervisor/observe/leader-periods.ts';
-import type { Observation } from '../../supervisor/observe/model.ts';
-import { eventsMax } from '../../supervisor/observe/model.ts';
+import { type LeaderPeriod, leaderPeriods } from '../../supervisor/observe/leader-periods.ts';
+import { eventsMax, type Observation } from '../../supervisor/observe/model.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { eventsGone, momentText, observedRun } from '../observed-run.ts';

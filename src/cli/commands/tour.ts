@@ -1,6 +1,5 @@
 /** `clusterctl tour` teaches etcd in the dashboard, on a cluster of its own that is gone afterwards. */
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { apartRun } from '../../run/apart.ts';
 import { defaultOptions } from '../../run/options.ts';
 import { languageOf } from '../../ui/tour/languages.ts';
@@ -9,8 +8,7 @@ import { dashboardSettings } from '../dashboard-settings.ts';
 import { exitCode } from '../exit-codes.ts';
 import { removeOnSignal } from '../remove-on-signal.ts';
 import { runHere } from '../run-here.ts';
-import type { RunScreen } from '../run-screen.ts';
-import { dashboardScreen } from '../run-screen.ts';
+import { dashboardScreen, type RunScreen } from '../run-screen.ts';
 import type { Options } from '../syntax.ts';
 import { wantsDashboard } from '../terminal-use.ts';
 

@@ -12,8 +12,7 @@ import {
   newLeaderProblem,
 } from '../../supervisor/observe/cluster-progress.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
-import type { Exit } from '../../supervisor/process/machine.ts';
-import { describeExit } from '../../supervisor/process/machine.ts';
+import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/probes.ts';
 import { complain } from '../complain.ts';
 import { findSupervisor, mayRun } from '../control-target.ts';

@@ -1,10 +1,7 @@
 /** Finds out what a shell wants completed: which kind of word, judging by what stands before the cursor. Pure. */
-import type { Arguments } from '../arguments.ts';
-import { findFlag, parseArguments } from '../arguments.ts';
-import type { Kind } from '../catalogue.ts';
-import { commandInfos, flagInfos } from '../catalogue.ts';
-import type { Options } from '../syntax.ts';
-import { syntax } from '../syntax.ts';
+import { type Arguments, findFlag, parseArguments } from '../arguments.ts';
+import { commandInfos, flagInfos, type Kind } from '../catalogue.ts';
+import { type Options, syntax } from '../syntax.ts';
 import { wantedOfFault } from './fault-words.ts';
 import type { Candidate, Wanted } from './wanted.ts';
 

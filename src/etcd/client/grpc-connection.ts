@@ -1,6 +1,5 @@
 /** One gRPC connection to an etcd, over Node's own HTTP/2. It is never reopened: if it breaks, its owner opens another one. */
-import type { ClientHttp2Session, ClientHttp2Stream } from 'node:http2';
-import { connect } from 'node:http2';
+import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Clock, Timer } from '../../base/ports.ts';
 import { type CallFailure, connectionFailure } from './call-failure.ts';

@@ -1,7 +1,6 @@
 /** Sends a GET request without node:http, to save memory. etcd answers HTTP/1.0 completely and closes the connection. */
 import type { Socket } from 'node:net';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../member-endpoint.ts';
 import { failureText, silenceText, targetOf } from './member-socket.ts';
 import { authorityOf, openSocket, textOf } from './socket.ts';

@@ -1,7 +1,6 @@
 /** Looks at etcds of any kind from outside, by Maintenance.Status and their HTTP pages. */
 
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { httpEndpoint, type MemberEndpoint } from '../member-endpoint.ts';
 import type { MemberStatus } from '../member-status.ts';
 import { statusResponse } from '../proto/etcdserverpb-maintenance.ts';

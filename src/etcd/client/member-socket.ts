@@ -1,10 +1,8 @@
 /** Reaches the etcds that the supervisor knows. If that fails, says why, and how to mend it in clusterctl.yaml. */
 
 import { RefusedCertificate } from '../../base/certificates/handshake.ts';
-import type { MemberEndpoint } from '../member-endpoint.ts';
-import { isSecure } from '../member-endpoint.ts';
-import type { DialTarget, SocketAddress } from './socket.ts';
-import { textOf } from './socket.ts';
+import { isSecure, type MemberEndpoint } from '../member-endpoint.ts';
+import { type DialTarget, type SocketAddress, textOf } from './socket.ts';
 
 /** Returns what to connect to for an endpoint. */
 export function targetOf(endpoint: MemberEndpoint): DialTarget {

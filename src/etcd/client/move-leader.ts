@@ -1,7 +1,6 @@
 /** Calls Maintenance.MoveLeader of any etcd over gRPC. */
 
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../member-endpoint.ts';
 import { moveLeaderRequest } from '../proto/etcdserverpb-maintenance.ts';
 import { MemberCalls } from './member-calls.ts';

@@ -1,6 +1,5 @@
 /** Opens the sockets of all clients: TCP or unix, plain or with TLS. */
-import type { Socket } from 'node:net';
-import { createConnection, isIP } from 'node:net';
+import { createConnection, isIP, type Socket } from 'node:net';
 import { basename } from 'node:path';
 import { guardDialled, judgedContext } from '../../base/certificates/handshake.ts';
 import type { Authorities } from '../../base/certificates/verify.ts';

@@ -5,8 +5,7 @@
 
 import { Inbox } from '../../base/inbox.ts';
 import { rpcErrors, statusCode } from '../grpc/status.ts';
-import type { WatchCreateRequest, WatchResponse } from '../proto/etcdserverpb-watch.ts';
-import { watchCreateRequest } from '../proto/etcdserverpb-watch.ts';
+import { type WatchCreateRequest, type WatchResponse, watchCreateRequest } from '../proto/etcdserverpb-watch.ts';
 import { type CallFailure, cancelledFailure } from './call-failure.ts';
 import { CallLimit } from './call-limit.ts';
 import type { ClientStream, EtcdClient } from './etcd-client.ts';

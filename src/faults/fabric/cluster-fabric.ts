@@ -1,8 +1,6 @@
 /** The fault fabric of one run. It decides whether there is one and which members use it, and puts faults on their links. */
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
-import type { GeneratedCluster, PeerLinks } from '../../supervisor/etcd/members.ts';
-import { peerHost, proxyEnv } from '../../supervisor/etcd/members.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { type GeneratedCluster, type PeerLinks, peerHost, proxyEnv } from '../../supervisor/etcd/members.ts';
 import type { LinkBackend, LinkObservation, LinkRule } from '../link-backend.ts';
 import type { FabricLink, FabricMember } from './fabric.ts';
 import type { FabricThread } from './fabric-thread.ts';

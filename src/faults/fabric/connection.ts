@@ -2,8 +2,7 @@
 import type { Socket } from 'node:net';
 import type { Random } from '../../base/ports.ts';
 import { Lane } from './lane.ts';
-import type { ConnectionKind, ConnectionRules, Direction } from './link-policy.ts';
-import { carriesMessages, orderFor } from './link-policy.ts';
+import { type ConnectionKind, type ConnectionRules, carriesMessages, type Direction, orderFor } from './link-policy.ts';
 import { RequestSniffer } from './request-sniffer.ts';
 import { StreamResponse } from './stream-response.ts';
 

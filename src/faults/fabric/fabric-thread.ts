@@ -1,8 +1,7 @@
 /** Runs the fabric for the supervisor in a thread of its own, which gets orders and sends answers. */
 import { randomBytes, randomInt } from 'node:crypto';
 import { Worker } from 'node:worker_threads';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import type { LinkRule } from '../link-backend.ts';
 import type { FabricLink, FabricMember, FabricObservation } from './fabric.ts';
 import type { FabricAnswer, FabricOrder, FabricThreadData } from './fabric-protocol.ts';

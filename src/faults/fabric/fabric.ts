@@ -5,19 +5,14 @@
  * Go never uses a proxy for a loopback address. So members advertise addresses that exist nowhere (`FabricMember.host`), and the fabric
  * knows which port on 127.0.0.1 each one stands for.
  */
-import type { AddressInfo, Server, Socket } from 'node:net';
-import { connect, createServer } from 'node:net';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import type { Random } from '../../base/ports.ts';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { fabricHostPrefix } from '../../supervisor/etcd/members.ts';
 import type { LinkObservation, LinkRule } from '../link-backend.ts';
-import type { ConnectionHooks } from './connection.ts';
-import { Connection } from './connection.ts';
-import type { ConnectionRules, Direction } from './link-policy.ts';
-import { connectOrder, wholeLink } from './link-policy.ts';
-import type { SocksRequest } from './socks-handshake.ts';
-import { SocksHandshake, socksAnswer, socksReply } from './socks-handshake.ts';
+import { Connection, type ConnectionHooks } from './connection.ts';
+import { type ConnectionRules, connectOrder, type Direction, wholeLink } from './link-policy.ts';
+import { SocksHandshake, type SocksRequest, socksAnswer, socksReply } from './socks-handshake.ts';
 
 export interface FabricMember {
   readonly name: string;

@@ -5,8 +5,7 @@
  * A `msgapp` stream contains deltas: an append that continues the one before states neither term nor index. So after a loss the next append
  * is written out in full, as etcd does when it cannot build on the last one.
  */
-import type { SenderState } from './raft-append.ts';
-import { readMessageHead, writeAppend } from './raft-append.ts';
+import { readMessageHead, type SenderState, writeAppend } from './raft-append.ts';
 
 export type StreamType = 'message' | 'msgapp';
 

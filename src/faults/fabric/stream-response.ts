@@ -2,8 +2,7 @@
  * The response to a request for a stream: a head, then Raft messages in HTTP chunks until the connection ends. The chunks are cut again
  * along whole messages, so that a message can be left out. Anything that is not such a response passes unchanged. Pure.
  */
-import type { Framed, StreamType } from './raft-frames.ts';
-import { RaftFrames } from './raft-frames.ts';
+import { type Framed, RaftFrames, type StreamType } from './raft-frames.ts';
 import { chunkSize, headBytesMax } from './request-sniffer.ts';
 
 const headEnd = Buffer.from('\r\n\r\n');

@@ -11,8 +11,7 @@ import type { Work } from '../../base/work.ts';
 import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
 import { ProtoError, Reader } from '../../etcd/proto/codec.ts';
 import { alarmType } from '../../etcd/proto/etcdserverpb-maintenance.ts';
-import type { V2Request } from '../../etcd/proto/etcdserverpb-v2.ts';
-import { v2Request } from '../../etcd/proto/etcdserverpb-v2.ts';
+import { type V2Request, v2Request } from '../../etcd/proto/etcdserverpb-v2.ts';
 import {
   type AuthInfo,
   decodeInternalRequest,

@@ -6,14 +6,15 @@
 import { sortInSteps } from '../../base/sort.ts';
 import { finish, type Work } from '../../base/work.ts';
 import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
-import type {
-  DeleteRangeRequest,
-  PutRequest,
-  RangeRequest,
-  RequestOp,
-  TxnRequest,
+import {
+  type DeleteRangeRequest,
+  type PutRequest,
+  type RangeRequest,
+  type RequestOp,
+  sortOrder,
+  sortTarget,
+  type TxnRequest,
 } from '../../etcd/proto/etcdserverpb-kv.ts';
-import { sortOrder, sortTarget } from '../../etcd/proto/etcdserverpb-kv.ts';
 import { KeyCover, keyString } from './key-cover.ts';
 
 const sortOrders: readonly number[] = Object.values(sortOrder);

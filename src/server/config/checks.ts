@@ -1,17 +1,14 @@
 /** Checks the flags, alone and against each other, before a member starts. The rules, their order and the error texts are etcd's. */
 import type { Duration } from '../../base/duration.ts';
 import { goQuote } from '../../base/go/quote.ts';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import type { LogConfig } from '../log/open.ts';
-import type { Level } from '../log/record.ts';
-import { levels } from '../log/record.ts';
+import { type Level, levels } from '../log/record.ts';
 import { gateEnabled } from './feature-gates.ts';
 import type { EtcdFlagValues } from './flags.ts';
 import type { StartupLines } from './startup-line.ts';
 import { isCipherSuite, tlsVersions } from './tls-names.ts';
-import type { EtcdUrl } from './urls.ts';
-import { advertiseProblem, bindProblem } from './urls.ts';
+import { advertiseProblem, bindProblem, type EtcdUrl } from './urls.ts';
 
 const electionTimeoutMaxMs = 50_000;
 const samplesPerMillionMax = 1_000_000;

@@ -1,7 +1,6 @@
 /** Parses --auto-compaction-mode and --auto-compaction-retention. */
 import { parseDuration } from '../../base/duration.ts';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 
 export type CompactionPolicy =
   | { readonly mode: 'off' }

@@ -3,8 +3,7 @@
  * etcd, unknown keys are ignored, and so are all flags and environment variables that are set beside the file.
  */
 import { assignFlag, type ParsedFlags } from '../../base/go/flags.ts';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import type { EtcdFlags } from './environment.ts';
 import { allFlags, type FlagName, legacyFlags } from './flags.ts';
 

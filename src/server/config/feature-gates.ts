@@ -1,8 +1,7 @@
 /** The feature gates of etcd 3.6.5: their names, stages and defaults, and the syntax "Name=true,Other=false". */
 import { parseGoBool } from '../../base/go/number.ts';
 import { goQuote } from '../../base/go/quote.ts';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 
 type Stage = 'ALPHA' | 'BETA';
 

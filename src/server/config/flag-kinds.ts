@@ -3,10 +3,8 @@ import type { Flag } from '../../base/go/flags.ts';
 import { parseGoUint } from '../../base/go/number.ts';
 import { goQuote } from '../../base/go/quote.ts';
 import { err, ok } from '../../base/result.ts';
-import type { SetGates } from './feature-gates.ts';
-import { parseGates } from './feature-gates.ts';
-import type { EtcdUrl } from './urls.ts';
-import { parseUrls } from './urls.ts';
+import { parseGates, type SetGates } from './feature-gates.ts';
+import { type EtcdUrl, parseUrls } from './urls.ts';
 
 /** Comma-separated URLs, sorted and unique. As in etcd, an empty text keeps the previous value. */
 export function urlsFlag(initial?: string): Flag<readonly EtcdUrl[]> {

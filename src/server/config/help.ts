@@ -1,7 +1,6 @@
 /** The texts of --help and of a mistyped command line. Loaded only when they are needed. */
 import { gateStates } from './feature-gates.ts';
-import type { FlagName } from './flags.ts';
-import { allFlags } from './flags.ts';
+import { allFlags, type FlagName } from './flags.ts';
 import { notYetEffective } from './support.ts';
 
 /** Printed on stderr after the error, and before the flags of --help. */

@@ -1,7 +1,6 @@
 /** Handles old flags: deprecated ones, experimental ones that now have a stable name or a feature gate, and those of etcd 3.4. */
 import type { EtcdFlags } from './environment.ts';
-import type { FeatureGate } from './feature-gates.ts';
-import { gateEnabled, setGates } from './feature-gates.ts';
+import { type FeatureGate, gateEnabled, setGates } from './feature-gates.ts';
 import type { EtcdFlagValues, FlagName } from './flags.ts';
 import type { StartupLines } from './startup-line.ts';
 

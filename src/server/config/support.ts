@@ -1,8 +1,7 @@
 /** Lists what this member does not support yet: flags that have no effect, and settings that it must refuse. */
 import type { EtcdFlags } from './environment.ts';
 import type { FeatureGate } from './feature-gates.ts';
-import type { EtcdFlagValues, FlagName } from './flags.ts';
-import { legacyFlags } from './flags.ts';
+import { type EtcdFlagValues, type FlagName, legacyFlags } from './flags.ts';
 import { gateOf } from './migration.ts';
 
 /**

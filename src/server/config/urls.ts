@@ -4,8 +4,7 @@
  */
 import { isIP } from 'node:net';
 import { goQuote } from '../../base/go/quote.ts';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 
 export type UrlScheme = 'http' | 'https' | 'unix' | 'unixs';
 

@@ -1,7 +1,6 @@
 /** The member's logger. It prints structured lines in etcd's format. */
 import { encodeRecord } from './encode.ts';
-import type { Level, LogFields, LogFormat } from './record.ts';
-import { levels } from './record.ts';
+import { type Level, type LogFields, type LogFormat, levels } from './record.ts';
 import { Sampler } from './sampler.ts';
 import type { Sink } from './sink.ts';
 

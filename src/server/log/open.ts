@@ -3,13 +3,10 @@ import { openSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { errnoText } from '../../base/go/errno.ts';
 import { goQuote } from '../../base/go/quote.ts';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
-import type { RootLogger } from './logger.ts';
-import { createLogger } from './logger.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { createLogger, type RootLogger } from './logger.ts';
 import type { Level, LogFormat } from './record.ts';
-import type { Sink } from './sink.ts';
-import { DescriptorSink } from './sink.ts';
+import { DescriptorSink, type Sink } from './sink.ts';
 
 export interface LogConfig {
   readonly level: Level;

@@ -1,6 +1,5 @@
 /** Prints metrics in Prometheus' text format, byte for byte as Go's client does. Families, label names and label values are sorted. */
-import type { Child, Family, Metric, Registry, SummaryReading } from './registry.ts';
-import { Histogram } from './registry.ts';
+import { type Child, type Family, Histogram, type Metric, type Registry, type SummaryReading } from './registry.ts';
 
 /** Returns the body of GET /metrics. A family without metrics is left out. */
 export function expose(registry: Registry): string {

@@ -1,7 +1,6 @@
 /** Turns the text of `clusterctl.yaml` into settings, collecting every problem with its line and column. */
 import { toJSONSchema } from 'zod';
-import type { Complaint } from '../../base/files/checked-yaml.ts';
-import { readYaml } from '../../base/files/checked-yaml.ts';
+import { type Complaint, readYaml } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import type { ReadScalar } from '../../base/files/yaml-values.ts';
@@ -9,10 +8,16 @@ import { findCycles } from '../dependency-order.ts';
 import type { Spec } from '../plan.ts';
 import type { Signal } from '../process/machine.ts';
 import type { RestartPolicy } from '../process/restart-policy.ts';
-import type { RawConfig, RawSettings } from './schema.ts';
-import { configSchema, durationMs, knownKeys, userSchema } from './schema.ts';
-import type { Config, DashboardConfig, EtcdSettings, ReadySetting, Settings } from './settings.ts';
-import { dependenciesOf, emptyConfig } from './settings.ts';
+import { configSchema, durationMs, knownKeys, type RawConfig, type RawSettings, userSchema } from './schema.ts';
+import {
+  type Config,
+  type DashboardConfig,
+  dependenciesOf,
+  type EtcdSettings,
+  emptyConfig,
+  type ReadySetting,
+  type Settings,
+} from './settings.ts';
 
 export interface ParsedConfig {
   /** Empty if there are problems. */

@@ -1,13 +1,10 @@
 /** The settings of `clusterctl.yaml`, and what they mean for a single process. Pure. */
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import type { Spec } from '../plan.ts';
 import type { Signal } from '../process/machine.ts';
-import type { RestartPolicy } from '../process/restart-policy.ts';
-import { defaultRestart } from '../process/restart-policy.ts';
-import type { ReadyCheck, Timing } from '../ready/check.ts';
-import { defaultExecTiming, defaultTiming } from '../ready/check.ts';
+import { defaultRestart, type RestartPolicy } from '../process/restart-policy.ts';
+import { defaultExecTiming, defaultTiming, type ReadyCheck, type Timing } from '../ready/check.ts';
 
 /** `$PORT` in a check stands for the PORT of the instance. */
 export type ReadySetting =

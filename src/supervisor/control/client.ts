@@ -1,6 +1,5 @@
 /** Asks a supervisor through its socket. */
-import type { Socket } from 'node:net';
-import { createConnection } from 'node:net';
+import { createConnection, type Socket } from 'node:net';
 import { errnoCode } from '../../base/go/errno.ts';
 import type { RunEvent } from '../observe/model.ts';
 import { newNonce, nonceOf, ProvenLines } from './proof.ts';

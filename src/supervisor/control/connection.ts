@@ -3,15 +3,20 @@ import type { Socket } from 'node:net';
 import type { RunEvent } from '../observe/model.ts';
 import type { TerminalViewer } from '../process/leader.ts';
 import { newNonce, nonceOf, ProvenLines } from './proof.ts';
-import type {
-  AnyRequest,
-  ControlReply,
-  EventLine,
-  TerminalInput,
-  TerminalOutput,
-  TerminalRequest,
+import {
+  type AnyRequest,
+  type ControlReply,
+  type EventLine,
+  isHello,
+  parseRequest,
+  parseTerminalInput,
+  requestBytesMax,
+  type TerminalInput,
+  type TerminalOutput,
+  type TerminalRequest,
+  tokenOf,
+  wrongToken,
 } from './protocol.ts';
-import { isHello, parseRequest, parseTerminalInput, requestBytesMax, tokenOf, wrongToken } from './protocol.ts';
 import { isToken } from './token.ts';
 
 /** How long the client may take to read the last answer. */

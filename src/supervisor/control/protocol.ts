@@ -7,8 +7,7 @@
  * A reply comes when the request has been carried out: after `stop`, nothing of the process is alive.
  */
 
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { FaultFacts, Observation, RunEvent } from '../observe/model.ts';
 import type { TerminalSize } from '../process/leader.ts';

@@ -1,10 +1,8 @@
 /** Listens for the remote control of a supervisor on a private socket, and on a loopback port if that is asked for. */
 import { chmodSync, statSync, unlinkSync } from 'node:fs';
-import type { Server, Socket } from 'node:net';
-import { createServer } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { askSupervisor } from './client.ts';
-import type { Handler } from './connection.ts';
-import { ControlConnection, farewellMs } from './connection.ts';
+import { ControlConnection, farewellMs, type Handler } from './connection.ts';
 import type { RunStatus } from './protocol.ts';
 
 /** The most connections with at least one valid request. Further ones are refused. */

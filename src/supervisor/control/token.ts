@@ -4,8 +4,7 @@ import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { closeSync, fstatSync, openSync, renameSync, writeFileSync } from 'node:fs';
 import { readBytes } from '../../base/files/text-file.ts';
 import { errnoCode } from '../../base/go/errno.ts';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { distrustOf } from '../file-owner.ts';
 

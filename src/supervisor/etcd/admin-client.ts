@@ -1,8 +1,13 @@
 /** Talks to bundled members over their admin sockets (etcd/admin-protocol.ts). */
-import type { Socket } from 'node:net';
-import { createConnection } from 'node:net';
-import type { AdminAnswer, AdminMessage, AdminPush, AdminRequest, AdminStatus } from '../../etcd/admin-protocol.ts';
-import { adminLineBytesMax } from '../../etcd/admin-protocol.ts';
+import { createConnection, type Socket } from 'node:net';
+import {
+  type AdminAnswer,
+  type AdminMessage,
+  type AdminPush,
+  type AdminRequest,
+  type AdminStatus,
+  adminLineBytesMax,
+} from '../../etcd/admin-protocol.ts';
 
 /** An order without its id. The connection adds that. */
 export type AdminOrder = AdminRequest extends infer R ? (R extends AdminRequest ? Omit<R, 'id'> : never) : never;

@@ -4,8 +4,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Result } from '../../base/result.ts';
-import { ok } from '../../base/result.ts';
+import { ok, type Result } from '../../base/result.ts';
 import { controlFolder } from '../control/path.ts';
 import { giveUpOwnPath, ownerIn, takeOwnPath } from '../own-path.ts';
 import { isAlive } from '../process/alive.ts';

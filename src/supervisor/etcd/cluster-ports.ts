@@ -1,11 +1,9 @@
 /** Finds ports for the members of generated clusters, and keeps them from other supervisors. */
 import { createServer } from 'node:net';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { claimPort, releasePort } from '../ports/claims.ts';
 import { holderText } from '../ports/holder.ts';
-import type { GeneratedCluster, MemberAddress } from './members.ts';
-import { portCandidates } from './members.ts';
+import { type GeneratedCluster, type MemberAddress, portCandidates } from './members.ts';
 
 const portMax = 65_535;
 /** The distance between the client ports of members whose ports were chosen by the user. */

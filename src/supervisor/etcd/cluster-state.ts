@@ -6,12 +6,10 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { releasePort } from '../ports/claims.ts';
 import { allocate, allocateFrom, checkPorts, claimProblem, firstPort, portProblem } from './cluster-ports.ts';
-import type { Clusters } from './clusters-file.ts';
-import { hasClusters, readClusters, writeClusters, writeProblem } from './clusters-file.ts';
+import { type Clusters, hasClusters, readClusters, writeClusters, writeProblem } from './clusters-file.ts';
 import { dropFaultNote, removeAlarmNote } from './fault-notes.ts';
 import { otherStateFolders, rememberStateFolder } from './known-clusters.ts';
 import type { GeneratedCluster, MemberAddress, PeerLinks } from './members.ts';

@@ -1,8 +1,6 @@
 /** Generates the files with which another init system runs an application, or says why it cannot. Pure. */
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
-import type { Application, ExportFile } from './application.ts';
-import { fileSafe, logFolder, restartsWhen } from './application.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { type Application, type ExportFile, fileSafe, logFolder, restartsWhen } from './application.ts';
 import { launchd } from './launchd.ts';
 import { supervisord } from './supervisord.ts';
 import { systemd } from './systemd.ts';

@@ -1,6 +1,15 @@
 /** launchd: a property list for each instance (launchd.plist(5)). Pure. */
-import type { Application, ExportFile, Unit } from './application.ts';
-import { fileSafe, graceSeconds, logFolder, restartsWhen, signature, wholeSeconds } from './application.ts';
+import {
+  type Application,
+  type ExportFile,
+  fileSafe,
+  graceSeconds,
+  logFolder,
+  restartsWhen,
+  signature,
+  type Unit,
+  wholeSeconds,
+} from './application.ts';
 
 export function launchd(app: Application): readonly ExportFile[] {
   return app.units.map((unit) => {

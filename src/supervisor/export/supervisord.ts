@@ -1,6 +1,14 @@
 /** supervisord: one file with a program for each instance and a group of all of them. Pure. */
-import type { Application, ExportFile, Unit } from './application.ts';
-import { fileSafe, graceSeconds, logFolder, restartsWhen, signature } from './application.ts';
+import {
+  type Application,
+  type ExportFile,
+  fileSafe,
+  graceSeconds,
+  logFolder,
+  restartsWhen,
+  signature,
+  type Unit,
+} from './application.ts';
 
 export function supervisord(app: Application): readonly ExportFile[] {
   const programs = app.units.map((unit) => program(app, unit, depthOf(unit, app.units)));

@@ -1,6 +1,13 @@
 /** systemd: a service for each instance and one target for all of them (systemd.service(5), systemd.syntax(7)). Pure. */
-import type { Application, ExportFile, Unit } from './application.ts';
-import { fileSafe, graceSeconds, restartsWhen, signature } from './application.ts';
+import {
+  type Application,
+  type ExportFile,
+  fileSafe,
+  graceSeconds,
+  restartsWhen,
+  signature,
+  type Unit,
+} from './application.ts';
 
 /** The delay before a restart. It is too long to reach systemd's limit of 5 starts in 10 seconds, so a crash loop goes on slowly. */
 const restartSeconds = 3;

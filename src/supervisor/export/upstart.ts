@@ -1,6 +1,14 @@
 /** upstart: a job for each instance, an abstract one for each entry, and one for the application (init(5) of upstart). Pure. */
-import type { Application, ExportFile, Unit } from './application.ts';
-import { fileSafe, graceSeconds, restartsWhen, signature, wholeSeconds } from './application.ts';
+import {
+  type Application,
+  type ExportFile,
+  fileSafe,
+  graceSeconds,
+  restartsWhen,
+  signature,
+  type Unit,
+  wholeSeconds,
+} from './application.ts';
 
 export function upstart(app: Application): readonly ExportFile[] {
   const header = `# ${signature('upstart', app.name)}`;

@@ -7,10 +7,8 @@ import { createHash } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import type { Result } from '../../base/result.ts';
-import { ok } from '../../base/result.ts';
-import type { Source } from '../control/path.ts';
-import { sourceText } from '../control/path.ts';
+import { ok, type Result } from '../../base/result.ts';
+import { type Source, sourceText } from '../control/path.ts';
 
 /** How much history is kept of each process. */
 export interface HistoryLimits {

@@ -4,10 +4,8 @@ import { makeFolder } from '../make-folder.ts';
 import { fileOutput } from '../output/open-output.ts';
 import type { Output } from '../output/output.ts';
 import { BlockPool } from '../output/text-blocks.ts';
-import type { HistoryLimits } from './files.ts';
-import { agesOf, defaultHistoryLimits, historyFile, olderFile } from './files.ts';
-import type { HistoryStream } from './format.ts';
-import { headerText } from './format.ts';
+import { agesOf, defaultHistoryLimits, type HistoryLimits, historyFile, olderFile } from './files.ts';
+import { type HistoryStream, headerText } from './format.ts';
 import { endOfRecords } from './tail.ts';
 
 const flushTimeoutMs = 1_000;

@@ -1,10 +1,8 @@
 /** Reads the log history of a process, from the start and as it grows. */
-import type { Stats } from 'node:fs';
-import { closeSync, fstatSync, openSync, readSync, statSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync, type Stats, statSync } from 'node:fs';
 import { ClockSteps, orderAfter } from './clock-steps.ts';
 import { agesOf, historyFile, olderFile } from './files.ts';
-import type { HistoryRecord } from './format.ts';
-import { decodeRecords, headerBytesMax, parseHeader } from './format.ts';
+import { decodeRecords, type HistoryRecord, headerBytesMax, parseHeader } from './format.ts';
 import { recordsFromEnd } from './tail.ts';
 
 /** How many bytes are read at once. */

@@ -3,8 +3,7 @@
  * file.
  */
 import { fstatSync, readSync } from 'node:fs';
-import type { HistoryRecord } from './format.ts';
-import { decodeRecords, headerBytesMax, parseHeader } from './format.ts';
+import { decodeRecords, type HistoryRecord, headerBytesMax, parseHeader } from './format.ts';
 
 const firstWindowBytes = 512 * 1024;
 const windowBytesMax = 16 * 1024 * 1024;

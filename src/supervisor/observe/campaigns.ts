@@ -2,8 +2,7 @@
 
 import { latencyText } from './format.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
-import type { NameOf } from './process-names.ts';
-import { namesIn } from './process-names.ts';
+import { type NameOf, namesIn } from './process-names.ts';
 
 /** Members notice sooner than this that a connection was closed, and later that nothing comes any more. */
 const noticedMs = 500;

@@ -2,8 +2,7 @@
 import type { AdminStatus } from '../../etcd/admin-protocol.ts';
 import type { MemberStatus } from '../../etcd/member-status.ts';
 import type { Claim } from './leadership.ts';
-import type { MetricsReading } from './metrics-text.ts';
-import { quantile } from './metrics-text.ts';
+import { type MetricsReading, quantile } from './metrics-text.ts';
 import type { MemberFacts } from './model.ts';
 
 /** The facts about a member, and what the next ones are compared with. */

@@ -2,18 +2,24 @@
 
 import type { Result } from '../../base/result.ts';
 import type { AdminMessage, AdminStatus } from '../../etcd/admin-protocol.ts';
-import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
-import { plainEndpoint } from '../../etcd/member-endpoint.ts';
+import { type MemberEndpoint, plainEndpoint } from '../../etcd/member-endpoint.ts';
 import type { MemberStatus } from '../../etcd/member-status.ts';
 import { AdminClient } from '../etcd/admin-client.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import type { Claim, LeadershipInput } from './leadership.ts';
-import type { TrackedMember } from './member-facts.ts';
-import { ended, restarted, unknownMember, withAdmin, withClaim, withMetrics, withPolled } from './member-facts.ts';
+import {
+  ended,
+  restarted,
+  type TrackedMember,
+  unknownMember,
+  withAdmin,
+  withClaim,
+  withMetrics,
+  withPolled,
+} from './member-facts.ts';
 import { meanRtt, readMetrics } from './metrics-text.ts';
 import { leaderless, type Role } from './model.ts';
-import type { RaftLine } from './raft-lines.ts';
-import { identityLine, raftLines } from './raft-lines.ts';
+import { identityLine, type RaftLine, raftLines } from './raft-lines.ts';
 
 /** Asks an etcd from outside. Nothing rejects; the errors say why there is no answer. */
 export interface Probe {

@@ -1,7 +1,6 @@
 /** Keeps the Raft messages that members have reported last, in the order in which they were sent or received. Pure. */
 import type { AdminMessage } from '../../etcd/admin-protocol.ts';
-import type { MessageFacts } from './model.ts';
-import { messagesMax } from './model.ts';
+import { type MessageFacts, messagesMax } from './model.ts';
 
 /** Returns the messages with others added. `wallMs` is the wall clock at 0 of the clock that messages are reported on. */
 export function withMessages(

@@ -1,9 +1,7 @@
 /** Keeps what has happened in a run: its events, the faults that are active, and who leads. Pure. */
-import type { LeadershipInput } from './leadership.ts';
-import { noLeadership, stepLeadership } from './leadership.ts';
+import { type LeadershipInput, noLeadership, stepLeadership } from './leadership.ts';
 import { isCut, isSevered } from './links.ts';
-import type { FaultFacts, RunEvent } from './model.ts';
-import { eventsMax } from './model.ts';
+import { eventsMax, type FaultFacts, type RunEvent } from './model.ts';
 
 export class RunEvents {
   readonly #onChanged: () => void;

@@ -1,8 +1,7 @@
 /** Holds back standard output while something else has the terminal. The last lines are kept, and shown when the terminal is free again. */
 import { lastLines } from './last-lines.ts';
 import { terminalSend } from './open-output.ts';
-import type { Send } from './output.ts';
-import { Output } from './output.ts';
+import { Output, type Send } from './output.ts';
 
 const keptBytesMax = 64 * 1024;
 

@@ -5,15 +5,19 @@
 import type { Readable } from 'node:stream';
 import type { HistoryWriter } from '../history/history.ts';
 import { lastLines } from './last-lines.ts';
-import type { LineStyle, OutputStyle } from './line-format.ts';
-import { linePrefix, partForTerminal, prefixLines, prefixLinesForTerminal } from './line-format.ts';
+import {
+  type LineStyle,
+  linePrefix,
+  type OutputStyle,
+  partForTerminal,
+  prefixLines,
+  prefixLinesForTerminal,
+} from './line-format.ts';
 import { LineSplitter, lineBytesMax } from './line-splitter.ts';
-import type { LogEvent } from './ndjson-format.ts';
-import { eventRecord, lineRecords } from './ndjson-format.ts';
+import { eventRecord, type LogEvent, lineRecords } from './ndjson-format.ts';
 import type { Output } from './output.ts';
 import { StreamReader } from './stream-reader.ts';
-import type { Unfinished } from './unfinished-lines.ts';
-import { UnfinishedLines } from './unfinished-lines.ts';
+import { type Unfinished, UnfinishedLines } from './unfinished-lines.ts';
 
 /** How long the output of an ended process may go on if something outside of the instance holds the pipe open. */
 const drainMs = 250;

@@ -2,8 +2,7 @@
 import { constants, fstatSync, openSync, writev } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { isatty } from 'node:tty';
-import type { Send } from './output.ts';
-import { Output } from './output.ts';
+import { Output, type Send } from './output.ts';
 import { Spill } from './spill.ts';
 import type { BlockPool } from './text-blocks.ts';
 

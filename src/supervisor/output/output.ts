@@ -6,8 +6,7 @@
 import { prefixLines } from './line-format.ts';
 import { LinePrefixer } from './prefix-lines.ts';
 import type { Spill } from './spill.ts';
-import type { BlockPool } from './text-blocks.ts';
-import { blockBytes, TextBlocks } from './text-blocks.ts';
+import { type BlockPool, blockBytes, TextBlocks } from './text-blocks.ts';
 
 /** When the queue grows beyond this, producers are asked to pause … */
 const queueBytesHigh = 8 * 1024 * 1024;

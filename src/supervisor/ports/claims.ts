@@ -4,8 +4,7 @@
  * process, however that ends, and only one process can have it. On other systems nothing is claimed.
  */
 
-import type { Server } from 'node:net';
-import { createServer } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { errnoCode } from '../../base/go/errno.ts';
 
 const held = new Map<number, Server>();

@@ -2,8 +2,7 @@
 
 import { createServer } from 'node:net';
 import { errnoCode } from '../../base/go/errno.ts';
-import type { ListenUrl } from '../etcd/members.ts';
-import { listenUrlsOf } from '../etcd/members.ts';
+import { type ListenUrl, listenUrlsOf } from '../etcd/members.ts';
 import { programOf } from '../plan.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import { holderText, listeners } from './holder.ts';

@@ -10,8 +10,7 @@ import type { Signal } from './machine.ts';
 import { startOnPipes } from './on-pipes.ts';
 import { startOnTerminal, type TerminalLeader } from './on-terminal.ts';
 import type { Pipes } from './pipes.ts';
-import type { Leftovers, ProcessScan } from './scan.ts';
-import { outputsOf, tagVariable } from './scan.ts';
+import { type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /** The explanation of the system error E2BIG. */

@@ -3,8 +3,7 @@
  * kills everything that the supervisor ran and gives back the terminal that a dashboard had. It notices the death when its standard input
  * ends. Outside of Linux it finds process groups only, so a record of the run lets the next run end the rest.
  */
-import type { ChildProcess } from 'node:child_process';
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { isatty } from 'node:tty';
 import { within } from '../../base/within.ts';
 import { controlFolder } from '../control/path.ts';

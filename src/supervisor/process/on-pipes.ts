@@ -2,13 +2,11 @@
  * Runs a command with pipes for its output. This does not use execa, which reports an exit only when the pipes are closed, and a surviving
  * child may hold them open.
  */
-import type { ChildProcess } from 'node:child_process';
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import { directCommand } from './direct-command.ts';
 import type { GroupLeader } from './leader.ts';
-import type { Pipes } from './pipes.ts';
-import { closeEnds } from './pipes.ts';
+import { closeEnds, type Pipes } from './pipes.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /**

@@ -1,7 +1,6 @@
 /** The terminal of a process, for those who look at it or type into it. It outlives the instances of the process. */
 import type { TerminalSize, TerminalViewer } from './leader.ts';
-import type { TerminalLeader } from './on-terminal.ts';
-import { usualSize } from './on-terminal.ts';
+import { type TerminalLeader, usualSize } from './on-terminal.ts';
 
 type OpenTerminal = Pick<TerminalLeader, 'type' | 'watch' | 'resize'>;
 

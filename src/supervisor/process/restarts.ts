@@ -2,8 +2,7 @@
 import { unreachable } from '../../base/assert.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import type { Exit } from './machine.ts';
-import type { RestartPolicy } from './restart-policy.ts';
-import { decideRestart } from './restart-policy.ts';
+import { decideRestart, type RestartPolicy } from './restart-policy.ts';
 
 export class Restarts {
   readonly #log: Pick<LogChannel, 'note'>;

@@ -1,8 +1,7 @@
 /** Turns the text of a Procfile into entries, collecting every problem instead of stopping at the first. */
 import { findUndecoded } from '../../base/decode-text.ts';
 import type { Problem } from '../../base/files/problem.ts';
-import type { Line, Piece } from './lex.ts';
-import { characters, lexProcfile } from './lex.ts';
+import { characters, type Line, lexProcfile, type Piece } from './lex.ts';
 
 /** One process as the Procfile declares it. */
 export interface Entry {

@@ -1,12 +1,9 @@
 /** Finds out how other tools would read each line of a Procfile, and where that differs from how we read it. Pure. */
 import { unreachable } from '../../base/assert.ts';
 import { firstCommand } from './first-command.ts';
-import type { Line, Piece } from './lex.ts';
-import { characters, lexProcfile } from './lex.ts';
-import type { Entry } from './parse.ts';
-import { noContinuation, parseProcfile } from './parse.ts';
-import type { Reading, Tool, ToolReading } from './tools.ts';
-import { readAs, tools } from './tools.ts';
+import { characters, type Line, lexProcfile, type Piece } from './lex.ts';
+import { type Entry, noContinuation, parseProcfile } from './parse.ts';
+import { type Reading, readAs, type Tool, type ToolReading, tools } from './tools.ts';
 
 /** Something that some tools do differently. */
 export interface Difference {

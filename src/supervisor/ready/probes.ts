@@ -1,14 +1,12 @@
 /** Looks at a process from outside, once. Does it listen, does it answer, or does a command succeed? */
-import type { Socket } from 'node:net';
-import { createConnection } from 'node:net';
+import { createConnection, type Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { unreachable } from '../../base/assert.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import { messageOf as thrownMessageOf } from '../../base/thrown.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { ReadyCheck } from './check.ts';
-import type { CheckEnvironment } from './command-check.ts';
-import { commandSucceeds } from './command-check.ts';
+import { type CheckEnvironment, commandSucceeds } from './command-check.ts';
 
 /** The checks that look at the process. The others wait for an event. */
 export type PolledCheck = Exclude<ReadyCheck, { type: 'started' | 'finished' | 'log' }>;

@@ -1,8 +1,7 @@
 /** Tells how far the processes of a run are from being ready. Pure. */
 import type { ProcessStatus } from '../control/protocol.ts';
 import { describeExit } from '../process/machine.ts';
-import type { ReadyCheck } from './check.ts';
-import { describeCheck } from './check.ts';
+import { describeCheck, type ReadyCheck } from './check.ts';
 
 export type Standing =
   | { readonly type: 'ready' }

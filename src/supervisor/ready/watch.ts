@@ -1,10 +1,8 @@
 /** Watches a started process by its check: first until it is ready, then whether it stays so. */
 
-import type { ReadyCheck } from './check.ts';
-import { describeCheck } from './check.ts';
+import { describeCheck, type ReadyCheck } from './check.ts';
 import type { CheckEnvironment } from './command-check.ts';
-import type { PolledCheck } from './probes.ts';
-import { probe } from './probes.ts';
+import { type PolledCheck, probe } from './probes.ts';
 
 /** If a process is not ready after this time, the log says what is missing. */
 const slowAfterMs = 10_000;

@@ -1,7 +1,6 @@
 /** What everything drawn below a provider needs: the theme, and a place for the lines that are painted in it. */
 import { createContext, useContext } from 'react';
-import type { Theme } from '../theme.ts';
-import { themeOf } from '../theme.ts';
+import { type Theme, themeOf } from '../theme.ts';
 import { PaintedLines } from './painted-lines.ts';
 
 export interface Canvas {

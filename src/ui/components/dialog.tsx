@@ -1,7 +1,6 @@
 /** Whatever opens over the rest of the screen: menus, the palette, a question, help. */
 import { Box } from 'ink';
-import type { DialogView } from '../view-model/dialog.ts';
-import { dialogFrameColumns } from '../view-model/dialog.ts';
+import { type DialogView, dialogFrameColumns } from '../view-model/dialog.ts';
 import { span } from '../view-model/line.ts';
 import { Lines, LineText } from './section.tsx';
 

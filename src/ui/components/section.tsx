@@ -1,7 +1,6 @@
 /** A part of the screen: a title and lines, in the colours of the theme. */
 import { Box, Text } from 'ink';
-import type { Line } from '../view-model/line.ts';
-import { clipLine, paintLine } from '../view-model/line.ts';
+import { clipLine, type Line, paintLine } from '../view-model/line.ts';
 import { useCanvas } from './canvas-context.ts';
 
 export interface SectionProps {

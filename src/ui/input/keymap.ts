@@ -1,25 +1,22 @@
 /** Decides which keys do what, from the defaults and the user's `keys`. Pure. */
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
-import type {
-  AnyBinding,
-  Binding,
-  DialogBinding,
-  LogBinding,
-  SwitchBinding,
-  TextBinding,
-  TourBinding,
-  TypingBinding,
-} from './bindings.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import {
+  type AnyBinding,
   allBindings,
+  type Binding,
+  type DialogBinding,
   dialogBindings,
+  type LogBinding,
   logBindings,
   namesOf,
   needed,
   places,
+  type SwitchBinding,
   screenBindings,
   switchBindings,
+  type TextBinding,
+  type TourBinding,
+  type TypingBinding,
   textBindings,
   tourBindings,
   typingBindings,

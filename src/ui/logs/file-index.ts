@@ -4,10 +4,8 @@
  */
 import { closeSync, fstatSync, readSync } from 'node:fs';
 import type { HistoryStream } from '../../supervisor/history/format.ts';
-import type { PageCache } from './page-table.ts';
-import { PageTable, pageLines } from './page-table.ts';
-import type { VisitLine, WalkPosition } from './record-walker.ts';
-import { startPosition, walkLines } from './record-walker.ts';
+import { type PageCache, PageTable, pageLines } from './page-table.ts';
+import { startPosition, type VisitLine, type WalkPosition, walkLines } from './record-walker.ts';
 
 /** A line as it is in the file. */
 export interface StoredLine {

@@ -1,9 +1,7 @@
 /** Lays out lines as rows of the screen: wrapped or cut, and from which column on. Keeps the rows for the next frame. */
 import type { MemberNames } from './member-names.ts';
-import type { LineRows, RowOptions } from './row-view.ts';
-import { lineRows, nameColumns, prefixWidth } from './row-view.ts';
-import type { LinePlace, LogProcess, ShownLines } from './shown-lines.ts';
-import { factsOf, shownBytesMax } from './shown-lines.ts';
+import { type LineRows, lineRows, nameColumns, prefixWidth, type RowOptions } from './row-view.ts';
+import { factsOf, type LinePlace, type LogProcess, type ShownLines, shownBytesMax } from './shown-lines.ts';
 
 /** How many lines that have been laid out are kept. */
 const keptLinesMax = 1000;

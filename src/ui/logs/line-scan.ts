@@ -4,8 +4,7 @@
  */
 
 import type { FileIndex } from './file-index.ts';
-import type { LineSelection } from './line-set.ts';
-import { LineSet } from './line-set.ts';
+import { type LineSelection, LineSet } from './line-set.ts';
 import { shownText } from './line-text.ts';
 import { pageLines } from './page-table.ts';
 import type { HistoryPart, ProcessHistory } from './process-history.ts';

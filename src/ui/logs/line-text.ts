@@ -3,8 +3,7 @@
  * could harm the screen. Pure.
  */
 
-import type { ZapLine } from '../../supervisor/observe/zap.ts';
-import { parseZapLine } from '../../supervisor/observe/zap.ts';
+import { parseZapLine, type ZapLine } from '../../supervisor/observe/zap.ts';
 import { containedText } from '../../supervisor/output/line-format.ts';
 import type { StyleName } from '../theme.ts';
 import type { Span } from '../view-model/line.ts';

@@ -4,8 +4,7 @@
  */
 import type { LogHistory } from '../source.ts';
 import type { LogView } from './log-view.ts';
-import type { MemberNames, NamedProcess } from './member-names.ts';
-import { memberNames } from './member-names.ts';
+import { type MemberNames, memberNames, type NamedProcess } from './member-names.ts';
 import { PageCache } from './page-table.ts';
 import { ProcessHistory } from './process-history.ts';
 import { withTimeLimit } from './time-limit.ts';

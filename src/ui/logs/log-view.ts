@@ -3,17 +3,13 @@
  * terminal.
  */
 import type { Theme } from '../theme.ts';
-import type { Row } from './line-layout.ts';
-import { LineLayout } from './line-layout.ts';
+import { LineLayout, type Row } from './line-layout.ts';
 import type { MergedCursor, MergedLines } from './merged-lines.ts';
 import { pagerLinesMax, pagerPieces } from './pager-text.ts';
-import type { LineFacts, LineRows } from './row-view.ts';
-import { lineRows, markRow, paintRow } from './row-view.ts';
+import { type LineFacts, type LineRows, lineRows, markRow, paintRow } from './row-view.ts';
 import { Selection } from './selection.ts';
-import type { LinePlace } from './shown-lines.ts';
-import { ShownLines, samePlace } from './shown-lines.ts';
-import type { Highlight } from './styled-line.ts';
-import { matchesIn } from './styled-line.ts';
+import { type LinePlace, ShownLines, samePlace } from './shown-lines.ts';
+import { type Highlight, matchesIn } from './styled-line.ts';
 import { Viewport } from './viewport.ts';
 
 export class LogView {

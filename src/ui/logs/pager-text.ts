@@ -4,8 +4,7 @@ import { containedText, linePrefix } from '../../supervisor/output/line-format.t
 import { writtenText } from './line-text.ts';
 import type { MergedCursor } from './merged-lines.ts';
 import { clock } from './row-view.ts';
-import type { ShownLines } from './shown-lines.ts';
-import { factsOf } from './shown-lines.ts';
+import { factsOf, type ShownLines } from './shown-lines.ts';
 
 /** The most lines that a pager gets. Half of them are before the screen. */
 export const pagerLinesMax = 200_000;

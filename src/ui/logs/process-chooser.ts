@@ -3,10 +3,8 @@ import { unreachable } from '../../base/assert.ts';
 import { displayWidth } from '../../base/display-width.ts';
 import { switchBindings } from '../input/bindings.ts';
 import type { KeyEvent } from '../input/event.ts';
-import type { Keymap } from '../input/keymap.ts';
-import { keyText } from '../input/keymap.ts';
-import type { Theme } from '../theme.ts';
-import { processStyle } from '../theme.ts';
+import { type Keymap, keyText } from '../input/keymap.ts';
+import { processStyle, type Theme } from '../theme.ts';
 import { clip, shortName } from '../view-model/line.ts';
 import type { ShownLines } from './shown-lines.ts';
 

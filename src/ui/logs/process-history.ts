@@ -5,12 +5,9 @@
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 import { ClockSteps } from '../../supervisor/history/clock-steps.ts';
 import { agesOf, historyFile, olderFile } from '../../supervisor/history/files.ts';
-import type { StoredLine } from './file-index.ts';
-import { FileIndex } from './file-index.ts';
-import type { LevelFilter } from './level.ts';
-import { gradeOf, levelOf } from './level.ts';
-import type { LineSelection } from './line-set.ts';
-import { AllLines, LineSet } from './line-set.ts';
+import { FileIndex, type StoredLine } from './file-index.ts';
+import { gradeOf, type LevelFilter, levelOf } from './level.ts';
+import { AllLines, type LineSelection, LineSet } from './line-set.ts';
 import type { PageCache } from './page-table.ts';
 import type { VisitLine } from './record-walker.ts';
 

@@ -2,8 +2,7 @@
 import { unreachable } from '../../base/assert.ts';
 import { displayWidth } from '../../base/display-width.ts';
 import type { KeyEvent } from '../input/event.ts';
-import type { Keymap } from '../input/keymap.ts';
-import { keyText } from '../input/keymap.ts';
+import { type Keymap, keyText } from '../input/keymap.ts';
 import { withoutLastWord } from '../input/last-word.ts';
 import type { Theme } from '../theme.ts';
 import { clip, printable } from '../view-model/line.ts';

@@ -3,11 +3,9 @@
  * If it contains `=`, it is also tried on the line as the pane shows it, where fields are `name=value`. Pure but for Buffer.
  */
 
-import type { Result } from '../../base/result.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import type { MemberNames } from './member-names.ts';
-import { patternWithIds } from './member-names.ts';
+import { type MemberNames, patternWithIds } from './member-names.ts';
 
 export interface Query {
   /** What the user has typed. */

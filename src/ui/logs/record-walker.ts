@@ -4,8 +4,7 @@
  */
 import { readSync } from 'node:fs';
 import { orderAfter } from '../../supervisor/history/clock-steps.ts';
-import type { HistoryStream } from '../../supervisor/history/format.ts';
-import { headerBytesMax, parseHeader } from '../../supervisor/history/format.ts';
+import { type HistoryStream, headerBytesMax, parseHeader } from '../../supervisor/history/format.ts';
 
 const newline = 0x0a;
 

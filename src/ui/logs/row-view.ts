@@ -2,16 +2,21 @@
 
 import { characterAt, displayWidth } from '../../base/display-width.ts';
 import type { HistoryStream } from '../../supervisor/history/format.ts';
-import type { StyleName, Theme } from '../theme.ts';
-import { processStyle } from '../theme.ts';
+import { processStyle, type StyleName, type Theme } from '../theme.ts';
 import { padTo, shortName } from '../view-model/line.ts';
-import type { Level } from './level.ts';
-import { levelOf } from './level.ts';
+import { type Level, levelOf } from './level.ts';
 import { lineSpans } from './line-text.ts';
-import type { MemberNames } from './member-names.ts';
-import { withNames } from './member-names.ts';
-import type { Highlight, Range, StyledLine } from './styled-line.ts';
-import { columnsFrom, oneColumnEach, paintRange, styledLine, wrapped } from './styled-line.ts';
+import { type MemberNames, withNames } from './member-names.ts';
+import {
+  columnsFrom,
+  type Highlight,
+  oneColumnEach,
+  paintRange,
+  type Range,
+  type StyledLine,
+  styledLine,
+  wrapped,
+} from './styled-line.ts';
 
 /** How lines are laid out. */
 export interface RowOptions {

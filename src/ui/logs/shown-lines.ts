@@ -5,11 +5,9 @@
 
 import type { LevelFilter } from './level.ts';
 import { LineScan } from './line-scan.ts';
-import type { LineSelection } from './line-set.ts';
-import { AllLines } from './line-set.ts';
+import { AllLines, type LineSelection } from './line-set.ts';
 import { MarkLines } from './mark-lines.ts';
-import type { Lane, MergedCursor, Place } from './merged-lines.ts';
-import { MergedLines } from './merged-lines.ts';
+import { type Lane, type MergedCursor, MergedLines, type Place } from './merged-lines.ts';
 import type { ProcessHistory } from './process-history.ts';
 import type { Query } from './query.ts';
 import type { LineFacts } from './row-view.ts';

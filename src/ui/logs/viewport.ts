@@ -1,8 +1,7 @@
 /** The part of the log that is on the screen. It follows the end, or stands still at a line while more lines arrive. */
 import type { LineLayout, Row } from './line-layout.ts';
 import type { MergedCursor, MergedLines } from './merged-lines.ts';
-import type { LinePlace, LogProcess, ShownLines } from './shown-lines.ts';
-import { samePlace } from './shown-lines.ts';
+import { type LinePlace, type LogProcess, type ShownLines, samePlace } from './shown-lines.ts';
 
 /** Where the screen begins if it does not follow the end: at this row of this line. */
 interface Top {

@@ -1,6 +1,11 @@
 /** What the tour reads off the members, which report all of it themselves. Pure. */
-import type { Etcd } from '../../supervisor/observe/cluster-progress.ts';
-import { clustersOf, committedIndexes, followedLeaders, quorumOf } from '../../supervisor/observe/cluster-progress.ts';
+import {
+  clustersOf,
+  committedIndexes,
+  type Etcd,
+  followedLeaders,
+  quorumOf,
+} from '../../supervisor/observe/cluster-progress.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 
 /** A member that is this many entries behind has clearly missed something, and is not just about to get it. */

@@ -1,13 +1,10 @@
 /** What the tour says on the screen. Pure. */
 import type { Observation } from '../../supervisor/observe/model.ts';
 import { titleLine } from '../view-model/chrome.ts';
-import type { Line } from '../view-model/line.ts';
-import { span } from '../view-model/line.ts';
-import type { Lesson } from './lessons.ts';
-import { lessons, valuesOf } from './lessons.ts';
+import { type Line, span } from '../view-model/line.ts';
+import { type Lesson, lessons, valuesOf } from './lessons.ts';
 import type { Texts } from './texts.ts';
-import type { TourState } from './tour-state.ts';
-import { lessonOf } from './tour-state.ts';
+import { lessonOf, type TourState } from './tour-state.ts';
 import { wrapLine } from './wrap.ts';
 
 export interface PanelView {

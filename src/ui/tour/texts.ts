@@ -1,10 +1,7 @@
 /** The words of the tour. Each language has a file in `texts`, with the same entries and the same places to fill in. Pure. */
-import type { AnyBinding } from '../input/bindings.ts';
-import { allBindings } from '../input/bindings.ts';
-import type { Keymap } from '../input/keymap.ts';
-import { keyText } from '../input/keymap.ts';
-import type { Line } from '../view-model/line.ts';
-import { printable, span } from '../view-model/line.ts';
+import { type AnyBinding, allBindings } from '../input/bindings.ts';
+import { type Keymap, keyText } from '../input/keymap.ts';
+import { type Line, printable, span } from '../view-model/line.ts';
 import type { Language } from './languages.ts';
 import en from './texts/en.json' with { type: 'json' };
 import zh from './texts/zh.json' with { type: 'json' };

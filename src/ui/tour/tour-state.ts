@@ -4,8 +4,7 @@ import type { Observation } from '../../supervisor/observe/model.ts';
 import type { TourBinding } from '../input/bindings.ts';
 import type { DashboardAction } from '../source.ts';
 import { isWhole, leaderIn, membersOf, outcastIn, strandedIn } from './cluster-view.ts';
-import type { Lesson } from './lessons.ts';
-import { lessons } from './lessons.ts';
+import { type Lesson, lessons } from './lessons.ts';
 import type { Values } from './texts.ts';
 
 export interface TourState {

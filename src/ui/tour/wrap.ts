@@ -1,7 +1,6 @@
 /** Breaks styled text into lines. Chinese has no blanks between words: its lines may end after almost any character. Pure. */
 import { characterAt, displayWidth } from '../../base/display-width.ts';
-import type { Line, Span } from '../view-model/line.ts';
-import { clipLine, lineWidth } from '../view-model/line.ts';
+import { clipLine, type Line, lineWidth, type Span } from '../view-model/line.ts';
 
 /** No line begins with one of these, */
 const closing = /^[，。、；：！？）」』》”’…,.;:!?)\]]$/;

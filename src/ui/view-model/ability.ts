@@ -1,6 +1,5 @@
 /** Says in a few words whether a cluster can take writes now, and how many of its members take part. Pure. */
-import type { Etcd } from '../../supervisor/observe/cluster-progress.ts';
-import { clustersOf, quorumOf, votersOf } from '../../supervisor/observe/cluster-progress.ts';
+import { clustersOf, type Etcd, quorumOf, votersOf } from '../../supervisor/observe/cluster-progress.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { StyleName } from '../theme.ts';

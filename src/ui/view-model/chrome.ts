@@ -2,10 +2,12 @@
 
 import { elapsedText } from '../../supervisor/observe/format.ts';
 import type { Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
-import type { AnyBinding, Binding, LogBinding } from '../input/bindings.ts';
 import {
+  type AnyBinding,
   allBindings,
+  type Binding,
   dialogBindings,
+  type LogBinding,
   logBindings,
   namesOf,
   screenBindings,
@@ -14,14 +16,11 @@ import {
   tourBindings,
   typingBindings,
 } from '../input/bindings.ts';
-import type { Keymap } from '../input/keymap.ts';
-import { keyText } from '../input/keymap.ts';
+import { type Keymap, keyText } from '../input/keymap.ts';
 import type { StyleName } from '../theme.ts';
 import { leadersOf } from './actions.ts';
-import type { SectionName, ViewName } from './layout.ts';
-import { viewNames } from './layout.ts';
-import type { Line, Span } from './line.ts';
-import { clip, clipLine, lineWidth, padLine, padTo, printable, span, spread } from './line.ts';
+import { type SectionName, type ViewName, viewNames } from './layout.ts';
+import { clip, clipLine, type Line, lineWidth, padLine, padTo, printable, type Span, span, spread } from './line.ts';
 import type { Notice } from './ui-state.ts';
 
 /** Screens narrower than this do not show the name of the program. */

@@ -3,15 +3,13 @@ import { unreachable } from '../../base/assert.ts';
 import { displayWidth } from '../../base/display-width.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { DialogBinding } from '../input/bindings.ts';
-import type { Keymap } from '../input/keymap.ts';
-import { keyText } from '../input/keymap.ts';
+import { type Keymap, keyText } from '../input/keymap.ts';
 import { commandText } from '../source.ts';
 import { isAlive } from './actions.ts';
 import { helpLines } from './chrome.ts';
 import type { Dialog } from './dialog-state.ts';
 import type { Size } from './layout.ts';
-import type { Line } from './line.ts';
-import { clip, clipStart, padLine, padTo, printable, span, spread, wrapWords } from './line.ts';
+import { clip, clipStart, type Line, padLine, padTo, printable, span, spread, wrapWords } from './line.ts';
 import { paletteItems } from './palette.ts';
 
 export interface DialogView {

@@ -5,8 +5,7 @@ import { elapsedText, latencyText } from '../../supervisor/observe/format.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
 import type { FaultFacts, LinkFacts, Observation } from '../../supervisor/observe/model.ts';
 import { processStyle } from '../theme.ts';
-import type { Line, Span } from './line.ts';
-import { clipLine, clipStart, lineWidth, padTo, printable, shortName, span } from './line.ts';
+import { clipLine, clipStart, type Line, lineWidth, padTo, printable, type Span, shortName, span } from './line.ts';
 
 const wideCell = 15;
 /** A cell of this width has room for two faults. */

@@ -4,8 +4,7 @@ import { displayWidth } from '../../base/display-width.ts';
 import { ageText, bytesText, countText, latencyText, percentText, sparkline } from '../../supervisor/observe/format.ts';
 import type { MemberFacts, Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
 import { processStyle } from '../theme.ts';
-import type { Line, Span } from './line.ts';
-import { clip, lineWidth, padTo, printable, shortName, span } from './line.ts';
+import { clip, type Line, lineWidth, padTo, printable, type Span, shortName, span } from './line.ts';
 import { failedBadge, reachOf, roleView } from './roles.ts';
 
 export interface MembersView {

@@ -1,13 +1,10 @@
 /** The palette offers everything that can be done, and finds it by a few of its letters. Pure. */
 import { parseFault } from '../../faults/parse.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
-import type { Binding } from '../input/bindings.ts';
-import { screenBindings } from '../input/bindings.ts';
-import type { Keymap } from '../input/keymap.ts';
-import { keyText } from '../input/keymap.ts';
+import { type Binding, screenBindings } from '../input/bindings.ts';
+import { type Keymap, keyText } from '../input/keymap.ts';
 import { commandText } from '../source.ts';
-import type { Choice } from './actions.ts';
-import { allChoices } from './actions.ts';
+import { allChoices, type Choice } from './actions.ts';
 import { fuzzyFilter } from './fuzzy.ts';
 
 export type PaletteItem =

@@ -5,10 +5,8 @@
 
 import { clockMsText } from '../../supervisor/observe/format.ts';
 import type { MessageFacts, Observation, RunEvent } from '../../supervisor/observe/model.ts';
-import type { NameOf } from '../../supervisor/observe/process-names.ts';
-import { namesIn } from '../../supervisor/observe/process-names.ts';
-import type { Line, Span } from './line.ts';
-import { lineWidth, printable, span } from './line.ts';
+import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
+import { type Line, lineWidth, printable, type Span, span } from './line.ts';
 
 export type Step =
   | {

@@ -5,18 +5,12 @@ import type { WriteFacts } from '../../chaos/load/write-facts.ts';
 import { ballotsText, campaignIn, isFailed, reasonText } from '../../supervisor/observe/campaigns.ts';
 import { clockMsText, clockText, elapsedText, latencyText } from '../../supervisor/observe/format.ts';
 import type { Observation, ProcessFacts, RunEvent } from '../../supervisor/observe/model.ts';
-import type { NameOf } from '../../supervisor/observe/process-names.ts';
-import { namesIn } from '../../supervisor/observe/process-names.ts';
-import type { StyleName } from '../theme.ts';
-import { processStyle } from '../theme.ts';
-import type { Axis, Cell } from './axis.ts';
-import { axisOf, columnOf, covered, joined } from './axis.ts';
-import type { Interval, TimelineLane } from './leadership.ts';
-import { lanesOf } from './leadership.ts';
-import type { Line } from './line.ts';
-import { clipLine, padTo, printable, shortName, span, spread } from './line.ts';
-import type { Step } from './steps.ts';
-import { stepLines } from './steps.ts';
+import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
+import { processStyle, type StyleName } from '../theme.ts';
+import { type Axis, axisOf, type Cell, columnOf, covered, joined } from './axis.ts';
+import { type Interval, lanesOf, type TimelineLane } from './leadership.ts';
+import { clipLine, type Line, padTo, printable, shortName, span, spread } from './line.ts';
+import { type Step, stepLines } from './steps.ts';
 import { costText, writesLine } from './writes.ts';
 
 /** How many milliseconds of the run are shown at once. Null shows all of it. */

@@ -5,21 +5,21 @@ import type { Binding } from '../input/bindings.ts';
 import type { InputEvent, KeyEvent, MouseEvent } from '../input/event.ts';
 import { keyText } from '../input/keymap.ts';
 import { typedText } from '../input/typed-text.ts';
-import type { DashboardAction } from '../source.ts';
-import { commandText } from '../source.ts';
-import type { ThemeName } from '../theme.ts';
-import { themeNames } from '../theme.ts';
+import { commandText, type DashboardAction } from '../source.ts';
+import { type ThemeName, themeNames } from '../theme.ts';
 import type { TourState } from '../tour/tour-state.ts';
-import type { ActionBinding, Choice } from './actions.ts';
-import { intentOf, isAlive } from './actions.ts';
-import type { Dialog, DialogStep, DialogSurroundings } from './dialog-state.ts';
-import { pasteInto, pointAtDialog, stepDialog } from './dialog-state.ts';
-import type { Layout, SectionName, ViewName } from './layout.ts';
-import { sectionAt, viewNames } from './layout.ts';
-import type { Stop } from './steps.ts';
-import { placeOf, stepsOf } from './steps.ts';
-import type { TimelineWindow } from './timeline.ts';
-import { defaultZoom, windowOf, zoomLevels } from './timeline.ts';
+import { type ActionBinding, type Choice, intentOf, isAlive } from './actions.ts';
+import {
+  type Dialog,
+  type DialogStep,
+  type DialogSurroundings,
+  pasteInto,
+  pointAtDialog,
+  stepDialog,
+} from './dialog-state.ts';
+import { type Layout, type SectionName, sectionAt, type ViewName, viewNames } from './layout.ts';
+import { placeOf, type Stop, stepsOf } from './steps.ts';
+import { defaultZoom, type TimelineWindow, windowOf, zoomLevels } from './timeline.ts';
 
 /** What the status line says. */
 export interface Notice {

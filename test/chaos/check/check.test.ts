@@ -3,8 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Failed } from '../../../src/chaos/check/verdict.ts';
 import { sweep } from '../../support/sweep.ts';
 import { check, codesOf, complaintsOf, inTurn } from './judge.ts';
-import type { Line, ModelOptions } from './model.ts';
-import { correctHistory } from './model.ts';
+import { correctHistory, type Line, type ModelOptions } from './model.ts';
 import { planted } from './planted.ts';
 
 const seeds = fc.integer({ min: 0, max: 2 ** 31 });

@@ -1,6 +1,5 @@
 /** Checks histories that tests write as objects. */
-import type { CheckLimits, Finding } from '../../../src/chaos/check/check.ts';
-import { checkHistory } from '../../../src/chaos/check/check.ts';
+import { type CheckLimits, checkHistory, type Finding } from '../../../src/chaos/check/check.ts';
 import { HistoryParser } from '../../../src/chaos/check/parse.ts';
 import type { Line } from './model.ts';
 

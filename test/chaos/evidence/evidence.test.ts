@@ -8,13 +8,17 @@ import { afterAll, expect, it } from 'vitest';
 import { hrtimeOriginMs, runClock } from '../../../src/chaos/clock.ts';
 import { junitXml } from '../../../src/chaos/evidence/junit.ts';
 import { reportHtml } from '../../../src/chaos/evidence/report.ts';
-import type { CheckResult, Outcome, ScenarioResult, StepResult } from '../../../src/chaos/evidence/result.ts';
-import { onClock } from '../../../src/chaos/evidence/result.ts';
+import {
+  type CheckResult,
+  type Outcome,
+  onClock,
+  type ScenarioResult,
+  type StepResult,
+} from '../../../src/chaos/evidence/result.ts';
 import { summaryMarkdown } from '../../../src/chaos/evidence/summary.ts';
 import { writeEvidence } from '../../../src/chaos/evidence/write.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
-import type { PlannedStep } from '../../../src/chaos/scenario/schedule.ts';
-import { scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
+import { type PlannedStep, scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
 import { parseXml } from '../../support/strict-xml.ts';
 import { sweep } from '../../support/sweep.ts';
 

@@ -2,11 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LeaderlessTime } from '../../../src/chaos/scenario/leaderless.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
-import type { PlannedStep } from '../../../src/chaos/scenario/schedule.ts';
-import { castRandom, scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
+import { castRandom, type PlannedStep, scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
 import { sidesOf } from '../../../src/chaos/scenario/sides.ts';
-import type { Observation, RunEvent } from '../../../src/supervisor/observe/model.ts';
-import { eventsMax } from '../../../src/supervisor/observe/model.ts';
+import { eventsMax, type Observation, type RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { RunEvents } from '../../../src/supervisor/observe/run-events.ts';
 import { cutLinks } from '../../support/fault-links.ts';
 

@@ -1,6 +1,5 @@
 import type { ServerHttp2Stream } from 'node:http2';
-import type { AddressInfo, Server } from 'node:net';
-import { createConnection, createServer } from 'node:net';
+import { type AddressInfo, createConnection, createServer, type Server } from 'node:net';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { bodyBytesMax, httpGet } from '../../../src/etcd/client/http-get.ts';
 import { answerBytesMax, MemberCalls } from '../../../src/etcd/client/member-calls.ts';

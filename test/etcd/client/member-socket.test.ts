@@ -1,17 +1,14 @@
 /** Requests over TLS and unix sockets, and the error messages about certificates. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import type { Server } from 'node:net';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { httpGet } from '../../../src/etcd/client/http-get.ts';
 import { MemberCalls } from '../../../src/etcd/client/member-calls.ts';
-import type { MemberEndpoint } from '../../../src/etcd/member-endpoint.ts';
-import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
-import type { Authority } from '../../support/certificates.ts';
-import { createAuthority } from '../../support/certificates.ts';
+import { type MemberEndpoint, plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
+import { type Authority, createAuthority } from '../../support/certificates.ts';
 
 let folder: string;
 let authority: Authority;

@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ProtoError } from '../../../src/etcd/proto/codec.ts';
-import type { RangeResponse, TxnResponse } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { revisionHeader } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { type RangeResponse, revisionHeader, type TxnResponse } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import {
   decodeCompactionRequest,
   decodeDeleteRangeRequest,

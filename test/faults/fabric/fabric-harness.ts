@@ -1,10 +1,8 @@
 /** Stand-ins for members around a fabric in this process. They send what rafthttp sends, when a test says so. */
 import { once } from 'node:events';
-import type { Socket } from 'node:net';
-import { connect, createServer } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import { seededRandom } from '../../../src/base/prng.ts';
-import type { FabricLimits, FabricMember } from '../../../src/faults/fabric/fabric.ts';
-import { Fabric } from '../../../src/faults/fabric/fabric.ts';
+import { Fabric, type FabricLimits, type FabricMember } from '../../../src/faults/fabric/fabric.ts';
 
 export const password = 'secret';
 

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { CutMode } from '../../../src/etcd/admin-protocol.ts';
-import type { ConnectionKind } from '../../../src/faults/fabric/link-policy.ts';
-import { connectOrder, orderFor, wholeLink } from '../../../src/faults/fabric/link-policy.ts';
+import { type ConnectionKind, connectOrder, orderFor, wholeLink } from '../../../src/faults/fabric/link-policy.ts';
 import type { LinkRule } from '../../../src/faults/link-backend.ts';
 
 function rule(cut: CutMode | null, rest: Partial<LinkRule> = {}): LinkRule {

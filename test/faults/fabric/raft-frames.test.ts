@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Entry, entryType, type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
-import type { StreamType } from '../../../src/faults/fabric/raft-frames.ts';
-import { frameBytesMax, RaftFrames } from '../../../src/faults/fabric/raft-frames.ts';
+import { frameBytesMax, RaftFrames, type StreamType } from '../../../src/faults/fabric/raft-frames.ts';
 import { StreamResponse } from '../../../src/faults/fabric/stream-response.ts';
 import { ChunkBuffer } from '../../../src/server/peer/chunk-buffer.ts';
 import { newStreamDecoder, newStreamEncoder } from '../../../src/server/peer/stream-codec.ts';

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import type { ParsedCommand } from '../../../src/server/config/command.ts';
-import { parseCommand } from '../../../src/server/config/command.ts';
+import { type ParsedCommand, parseCommand } from '../../../src/server/config/command.ts';
 
 /** A command line of real etcd 3.6.5, with its exit code (null if it kept running) and what it printed before it started. */
 interface Recorded {

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Duration } from '../../../src/base/duration.ts';
-import type { ParsedCommand } from '../../../src/server/config/command.ts';
-import { parseCommand } from '../../../src/server/config/command.ts';
+import { type ParsedCommand, parseCommand } from '../../../src/server/config/command.ts';
 import type { EtcdConfig } from '../../../src/server/config/config.ts';
 import { startFields } from '../../../src/server/config/describe.ts';
 import { allFlags, environmentName, etcdFlags } from '../../../src/server/config/flags.ts';

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { openLogger } from '../../../src/server/log/open.ts';
-import type { SinkIo } from '../../../src/server/log/sink.ts';
-import { DescriptorSink, pendingMax } from '../../../src/server/log/sink.ts';
+import { DescriptorSink, pendingMax, type SinkIo } from '../../../src/server/log/sink.ts';
 
 /** A descriptor that takes `capacity` bytes. After that it fails with `code` until the test raises the capacity. */
 class FakeIo implements SinkIo {

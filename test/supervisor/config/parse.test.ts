@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../../src/base/files/problem.ts';
-import type { KnownProcesses } from '../../../src/supervisor/config/parse.ts';
-import { configJsonSchema, parseConfig } from '../../../src/supervisor/config/parse.ts';
+import { configJsonSchema, type KnownProcesses, parseConfig } from '../../../src/supervisor/config/parse.ts';
 import {
   dependenciesOf,
   over,

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { EtcdSettings } from '../../../src/supervisor/config/settings.ts';
-import type { EtcdOption } from '../../../src/supervisor/etcd/endpoint.ts';
 import {
   commandOption,
+  type EtcdOption,
   etcdEndpoint,
   fileOption,
   isMember,

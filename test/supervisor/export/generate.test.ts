@@ -1,13 +1,10 @@
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Application, Unit } from '../../../src/supervisor/export/application.ts';
-import { applicationName } from '../../../src/supervisor/export/application.ts';
-import type { ExportFormat } from '../../../src/supervisor/export/generate.ts';
-import { exportFormats, generate, leftOut } from '../../../src/supervisor/export/generate.ts';
+import { type Application, applicationName, type Unit } from '../../../src/supervisor/export/application.ts';
+import { type ExportFormat, exportFormats, generate, leftOut } from '../../../src/supervisor/export/generate.ts';
 import { defaultRestart } from '../../../src/supervisor/process/restart-policy.ts';
-import type { Decoded } from './decode.ts';
-import { decode } from './decode.ts';
+import { type Decoded, decode } from './decode.ts';
 
 const goldens = fileURLToPath(new URL('../../testdata/export', import.meta.url));
 

@@ -1,6 +1,11 @@
 import { expect, it } from 'vitest';
-import type { Campaign } from '../../../src/supervisor/observe/campaigns.ts';
-import { ballotsText, campaignsOf, isFailed, reasonText } from '../../../src/supervisor/observe/campaigns.ts';
+import {
+  ballotsText,
+  type Campaign,
+  campaignsOf,
+  isFailed,
+  reasonText,
+} from '../../../src/supervisor/observe/campaigns.ts';
 import type { MessageFacts } from '../../../src/supervisor/observe/model.ts';
 import { leaderCutOff } from '../../ui/observations.ts';
 

@@ -1,7 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Claim, LeadershipEvent, LeadershipInput } from '../../../src/supervisor/observe/leadership.ts';
-import { faultReachMs, leaderOf, noLeadership, stepLeadership } from '../../../src/supervisor/observe/leadership.ts';
+import {
+  type Claim,
+  faultReachMs,
+  type LeadershipEvent,
+  type LeadershipInput,
+  leaderOf,
+  noLeadership,
+  stepLeadership,
+} from '../../../src/supervisor/observe/leadership.ts';
 import { sweep } from '../../support/sweep.ts';
 
 const cluster = 'c1';

@@ -2,8 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import type { Server, Socket } from 'node:net';
-import { createServer } from 'node:net';
+import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -13,8 +12,7 @@ import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import type { MemberStatus } from '../../../src/etcd/member-status.ts';
 import type { RunEvent } from '../../../src/supervisor/observe/model.ts';
 import type { ObservedProcess } from '../../../src/supervisor/observe/observation.ts';
-import type { Probe } from '../../../src/supervisor/observe/observed-member.ts';
-import { ObservedMember } from '../../../src/supervisor/observe/observed-member.ts';
+import { ObservedMember, type Probe } from '../../../src/supervisor/observe/observed-member.ts';
 import { Observer } from '../../../src/supervisor/observe/observer.ts';
 import { defaultRestart } from '../../../src/supervisor/process/restart-policy.ts';
 import type { ProcessSpec } from '../../../src/supervisor/process/spec.ts';

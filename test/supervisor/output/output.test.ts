@@ -3,8 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Send } from '../../../src/supervisor/output/output.ts';
-import { Output } from '../../../src/supervisor/output/output.ts';
+import { Output, type Send } from '../../../src/supervisor/output/output.ts';
 import { Spill } from '../../../src/supervisor/output/spill.ts';
 
 let folder: string;

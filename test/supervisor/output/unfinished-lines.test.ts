@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { LineSplitter } from '../../../src/supervisor/output/line-splitter.ts';
-import type { Unfinished } from '../../../src/supervisor/output/unfinished-lines.ts';
-import { UnfinishedLines } from '../../../src/supervisor/output/unfinished-lines.ts';
+import { type Unfinished, UnfinishedLines } from '../../../src/supervisor/output/unfinished-lines.ts';
 
 const quietMs = 50;
 let text = '';

@@ -1,7 +1,14 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Effect, Exit, Input, State } from '../../../src/supervisor/process/machine.ts';
-import { idle, step, surveysAfterKillMax } from '../../../src/supervisor/process/machine.ts';
+import {
+  type Effect,
+  type Exit,
+  type Input,
+  idle,
+  type State,
+  step,
+  surveysAfterKillMax,
+} from '../../../src/supervisor/process/machine.ts';
 
 const ok: Exit = { code: 0, signal: null };
 

@@ -3,8 +3,7 @@ import { text } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
 import type { GroupLeader } from '../../../src/supervisor/process/leader.ts';
 import { startOnPipes } from '../../../src/supervisor/process/on-pipes.ts';
-import type { Pipes } from '../../../src/supervisor/process/pipes.ts';
-import { closeEnds, PipeStock, pipesIdIn } from '../../../src/supervisor/process/pipes.ts';
+import { closeEnds, PipeStock, type Pipes, pipesIdIn } from '../../../src/supervisor/process/pipes.ts';
 
 function programs(count: number): Parameters<PipeStock['prepare']>[0] {
   return Array.from({ length: count }, () => ({ tty: false, generated: null, command: 'true', cwd: '/', env: {} }));

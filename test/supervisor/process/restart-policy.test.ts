@@ -1,7 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { RestartPolicy } from '../../../src/supervisor/process/restart-policy.ts';
-import { decideRestart, defaultRestart, maxRestartsMax } from '../../../src/supervisor/process/restart-policy.ts';
+import {
+  decideRestart,
+  defaultRestart,
+  maxRestartsMax,
+  type RestartPolicy,
+} from '../../../src/supervisor/process/restart-policy.ts';
 
 const failed = { code: 1, signal: null };
 const killed = { code: null, signal: 'SIGSEGV' };

@@ -7,10 +7,8 @@ import { describe, expect, it } from 'vitest';
 import { effective, mergeEnvFiles } from '../../../src/supervisor/env-file/merge.ts';
 import { parseEnvFile } from '../../../src/supervisor/env-file/parse.ts';
 import { parseProcfile } from '../../../src/supervisor/procfile/parse.ts';
-import type { Difference } from '../../../src/supervisor/procfile/portable.ts';
-import { comparePortability } from '../../../src/supervisor/procfile/portable.ts';
-import type { Tool } from '../../../src/supervisor/procfile/tools.ts';
-import { tools } from '../../../src/supervisor/procfile/tools.ts';
+import { comparePortability, type Difference } from '../../../src/supervisor/procfile/portable.ts';
+import { type Tool, tools } from '../../../src/supervisor/procfile/tools.ts';
 
 const testdata = fileURLToPath(new URL('../../testdata', import.meta.url));
 

@@ -1,9 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import type { ServerResponse } from 'node:http';
-import { createServer as createHttpServer } from 'node:http';
+import { createServer as createHttpServer, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import type { AddressInfo, Server } from 'node:net';
-import { createServer } from 'node:net';
+import { type AddressInfo, createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -11,8 +9,7 @@ import { newAuthority } from '../../../src/base/certificates/authority.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { resolveReady } from '../../../src/supervisor/config/settings.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
-import type { PolledCheck } from '../../../src/supervisor/ready/probes.ts';
-import { etcdHealth, probe } from '../../../src/supervisor/ready/probes.ts';
+import { etcdHealth, type PolledCheck, probe } from '../../../src/supervisor/ready/probes.ts';
 import { serveFakeMember } from '../../support/served-member.ts';
 
 const servers: Server[] = [];

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { defaultTiming } from '../../../src/supervisor/ready/check.ts';
-import type { Candidate } from '../../../src/supervisor/ready/standing.ts';
-import { standingOf } from '../../../src/supervisor/ready/standing.ts';
+import { type Candidate, standingOf } from '../../../src/supervisor/ready/standing.ts';
 
 const port = { type: 'port', port: 80, ...defaultTiming } as const;
 

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { allBindings, namesOf, places } from '../../../src/ui/input/bindings.ts';
-import type { KeySettings } from '../../../src/ui/input/keymap.ts';
-import { keymapOf, keyText } from '../../../src/ui/input/keymap.ts';
+import { type KeySettings, keymapOf, keyText } from '../../../src/ui/input/keymap.ts';
 import { keymapWith } from '../keymap.ts';
 
 describe('the keymap', () => {

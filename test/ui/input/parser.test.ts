@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ParsedEvent } from '../../../src/ui/input/parser.ts';
-import { InputParser } from '../../../src/ui/input/parser.ts';
+import { InputParser, type ParsedEvent } from '../../../src/ui/input/parser.ts';
 import { typedText } from '../../../src/ui/input/typed-text.ts';
 
 function keysOf(text: string): string[] {

@@ -9,8 +9,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { historyFile } from '../../../src/supervisor/history/files.ts';
 import { LogPane } from '../../../src/ui/logs/log-pane.ts';
 import { plainText, visibleWidth } from '../../../src/ui/terminal/ansi.ts';
-import type { Theme } from '../../../src/ui/theme.ts';
-import { themeOf } from '../../../src/ui/theme.ts';
+import { type Theme, themeOf } from '../../../src/ui/theme.ts';
 import { keymap } from '../keymap.ts';
 
 const testdata = new URL('../../testdata/log-pane/', import.meta.url).pathname;

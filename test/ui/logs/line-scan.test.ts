@@ -4,8 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { historyFile } from '../../../src/supervisor/history/files.ts';
 import { LineScan } from '../../../src/ui/logs/line-scan.ts';
 import { shownText } from '../../../src/ui/logs/line-text.ts';
-import type { Query } from '../../../src/ui/logs/query.ts';
-import { parseQuery } from '../../../src/ui/logs/query.ts';
+import { parseQuery, type Query } from '../../../src/ui/logs/query.ts';
 import { always, historyOf, withFolder } from './history-fixture.ts';
 
 function query(pattern: string, ignoreCase = false): Query {

@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LineSet } from '../../../src/ui/logs/line-set.ts';
-import type { Lane, Place } from '../../../src/ui/logs/merged-lines.ts';
-import { MergedLines } from '../../../src/ui/logs/merged-lines.ts';
+import { type Lane, MergedLines, type Place } from '../../../src/ui/logs/merged-lines.ts';
 
 /** For each process: the time between its lines, which of them are shown, and how many were cleared from the view. */
 const process = fc.record({

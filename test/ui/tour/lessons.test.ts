@@ -1,8 +1,7 @@
 /** What the lessons notice, and whether their answers are what the members themselves report. */
 import { describe, expect, it } from 'vitest';
 import type { MemberFacts, Observation } from '../../../src/supervisor/observe/model.ts';
-import type { Lesson } from '../../../src/ui/tour/lessons.ts';
-import { lessons, valuesOf } from '../../../src/ui/tour/lessons.ts';
+import { type Lesson, lessons, valuesOf } from '../../../src/ui/tour/lessons.ts';
 import { leaderKilled } from '../observations.ts';
 import { changed, fault, handedOver, led, stranded } from './clusters.ts';
 

@@ -5,11 +5,9 @@ import { languageOf, languages } from '../../../src/ui/tour/languages.ts';
 import { lessons } from '../../../src/ui/tour/lessons.ts';
 import { panelRows, panelView } from '../../../src/ui/tour/panel.ts';
 import { bindingAt, Texts, textsOf } from '../../../src/ui/tour/texts.ts';
-import type { TourState } from '../../../src/ui/tour/tour-state.ts';
-import { firstPage } from '../../../src/ui/tour/tour-state.ts';
+import { firstPage, type TourState } from '../../../src/ui/tour/tour-state.ts';
 import { wrapLine } from '../../../src/ui/tour/wrap.ts';
-import type { Line } from '../../../src/ui/view-model/line.ts';
-import { lineWidth, span } from '../../../src/ui/view-model/line.ts';
+import { type Line, lineWidth, span } from '../../../src/ui/view-model/line.ts';
 import { keymap } from '../keymap.ts';
 import { led, stranded } from './clusters.ts';
 

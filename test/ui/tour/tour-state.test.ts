@@ -1,8 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import type { Observation } from '../../../src/supervisor/observe/model.ts';
 import { lessons } from '../../../src/ui/tour/lessons.ts';
-import type { TourEffect, TourState } from '../../../src/ui/tour/tour-state.ts';
-import { firstPage, turnPage, watchMembers, withReads } from '../../../src/ui/tour/tour-state.ts';
+import {
+  firstPage,
+  type TourEffect,
+  type TourState,
+  turnPage,
+  watchMembers,
+  withReads,
+} from '../../../src/ui/tour/tour-state.ts';
 import { leaderKilled, startMs } from '../observations.ts';
 import { changed, fault, handedOver, led, stranded } from './clusters.ts';
 

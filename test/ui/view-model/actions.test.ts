@@ -1,8 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { remoteWords } from '../../../src/cli/syntax.ts';
 import { parseFault } from '../../../src/faults/parse.ts';
-import type { ActionBinding, Choice } from '../../../src/ui/view-model/actions.ts';
-import { allChoices, intentOf, leaderOf, leadersOf } from '../../../src/ui/view-model/actions.ts';
+import {
+  type ActionBinding,
+  allChoices,
+  type Choice,
+  intentOf,
+  leaderOf,
+  leadersOf,
+} from '../../../src/ui/view-model/actions.ts';
 import { calm, facts, leaderCutOff, leaderKilled, member, nothingRuns } from '../observations.ts';
 
 const moments = [calm, leaderKilled, leaderCutOff];

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { Layout, SectionName } from '../../../src/ui/view-model/layout.ts';
-import { layoutOf, sectionAt, viewNames } from '../../../src/ui/view-model/layout.ts';
+import { type Layout, layoutOf, type SectionName, sectionAt, viewNames } from '../../../src/ui/view-model/layout.ts';
 
 const three = { processes: 3, members: 3 };
 

@@ -11,8 +11,7 @@ import {
 } from '../../../src/supervisor/observe/format.ts';
 import type { ProcessFacts } from '../../../src/supervisor/observe/model.ts';
 import { fuzzyFilter, fuzzyScore } from '../../../src/ui/view-model/fuzzy.ts';
-import type { Line } from '../../../src/ui/view-model/line.ts';
-import { clip, lineWidth, shortName } from '../../../src/ui/view-model/line.ts';
+import { clip, type Line, lineWidth, shortName } from '../../../src/ui/view-model/line.ts';
 import { linksView } from '../../../src/ui/view-model/links.ts';
 import { membersView } from '../../../src/ui/view-model/members.ts';
 import { reachOf, roleView } from '../../../src/ui/view-model/roles.ts';

@@ -5,8 +5,14 @@ import { commandText } from '../../../src/ui/source.ts';
 import { helpLines, keyBarView, statusLine } from '../../../src/ui/view-model/chrome.ts';
 import { dialogView } from '../../../src/ui/view-model/dialog.ts';
 import { layoutOf } from '../../../src/ui/view-model/layout.ts';
-import type { Surroundings, UiEffect, UiState } from '../../../src/ui/view-model/ui-state.ts';
-import { initialState, settle, update } from '../../../src/ui/view-model/ui-state.ts';
+import {
+  initialState,
+  type Surroundings,
+  settle,
+  type UiEffect,
+  type UiState,
+  update,
+} from '../../../src/ui/view-model/ui-state.ts';
 import { keymap, keymapWith } from '../keymap.ts';
 import { calm, facts, leaderCutOff, leaderKilled, nothingRuns, startMs } from '../observations.ts';
 

@@ -3,10 +3,8 @@
  * are built: a command may be shortened to what only it begins with, and flags may stand before it.
  */
 import { goQuote } from '../../../base/go/quote.ts';
-import type { Result } from '../../../base/result.ts';
-import { err, ok } from '../../../base/result.ts';
-import type { FlagTable } from './flags.ts';
-import { boolFlag } from './flags.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
+import { boolFlag, type FlagTable } from './flags.ts';
 import { flagOfLetter, standaloneText } from './parse-flags.ts';
 
 /** One command. A is what its program runs for it. */

@@ -2,8 +2,17 @@
  * Answers the question of a shell, `__complete WORDS… WORD`: what may WORD become? Each answer is a line with a description after a tab, and
  * the last line tells the shell what else to offer. All as in cobra, so that scripts of the real etcdctl work too.
  */
-import type { Command, Path } from './command.ts';
-import { commandOf, findCommand, helpFlag, inheritedFlags, nameOf, ownFlags, sortedCommands } from './command.ts';
+import {
+  type Command,
+  commandOf,
+  findCommand,
+  helpFlag,
+  inheritedFlags,
+  nameOf,
+  ownFlags,
+  type Path,
+  sortedCommands,
+} from './command.ts';
 import type { Flag, FlagTable } from './flags.ts';
 import type { Host } from './host.ts';
 import { flagsOf } from './interpret.ts';

@@ -1,6 +1,5 @@
 /** Reads and writes one record of CSV as Go's encoding/csv does. Flags that take a list, such as --endpoints, use it. */
-import type { Result } from '../../../base/result.ts';
-import { err, ok } from '../../../base/result.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
 
 /** Returns the fields of the first line. The error has Go's text, with the column in bytes. */
 export function readCsvLine(text: string): Result<readonly string[], string> {

@@ -5,8 +5,7 @@
 import { Duration, parseDuration } from '../../../base/duration.ts';
 import { parseGoBool, parseGoInt, parseGoUint } from '../../../base/go/number.ts';
 import { goQuote } from '../../../base/go/quote.ts';
-import type { Result } from '../../../base/result.ts';
-import { err, ok } from '../../../base/result.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
 import { readCsvLine, writeCsvLine } from './csv.ts';
 
 export interface Flag<T> {

@@ -1,7 +1,16 @@
 /** Decides what a command line asks of a program built on cobra: to run a command, to show help, or nothing, because it is wrong. Pure. */
 import { goQuote } from '../../../base/go/quote.ts';
-import type { ArgumentRule, Command, Path } from './command.ts';
-import { commandOf, findCommand, helpFlag, inheritedFlags, ownFlags, pathText } from './command.ts';
+import {
+  type ArgumentRule,
+  type Command,
+  commandOf,
+  findCommand,
+  helpFlag,
+  inheritedFlags,
+  ownFlags,
+  type Path,
+  pathText,
+} from './command.ts';
 import type { FlagTable } from './flags.ts';
 import { type ParsedFlags, parseFlags } from './parse-flags.ts';
 

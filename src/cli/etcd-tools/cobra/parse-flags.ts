@@ -3,8 +3,7 @@
  * letter, and `-xyz` three of them; only `--name` is a name.
  */
 import { goQuote } from '../../../base/go/quote.ts';
-import type { Result } from '../../../base/result.ts';
-import { err, ok } from '../../../base/result.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
 import type { Flag, FlagTable } from './flags.ts';
 
 export interface ParsedFlags {

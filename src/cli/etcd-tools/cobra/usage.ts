@@ -1,12 +1,12 @@
 /** The help pages of etcdutl, laid out as cobra does by default. */
 import { goQuote } from '../../../base/go/quote.ts';
-import type { Path } from './command.ts';
 import {
   commandOf,
   helpFlag,
   inheritedFlags,
   nameOf,
   ownFlags,
+  type Path,
   pathText,
   sortedCommands,
   usageLine,

@@ -1,8 +1,17 @@
 /** The help pages of etcdctl, in etcd's layout. Pure. */
 import { goQuote } from '../../../base/go/quote.ts';
 import { serverVersion as version } from '../../../server/member/server-version.ts';
-import type { Command, Path } from '../cobra/command.ts';
-import { commandOf, helpFlag, inheritedFlags, nameOf, ownFlags, sortedCommands, usageLine } from '../cobra/command.ts';
+import {
+  type Command,
+  commandOf,
+  helpFlag,
+  inheritedFlags,
+  nameOf,
+  ownFlags,
+  type Path,
+  sortedCommands,
+  usageLine,
+} from '../cobra/command.ts';
 import type { FlagTable } from '../cobra/flags.ts';
 import { apiVersion } from '../cobra/version.ts';
 import { alignColumns } from './tab-columns.ts';

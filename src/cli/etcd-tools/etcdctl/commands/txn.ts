@@ -1,7 +1,10 @@
 /** `etcdctl txn`: reads conditions and requests from standard input, and carries them out as one. */
 
-import type { RequestOpMessage, TxnRequestMessage } from '../../../../etcd/proto/etcdserverpb-kv-tables.ts';
-import { rangeRequest as rangeMessage } from '../../../../etcd/proto/etcdserverpb-kv-tables.ts';
+import {
+  type RequestOpMessage,
+  rangeRequest as rangeMessage,
+  type TxnRequestMessage,
+} from '../../../../etcd/proto/etcdserverpb-kv-tables.ts';
 import { type Command, defineCommand } from '../../cobra/command.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
 import type { FlagTable, FlagValues } from '../../cobra/flags.ts';

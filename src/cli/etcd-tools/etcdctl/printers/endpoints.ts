@@ -1,8 +1,12 @@
 /** Prints what etcdctl has asked of each endpoint. Pure. */
 import { goQuote } from '../../../../base/go/quote.ts';
 import { humanBytes } from '../../../../base/human-bytes.ts';
-import type { HashKvResponse, StatusResponse } from '../../../../etcd/proto/etcdserverpb-maintenance.ts';
-import { hashKvResponse, statusResponse } from '../../../../etcd/proto/etcdserverpb-maintenance.ts';
+import {
+  type HashKvResponse,
+  hashKvResponse,
+  type StatusResponse,
+  statusResponse,
+} from '../../../../etcd/proto/etcdserverpb-maintenance.ts';
 import { goJsonString } from '../../../../server/cluster/json.ts';
 import { asciiTable } from '../../cobra/ascii-table.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
