@@ -1,4 +1,4 @@
-# Runs chaos scenarios in a job on GitHub. docs/ci.md says how to use it, and how to do the same elsewhere.
+# Runs chaos scenarios in a job on GitHub. docs/guides/ci.md says how to use it, and how to do the same elsewhere.
 name: clusterctl chaos
 description: Breaks an etcd cluster as scenarios say, checks every promise, and keeps the evidence
 inputs:

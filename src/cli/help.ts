@@ -117,7 +117,7 @@ Example: clusterctl fault partition --isolate leader
 
 const chaos = `Usage: clusterctl chaos WORD [FILE…] [flags]
 Breaks a cluster as a scenario says, while clients read and write, and checks
-that it keeps its promises. docs/chaos.md describes scenarios.
+that it keeps its promises. docs/guides/chaos.md describes scenarios.
   init [FILE]            Write an example to start from; --from NAME: another
   lint FILE…             Print the mistakes in scenarios, and run nothing
   run FILE…              Run scenarios, each on a new cluster

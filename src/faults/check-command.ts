@@ -1,4 +1,4 @@
-/** Checks faults that other programs send as JSON. docs/control-protocol.md describes their fields. Pure. */
+/** Checks faults that other programs send as JSON. docs/reference/control-protocol.md describes their fields. Pure. */
 
 import { flag, listOf, numberFrom, object, oneOf, orNull, text, variants, where } from '../base/json-check.ts';
 import { err, ok, type Result } from '../base/result.ts';

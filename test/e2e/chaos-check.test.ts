@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Installation, install, Run } from './supervisor-harness.ts';
 
-const page = readFileSync(new URL('../../docs/chaos-history.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/reference/chaos-history.md', import.meta.url), 'utf8');
 /** The histories on the page. */
 const [broken = '', correct = ''] = [...page.matchAll(/```jsonl\n(.*?)```/gs)].map((match) => match[1] ?? '');
 

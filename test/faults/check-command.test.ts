@@ -62,7 +62,7 @@ describe('a fault as JSON', () => {
 
   it('can be any that there is, and each is documented', () => {
     expect(new Set(lines.map((line) => line.split(' ')[0]))).toEqual(new Set(faultVerbs));
-    const document = readFileSync(new URL('../../docs/control-protocol.md', import.meta.url), 'utf8');
+    const document = readFileSync(new URL('../../docs/reference/control-protocol.md', import.meta.url), 'utf8');
     const table = document.slice(document.indexOf('| `type` |'), document.indexOf('### What comes back'));
     const documented = [...table.matchAll(/^\| ([^|]+) \|/gm)].flatMap(([, cell = '']) =>
       cell.split(', ').map((one) => one.slice(1, -1)),

@@ -29,7 +29,7 @@ try() {
   fi
 }
 
-# Runs the tests of docs/testing.md, each with its own test runner, where npm has installed the package.
+# Runs the tests of docs/guides/testing.md, each with its own test runner, where npm has installed the package.
 examples() {
   local started=$SECONDS log=$work/examples.log
   cd "$work/npm" || exit

@@ -1,5 +1,5 @@
 /**
- * The format of recordings: what a supervisor saw of a run, one JSON object a line. docs/recording.md describes it for programs.
+ * The format of recordings: what a supervisor saw of a run, one JSON object a line. docs/reference/recording.md describes it for programs.
  *
  * `at` is in milliseconds on the clock of the history (`performance.timeOrigin + performance.now()`), which never goes back. Fields called
  * `…Ms` that name a moment have the wall clock, as everywhere in `supervisor/observe/model.ts`. A reader skips types and fields that it does

@@ -109,6 +109,6 @@ describe('the keymap', () => {
 });
 
 it('names every binding in the manual', () => {
-  const manual = readFileSync(new URL('../../../docs/dashboard.md', import.meta.url), 'utf8');
+  const manual = readFileSync(new URL('../../../docs/reference/dashboard.md', import.meta.url), 'utf8');
   expect(namesOf(allBindings).filter((name) => !manual.includes(`\`${name}\``))).toEqual([]);
 });

@@ -1,7 +1,8 @@
 /**
  * Stores the page checksums of a database in a log beside it, so that they are known after a restart. Every commit appends to the log
  * before its meta page is written, and again once that is durable. The log is never synced. If a power failure destroys part of it, or
- * another program changes the database, the log no longer agrees with the newest meta page, and is ignored (see docs/design/0008).
+ * another program changes the database, the log no longer agrees with the newest meta page, and is ignored (see
+ * docs/internals/design/0008-page-checksums-beside-the-database.md).
  */
 import { dirname } from 'node:path';
 import type { Disk, DiskFile } from '../../../base/ports.ts';
