@@ -1,19 +1,19 @@
 /** A running cluster as programs see it. Each method sends requests to the cluster's supervisor. */
 import { randomInt } from 'node:crypto';
 import { setTimeout } from 'node:timers';
+import { err, ok } from '../base/result.ts';
 import type { FaultCommand } from '../faults/command.ts';
 import { TargetResolver } from '../faults/target-resolver.ts';
 import type { ProcessView } from '../faults/view.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import {
-  behindProblem,
-  committedIndexes,
+  type ClusterMilestone,
   followedLeaders,
   hitClusters,
-  leaderProblem,
-  newLeaderProblem,
+  milestoneCheck,
 } from '../supervisor/observe/cluster-progress.ts';
 import type { Observation, RunEvent } from '../supervisor/observe/model.ts';
+import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import {
   type Certificates,
   type CheckOptions,
@@ -89,22 +89,16 @@ export class RunningCluster implements Cluster {
   }
 
   async leader(options: WaitOptions = {}): Promise<Leader> {
-    return this.#leaderIn(await this.#until(options, (now) => leaderProblem(now)));
+    return this.#leaderIn(await this.#until('leader', options));
   }
 
   async newLeader(options: WaitOptions = {}): Promise<Leader> {
-    const observation = await this.#until(options, newLeaderProblem);
+    const observation = await this.#until('new-leader', options);
     return this.#leaderIn(hitClusters(observation)[0] ?? observation);
   }
 
   async caughtUp(options: WaitOptions = {}): Promise<void> {
-    let goal: ReadonlyMap<string, number> | null = null;
-    await this.#until(options, (observation) => {
-      const problem = leaderProblem(observation);
-      if (problem !== null) return problem;
-      goal ??= committedIndexes(observation);
-      return behindProblem(observation, goal);
-    });
+    await this.#until('caught-up', options);
   }
 
   async log(target: Target): Promise<string> {
@@ -302,21 +296,20 @@ export class RunningCluster implements Cluster {
     return { ...member, term: leader.term };
   }
 
-  /** Looks at the cluster again and again until `problemOf` finds no problem. Rejects with the last problem when the time is up. */
-  async #until(
-    { within = timeoutMs }: WaitOptions,
-    problemOf: (observation: Observation) => string | null,
-  ): Promise<Observation> {
+  /** Resolves to the first observation that shows the milestone. Rejects with what is missing when the time is up. */
+  async #until(milestone: ClusterMilestone, { within = timeoutMs }: WaitOptions): Promise<Observation> {
     if (this.members.length === 0) throw noEtcd();
     const withinMs = milliseconds(within, 'within');
-    const endMs = performance.now() + withinMs;
-    for (;;) {
+    const problemOf = milestoneCheck(milestone);
+    const poll = async () => {
       const { observation } = await this.#supervisor.ask({ command: 'observation' });
-      const problem = observation === undefined ? 'its supervisor does not report it' : problemOf(observation);
-      if (observation !== undefined && problem === null) return observation;
-      if (performance.now() >= endMs) throw new ClusterError('timed-out', `after ${withinMs} ms: ${problem}`);
-      await nextPoll();
-    }
+      if (observation === undefined) return err('its supervisor does not report it');
+      const problem = problemOf(observation);
+      return problem === null ? ok(observation) : err(problem);
+    };
+    const reached = await pollUntil(poll, { timeoutMs: withinMs, pause: nextPoll });
+    if (!reached.ok) throw new ClusterError('timed-out', `after ${withinMs} ms: ${reached.error}`);
+    return reached.value;
   }
 }
 

@@ -1,8 +1,11 @@
 /** Finds the etcd cluster that a load uses. Its clients take all their endpoints for members of one cluster, but a Procfile may run several. */
+
+import { err, ok } from '../base/result.ts';
 import { targetOf } from '../etcd/client/member-socket.ts';
 import type { TlsSettings } from '../etcd/client/socket.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import { clustersOf } from '../supervisor/observe/cluster-progress.ts';
+import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { etcdOptionOf } from './process-endpoint.ts';
 import type { Run } from './run.ts';
@@ -52,12 +55,11 @@ async function electionTimeoutOf(spec: ProcessSpec): Promise<number | null> {
 }
 
 async function firstNames(run: Parameters<typeof firstCluster>[0]): Promise<readonly string[]> {
-  const endMs = performance.now() + timeoutMs;
-  for (;;) {
+  const poll = async () => {
     const { processes } = await run.observer.poll();
-    const isKnown = processes.every(({ member }) => member === null || member.clusterId !== null);
-    if (isKnown || performance.now() >= endMs || run.ending.aborted)
-      return (clustersOf(processes)[0] ?? []).map(({ name }) => name);
-    await run.changed(pollMs);
-  }
+    const names = (clustersOf(processes)[0] ?? []).map(({ name }) => name);
+    return processes.every(({ member }) => member === null || member.clusterId !== null) ? ok(names) : err(names);
+  };
+  const known = await pollUntil(poll, { timeoutMs, pause: () => run.changed(pollMs), signal: run.ending });
+  return known.ok ? known.value : known.error;
 }

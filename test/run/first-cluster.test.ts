@@ -16,17 +16,17 @@ type Etcds = readonly {
   readonly env?: Readonly<Record<string, string>>;
 }[];
 
-/** Returns a run of etcds, each of which says at every look to which cluster it belongs. */
+/** Returns a run of etcds, each of which says at every poll to which cluster it belongs. */
 function runOf(etcds: Etcds): Parameters<typeof firstCluster>[0] {
-  let looks = 0;
+  let polls = 0;
   const processes = etcds.map(({ name, entry, command = 'etcd', env = {} }) => ({
     spec: { name, entry, command, env, cwd: scratch, endpoint: plainEndpoint(`http://${name}`) },
   }));
-  const look = async () => {
-    const at = looks++;
+  const poll = async () => {
+    const at = polls++;
     return { processes: etcds.map(({ name, clusterIds }) => ({ name, member: { clusterId: clusterIds[at] } })) };
   };
-  const run = { supervisor: { processes }, observer: { look }, changed: async () => {}, ending: { aborted: false } };
+  const run = { supervisor: { processes }, observer: { poll }, changed: async () => {}, ending: { aborted: false } };
   return run as unknown as Parameters<typeof firstCluster>[0];
 }
 

@@ -23,7 +23,7 @@ import { lastWords, type Program } from './program.ts';
 import type { ProgressListener } from './progress.ts';
 import type { ScenarioRequest } from './request.ts';
 import { StepContext } from './step-context.ts';
-import { recoveryProblem, StepRunner } from './steps.ts';
+import { checkOf, StepRunner } from './steps.ts';
 import { startUserLoad } from './user-load.ts';
 
 /** How long everything may take to be ready. */
@@ -209,7 +209,7 @@ class ScenarioRun {
     const { scenario, folder, progress } = this.#request;
     const { expect } = scenario;
     progress.begin('wait until all members have caught up', 0);
-    const behind = await recoveryProblem(this.#context, recoveryMs, this.#request.interrupted);
+    const behind = await this.#context.until(recoveryMs, checkOf('caught-up'), this.#request.interrupted);
     this.#check(
       behind === null
         ? checkResult('recovery', 'passed', 'all members have caught up')

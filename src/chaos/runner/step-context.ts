@@ -3,10 +3,11 @@
 import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
+import { err, ok } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Run } from '../../run/run.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
-import { clockMs } from '../recording/recorder.ts';
+import { pollUntil } from '../../supervisor/observe/poll-until.ts';
 import { FaultWatch } from './fault-watch.ts';
 import { Program } from './program.ts';
 
@@ -57,28 +58,30 @@ export class StepContext {
     return this.run.observer.poll(pollTimeoutMs);
   }
 
-  /** Looks at the cluster until `problemOf` finds no problem. Resolves to null, or to the last problem when the time is up. */
+  /** Polls the cluster until `problemOf` finds no problem. Resolves to null, or to the last problem when the time is up. */
   async until(
     withinMs: number,
     problemOf: (observation: Observation) => string | null,
     signal = this.interrupted,
   ): Promise<string | null> {
-    const endMs = clockMs() + withinMs;
     const { observer } = this.run;
     let wake = () => {};
-    // Looking costs every member some requests, so it waits for news that promise something.
+    // A poll costs every member some requests, so the next one comes early only if the news look good.
     const leave = observer.subscribe(() => {
       if (problemOf(observer.observation()) === null) wake();
     });
+    const poll = async () => {
+      const problem = problemOf(await this.poll());
+      return problem === null ? ok(null) : err(problem);
+    };
+    const untilNews = () =>
+      new Promise<void>((resolve) => {
+        wake = resolve;
+        void pause(pollMs, signal).then(resolve);
+      });
     try {
-      for (;;) {
-        const problem = problemOf(await this.poll());
-        if (problem === null || clockMs() >= endMs || signal.aborted) return problem;
-        await new Promise<void>((resolve) => {
-          wake = resolve;
-          void pause(pollMs, signal).then(resolve);
-        });
-      }
+      const reached = await pollUntil(poll, { timeoutMs: withinMs, pause: untilNews, signal });
+      return reached.ok ? null : reached.error;
     } finally {
       leave();
     }

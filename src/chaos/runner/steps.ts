@@ -8,13 +8,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { parseFault } from '../../faults/parse.ts';
 import { programsFolder } from '../../run/programs.ts';
 import { endpointsValue } from '../../supervisor/etcd/endpoint.ts';
-import {
-  behindProblem,
-  committedIndexes,
-  followedLeaders,
-  leaderProblem,
-  newLeaderProblem,
-} from '../../supervisor/observe/cluster-progress.ts';
+import { followedLeaders, milestoneCheck } from '../../supervisor/observe/cluster-progress.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import type { Outcome, StepResult } from '../evidence/result.ts';
@@ -187,7 +181,7 @@ export class StepRunner {
 
   async #inject({ words, forMs, order }: Extract<Task, { type: 'fault' }>): Promise<Done> {
     if (words[0] !== 'resume' && words.some((word) => leaderWord.test(word))) {
-      const problem = await this.#context.until(leaderWithinMs, (now) => leaderProblem(now));
+      const problem = await this.#context.until(leaderWithinMs, checkOf('leader'));
       if (problem !== null) return { outcome: 'inconclusive', detail: `nobody leads: ${problem}` };
     }
     const { run } = this.#context;
@@ -217,10 +211,7 @@ export class StepRunner {
 
   async #wait(until: Milestone, withinMs: number): Promise<Done> {
     const startMs = clockMs();
-    const problem =
-      until === 'caught-up'
-        ? await recoveryProblem(this.#context, withinMs, this.#context.interrupted)
-        : await this.#context.until(withinMs, (now) => problemWith(until, now));
+    const problem = await this.#context.until(withinMs, checkOf(until));
     const tookMs = Math.round(clockMs() - startMs);
     if (problem !== null) return { outcome: 'failed', detail: `not within ${withinMs} ms: ${problem}` };
     return {
@@ -239,38 +230,11 @@ export class StepRunner {
   }
 }
 
-/** Waits until all members run and have applied what is committed now. Resolves to null, or to what is missing when the time is up. */
-export async function recoveryProblem(
-  context: Pick<StepContext, 'until'>,
-  withinMs: number,
-  signal: AbortSignal,
-): Promise<string | null> {
-  let goal: ReadonlyMap<string, number> | null = null;
-  const problemOf = (now: Observation) => {
-    const wrong = problemWith('caught-up', now);
-    if (wrong !== null) return wrong;
-    goal ??= committedIndexes(now);
-    return behindProblem(now, goal);
-  };
-  return context.until(withinMs, problemOf, signal);
-}
-
-/** Returns why the cluster has not reached this state, or null if it has. */
-function problemWith(until: Milestone, now: Observation): string | null {
-  switch (until) {
-    case 'leader':
-      return leaderProblem(now);
-    case 'new-leader':
-      return newLeaderProblem(now);
-    case 'caught-up':
-      return absentProblem(now) ?? leaderProblem(now);
-    case 'healed': {
-      const [fault] = now.faults;
-      return fault === undefined ? null : `${fault.text} still`;
-    }
-    default:
-      return unreachable(until);
-  }
+/** Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for one wait. */
+export function checkOf(until: Milestone): (now: Observation) => string | null {
+  if (until === 'healed') return ({ faults: [fault] }) => (fault === undefined ? null : `${fault.text} still`);
+  const problemOf = milestoneCheck(until);
+  return until === 'caught-up' ? (now) => absentProblem(now) ?? problemOf(now) : problemOf;
 }
 
 /** Returns which member is not back yet, or null. Members that a fault keeps down for good are not waited for. */

@@ -2,16 +2,15 @@
  * `clusterctl wait` returns when the processes of a run are ready or have ended, or when its clusters have a leader or have caught up. It
  * is meant for scripts.
  */
+
+import { setTimeout as sleep } from 'node:timers/promises';
 import { unreachable } from '../../base/assert.ts';
+import { err, ok } from '../../base/result.ts';
 import { askSupervisor, supervisorGone } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
-import {
-  behindProblem,
-  committedIndexes,
-  leaderProblem,
-  newLeaderProblem,
-} from '../../supervisor/observe/cluster-progress.ts';
+import { milestoneCheck } from '../../supervisor/observe/cluster-progress.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
+import { pollUntil } from '../../supervisor/observe/poll-until.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/probes.ts';
 import { complain } from '../complain.ts';
@@ -28,34 +27,31 @@ const healthTimeoutMs = 1_000;
 type Missing = { readonly type: 'later' | 'never'; readonly reason: string } | null;
 
 interface Goal {
-  /** The index that each etcd must reach, by its name. Null until it is known. */
-  committed: ReadonlyMap<string, number> | null;
+  /** Says why the clusters have not reached the milestone. Null until it is first needed. */
+  problemOf: ((now: Observation) => string | null) | null;
   /** True while a connection to the supervisor is open. It stays open when the socket's file is deleted, as at a logout. */
   isConnected: boolean;
 }
 
 /** Waits until the condition holds, even if no supervisor runs yet. Without a deadline it waits forever. */
 export async function wait(names: readonly string[], options: Options, given: ReadonlySet<string>): Promise<number> {
-  const endMs = performance.now() + (options.deadline ?? Number.POSITIVE_INFINITY);
-  // What was committed when the waiting began. Under load there is always more.
-  const goal: Goal = { committed: null, isConnected: false };
+  const goal: Goal = { problemOf: null, isConnected: false };
   let lastReason = '';
-  for (;;) {
+  const poll = async () => {
     const missing = await notYet(names, options, given, goal);
-    if (missing === null) return exitCode.ok;
+    if (missing === null) return ok(exitCode.ok);
     // A process that is being restarted has ended for a moment, so the reason must show up twice.
-    const isSure = missing.reason === lastReason;
+    const isSure = missing.type === 'never' && missing.reason === lastReason;
     lastReason = missing.reason;
-    if (missing.type === 'never' && isSure) {
-      complain(missing.reason);
-      return exitCode.failed;
-    }
-    if (performance.now() >= endMs) {
-      complain(`gave up waiting: ${missing.reason}`);
-      return exitCode.timedOut;
-    }
-    await new Promise((resolve) => setTimeout(resolve, intervalMs));
-  }
+    if (!isSure) return err(missing.reason);
+    complain(missing.reason);
+    return ok(exitCode.failed);
+  };
+  const timeoutMs = options.deadline ?? Number.POSITIVE_INFINITY;
+  const waited = await pollUntil(poll, { timeoutMs, pause: () => sleep(intervalMs) });
+  if (waited.ok) return waited.value;
+  complain(`gave up waiting: ${waited.error}`);
+  return exitCode.timedOut;
 }
 
 async function notYet(
@@ -96,22 +92,14 @@ async function notYet(
         return { type: 'later', reason: `the supervisor (process ${status.pid}) does not report its members` };
       const { observation } = reply;
       const isKnown = observation.processes.some(({ member }) => member?.leader !== null && member !== null);
+      goal.problemOf ??= milestoneCheck(options.for);
       // Members that are named must follow the leader themselves. Some etcds report nothing but their health.
-      const reason =
-        names.length > 0 || !isKnown ? await firstUnhealthy(etcds) : progress(observation, options.for, goal);
+      const reason = names.length > 0 || !isKnown ? await firstUnhealthy(etcds) : goal.problemOf(observation);
       return reason === null ? null : { type: 'later', reason };
     }
     default:
       return unreachable(options.for);
   }
-}
-
-/** Returns why the clusters have not reached this state, or null if they have. */
-function progress(observation: Observation, wanted: 'leader' | 'new-leader' | 'caught-up', goal: Goal): string | null {
-  const problem = wanted === 'new-leader' ? newLeaderProblem(observation) : leaderProblem(observation);
-  if (problem !== null || wanted !== 'caught-up') return problem;
-  goal.committed ??= committedIndexes(observation);
-  return behindProblem(observation, goal.committed);
 }
 
 function choose({ processes }: RunStatus, names: readonly string[]): readonly ProcessStatus[] | string {

@@ -3,6 +3,23 @@ import type { FaultFacts, MemberFacts, Observation, ProcessFacts } from './model
 
 export type Etcd = ProcessFacts & { readonly member: MemberFacts };
 
+/** A state of the clusters that commands, programs and scenarios can wait for. */
+export type ClusterMilestone = 'leader' | 'new-leader' | 'caught-up';
+
+/**
+ * Returns a function that says why the clusters have not reached the milestone, or null once they have. Use each function for one wait:
+ * `caught-up` means what was committed when it first saw a leader, because under load there is always more.
+ */
+export function milestoneCheck(milestone: ClusterMilestone): (now: Observation) => string | null {
+  let committed: ReadonlyMap<string, number> | null = null;
+  return (now) => {
+    const problem = milestone === 'new-leader' ? newLeaderProblem(now) : leaderProblem(now);
+    if (problem !== null || milestone !== 'caught-up') return problem;
+    committed ??= committedIndexes(now);
+    return behindProblem(now, committed);
+  };
+}
+
 /** Returns null if a quorum of each cluster follows a leader, in a term above `afterTerm`. Otherwise returns what is wrong. */
 export function leaderProblem({ processes, faults }: Observation, afterTerm = 0): string | null {
   for (const members of clustersOf(processes)) {
