@@ -347,7 +347,7 @@ const pureFolders = [
     'cluster-progress',
     'event-text',
     'format',
-    'leader-periods',
+    'leader-timeline',
     'leadership',
     'links',
     'member-facts',
@@ -375,7 +375,7 @@ const pureFolders = [
   ...['api', 'choice', 'keys', 'outcome', 'pace', 'parts', 'plan', 'values', 'write-facts'].map(
     (file) => `src/chaos/load/${file}.ts`,
   ),
-  ...['leaderless', 'record', 'scenario', 'schedule', 'sides'].map((file) => `src/chaos/scenario/${file}.ts`),
+  ...['record', 'scenario', 'schedule', 'sides'].map((file) => `src/chaos/scenario/${file}.ts`),
   ...[
     'target-resolver',
     'check-command',

@@ -11,7 +11,7 @@ import { readRecording } from '../../src/chaos/recording/read.ts';
 import { Replay } from '../../src/chaos/recording/replay.ts';
 import type { FaultFacts, Observation } from '../../src/supervisor/observe/model.ts';
 import { namesIn } from '../../src/supervisor/observe/process-names.ts';
-import { type Interval, lanesOf } from '../../src/ui/view-model/leadership.ts';
+import { type Interval, lanesOf } from '../../src/ui/view-model/lanes.ts';
 import { keymap } from '../ui/keymap.ts';
 
 /** So long before a fault, nothing is left of the one before. */

@@ -1,6 +1,6 @@
 /** Finds in a recording what reports show: who led when, when nobody did, what each member was doing, and the faults. Pure. */
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import { leaderPeriods } from '../../supervisor/observe/leader-periods.ts';
+import { timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import type { RecordingRecord } from '../recording/format.ts';
 
@@ -42,9 +42,9 @@ export function storyOf(records: readonly RecordingRecord[], endMs: number): Sto
   const events = records.flatMap((record) => (record.type === 'event' ? [{ ...record.event, atMs: record.at }] : []));
   const cluster = events.find((event) => 'cluster' in event)?.cluster;
   const own = events.filter((event) => !('cluster' in event) || event.cluster === cluster);
-  const periods = leaderPeriods(own);
-  const leaderless = leaderlessSpans(own, endMs);
-  const reigns = periods.map(({ leader, term, fromMs, toMs }) => {
+  const timeline = timelineOf(own);
+  const leaderless = timeline.leaderless(endMs);
+  const reigns = timeline.periods.map(({ leader, term, fromMs, toMs }) => {
     // A leader that is cut off leads no more, even if it takes a while until anybody notices.
     const gap = leaderless.find((span) => span.fromMs > fromMs);
     return { leader, term, fromMs, toMs: Math.min(toMs ?? endMs, gap?.fromMs ?? endMs) };
@@ -55,19 +55,6 @@ export function storyOf(records: readonly RecordingRecord[], endMs: number): Sto
     faults: faultBands(own, endMs),
     members: lanesOf(records, endMs),
   };
-}
-
-function leaderlessSpans(events: readonly RunEvent[], endMs: number): Span[] {
-  const spans: Span[] = [];
-  let lostMs: number | null = null;
-  for (const event of events) {
-    if (event.type === 'leader-lost') lostMs = event.atMs;
-    if (event.type !== 'leader-changed') continue;
-    const { atMs: toMs, downtimeMs } = event;
-    if (downtimeMs !== null && downtimeMs > 0) spans.push({ fromMs: toMs - downtimeMs, toMs });
-    lostMs = null;
-  }
-  return lostMs === null ? spans : [...spans, { fromMs: lostMs, toMs: endMs }];
 }
 
 function faultBands(events: readonly RunEvent[], endMs: number): FaultBand[] {

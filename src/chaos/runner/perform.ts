@@ -8,13 +8,13 @@ import { programsFolder } from '../../run/programs.ts';
 import { type NotReady, untilReady } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
 import { runVariables } from '../../run/variables.ts';
+import { LeaderTimeline } from '../../supervisor/observe/leader-timeline.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import { runClock } from '../clock.ts';
 import { type CheckResult, onClock, type ScenarioResult, severest } from '../evidence/result.ts';
 import type { RunningLoad } from '../load/api.ts';
 import { startLoad } from '../load/start-load.ts';
 import { clockMs, openRecording } from '../recording/recorder.ts';
-import { LeaderlessTime } from '../scenario/leaderless.ts';
 import type { AppPlan } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import { checkAnswers, statusOf } from './answers.ts';
@@ -69,7 +69,7 @@ class ScenarioRun {
   readonly #context: StepContext;
   readonly #steps: StepRunner;
   readonly #checks: CheckResult[] = [];
-  readonly #leaderlessTime = new LeaderlessTime();
+  readonly #leaders = new LeaderTimeline();
   /** Ends the listening to events of the cluster. */
   readonly #leave: () => void;
   /** Aborted when the application has exited, because the remaining steps could not test it any more. */
@@ -94,7 +94,7 @@ class ScenarioRun {
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#isPointless.signal]),
     });
     this.#steps = new StepRunner(this.#context, request.progress);
-    this.#leave = run.observer.follow((event) => this.#leaderlessTime.hear(event));
+    this.#leave = run.observer.follow((event) => this.#leaders.hear(event));
   }
 
   async perform(): Promise<void> {
@@ -238,7 +238,7 @@ class ScenarioRun {
   }
 
   #leaderless(limitMs: number): CheckResult {
-    const longestMs = this.#leaderlessTime.longestMs(Date.now());
+    const longestMs = this.#leaders.longestLeaderlessMs(Date.now());
     const said = `at most ${Math.round(longestMs)} ms without a leader`;
     return longestMs <= limitMs
       ? checkResult('leaderless', 'passed', said)

@@ -5,7 +5,7 @@ import { err } from '../../base/result.ts';
 import { chronicleOf } from '../../chaos/evidence/chronicle.ts';
 import { type RecordedRun, readRecording } from '../../chaos/recording/read.ts';
 import { Replay } from '../../chaos/recording/replay.ts';
-import { leaderPeriods } from '../../supervisor/observe/leader-periods.ts';
+import { timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import { complain } from '../complain.ts';
 import { type DashboardSettings, dashboardSettings } from '../dashboard-settings.ts';
 import { exitCode, signalCode } from '../exit-codes.ts';
@@ -49,7 +49,7 @@ export async function replay(
 function storyOf(recorded: RecordedRun, run: Replay, isJson: boolean): string {
   const observation = run.observationAt(run.toMs, true);
   const { startedMs, atMs, events } = observation;
-  const leaders = leaderPeriods(events);
+  const leaders = timelineOf(events).periods;
   if (isJson) return `${JSON.stringify({ version: 1, startedMs, atMs, leaders, events })}\n`;
   const moments = chronicleOf(recorded, observation).map((moment) => `${momentText(moment.atMs)}  ${moment.text}`);
   const lines = leaders.length === 0 ? moments : [...moments, '', ...leaderTable(leaders, atMs)];

@@ -1,7 +1,7 @@
 /** `clusterctl timeline` shows who led when, and what happened in the meantime. */
 import { plainText } from '../../base/plain-text.ts';
 import { durationText, eventText } from '../../supervisor/observe/event-text.ts';
-import { type LeaderPeriod, leaderPeriods } from '../../supervisor/observe/leader-periods.ts';
+import { type LeaderPeriod, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import { eventsMax, type Observation } from '../../supervisor/observe/model.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
@@ -21,7 +21,7 @@ export async function timeline(options: Options, given: ReadonlySet<string>): Pr
   if (first !== undefined && events.length >= eventsMax) complain(eventsGone(first.atMs));
   if (options.json) {
     const { version, pid, source } = status;
-    const periods = leaderPeriods(events);
+    const periods = timelineOf(events).periods;
     process.stdout.write(`${JSON.stringify({ version, pid, source, startedMs, atMs, leaders: periods, events })}\n`);
   } else
     process.stdout.write(
@@ -34,7 +34,7 @@ export async function timeline(options: Options, given: ReadonlySet<string>): Pr
 
 function timelineLines({ events }: Observation, nowMs: number): string[] {
   const happened = events.map((event) => `${momentText(event.atMs)}  ${eventText(event)}`);
-  const periods = leaderPeriods(events);
+  const periods = timelineOf(events).periods;
   return periods.length === 0 ? happened : [...happened, '', ...leaderTable(periods, nowMs)];
 }
 

@@ -1,6 +1,6 @@
 /** The time axis that all rows of the timeline share: which column stands for which time. Pure. */
 import type { StyleName } from '../theme.ts';
-import type { Interval } from './leadership.ts';
+import type { Interval } from './lanes.ts';
 import type { Span } from './line.ts';
 
 /** Each column stands for a slot of time whose ends never move, so that the past looks the same from one frame to the next. */

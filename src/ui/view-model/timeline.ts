@@ -8,7 +8,7 @@ import type { Observation, ProcessFacts, RunEvent } from '../../supervisor/obser
 import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
 import { processStyle, type StyleName } from '../theme.ts';
 import { type Axis, axisOf, type Cell, columnOf, covered, joined } from './axis.ts';
-import { type Interval, lanesOf, type TimelineLane } from './leadership.ts';
+import { type Interval, lanesOf, type TimelineLane } from './lanes.ts';
 import { clipLine, type Line, padTo, printable, shortName, span, spread } from './line.ts';
 import { type Step, stepLines } from './steps.ts';
 import { costText, writesLine } from './writes.ts';

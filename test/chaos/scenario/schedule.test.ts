@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { LeaderlessTime } from '../../../src/chaos/scenario/leaderless.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { castRandom, type PlannedStep, scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
 import { sidesOf } from '../../../src/chaos/scenario/sides.ts';
+import { LeaderTimeline } from '../../../src/supervisor/observe/leader-timeline.ts';
 import { eventsMax, type Observation, type RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { RunEvents } from '../../../src/supervisor/observe/run-events.ts';
 import { cutLinks } from '../../support/fault-links.ts';
@@ -125,9 +125,9 @@ describe('the time without a leader', () => {
   const lost = (atMs: number): RunEvent => ({ type: 'leader-lost', atMs, cluster: 'c', from: 'a', term: 2 });
 
   const longestMs = (...events: readonly RunEvent[]) => {
-    const time = new LeaderlessTime();
+    const time = new LeaderTimeline();
     for (const event of events) time.hear(event);
-    return time.longestMs(900);
+    return time.longestLeaderlessMs(900);
   };
 
   it('is the longest one, and lasts until now if nobody leads', () => {
@@ -138,11 +138,11 @@ describe('the time without a leader', () => {
 
   it('is still known when the run has forgotten the event', () => {
     const events = new RunEvents(() => {});
-    const time = new LeaderlessTime();
+    const time = new LeaderTimeline();
     events.follow((event) => time.hear(event));
     events.add(changed(700, 500));
     for (let count = 0; count < eventsMax; count++) events.add(changed(800, 50));
     expect(events.all).not.toContainEqual(changed(700, 500));
-    expect(time.longestMs(900)).toBe(500);
+    expect(time.longestLeaderlessMs(900)).toBe(500);
   });
 });

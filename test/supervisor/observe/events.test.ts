@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { durationText, eventText } from '../../../src/supervisor/observe/event-text.ts';
-import { leaderPeriods } from '../../../src/supervisor/observe/leader-periods.ts';
+import { timelineOf } from '../../../src/supervisor/observe/leader-timeline.ts';
 import { linksOf } from '../../../src/supervisor/observe/links.ts';
 import type { FaultFacts, RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { sameFields, sharing } from '../../../src/supervisor/observe/sharing.ts';
@@ -84,10 +84,10 @@ describe('runEventRecord', () => {
   });
 });
 
-describe('leaderPeriods', () => {
+describe('timelineOf', () => {
   it('tells who led from when to when, for each cluster', () => {
     const other: RunEvent = { ...changed(15, null, 'x', 9, null), cluster: 'c2' } as RunEvent;
-    const periods = leaderPeriods([
+    const { periods } = timelineOf([
       changed(10, null, 'a', 2, null),
       other,
       { type: 'leader-lost', atMs: 20, cluster: 'c1', from: 'a', term: 2 },

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { namesIn } from '../../../src/supervisor/observe/process-names.ts';
-import { lanesOf } from '../../../src/ui/view-model/leadership.ts';
+import { lanesOf } from '../../../src/ui/view-model/lanes.ts';
 import type { Line } from '../../../src/ui/view-model/line.ts';
 import { defaultZoom, eventSpans, timelineView, windowOf, zoomLevels } from '../../../src/ui/view-model/timeline.ts';
 import { calm, healed, leaderCutOff, leaderKilled, startMs } from '../observations.ts';

@@ -1,4 +1,5 @@
 /** Finds out who led when, which processes were down, and which had faults, from the events of a run. Pure. */
+import { timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
 import type { NameOf } from '../../supervisor/observe/process-names.ts';
 
@@ -23,21 +24,12 @@ export function lanesOf(events: readonly RunEvent[], nameOf: NameOf): ReadonlyMa
     lanes.set(name, known);
     return known;
   };
-  const leaders = new Map<string, string>();
+  for (const { leader, fromMs, toMs } of timelineOf(events).periods) {
+    lane(leader).leads.push({ fromMs, toMs: toMs ?? Number.POSITIVE_INFINITY });
+  }
   const targets = new Map<string, readonly string[]>();
   for (const event of events) {
     switch (event.type) {
-      case 'leader-changed': {
-        const before = leaders.get(event.cluster);
-        if (before !== undefined) lane(before).leads.end(event.atMs);
-        leaders.set(event.cluster, event.to);
-        lane(event.to).leads.begin(event.atMs);
-        break;
-      }
-      case 'leader-lost':
-        lane(event.from).leads.end(event.atMs);
-        leaders.delete(event.cluster);
-        break;
       case 'member-exited':
         lane(event.name).down.begin(event.atMs);
         break;
@@ -52,16 +44,10 @@ export function lanesOf(events: readonly RunEvent[], nameOf: NameOf): ReadonlyMa
         for (const name of targets.get(event.id) ?? []) lane(name).faulted.end(event.atMs);
         targets.delete(event.id);
         break;
-      case 'fault-effective':
-      case 'election':
-        break;
     }
   }
   return new Map(
-    [...lanes].map(([name, { leads, down, faulted }]) => [
-      name,
-      { leads: leads.all(), down: down.all(), faulted: faulted.all() },
-    ]),
+    [...lanes].map(([name, { leads, down, faulted }]) => [name, { leads, down: down.all(), faulted: faulted.all() }]),
   );
 }
 
@@ -72,7 +58,7 @@ function hit({ targets, links }: FaultFacts): readonly string[] {
 }
 
 class OpenLane {
-  readonly leads = new Intervals();
+  readonly leads: Interval[] = [];
   readonly down = new Intervals();
   readonly faulted = new Intervals();
 }

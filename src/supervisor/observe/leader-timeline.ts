@@ -1,0 +1,68 @@
+/** Finds out who led when, and when nobody did, from the events of a run. Pure. */
+import type { RunEvent } from './model.ts';
+
+export interface LeaderPeriod {
+  readonly cluster: string;
+  /** The name of the process, or the id of a member that does not belong to this run. */
+  readonly leader: string;
+  readonly term: number;
+  readonly fromMs: number;
+  /** Null if it leads now. */
+  readonly toMs: number | null;
+  /** How long there was no leader before this one. Null for the first. */
+  readonly downtimeMs: number | null;
+}
+
+/** A time in which a cluster had no leader. */
+export interface LeaderlessPeriod {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+export function timelineOf(events: readonly RunEvent[]): LeaderTimeline {
+  const timeline = new LeaderTimeline();
+  for (const event of events) timeline.hear(event);
+  return timeline;
+}
+
+/** Hears of each event once, so it still knows those that a long run has dropped. */
+export class LeaderTimeline {
+  readonly #periods: LeaderPeriod[] = [];
+  /** For each cluster that has a leader, the index of its period. */
+  readonly #open = new Map<string, number>();
+  /** For each cluster that has not replaced its last leader yet, when it lost it. */
+  readonly #lostMs = new Map<string, number>();
+
+  /** In the order in which they began. */
+  get periods(): readonly LeaderPeriod[] {
+    return this.#periods;
+  }
+
+  hear(event: RunEvent): void {
+    if (event.type !== 'leader-lost' && event.type !== 'leader-changed') return;
+    const { cluster, atMs } = event;
+    const at = this.#open.get(cluster);
+    const period = at === undefined ? undefined : this.#periods[at];
+    if (at !== undefined && period !== undefined) this.#periods[at] = { ...period, toMs: atMs };
+    if (event.type === 'leader-lost') {
+      this.#open.delete(cluster);
+      this.#lostMs.set(cluster, this.#lostMs.get(cluster) ?? atMs);
+      return;
+    }
+    const { to: leader, term, downtimeMs } = event;
+    this.#lostMs.delete(cluster);
+    this.#open.set(cluster, this.#periods.push({ cluster, leader, term, fromMs: atMs, toMs: null, downtimeMs }) - 1);
+  }
+
+  /** Returns the times without a leader. One that still lasts ends at `nowMs`. The time before the first leader is left out. */
+  leaderless(nowMs: number): LeaderlessPeriod[] {
+    const over = this.#periods.flatMap(({ fromMs: toMs, downtimeMs }) =>
+      downtimeMs !== null && downtimeMs > 0 ? [{ fromMs: toMs - downtimeMs, toMs }] : [],
+    );
+    return [...over, ...[...this.#lostMs.values()].map((fromMs) => ({ fromMs, toMs: nowMs }))];
+  }
+
+  longestLeaderlessMs(nowMs: number): number {
+    return this.leaderless(nowMs).reduce((longest, { fromMs, toMs }) => Math.max(longest, toMs - fromMs), 0);
+  }
+}
