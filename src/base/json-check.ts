@@ -1,6 +1,8 @@
 /**
- * Checks JSON values that come from outside: an object needs all of its fields, and can have no others. A check returns the value with its
- * type, or says what is wrong with it. Pure.
+ * Checks JSON values that come from outside. A check returns the value with its type, or says what is wrong with it. Pure.
+ *
+ * Files that people write are checked with zod. This is for sockets and for what every start reads, because loading zod would make members
+ * and commands start noticeably later.
  */
 import { err, ok, type Result } from './result.ts';
 
@@ -12,12 +14,36 @@ type Fields<T> = { readonly [Name in keyof T]: Check<T[Name]> };
 /** Returns those of the variants `T` that can have this `type`, without it. */
 type VariantOf<T, Type> = T extends { readonly type: infer Own } ? (Type extends Own ? Omit<T, 'type'> : never) : never;
 
+export type JsonObject = Readonly<Record<string, unknown>>;
+
+/** Returns null if the text is not JSON, or is JSON but not an object. */
+export function parseObject(json: string): JsonObject | null {
+  try {
+    const value: unknown = JSON.parse(json);
+    return isObject(value) ? value : null;
+  } catch {
+    return null;
+  }
+}
+
+function isObject(value: unknown): value is JsonObject {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
 /** `expected` completes the error. */
 function suchAs<T>(is: (value: unknown) => value is T, expected: string): Check<T> {
   return (value, at) => (is(value) ? ok(value) : err(`${at}: expected ${expected}`));
 }
 
 export const flag = suchAs((value): value is boolean => typeof value === 'boolean', 'true or false');
+
+export const anyText = suchAs((value): value is string => typeof value === 'string', 'a string');
+
+export const anyNumber = suchAs((value): value is number => typeof value === 'number', 'a number');
+
+export function integerFrom(least: number, most: number): Check<number> {
+  return where(numberFrom(least, most), Number.isInteger, 'a whole number');
+}
 
 export function text(pattern: RegExp, expected: string): Check<string> {
   return suchAs((value): value is string => typeof value === 'string' && pattern.test(value), expected);
@@ -29,7 +55,7 @@ export function numberFrom(least: number, most: number): Check<number> {
   return suchAs(is, `a number from ${least} to ${most}`);
 }
 
-export function oneOf<T extends string>(words: readonly T[]): Check<T> {
+export function oneOf<const T extends string>(words: readonly T[]): Check<T> {
   return suchAs((value): value is T => words.some((word) => word === value), `one of ${words.join(', ')}`);
 }
 
@@ -37,10 +63,19 @@ export function orNull<T>(check: Check<T>): Check<T | null> {
   return (value, at) => (value === null ? ok(null) : check(value, at));
 }
 
+/** Takes `fallback` for a value that is missing or null. */
+export function orElse<T, Fallback>(check: Check<T>, fallback: Fallback): Check<T | Fallback> {
+  return (value, at) => (value === undefined || value === null ? ok(fallback) : check(value, at));
+}
+
 /** Accepts a list that is not empty. */
 export function listOf<T>(check: Check<T>): Check<readonly T[]> {
+  return where(anyListOf(check), (items) => items.length > 0, 'a list that is not empty');
+}
+
+export function anyListOf<T>(check: Check<T>): Check<readonly T[]> {
   return (value, at) => {
-    if (!Array.isArray(value) || value.length === 0) return err(`${at}: expected a list that is not empty`);
+    if (!Array.isArray(value)) return err(`${at}: expected a list`);
     const items: T[] = [];
     for (const one of value) {
       const item = check(one, at);
@@ -51,6 +86,23 @@ export function listOf<T>(check: Check<T>): Check<readonly T[]> {
   };
 }
 
+/** Accepts an object with these fields, and drops the others, which a later version may have added. */
+export function atLeast<T extends object>(fields: Fields<T>): Check<T> {
+  const all: Readonly<Record<string, Check<unknown>>> = fields;
+  return (value, at) => {
+    if (!isObject(value)) return err(`${at}: expected an object`);
+    const known: Record<string, unknown> = {};
+    for (const [name, check] of Object.entries(all)) {
+      const field = check(value[name], `${at}.${name}`);
+      if (!field.ok) return field;
+      known[name] = field.value;
+    }
+    // Each field has been checked.
+    return ok(known as T);
+  };
+}
+
+/** Accepts an object with these fields and no others. */
 export function object<T extends object>(fields: Fields<T>): Check<T> {
   return (value, at) => checkFields(value, at, fields);
 }

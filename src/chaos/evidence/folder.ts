@@ -1,6 +1,8 @@
 /** Tells the evidence in a folder from other files there. The user names the folder, which may well be that of a project. */
+
 import { mkdirSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseObject } from '../../base/json-check.ts';
 
 /** This file lists the names in its folder that hold evidence, one a line. Nothing else is ever deleted. */
 const markName = '.clusterctl-evidence';
@@ -92,10 +94,6 @@ function evidenceIn(folder: string, present: ReadonlySet<string>): readonly stri
 
 /** Returns the outcome in a `result.json`, or null if it is not one of ours. */
 function outcomeOf(text: string): unknown {
-  try {
-    const { version, outcome, steps, checks } = JSON.parse(text);
-    return version === 1 && Array.isArray(steps) && Array.isArray(checks) ? outcome : null;
-  } catch {
-    return null;
-  }
+  const { version, outcome = null, steps, checks } = parseObject(text) ?? {};
+  return version === 1 && Array.isArray(steps) && Array.isArray(checks) ? outcome : null;
 }

@@ -2,6 +2,7 @@
  * Sums up a history over time: how many requests were answered, failed or left open, and how long answers took. The memory that this takes
  * depends neither on the length of the history nor on the order of its lines. Pure.
  */
+import { parseObject } from '../../base/json-check.ts';
 
 export interface LoadBucket {
   readonly fromMs: number;
@@ -55,7 +56,7 @@ export class LoadMeter {
   /** Takes in a line of a history. Everything but requests about keys is ignored, and so are lines that are wrong. */
   push(line: string): void {
     if (!line.includes('"call"')) return;
-    const { type, outcome, call, return: end = call } = parsed(line);
+    const { type, outcome, call, return: end = call } = parseObject(line) ?? {};
     if (!requestTypes.has(type) || typeof call !== 'number' || typeof end !== 'number') return;
     const counts = this.#bucketAt(end);
     if (outcome === 'failed') counts.failed++;
@@ -122,15 +123,6 @@ export class LoadMeter {
 
 function newCounts(): Counts {
   return { ok: 0, failed: 0, unknown: 0, times: new Uint32Array(binsMax) };
-}
-
-function parsed(line: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(line);
-    return typeof value === 'object' && value !== null ? { ...value } : {};
-  } catch {
-    return {};
-  }
 }
 
 function binOf(ms: number): number {

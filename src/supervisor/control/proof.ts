@@ -5,6 +5,7 @@
  * any.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
+import { parseObject } from '../../base/json-check.ts';
 
 export type End = 'client' | 'supervisor';
 
@@ -25,13 +26,8 @@ export function newNonce(): string {
 
 /** Returns the nonce in a hello or in the answer to it, or null if there is none. */
 export function nonceOf(line: string): string | null {
-  try {
-    const value: unknown = JSON.parse(line);
-    const has = typeof value === 'object' && value !== null && 'nonce' in value;
-    return has && typeof value.nonce === 'string' && noncePattern.test(value.nonce) ? value.nonce : null;
-  } catch {
-    return null;
-  }
+  const nonce = parseObject(line)?.['nonce'];
+  return typeof nonce === 'string' && noncePattern.test(nonce) ? nonce : null;
 }
 
 /** Proves the lines that one end of a connection sends, and checks those that it receives. */

@@ -7,6 +7,15 @@
  * A reply comes when the request has been carried out: after `stop`, nothing of the process is alive.
  */
 
+import {
+  anyListOf,
+  anyText,
+  atLeast,
+  integerFrom,
+  type JsonObject,
+  numberFrom,
+  parseObject,
+} from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { FaultFacts, Observation, RunEvent } from '../observe/model.ts';
@@ -54,7 +63,7 @@ export interface FaultReply {
 }
 
 /** Asks about the run without changing anything. */
-export type LookRequest =
+export type ObserveRequest =
   | { readonly command: 'observation' }
   /**
    * The reply is followed by an `EventLine` for each event, until either side closes the connection. If `sinceMs` (Unix time) is not null,
@@ -91,7 +100,7 @@ export interface EtcdRequest {
   readonly etcd: string;
 }
 
-export type AnyRequest = ControlRequest | LookRequest | FaultRequest | TerminalRequest | EtcdRequest;
+export type AnyRequest = ControlRequest | ObserveRequest | FaultRequest | TerminalRequest | EtcdRequest;
 
 export interface EventLine {
   readonly event: RunEvent;
@@ -152,82 +161,73 @@ export interface ProcessStatus {
   readonly outcome: Outcome | null;
 }
 
-const timeoutMsMax = 24 * 60 * 60 * 1000;
 /** A longer request is refused. */
 export const requestBytesMax = 64 * 1024;
 
-/** Parses one line. The error goes back to the sender. */
+const texts = anyListOf(anyText);
+const timeout = numberFrom(0, 24 * 60 * 60 * 1000);
+/** A larger terminal does not exist. */
+const cells = integerFrom(1, 1_000);
+const size = { columns: cells, rows: cells };
+
+/** Parses one line. The error goes back to the sender. Its texts are part of the protocol. */
 export function parseRequest(line: string): Result<AnyRequest, string> {
-  let value: unknown;
-  try {
-    value = JSON.parse(line);
-  } catch {
-    return err('a request is one line of JSON');
+  const value = parseObject(line);
+  if (value === null) return err('a request is one line of JSON');
+  const { command, sinceMs, fault } = value;
+  switch (command) {
+    case undefined:
+      return err('a request has a command');
+    case 'observation':
+      return ok({ command });
+    case 'events':
+      return ok({ command, sinceMs: typeof sinceMs === 'number' ? sinceMs : null });
+    case 'fault': {
+      if (typeof fault === 'object' && fault !== null) return ok({ command, fault });
+      if (fault !== undefined) return err('a fault is an object');
+      const words = texts(value['words'], 'words');
+      return words.ok ? ok({ command, words: words.value }) : err('words of a fault are strings');
+    }
+    case 'terminal': {
+      const terminal = atLeast({ name: anyText, ...size })(value, command);
+      return terminal.ok
+        ? ok({ command, ...terminal.value })
+        : err('terminal needs the name of a process, and columns and rows from 1 to 1000');
+    }
+    case 'choose-etcd': {
+      const choice = atLeast({ name: anyText, etcd: anyText })(value, command);
+      return choice.ok ? ok({ command, ...choice.value }) : err('choose-etcd needs the name of a process, and an etcd');
+    }
+    default:
+      return requestWithNames(value);
   }
-  if (typeof value !== 'object' || value === null || !('command' in value)) return err('a request has a command');
-  if (value.command === 'observation') return ok({ command: 'observation' });
-  if (value.command === 'events') {
-    const sinceMs = 'sinceMs' in value && typeof value.sinceMs === 'number' ? value.sinceMs : null;
-    return ok({ command: 'events', sinceMs });
-  }
-  if (value.command === 'fault') {
-    const { fault, words }: { readonly command: unknown; readonly fault?: unknown; readonly words?: unknown } = value;
-    if (typeof fault === 'object' && fault !== null) return ok({ command: 'fault', fault });
-    if (fault !== undefined) return err('a fault is an object');
-    return isTexts(words) ? ok({ command: 'fault', words }) : err('words of a fault are strings');
-  }
-  if (value.command === 'terminal') {
-    const size = sizeOf(value);
-    const name: unknown = 'name' in value ? value.name : null;
-    return typeof name === 'string' && size !== null
-      ? ok({ command: 'terminal', name, ...size })
-      : err('terminal needs the name of a process, and columns and rows from 1 to 1000');
-  }
-  if (value.command === 'choose-etcd') {
-    const { name, etcd }: { readonly command: unknown; readonly name?: unknown; readonly etcd?: unknown } = value;
-    return typeof name === 'string' && typeof etcd === 'string'
-      ? ok({ command: 'choose-etcd', name, etcd })
-      : err('choose-etcd needs the name of a process, and an etcd');
-  }
-  const isLines = value.command === 'lines';
-  const command = controlCommands.find((one) => one === value.command);
-  if (command === undefined && !isLines) return err(`unknown command ${String(value.command)}`);
-  const names: unknown = 'names' in value ? value.names : [];
-  if (!isTexts(names)) return err('names are strings');
-  if (command === undefined) return ok({ command: 'lines', names });
-  const request = { command, names, ...('tty' in value && value.tty === true && { tty: true }) };
-  if (!('timeoutMs' in value)) return ok(request);
-  const { timeoutMs } = value;
-  const isTime = typeof timeoutMs === 'number' && timeoutMs >= 0 && timeoutMs <= timeoutMsMax;
-  return isTime ? ok({ ...request, timeoutMs }) : err('timeoutMs is a number of milliseconds, a day at most');
 }
 
-/** A larger terminal does not exist. */
-const terminalCellsMax = 1_000;
-
-function sizeOf(value: object): TerminalSize | null {
-  const { columns, rows }: { readonly columns?: unknown; readonly rows?: unknown } = value;
-  const isSize = (one: unknown): one is number =>
-    typeof one === 'number' && Number.isInteger(one) && one >= 1 && one <= terminalCellsMax;
-  return isSize(columns) && isSize(rows) ? { columns, rows } : null;
+function requestWithNames({
+  command: asked,
+  names: given = [],
+  tty,
+  timeoutMs,
+}: JsonObject): Result<AnyRequest, string> {
+  const command = [...controlCommands, 'lines' as const].find((one) => one === asked);
+  if (command === undefined) return err(`unknown command ${typeof asked === 'string' ? asked : JSON.stringify(asked)}`);
+  const names = texts(given, 'names');
+  if (!names.ok) return err('names are strings');
+  if (command === 'lines') return ok({ command, names: names.value });
+  const request = { command, names: names.value, ...(tty === true && { tty }) };
+  if (timeoutMs === undefined) return ok(request);
+  const time = timeout(timeoutMs, 'timeoutMs');
+  return time.ok
+    ? ok({ ...request, timeoutMs: time.value })
+    : err('timeoutMs is a number of milliseconds, a day at most');
 }
 
 /** Parses a line that follows a `terminal` request. The error goes back to the sender. */
 export function parseTerminalInput(line: string): Result<TerminalInput, string> {
-  let value: unknown;
-  try {
-    value = JSON.parse(line);
-  } catch {
-    value = null;
-  }
-  const input = typeof value === 'object' && value !== null ? value : {};
-  if ('text' in input && typeof input.text === 'string') return ok({ text: input.text });
-  const size = sizeOf(input);
-  return size === null ? err('a terminal takes {"text":"…"} or {"columns":80,"rows":24}') : ok(size);
-}
-
-function isTexts(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every((one) => typeof one === 'string');
+  const input = parseObject(line);
+  if (typeof input?.['text'] === 'string') return ok({ text: input['text'] });
+  const resized = atLeast(size)(input, 'size');
+  return resized.ok ? resized : err('a terminal takes {"text":"…"} or {"columns":80,"rows":24}');
 }
 
 /** The error for a client over TCP that does not know the token. */
@@ -235,21 +235,11 @@ export const wrongToken = 'the token is wrong or missing';
 
 /** Whether a line over TCP is `{"command":"hello","nonce":"…"}`. Its sender is going to prove that it knows the token (proof.ts). */
 export function isHello(line: string): boolean {
-  try {
-    const value: unknown = JSON.parse(line);
-    return typeof value === 'object' && value !== null && 'command' in value && value.command === 'hello';
-  } catch {
-    return false;
-  }
+  return parseObject(line)?.['command'] === 'hello';
 }
 
 /** Returns the token that a request over TCP contains, as in `{"command":"status","token":"…"}`. Empty if there is none. */
 export function tokenOf(line: string): string {
-  try {
-    const value: unknown = JSON.parse(line);
-    const has = typeof value === 'object' && value !== null && 'token' in value;
-    return has && typeof value.token === 'string' ? value.token : '';
-  } catch {
-    return '';
-  }
+  const token = parseObject(line)?.['token'];
+  return typeof token === 'string' ? token : '';
 }

@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { releasePort } from '../ports/claims.ts';
 import { allocate, allocateFrom, checkPorts, claimProblem, firstPort, portProblem } from './cluster-ports.ts';
-import { type Clusters, hasClusters, readClusters, writeClusters, writeProblem } from './clusters-file.ts';
+import { type Clusters, hasClusters, readClusters, writeClusters } from './clusters-file.ts';
 import { dropFaultNote, removeAlarmNote } from './fault-notes.ts';
 import { otherStateFolders, rememberStateFolder } from './known-clusters.ts';
 import type { GeneratedCluster, MemberAddress, PeerLinks } from './members.ts';
@@ -73,8 +73,8 @@ export async function loadOrCreateCluster(
   if (!members.ok) return members;
 
   const created = { token: newToken(cluster), members: members.value, peers };
-  const problem = writeProblem(stateDir, { ...others, [cluster]: created });
-  return problem === null ? ok(created) : err(problem);
+  const written = writeClusters(stateDir, { ...others, [cluster]: created });
+  return written.ok ? ok(created) : written;
 }
 
 /**
@@ -107,8 +107,7 @@ export async function renewCluster(
     dropFaultNote(memberDataDir(stateDir, name));
     removeAlarmNote(memberDataDir(stateDir, name));
   }
-  writeClusters(stateDir, { ...others, [cluster]: { token: newToken(cluster), members: members.value, peers } });
-  return ok(undefined);
+  return writeClusters(stateDir, { ...others, [cluster]: { token: newToken(cluster), members: members.value, peers } });
 }
 
 /** Returns the members with the ports that the user asks for. They keep theirs if `first` is null or fits them already. */

@@ -1,4 +1,5 @@
 /** Parses the log lines of etcd, which are JSON objects as zap writes them. Pure. */
+import { parseObject } from '../../base/json-check.ts';
 
 export type ZapLevel = 'debug' | 'info' | 'warn' | 'error' | 'dpanic' | 'panic' | 'fatal';
 
@@ -18,14 +19,7 @@ const levels: readonly string[] = ['debug', 'info', 'warn', 'error', 'dpanic', '
 /** Parses a line without its newline. Returns null if it is not zap's. A line that does not begin as JSON costs next to nothing. */
 export function parseZapLine(line: string): ZapLine | null {
   if (line.charCodeAt(0) !== 0x7b || line.charCodeAt(line.length - 1) !== 0x7d) return null;
-  let value: unknown;
-  try {
-    value = JSON.parse(line);
-  } catch {
-    return null;
-  }
-  if (typeof value !== 'object' || value === null) return null;
-  const { level, ts, msg, caller, ...fields }: Record<string, unknown> = { ...value };
+  const { level, ts, msg, caller, ...fields } = parseObject(line) ?? {};
   if (!isLevel(level) || typeof msg !== 'string') return null;
   return { level, ts: timeOf(ts), msg, caller: typeof caller === 'string' ? caller : null, fields };
 }

@@ -1,5 +1,7 @@
 /** Asks other members for their versions. These determine the cluster version, and whether a new member may join. */
+
 import { goQuote } from '../../../base/go/quote.ts';
+import { parseObject } from '../../../base/json-check.ts';
 import type { VersionQuestions } from '../../cluster/compatibility.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { ClusterMember } from '../../member/api.ts';
@@ -76,12 +78,6 @@ export function joinerQuestions(requester: Requester, logger: Pick<StructuredLog
 
 /** Returns a field of the answer to GET /version, or null if the answer is something else. */
 function versionIn(body: string, field: 'etcdserver' | 'etcdcluster'): string | null {
-  try {
-    const parsed: unknown = JSON.parse(body);
-    if (typeof parsed !== 'object' || parsed === null) return null;
-    const version = (parsed as Readonly<Record<string, unknown>>)[field];
-    return typeof version === 'string' ? version : null;
-  } catch {
-    return null;
-  }
+  const version = parseObject(body)?.[field];
+  return typeof version === 'string' ? version : null;
 }
