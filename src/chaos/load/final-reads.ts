@@ -1,5 +1,6 @@
 /** Reads what is left in the end: every key, and the hash of each member. */
 
+import { err, ok, type Result } from '../../base/result.ts';
 import { errorText } from '../../etcd/client/call-failure.ts';
 import type { Journal } from './journal.ts';
 import type { KeyClient } from './key-client.ts';
@@ -12,9 +13,9 @@ const pauseMs = 50;
 /** Rejects if the cluster does not answer in time. */
 export async function readKeys(client: KeyClient, keys: number): Promise<void> {
   for (const page of everyPage(keys)) {
-    await insistently('the cluster did not answer the last reads', async () => {
+    await retry('the cluster did not answer the last reads', async () => {
       const answer = await client.get({ type: 'get', ...page, serializable: false });
-      return answer === null ? 'a read had no answer' : null;
+      return answer === null ? err('a read had no answer') : ok(undefined);
     });
   }
 }
@@ -26,31 +27,31 @@ export async function readKeys(client: KeyClient, keys: number): Promise<void> {
 export async function readHashes(members: ReadonlyMap<string, KeyClient>, journal: Journal): Promise<void> {
   const revisions: number[] = [];
   for (const [endpoint, client] of members) {
-    await insistently(`${endpoint} did not answer a last read`, async () => {
+    await retry(`${endpoint} did not answer a last read`, async () => {
       const answer = await client.get({ type: 'get', ...keyPage(0, 1), serializable: false });
       revisions.push(answer?.header?.revision ?? 0);
-      return answer === null ? 'no answer' : null;
+      return answer === null ? err('no answer') : ok(undefined);
     });
   }
   const revision = Math.min(...revisions.filter((one) => one > 0));
   for (const [endpoint, client] of members) {
-    await insistently(`${endpoint} did not tell its hash`, async () => {
+    await retry(`${endpoint} did not tell its hash`, async () => {
       const answer = await client.call('/etcdserverpb.Maintenance/HashKV', { revision });
-      if (!answer.ok) return errorText(answer.error);
+      if (!answer.ok) return err(errorText(answer.error));
       const { hash, compactRevision } = answer.value;
       journal.write({ type: 'hash', member: endpoint, at: journal.now(), hash, revision, compactRevision });
-      return null;
+      return ok(undefined);
     });
   }
 }
 
-/** Repeats the work until it succeeds, which is when it resolves to null rather than to the reason why it has failed. */
-async function insistently(complaint: string, work: () => Promise<string | null>): Promise<void> {
+/** Repeats the work until it succeeds. Throws if it still fails after `timeoutMs`. */
+async function retry(complaint: string, work: () => Promise<Result<void, string>>): Promise<void> {
   const deadlineMs = performance.now() + timeoutMs;
   for (;;) {
-    const reason = await work();
-    if (reason === null) return;
-    if (performance.now() > deadlineMs) throw new Error(`${complaint} within ${timeoutMs / 1000} s: ${reason}`);
+    const result = await work();
+    if (result.ok) return;
+    if (performance.now() > deadlineMs) throw new Error(`${complaint} within ${timeoutMs / 1000} s: ${result.error}`);
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
 }

@@ -1,6 +1,8 @@
 /** Sends the leader's database to a follower that is too far behind: one POST with the MsgSnap and the file. */
+
 import { Readable } from 'node:stream';
 import { humanBytes } from '../../base/human-bytes.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { encodeMessage } from '../../etcd/proto/raftpb-message.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { OutgoingSnapshot } from '../member/peers.ts';
@@ -28,9 +30,10 @@ export async function sendSnapshot(
   };
   context.logger.info('sending database snapshot', fields);
   const url = picker.pick();
-  const failure = await post(context, snapshot, url, signal);
+  const posted = await post(context, snapshot, url, signal);
   if (signal.aborted) return;
-  if (failure !== null) {
+  if (!posted.ok) {
+    const failure = posted.error;
     context.logger.warn('failed to send database snapshot', { ...fields, error: failure });
     if (failure === memberRemovedText) context.raft.removedFromCluster();
     picker.unreachable(url);
@@ -46,13 +49,13 @@ export async function sendSnapshot(
   context.metrics.sentBytes(formatId(to), snapshot.bytes);
 }
 
-/** Returns null when the peer has accepted the snapshot, else the error. */
+/** Succeeds when the peer has accepted the snapshot. */
 function post(
   context: PeerContext,
   snapshot: OutgoingSnapshot,
   url: string,
   signal: AbortSignal,
-): Promise<string | null> {
+): Promise<Result<void, string>> {
   return new Promise((resolve) => {
     const headers = { ...requestHeaders(context), 'Content-Type': 'application/octet-stream' };
     const request = context.requester.request({
@@ -74,14 +77,14 @@ function post(
       silence = limit();
     };
     const body = Readable.from(bodyOf(snapshot, taken), { objectMode: false });
-    const settle = (failure: string | null): void => {
+    const settle = (result: Result<void, string>): void => {
       signal.removeEventListener('abort', abort);
       silence.cancel();
       body.destroy();
       if (!request.writableFinished) request.destroy(); // it was refused before everything was sent, so the connection cannot be reused
-      resolve(failure);
+      resolve(result);
     };
-    request.on('error', (problem) => settle(errorText(problem)));
+    request.on('error', (problem) => settle(err(errorText(problem))));
     request.once('response', (response) => {
       readAnswer(response, (text) => settle(verdict(response.statusCode, response.statusMessage, text, url)));
     });
@@ -90,11 +93,16 @@ function post(
   });
 }
 
-function verdict(status: number | undefined, statusText: string | undefined, body: string, url: string): string | null {
-  if (status === 204) return null;
-  if (status === 403) return memberRemovedText;
-  if (status === 412) return body;
-  return `unexpected http status ${statusText ?? ''} while posting to "${url}/raft/snapshot"`;
+function verdict(
+  status: number | undefined,
+  statusText: string | undefined,
+  body: string,
+  url: string,
+): Result<void, string> {
+  if (status === 204) return ok(undefined);
+  if (status === 403) return err(memberRemovedText);
+  if (status === 412) return err(body);
+  return err(`unexpected http status ${statusText ?? ''} while posting to "${url}/raft/snapshot"`);
 }
 
 /** Calls `taken` whenever the connection has taken a part of the database. */

@@ -2,8 +2,8 @@
 
 import { setImmediate } from 'node:timers/promises';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { within } from '../../base/within.ts';
-import { deafToInterrupts } from './interrupts.ts';
 
 /** How long to wait for an interrupt that somebody may have sent to the pager alone. */
 const interruptMs = 1_000;
@@ -17,16 +17,13 @@ export function pagerCommand(environment: EnvironmentVariables, line: number): s
   return /^(?:\S*\/)?less(?:\s|$)/.test(pager) ? `${pager} -R -+F +${line + 1}g` : pager;
 }
 
-/**
- * Writes `pieces` to the pager as it takes them, until it ends. Resolves to what went wrong, or to null. It is not an error if the pager
- * ends before it has read everything.
- */
+/** Writes `pieces` to the pager as it takes them, until it ends. It is not an error if the pager ends before it has read everything. */
 export function runPager(
   command: string,
   pieces: Iterable<string>,
   environment: EnvironmentVariables,
-): Promise<string | null> {
-  return deafToInterrupts((interrupted) => feed(command, pieces, environment, interrupted));
+): Promise<Result<void, string>> {
+  return ignoringInterrupts((interrupted) => feed(command, pieces, environment, interrupted));
 }
 
 async function feed(
@@ -34,7 +31,7 @@ async function feed(
   pieces: Iterable<string>,
   environment: EnvironmentVariables,
   interrupted: Promise<void>,
-): Promise<string | null> {
+): Promise<Result<void, string>> {
   const { execa } = await import('execa');
   const { exitCode, signal, originalMessage } = await execa('/bin/sh', ['-c', command], {
     stdin: inTurns(pieces),
@@ -46,8 +43,10 @@ async function feed(
   });
   // On a busy machine, we may hear that the pager has died of an interrupt before we get the interrupt ourselves.
   if (signal === 'SIGINT' || exitCode === 130) await within(interrupted, interruptMs);
-  if (exitCode === 127) return `cannot run ${command}: PAGER names another pager`;
-  return exitCode === undefined && signal === undefined ? `cannot run ${command}: ${originalMessage}` : null;
+  if (exitCode === 127) return err(`cannot run ${command}: PAGER names another pager`);
+  return exitCode === undefined && signal === undefined
+    ? err(`cannot run ${command}: ${originalMessage}`)
+    : ok(undefined);
 }
 
 /** Lets others have their turn between two pieces. */
@@ -55,5 +54,29 @@ async function* inTurns(pieces: Iterable<string>): AsyncGenerator<string> {
   for (const piece of pieces) {
     yield piece;
     await setImmediate();
+  }
+}
+
+/** Keys such as Ctrl-C are meant for the program that has the terminal, although its whole process group gets the signal. */
+const signals = ['SIGINT', 'SIGQUIT'] as const;
+
+/** Runs `run`, and ignores interrupts in this process until it is done. The promise that `run` gets resolves at the first one. */
+async function ignoringInterrupts<T>(run: (interrupted: Promise<void>) => Promise<T>): Promise<T> {
+  let ignore = () => {};
+  const interrupted = new Promise<void>((resolve) => {
+    ignore = resolve;
+  });
+  const heard = signals.map((signal) => ({ signal, listeners: process.listeners(signal) }));
+  for (const { signal } of heard) {
+    process.removeAllListeners(signal);
+    process.on(signal, ignore);
+  }
+  try {
+    return await run(interrupted);
+  } finally {
+    for (const { signal, listeners } of heard) {
+      for (const listener of listeners) process.on(signal, listener);
+      process.removeListener(signal, ignore);
+    }
   }
 }

@@ -33,8 +33,8 @@ export function copyCommand(view: LogView, host: PaneHost, named: readonly strin
 export function openPager(view: LogView, host: PaneHost, environment: EnvironmentVariables, colour: boolean): void {
   const text = view.pagerText(colour);
   const show = async () => {
-    const problem = await runPager(pagerCommand(environment, text.line), text.pieces, environment);
-    if (problem !== null) host.say(problem);
+    const shown = await runPager(pagerCommand(environment, text.line), text.pieces, environment);
+    if (!shown.ok) host.say(shown.error);
   };
   host.handOver(show).catch((error: unknown) => host.say(`cannot open the pager: ${String(error)}`));
 }

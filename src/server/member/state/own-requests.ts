@@ -1,5 +1,6 @@
 /** Requests that a member makes itself: alarms and due compactions. They go through the log like those of clients. */
 
+import { err, ok, type Result } from '../../../base/result.ts';
 import { rpcErrors } from '../../../etcd/grpc/status.ts';
 import { encodeCompactionRequest } from '../../../etcd/proto/etcdserverpb-kv-requests.ts';
 import { alarmAction, alarmRequest } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
@@ -14,12 +15,12 @@ export function raiseAlarm(member: Proposing, alarm: number, memberId: bigint, d
   member.propose(internalField.alarm, alarmRequest.encode(raise), () => done());
 }
 
-/** Compacts to a revision. Resolves to null, or to the reason why it failed. It is not an error if that revision is compacted already. */
-export function compactTo(member: Proposing, revision: number): Promise<string | null> {
+/** Compacts to a revision. It is not an error if that revision is compacted already. */
+export function compactTo(member: Proposing, revision: number): Promise<Result<void, string>> {
   const request = encodeCompactionRequest({ revision, physical: false });
   return new Promise((done) =>
     member.propose(internalField.compaction, request, (outcome) =>
-      done(outcome.ok || outcome.error === rpcErrors.compacted ? null : outcome.error.message),
+      done(outcome.ok || outcome.error === rpcErrors.compacted ? ok(undefined) : err(outcome.error.message)),
     ),
   );
 }

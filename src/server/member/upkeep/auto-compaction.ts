@@ -4,8 +4,10 @@
  * the revision that was current one retention time ago.
  * revision: every five minutes, to the revision that is `retention` revisions old.
  */
+
 import { Duration } from '../../../base/duration.ts';
 import type { Timer } from '../../../base/ports.ts';
+import type { Result } from '../../../base/result.ts';
 import type { CompactionPolicy } from '../../config/compaction.ts';
 import type { Environment } from '../ports.ts';
 
@@ -17,8 +19,8 @@ const revisionCheckMs = 300_000;
 export interface AutoCompactionPorts {
   isLeader(): boolean;
   revision(): number;
-  /** Compacts to a revision. Resolves to null once that is done, or was done before, else to the reason why it failed. */
-  compact(revision: number): Promise<string | null>;
+  /** Compacts to a revision. It is not an error if that was done before. */
+  compact(revision: number): Promise<Result<void, string>>;
 }
 
 export class AutoCompaction {
@@ -104,13 +106,13 @@ export class AutoCompaction {
     const { clock, logger } = this.#environment;
     logger.info(`starting auto ${mode} compaction`, { revision, ...about });
     const startedMs = clock.monotonicMs();
-    const error = await this.#ports.compact(revision);
-    if (error === null) {
+    const compacted = await this.#ports.compact(revision);
+    if (compacted.ok) {
       const took = Duration.fromMs(clock.monotonicMs() - startedMs);
       logger.info(`completed auto ${mode} compaction`, { revision, ...about, took });
       return true;
     }
-    logger.warn(`failed auto ${mode} compaction`, { revision, ...aboutFailure, error });
+    logger.warn(`failed auto ${mode} compaction`, { revision, ...aboutFailure, error: compacted.error });
     return false;
   }
 }

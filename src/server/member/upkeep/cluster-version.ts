@@ -2,7 +2,9 @@
  * The version that the cluster speaks, and its consequences (etcd server/etcdserver/version). The leader decides it (VersionMonitor), a
  * client may have it lowered (Downgrade), and the database's schema follows it (StorageVersion).
  */
+
 import { invariant } from '../../../base/assert.ts';
+import { err, ok } from '../../../base/result.ts';
 import { isBefore } from '../../cluster/versions.ts';
 import type { ConsensusApi } from '../consensus/api.ts';
 import type { Peers } from '../peers.ts';
@@ -47,7 +49,10 @@ export class ClusterVersion {
       membership,
       serverVersions: () => this.serverVersions(),
       propose: (version) => proposeClusterVersion(environment, member, version),
-      endDowngrade: async () => (await this.downgrades.end())?.message ?? null,
+      endDowngrade: async () => {
+        const error = await this.downgrades.end();
+        return error === null ? ok(undefined) : err(error.message);
+      },
     });
     this.#schema = new StorageVersion(environment, {
       states: state,

@@ -3,8 +3,10 @@
  * minor version lower during a downgrade. Only the leader acts: when it first commits in its term, and then periodically. It also ends a
  * downgrade once all members have completed it.
  */
+
 import { unreachable } from '../../../base/assert.ts';
 import type { Timer } from '../../../base/ports.ts';
+import type { Result } from '../../../base/result.ts';
 import type { DowngradeInfo, Membership } from '../../cluster/membership.ts';
 import { downgradeTarget, isBefore, minorVersion } from '../../cluster/versions.ts';
 import type { ConsensusApi } from '../consensus/api.ts';
@@ -24,7 +26,7 @@ export interface VersionMonitorPorts {
   /** Proposes the cluster version through Raft. */
   propose(version: string): void;
   /** Proposes that the downgrade is over. The error is the text of etcd's API. */
-  endDowngrade(): Promise<string | null>;
+  endDowngrade(): Promise<Result<void, string>>;
 }
 
 export class VersionMonitor {
@@ -104,8 +106,8 @@ export class VersionMonitor {
       const versions = await serverVersions();
       if (this.#stopped || !consensus.isLeader() || !haveAll(versions, targetVersion)) return;
       logger.info('the cluster has been downgraded', { 'cluster-version': targetVersion });
-      const error = await endDowngrade();
-      if (error !== null) logger.warn('failed to cancel downgrade', { error });
+      const ended = await endDowngrade();
+      if (!ended.ok) logger.warn('failed to cancel downgrade', { error: ended.error });
     } catch {
       // A member that does not answer now is asked again later.
     } finally {

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { err, ok } from '../../../../src/base/result.ts';
 import type { CompactionPolicy } from '../../../../src/server/config/compaction.ts';
 import { AutoCompaction } from '../../../../src/server/member/upkeep/auto-compaction.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
@@ -15,7 +16,7 @@ function run(policy: CompactionPolicy) {
     revision: () => bench.revision,
     compact: async (revision) => {
       bench.compacted.push(revision);
-      return bench.answer;
+      return bench.answer === null ? ok(undefined) : err(bench.answer);
     },
   });
   /** Lets minutes pass. In each of them, the revision grows by one. */

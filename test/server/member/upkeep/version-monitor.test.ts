@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { ok } from '../../../../src/base/result.ts';
 import type { DowngradeInfo } from '../../../../src/server/cluster/membership.ts';
 import { nextClusterVersion, VersionMonitor } from '../../../../src/server/member/upkeep/version-monitor.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
@@ -60,7 +61,7 @@ describe('a downgrade', () => {
       propose: () => {},
       endDowngrade: async () => {
         ended++;
-        return null;
+        return ok(undefined);
       },
     });
     monitor.start();
