@@ -15,7 +15,7 @@ import { RangeTimer } from './grpc/services/range-timer.ts';
 import { registerServices, type ServicePorts } from './grpc/services/services.ts';
 import { SlowReads } from './grpc/services/slow-reads.ts';
 import { progressIntervalMs } from './grpc/services/watch.ts';
-import { keepaliveOptions } from './keepalive-options.ts';
+import type { ConnectionOptions } from './http2/connection-host.ts';
 import { type Listener, type Listeners, serveListeners } from './listeners.ts';
 import type { Logger } from './log/logger.ts';
 import { logSlowApply } from './log/slow-apply.ts';
@@ -182,4 +182,22 @@ function httpOptions({ config, logger, metrics }: ServerContext, member: LocalMe
     metrics: metrics.scrape,
     counters: healthCounters(metrics.etcd, logger),
   };
+}
+
+/** grpc-go sends no pings more often than this. */
+const keepaliveMsMin = 1_000;
+/** The shortest interval of a client's pings if etcd sets none. */
+const pingIntervalMsDefault = 5 * 60_000;
+
+type Flags = Pick<EtcdConfig, 'grpcKeepAliveIntervalMs' | 'grpcKeepAliveMinTimeMs' | 'grpcKeepAliveTimeoutMs'>;
+
+/** Turns the flags --grpc-keepalive-… into the options of connections, with grpc-go's rules for missing and short times. */
+export function keepaliveOptions({
+  grpcKeepAliveIntervalMs: intervalMs,
+  grpcKeepAliveMinTimeMs: minTimeMs,
+  grpcKeepAliveTimeoutMs: timeoutMs,
+}: Flags): Pick<ConnectionOptions, 'pings'> & Partial<ConnectionOptions> {
+  const pings = { minTimeMs: minTimeMs > 0 ? minTimeMs : pingIntervalMsDefault, permitWithoutStream: false };
+  if (intervalMs <= 0 || timeoutMs <= 0) return { pings };
+  return { pings, keepaliveMs: Math.max(keepaliveMsMin, intervalMs), keepaliveTimeoutMs: timeoutMs };
 }

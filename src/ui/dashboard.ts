@@ -7,7 +7,6 @@ import { Guide } from './guide.ts';
 import type { Keymap } from './input/keymap.ts';
 import { InputParser } from './input/parser.ts';
 import type { Pane, PaneHost } from './pane.ts';
-import { ProcessRoom } from './process-room.ts';
 import { Scene } from './scene.ts';
 import { Screen } from './screen.ts';
 import type { DashboardSource } from './source.ts';
@@ -16,6 +15,7 @@ import type { ThemeName } from './theme.ts';
 import type { Language } from './tour/languages.ts';
 import { Texts } from './tour/texts.ts';
 import { firstPage } from './tour/tour-state.ts';
+import type { Layout } from './view-model/layout.ts';
 import { freeze, initialState } from './view-model/ui-state.ts';
 
 /** How often the screen is updated by itself. Keys are answered at once. */
@@ -208,5 +208,36 @@ export class Dashboard {
         this.#screen.repaint();
       });
     }
+  }
+}
+
+/** Many programs cannot do anything with a smaller terminal. */
+const leastTerminal = { columns: 20, rows: 5 };
+
+/** Gives the terminals of the processes whose lines are shown the size of the room for them. */
+class ProcessRoom {
+  readonly #source: DashboardSource;
+  readonly #scene: Scene;
+  readonly #pane: Pane | null;
+  /** What the terminals were told last: for whom, and how much room there is. */
+  #told = '';
+
+  constructor(source: DashboardSource, scene: Scene, pane: Pane | null) {
+    this.#source = source;
+    this.#scene = scene;
+    this.#pane = pane;
+  }
+
+  fit({ sections }: Layout): void {
+    const rect = sections.find((one) => one.name === 'logs')?.rect;
+    const { resize } = this.#source;
+    if (rect === undefined || resize === undefined || this.#pane === null) return;
+    const columns = Math.max(leastTerminal.columns, this.#pane.textWidth);
+    const rows = Math.max(leastTerminal.rows, rect.height - 1);
+    const { logsOf } = this.#scene.state;
+    const told = JSON.stringify([logsOf, columns, rows, this.#scene.observation.processes.length]);
+    if (told === this.#told) return;
+    this.#told = told;
+    resize(logsOf, { columns, rows });
   }
 }

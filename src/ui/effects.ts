@@ -1,6 +1,7 @@
 /** Carries out what keys and the tour ask for, and says what has come of it. */
+
+import { spawn } from 'node:child_process';
 import { unreachable } from '../base/assert.ts';
-import { openInBrowser } from './browser.ts';
 import type { Keymap } from './input/keymap.ts';
 import type { Pane } from './pane.ts';
 import type { Scene } from './scene.ts';
@@ -112,4 +113,23 @@ export class Effects {
     this.copy(url);
     this.#tools.say(`copied: ${url}, because no browser could be opened`);
   }
+}
+
+/** A browser that still runs after this time has started. Some stay in the foreground. */
+const startedMs = 2_000;
+
+/** Opens an address with the desktop's program for it. Resolves to false if there is no such program, or if it reports a failure. */
+export function openInBrowser(url: string): Promise<boolean> {
+  return new Promise((resolve) => {
+    const program = process.platform === 'darwin' ? 'open' : 'xdg-open';
+    const child = spawn(program, [url], { stdio: 'ignore', detached: true });
+    const timer = setTimeout(() => resolve(true), startedMs);
+    const end = (isOpen: boolean) => {
+      clearTimeout(timer);
+      resolve(isOpen);
+    };
+    child.once('error', () => end(false));
+    child.once('exit', (code) => end(code === 0));
+    child.unref();
+  });
 }

@@ -2,7 +2,7 @@ import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { openInBrowser } from '../../src/ui/browser.ts';
+import { openInBrowser } from '../../src/ui/effects.ts';
 
 let folder: string;
 beforeEach(() => {

@@ -26,7 +26,6 @@ import {
   readRoles,
   readUsers,
 } from '../storage/schema/auth.ts';
-import { unwatched } from './auth-watcher.ts';
 import { refuseLongName } from './names.ts';
 import { type AuthFacts, Permissions, permissionType, root } from './permissions.ts';
 import { isGrantable, withoutPermission, withPermission } from './role-permissions.ts';
@@ -310,3 +309,15 @@ function fromBase64(text: string): Uint8Array | null {
 function compareNames(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }
+
+/** Is told of changes of users and roles, while the entry that causes them is applied. */
+export interface AuthWatcher {
+  /** Called when authentication was turned on or off. */
+  switched(isEnabled: boolean): void;
+  /** Called when a user was deleted or has another password. Clients that have logged in as this user must do so again. */
+  passwordChanged(username: string): void;
+  /** Describes a change, or one that was refused, for the log. The words are etcd's. */
+  note(message: string, fields: Readonly<Record<string, string | readonly string[]>>): void;
+}
+
+const unwatched: AuthWatcher = { switched: () => {}, passwordChanged: () => {}, note: () => {} };

@@ -7,7 +7,6 @@ import { type Level, levels } from '../log/record.ts';
 import { gateEnabled } from './feature-gates.ts';
 import type { EtcdFlagValues } from './flags.ts';
 import type { StartupLines } from './startup-line.ts';
-import { isCipherSuite, tlsVersions } from './tls-names.ts';
 import { advertiseProblem, bindProblem, type EtcdUrl } from './urls.ts';
 
 const electionTimeoutMaxMs = 50_000;
@@ -210,3 +209,41 @@ function authTokenProblem(text: string): string | null {
   const complete = type === 'simple' || type === '' || (type === 'jwt' && keys.some(([key]) => key === 'sign-method'));
   return wellFormed && complete ? null : 'auth: invalid auth options';
 }
+
+/** From the oldest to the newest. Sorting them as texts gives the same order. */
+const tlsVersions: readonly string[] = ['TLS1.2', 'TLS1.3'];
+
+/** The names of TLS versions and cipher suites that etcd accepts: those of Go's crypto/tls, and two older spellings. */
+function isCipherSuite(name: string): boolean {
+  return cipherSuites.includes(name);
+}
+
+const cipherSuites: readonly string[] = [
+  'TLS_AES_128_GCM_SHA256',
+  'TLS_AES_256_GCM_SHA384',
+  'TLS_CHACHA20_POLY1305_SHA256',
+  'TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA',
+  'TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256',
+  'TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256',
+  'TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA',
+  'TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384',
+  'TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305',
+  'TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256',
+  'TLS_ECDHE_ECDSA_WITH_RC4_128_SHA',
+  'TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA',
+  'TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA',
+  'TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256',
+  'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256',
+  'TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA',
+  'TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384',
+  'TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305',
+  'TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256',
+  'TLS_ECDHE_RSA_WITH_RC4_128_SHA',
+  'TLS_RSA_WITH_3DES_EDE_CBC_SHA',
+  'TLS_RSA_WITH_AES_128_CBC_SHA',
+  'TLS_RSA_WITH_AES_128_CBC_SHA256',
+  'TLS_RSA_WITH_AES_128_GCM_SHA256',
+  'TLS_RSA_WITH_AES_256_CBC_SHA',
+  'TLS_RSA_WITH_AES_256_GCM_SHA384',
+  'TLS_RSA_WITH_RC4_128_SHA',
+];

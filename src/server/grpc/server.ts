@@ -4,14 +4,14 @@ import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 import { systemClock } from '../http2/clock.ts';
 import { type ConnectionOptions, defaultConnectionOptions } from '../http2/connection-host.ts';
 import type { HeaderList } from '../http2/hpack-decoder.ts';
-import type { ServerStream, StreamConnection } from '../http2/stream.ts';
+import { ServerStream, type StreamConnection } from '../http2/stream.ts';
 import { TurnShare } from '../http2/turn-share.ts';
 import type { CallServer } from './call.ts';
 import { defaultElementsMax } from './crowded-request.ts';
 import { Deadline, DeadlineWheel, type Expiring, tickMs } from './deadline.ts';
 import { type Method, MethodTable, type StreamTraits } from './method-table.ts';
-import { RefusedCall } from './refused-call.ts';
-import { RequestHead } from './request-head.ts';
+import { type Refusal, RequestHead } from './request-head.ts';
+import { errorTrailers, trailersOnly } from './response.ts';
 import { type StreamHandler, StreamServerCall } from './stream-call.ts';
 import { type UnaryHandler, UnaryServerCall } from './unary-call.ts';
 
@@ -140,4 +140,27 @@ export class GrpcServer implements CallServer {
     this.#wheelTimer?.cancel();
     this.#wheelTimer = null;
   }
+}
+
+/** A request that is refused because of its headers alone: it is not gRPC, has no known method, or is malformed. */
+class RefusedCall extends ServerStream {
+  readonly #refusal: Refusal;
+  readonly #subtype: string;
+
+  constructor(connection: StreamConnection, id: number, refusal: Refusal, subtype: string) {
+    super(connection, id);
+    this.#refusal = refusal;
+    this.#subtype = subtype;
+  }
+
+  handleOpen(): void {
+    const { httpStatus, error } = this.#refusal;
+    this.connection.sendHeaders(this, trailersOnly(httpStatus, this.#subtype, errorTrailers(error)), true);
+  }
+
+  handleData(): void {}
+  handleRemoteEnd(): void {}
+  handleGone(): void {}
+  handleDrain(): void {}
+  handleUncongested(): void {}
 }

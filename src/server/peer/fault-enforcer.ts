@@ -2,13 +2,12 @@
 
 import { unreachable } from '../../base/assert.ts';
 import type { CutMode, HeldCounters } from '../../etcd/admin-protocol.ts';
-import { type Message, messageType } from '../../etcd/proto/raftpb.ts';
+import { type Entry, type Message, messageType } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import type { PeerContext } from './context.ts';
 import { DelayLine } from './delay-line.ts';
 import type { FaultVerdict } from './faults.ts';
 import { type Direction, type HeldFate, type HeldMessage, HeldMessages } from './held-messages.ts';
-import { awaitedPart } from './late-proposals.ts';
 import { dialTimeoutMs, streamReadTimeoutMs } from './limits.ts';
 
 /** The two ends of a link within this member. */
@@ -173,4 +172,15 @@ function fateUnder(cut: CutMode | null): HeldFate {
     default:
       return unreachable(cut);
   }
+}
+
+/**
+ * Returns the message with only those proposals for which somebody waits, or null if none is left. Other messages are returned unchanged.
+ * A fault may have held a proposal back until its client gave up, and then it must not be proposed any more.
+ */
+function awaitedPart(message: Message, isAwaited: (entry: Entry) => boolean): Message | null {
+  if (message.type !== messageType.prop) return message;
+  const entries = message.entries.filter(isAwaited);
+  if (entries.length === 0) return null;
+  return entries.length === message.entries.length ? message : { ...message, entries };
 }

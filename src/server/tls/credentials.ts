@@ -6,6 +6,8 @@
 import { createSecureContext, type SecureContext, type SecureContextOptions, type SecureVersion } from 'node:tls';
 import { pem } from '../../base/certificates/certificate.ts';
 import { judgedContext } from '../../base/certificates/handshake.ts';
+import { hostProblem } from '../../base/certificates/names.ts';
+import type { Certificate } from '../../base/certificates/parse.ts';
 import type { Trust } from '../../base/certificates/verdict.ts';
 import { authoritiesOf, readAuthorities } from '../../base/files/authorities.ts';
 import { readBytes } from '../../base/files/text-file.ts';
@@ -15,7 +17,6 @@ import { err, ok, type Result } from '../../base/result.ts';
 import type { TlsConfig, TlsFiles } from '../config/config.ts';
 import type { Logger } from '../log/logger.ts';
 import { type TlsSource, trustOnly } from '../peer/agent.ts';
-import { refuseName } from './allowed-names.ts';
 import { openSslCiphers } from './cipher-names.ts';
 import { stampOf } from './file-stamp.ts';
 import { RevokedCertificates } from './revoked-certificates.ts';
@@ -178,4 +179,19 @@ class ReloadedContext {
       throw error;
     }
   }
+}
+
+/** Only one of the lists may have names. If none has, every certificate is allowed. */
+export interface AllowedNames {
+  readonly allowedCommonNames: readonly string[];
+  readonly allowedHostnames: readonly string[];
+}
+
+/** Returns why --peer-cert-allowed-cn or --…-cert-allowed-hostname does not allow a certificate, or null. */
+function refuseName(certificate: Certificate, { allowedCommonNames, allowedHostnames }: AllowedNames): string | null {
+  const isAllowed =
+    allowedCommonNames.length > 0
+      ? allowedCommonNames.includes(certificate.commonName)
+      : allowedHostnames.length === 0 || allowedHostnames.some((host) => hostProblem(certificate, host) === null);
+  return isAllowed ? null : 'client certificate authentication failed';
 }

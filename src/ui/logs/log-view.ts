@@ -2,13 +2,16 @@
  * Draws the log, with what is searched for and selected. It decides everything that the pane draws, and knows no keys, no clock and no
  * terminal.
  */
+
+import { displayWidth } from '../../base/display-width.ts';
+import { containedText, linePrefix } from '../../supervisor/output/line-format.ts';
 import type { Theme } from '../theme.ts';
 import { LineLayout, type Row } from './line-layout.ts';
+import { writtenText } from './line-text.ts';
 import type { MergedCursor, MergedLines } from './merged-lines.ts';
-import { pagerLinesMax, pagerPieces } from './pager-text.ts';
-import { type LineFacts, type LineRows, lineRows, markRow, paintRow } from './row-view.ts';
+import { clock, type LineFacts, type LineRows, lineRows, markRow, paintRow } from './row-view.ts';
 import { Selection } from './selection.ts';
-import { type LinePlace, ShownLines, samePlace } from './shown-lines.ts';
+import { factsOf, type LinePlace, ShownLines, samePlace } from './shown-lines.ts';
 import { type Highlight, matchesIn } from './styled-line.ts';
 import { Viewport } from './viewport.ts';
 
@@ -182,5 +185,38 @@ export class LogView {
     let line = 0;
     while (line < pagerLinesMax / 2 && cursor.previous() !== null) line++;
     return { line, pieces: pagerPieces(this.lines, cursor, colour) };
+  }
+}
+
+/** The most lines that a pager gets. Half of them are before the screen. */
+const pagerLinesMax = 200_000;
+/** How many lines are written at once. */
+const pieceLines = 200;
+
+/**
+ * Yields the lines after the cursor in pieces, and moves the cursor. Lines are read as they are needed. Without `colour`, they lose their own
+ * colours too.
+ */
+function* pagerPieces(lines: ShownLines, cursor: MergedCursor, colour: boolean): Generator<string> {
+  const names = lines.processes.map(({ history }) => history.name);
+  const textOf = colour ? containedText : writtenText;
+  const style = { colour, timestamps: true, nameWidth: Math.max(0, ...names.map(displayWidth)) };
+  for (let left = pagerLinesMax; left > 0; left -= pieceLines) {
+    let piece = '';
+    for (let at = 0; at < pieceLines; at++) {
+      const place = cursor.next();
+      if (place === null) {
+        yield piece;
+        return;
+      }
+      const { process, line } = lines.placeOf(place);
+      if (process === null) piece += `── mark ${clock(lines.marks.orderOf(line), false)} ──\n`;
+      else {
+        const { timeMs, name, colourIndex, bytes } = factsOf(process, line);
+        const prefix = linePrefix(name, colourIndex, clock(timeMs, false), style);
+        piece += `${prefix}${textOf(bytes.toString('utf8'))}\n`;
+      }
+    }
+    yield piece;
   }
 }

@@ -2,9 +2,8 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Duration } from '../../../src/base/duration.ts';
 import { encodeRecord, errorText, timestamp } from '../../../src/server/log/encode.ts';
-import { createLogger } from '../../../src/server/log/logger.ts';
+import { createLogger, messagesMax, Sampler } from '../../../src/server/log/logger.ts';
 import type { Level, LogFields, LogFormat } from '../../../src/server/log/record.ts';
-import { messagesMax, Sampler } from '../../../src/server/log/sampler.ts';
 import type { Sink } from '../../../src/server/log/sink.ts';
 
 function golden(name: string): string[] {

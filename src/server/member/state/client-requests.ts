@@ -29,7 +29,6 @@ import type { RequestIds, RequestKey } from '../consensus/request-id.ts';
 import type { Environment } from '../ports.ts';
 import { raiseAlarm } from './own-requests.ts';
 import { type ProposalDone, type ProposalPorts, Proposals } from './proposals.ts';
-import { SpaceAlarm } from './space-alarm.ts';
 
 /** The most requests whose clients wait. Further ones are refused with "too many requests" until some are answered. */
 const pendingProposalsMax = 100_000;
@@ -147,5 +146,25 @@ export class ClientRequests {
   /** Answers every waiting client. */
   stop(): void {
     this.#proposals.stop();
+  }
+}
+
+/** Raises NOSPACE for this member, once for all requests that find no space at the same time. */
+export class SpaceAlarm {
+  readonly #propose: (done: () => void) => void;
+  #waiting: (() => void)[] = [];
+
+  /** `propose` writes the alarm to the log, and calls back once it is applied or cannot be. */
+  constructor(propose: (done: () => void) => void) {
+    this.#propose = propose;
+  }
+
+  /** Calls back when the alarm is raised, or cannot be. */
+  raise(done: () => void): void {
+    this.#waiting.push(done);
+    if (this.#waiting.length > 1) return;
+    this.#propose(() => {
+      for (const waiter of this.#waiting.splice(0)) waiter();
+    });
   }
 }

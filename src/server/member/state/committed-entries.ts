@@ -4,15 +4,20 @@
  *
  * Hot path: there is one call per batch. Per entry, nothing is allocated except what the entry itself needs.
  */
+
+import type { Clock } from '../../../base/ports.ts';
 import type { Work } from '../../../base/work.ts';
+import type { InternalBody } from '../../../etcd/proto/raft-internal.ts';
 import { type ConfChange, type Entry, entryType } from '../../../etcd/proto/raftpb.ts';
 import { Applier, type ApplyResult } from '../../apply/applier.ts';
 import type { TokenProvider } from '../../auth/token-provider.ts';
+import type { Logger } from '../../log/logger.ts';
+import { logSlowApply } from '../../log/slow-apply.ts';
 import type { ConsensusApi } from '../consensus/api.ts';
+import type { ApplyMetrics } from '../member-metrics.ts';
 import type { Environment } from '../ports.ts';
 import type { StateListener } from './api.ts';
 import { ApplyPace } from './apply-pace.ts';
-import { ApplyTimer } from './apply-timer.ts';
 import type { ClientRequests } from './client-requests.ts';
 import type { ClusterChanges } from './cluster-changes.ts';
 import type { Leases } from './leases.ts';
@@ -141,4 +146,33 @@ export class CommittedEntries {
 /** Returns whether an entry is the empty one that a new leader appends first. */
 function isOpening({ type, data }: Entry): boolean {
   return type === entryType.normal && (data === null || data.length === 0);
+}
+
+/** Measures how long entries take to apply, by operation, as etcd does. Hot path: the clock is read twice for each entry. */
+export class ApplyTimer {
+  readonly #clock: Clock;
+  readonly #metrics: ApplyMetrics;
+  readonly #logger: Logger;
+  readonly #slowMs: number;
+  #begunMs = 0;
+
+  /** Entries that take more than `slowMs` are logged (--warning-apply-duration). */
+  constructor({ clock, metrics, logger }: Pick<Environment, 'clock' | 'metrics' | 'logger'>, slowMs: number) {
+    this.#clock = clock;
+    this.#metrics = metrics.apply;
+    this.#logger = logger;
+    this.#slowMs = slowMs;
+  }
+
+  readonly begin = (): void => {
+    this.#begunMs = this.#clock.monotonicMs();
+  };
+
+  readonly end = (type: InternalBody['type'], succeeded: boolean): void => {
+    const tookMs = this.#clock.monotonicMs() - this.#begunMs;
+    this.#metrics.applied(type, succeeded, tookMs / 1000);
+    if (tookMs <= this.#slowMs) return;
+    this.#metrics.slow.inc();
+    logSlowApply(this.#logger, { tookMs, expectedMs: this.#slowMs, prefix: '', request: type });
+  };
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { ApplyTimer } from '../../../../src/server/member/state/apply-timer.ts';
+import { ApplyTimer } from '../../../../src/server/member/state/committed-entries.ts';
 import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { recordingLogger } from '../../tls/recording-logger.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { SpaceAlarm } from '../../../../src/server/member/state/space-alarm.ts';
+import { SpaceAlarm } from '../../../../src/server/member/state/client-requests.ts';
 
 it('requests that find no room at the same time wait for one alarm', () => {
   const proposed: (() => void)[] = [];
