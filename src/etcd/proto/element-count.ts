@@ -4,11 +4,13 @@
  */
 import { ProtoError, Reader, wireType } from './codec.ts';
 import { txnDepthMax } from './etcdserverpb-kv-decode.ts';
-import { nextTag, unexpectedField } from './go-rules.ts';
+import { nextTag, skipGroup, unexpectedField } from './go-rules.ts';
 import type { AnyMessageCodec } from './table.ts';
 
 /** Decoders refuse what is deeper. Each transaction is within an operation. */
 const depthMax = 2 * txnDepthMax + 1;
+/** The wire type with which a group begins. Only unknown fields can be groups. */
+const groupStart = 3;
 
 /** Returns whether a message has more than `max` elements. What is malformed ends the count, because it also ends the decoding. */
 export function hasMoreElements(table: AnyMessageCodec, bytes: Uint8Array, max: number): boolean {
@@ -37,6 +39,7 @@ function leftAfter(table: AnyMessageCodec, reader: Reader, allowed: number, dept
     if (isDelimited && field?.codec.message !== undefined)
       left = leftAfter(field.codec.message(), reader.message(), left, depth + 1);
     else if (isDelimited && field?.cardinality === 'packed') left -= reader.bytesView().length;
+    else if (tag % 8 === groupStart) left -= skipGroup(reader, left + 1);
     else unexpectedField(reader, tag, table.name, noFields);
   }
   return left;

@@ -50,9 +50,10 @@ export function unexpectedField(
   else reader.skip(wire);
 }
 
-function skipGroup(reader: Reader): void {
-  let depth = 1;
-  while (depth > 0) {
+/** Skips what follows the start of a group. Returns how many tags that were, and gives up after `tagsMax` of them. */
+export function skipGroup(reader: Reader, tagsMax = Number.POSITIVE_INFINITY): number {
+  let tags = 0;
+  for (let depth = 1; depth > 0 && tags < tagsMax; tags++) {
     const wire = (reader.bytes[reader.pos] as number) & 7;
     reader.skip(wireType.varint);
     if (wire === 3) depth++;
@@ -60,6 +61,7 @@ function skipGroup(reader: Reader): void {
     else if (wire > wireType.fixed32) throw new ProtoError(`proto: illegal wireType ${wire}`);
     else reader.skip(wire);
   }
+  return tags;
 }
 
 const safeMax = BigInt(Number.MAX_SAFE_INTEGER);

@@ -180,5 +180,6 @@ export const crowded: Readonly<Record<string, string>> = {
   'nested transactions': call('KV/Txn', fill(nested(1, fill(nested(1, ''), 2000)), 1e6)),
   'repetitions of a field': call('Watch/Watch', fill(field(1, ''), 1e6)),
   'unknown fields': call('KV/Put', fill('\x78\0', 1e6)),
+  'unknown groups': call('KV/Put', fill('\x7b', 5e5) + fill('\x7c', 5e5)),
   filters: call('Watch/Watch', field(1, field(5, fill('\x01', 1e6)))),
 };
