@@ -8,7 +8,7 @@ import type { Clock } from '../base/ports.ts';
 
 const pollMs = 10_000;
 
-/** A member that used more of a processor since the last look is busy. Heartbeats and a few requests take less. */
+/** A member that used more of a processor since the last poll is busy. Heartbeats and a few requests take less. */
 const busyShare = 0.05;
 
 /** V8 gives the pages of a collection back in the next one. */

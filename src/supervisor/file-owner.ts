@@ -27,9 +27,9 @@ export function distrustOf(path: string, alsoTrusted: readonly string[] = []): s
 
 /** Returns the owner of the path and, if it is a link, the owner of its target. */
 function ownersOf(path: string): number[] {
-  return [lstatSync, statSync].flatMap((look) => {
+  return [lstatSync, statSync].flatMap((stat) => {
     try {
-      return [look(path).uid];
+      return [stat(path).uid];
     } catch {
       return [];
     }

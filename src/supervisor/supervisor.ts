@@ -7,7 +7,7 @@ import type { LogChannel } from './output/log-mux.ts';
 import { portConflicts } from './ports/preflight.ts';
 import { Guard } from './process/guard.ts';
 import type { Exit, Signal } from './process/machine.ts';
-import { PipeStock } from './process/pipes.ts';
+import { PipePool } from './process/pipes.ts';
 import { SupervisedProcess } from './process/process.ts';
 import { ProcessScan } from './process/scan.ts';
 import type { ProcessSpec } from './process/spec.ts';
@@ -49,7 +49,7 @@ const unrunnableCodes = [126, 127];
 /** If a stop takes longer than this, the log names the processes that are still running. */
 const slowAfterMs = 2_000;
 /** A timer with this interval does nothing but keep Node from exiting while a run that is meant to stay has no process. */
-const vigilMs = 1 << 30;
+const keepAliveMs = 1 << 30;
 
 /** Is told at once what happens to the processes. */
 export interface RunWatcher {
@@ -68,7 +68,7 @@ export class Supervisor {
   readonly #watcher: RunWatcher;
   readonly #runTag: string;
   readonly #scan = new ProcessScan();
-  readonly #pipes = new PipeStock();
+  readonly #pipes = new PipePool();
   /** The number of tags given out so far. Each instance has its own. */
   #instances = 0;
   #running = false;
@@ -160,7 +160,7 @@ export class Supervisor {
   /** Starts all processes, unless the run has already been told to end. */
   run(): void {
     if (this.#stopping) return;
-    this.#vigil = setInterval(() => {}, vigilMs);
+    this.#vigil = setInterval(() => {}, keepAliveMs);
     this.#processes.start(this.processes);
     this.#running = true;
     this.#changed();

@@ -10,7 +10,7 @@ import type { Pane } from './pane.ts';
 import type { Scene } from './scene.ts';
 import type { Screen } from './screen.ts';
 import type { Layout, Rect } from './view-model/layout.ts';
-import { type Surroundings, update } from './view-model/ui-state.ts';
+import { type Context, update } from './view-model/ui-state.ts';
 
 export interface EventReceivers {
   readonly keymap: Keymap;
@@ -40,7 +40,7 @@ export class EventRouter {
     screen.paint();
   }
 
-  #route(given: InputEvent, around: Surroundings): void {
+  #route(given: InputEvent, around: Context): void {
     const { scene, screen } = this.#to;
     const event = this.#pressedInBar(given, around) ?? given;
     if (scene.state.typing === null) {
@@ -54,7 +54,7 @@ export class EventRouter {
   }
 
   /** Gives the event to the screen as a whole. */
-  #update(event: InputEvent, drawn: Surroundings): void {
+  #update(event: InputEvent, drawn: Context): void {
     const { scene, screen, effects } = this.#to;
     // What a key means depends on the state now, not on the one that was drawn.
     scene.poll();
@@ -67,7 +67,7 @@ export class EventRouter {
   }
 
   /** Returns the key that a click on the key bar stands for, or null if the event is something else. */
-  #pressedInBar(event: InputEvent, { layout, keyBar }: Surroundings): InputEvent | null {
+  #pressedInBar(event: InputEvent, { layout, keyBar }: Context): InputEvent | null {
     if (event.type !== 'mouse' || event.action !== 'press' || event.button !== 'left') return null;
     if (event.row !== layout.keys.row || this.#isElsewhere()) return null;
     const hit = keyBar.find((one) => event.column >= one.from && event.column < one.to);

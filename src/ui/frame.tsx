@@ -22,7 +22,7 @@ import { linksView } from './view-model/links.ts';
 import { membersView } from './view-model/members.ts';
 import { placeOf, stepsOf } from './view-model/steps.ts';
 import { timelineTitle, timelineView } from './view-model/timeline.ts';
-import type { Surroundings, UiState } from './view-model/ui-state.ts';
+import type { Context, UiState } from './view-model/ui-state.ts';
 
 export interface FrameInput {
   readonly title: string;
@@ -53,8 +53,8 @@ export interface FrameSetting {
 
 export interface Drawn {
   readonly rows: readonly string[];
-  /** The surroundings that keys and clicks refer to. */
-  readonly around: Surroundings;
+  /** The context that keys and clicks refer to. */
+  readonly around: Context;
 }
 
 /** The columns of the title `Members` and the lines around it. */
@@ -113,7 +113,7 @@ export class Frame {
       screen.lay(rows, view);
       helpScrollMax = view.scrollMax;
     }
-    const around: Surroundings = {
+    const around: Context = {
       observation,
       newest,
       isOver: this.#setting.isOver,

@@ -16,7 +16,7 @@ export class RecentPast implements Past {
   #newest: Observation | null = null;
   /** Without events and messages: these are long lists, and the newest ones contain the earlier ones. */
   #kept: Observation[] = [];
-  /** The first look after each event. Until the next one, hardly anything but figures has changed. */
+  /** The first poll after each event. Until the next one, hardly anything but figures has changed. */
   #eventful: Observation[] = [];
 
   add(observation: Observation): void {

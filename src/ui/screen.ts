@@ -4,7 +4,7 @@ import type { Scene } from './scene.ts';
 import { Painter } from './terminal/painter.ts';
 import type { Terminal } from './terminal/terminal.ts';
 import type { Layout } from './view-model/layout.ts';
-import type { Surroundings } from './view-model/ui-state.ts';
+import type { Context } from './view-model/ui-state.ts';
 
 export class Screen {
   /** False while another program has the terminal, and when the dashboard is closed. */
@@ -14,7 +14,7 @@ export class Screen {
   readonly #terminal: Terminal;
   readonly #onPainted: (layout: Layout) => void;
   readonly #painter = new Painter();
-  #around: Surroundings | null = null;
+  #around: Context | null = null;
   /** True if a frame waits until the terminal has taken the one before. */
   #isHeld = false;
 
@@ -26,7 +26,7 @@ export class Screen {
   }
 
   /** What keys and clicks refer to. Null before the first frame. */
-  get around(): Surroundings | null {
+  get around(): Context | null {
     return this.#around;
   }
 

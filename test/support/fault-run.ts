@@ -19,7 +19,7 @@ import { until } from './until.ts';
 const program = resolve(import.meta.dirname ?? '.', '../../bin/clusterctl');
 const answerTimeoutMs = 2_000;
 const timeoutMs = 30_000;
-/** The time between two looks at the members. Looking all the time would slow down what is awaited. */
+/** The time between two polls of the members. Looking all the time would slow down what is awaited. */
 const pollMs = 15;
 
 export class FaultRun implements AsyncDisposable {

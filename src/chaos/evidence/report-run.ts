@@ -42,11 +42,11 @@ function row(label: string, content: Markup | readonly Markup[]): Markup {
 `;
 }
 
-function storyRows({ members, reigns, leaderless, faults }: Story, scale: TimeScale): Markup[] {
-  const names = [...new Set([...members.map(({ name }) => name), ...reigns.map(({ leader }) => leader)])];
+function storyRows({ members, leaders, leaderless, faults }: Story, scale: TimeScale): Markup[] {
+  const names = [...new Set([...members.map(({ name }) => name), ...leaders.map(({ leader }) => leader)])];
   const lanes = names.map((name) => {
     const member = members.find((one) => one.name === name);
-    const own = reigns.filter(({ leader }) => leader === name);
+    const own = leaders.filter(({ leader }) => leader === name);
     return row(name, [
       ...bands(scale, member?.down ?? [], 'down'),
       ...bands(scale, own, 'leads', ({ term }) => String(term)),
@@ -170,8 +170,8 @@ function roundUp(value: number): number {
 function describe(story: Story | null, load: LoadSeries | null): string {
   const parts: string[] = [];
   if (story !== null) {
-    const { reigns, leaderless, faults } = story;
-    parts.push(`Leaders in turn: ${reigns.map(({ leader }) => leader).join(', ') || 'none'}.`);
+    const { leaders, leaderless, faults } = story;
+    parts.push(`Leaders in turn: ${leaders.map(({ leader }) => leader).join(', ') || 'none'}.`);
     parts.push(leaderlessText(leaderless), `${faults.length} faults.`);
   }
   if (load !== null) {

@@ -22,9 +22,9 @@ export interface MomentData {
 const spansMax = 2_000;
 
 export function momentData(story: Story | null, load: LoadSeries | null, fromMs: number, toMs: number): MomentData {
-  const { reigns = [], leaderless = [], faults = [] } = story ?? {};
+  const { leaders = [], leaderless = [], faults = [] } = story ?? {};
   const told = [
-    ...reigns.map((span) => ({ ...span, text: `${span.leader} leads in term ${span.term}` })),
+    ...leaders.map((span) => ({ ...span, text: `${span.leader} leads in term ${span.term}` })),
     ...leaderless.map((span) => ({ ...span, text: 'nobody leads' })),
     ...faults.map((span) => ({ ...span, text: `${span.id}: ${span.text}` })),
   ];

@@ -10,7 +10,7 @@ export interface Span {
   readonly toMs: number;
 }
 
-export interface Reign extends Span {
+export interface LeaderSpan extends Span {
   readonly leader: string;
   readonly term: number;
 }
@@ -30,7 +30,7 @@ export interface MemberLane {
 }
 
 export interface Story {
-  readonly reigns: readonly Reign[];
+  readonly leaders: readonly LeaderSpan[];
   /** When nobody led, from the moment at which the last leader was lost or hit by a fault. The time before the first leader is left out. */
   readonly leaderless: readonly Span[];
   readonly faults: readonly FaultBand[];
@@ -44,13 +44,13 @@ export function storyOf(records: readonly RecordingRecord[], endMs: number): Sto
   const own = events.filter((event) => !('cluster' in event) || event.cluster === cluster);
   const timeline = timelineOf(own);
   const leaderless = timeline.leaderless(endMs);
-  const reigns = timeline.periods.map(({ leader, term, fromMs, toMs }) => {
+  const leaders = timeline.periods.map(({ leader, term, fromMs, toMs }) => {
     // A leader that is cut off leads no more, even if it takes a while until anybody notices.
     const gap = leaderless.find((span) => span.fromMs > fromMs);
     return { leader, term, fromMs, toMs: Math.min(toMs ?? endMs, gap?.fromMs ?? endMs) };
   });
   return {
-    reigns,
+    leaders,
     leaderless,
     faults: faultBands(own, endMs),
     members: lanesOf(records, endMs),

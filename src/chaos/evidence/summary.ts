@@ -47,8 +47,8 @@ function failureText({ name, outcome, detail, witness }: CheckResult, result: Sc
   return witness.length === 0 ? text : `${text}\n\n${fenced(timeAxis(sinceStart(witness, result)).join('\n'), 'text')}`;
 }
 
-function storyBlocks({ leaderless, reigns, faults }: Story): string[] {
-  const changes = Math.max(0, reigns.length - 1);
+function storyBlocks({ leaderless, leaders, faults }: Story): string[] {
+  const changes = Math.max(0, leaders.length - 1);
   const lines = faults
     .slice(0, faultsMax)
     .map(({ text, fromMs, toMs }) => `- ${inline(text)}, for ${durationText(toMs - fromMs)}`);

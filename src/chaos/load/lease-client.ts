@@ -32,11 +32,11 @@ export async function holdLease(
     await revoke(client, lease.id);
     return;
   }
-  const look = () => client.get({ type: 'get', key, serializable: false });
+  const read = () => client.get({ type: 'get', key, serializable: false });
   await pause.take(ttlMs * lastLookPart);
-  await look();
+  await read();
   await pause.take(ttlMs * (1 - lastLookPart) + (electionTimeoutMs ?? defaultElectionTimeoutMs) + endedMs);
-  if (!pause.isOver) await look();
+  if (!pause.isOver) await read();
 }
 
 export interface GrantedLease {

@@ -99,7 +99,7 @@ export class Admin {
     const { path } = this.#options;
     if (existsSync(path) || !existsSync(dirname(path))) return;
     this.#listening ??= this.#listen()
-      .catch(() => {}) // the next look tries again
+      .catch(() => {}) // the next poll tries again
       .finally(() => {
         this.#listening = null;
       });

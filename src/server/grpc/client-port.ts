@@ -185,9 +185,9 @@ class SniffingPort implements ClientPort {
     const { clock } = this.#host;
     const begunMs = clock.monotonicMs();
     return new Promise((resolve) => {
-      const look = clock.every(pollMs, () => {
+      const poll = clock.every(pollMs, () => {
         if (this.#isWorthWaiting(clock.monotonicMs() - begunMs, limits)) return;
-        look.cancel();
+        poll.cancel();
         resolve();
       });
     });

@@ -60,8 +60,8 @@ const readyObject = z
       .describe('With http: the status to wait for (default 200)'),
     log: pattern.optional(),
     exec: words('Ready when this command exits with 0', 'expected a command').optional(),
-    interval: duration('From one look to the next (default 100ms, with exec 500ms)').optional(),
-    timeout: duration('A look that takes longer has failed (default 1s, with exec 5s)').optional(),
+    interval: duration('From one attempt to the next (default 100ms, with exec 500ms)').optional(),
+    timeout: duration('An attempt that takes longer has failed (default 1s, with exec 5s)').optional(),
   })
   .refine((ready) => checks.filter((check) => ready[check] !== undefined).length === 1, {
     error: `expected exactly one of ${checks.join(', ')}`,

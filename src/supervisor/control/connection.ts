@@ -20,7 +20,7 @@ import {
 import { isToken } from './token.ts';
 
 /** How long the client may take to read the last answer. */
-export const farewellMs = 500;
+export const closeGraceMs = 500;
 /**
  * A client has this much time from its first byte to the end of its first valid request. Before that it may stay silent, because some
  * programs connect early and ask late.
@@ -179,7 +179,7 @@ export class ControlConnection {
     const reply: ControlReply = { ok: false, error };
     this.#ignoreRest();
     this.#socket.end(`${JSON.stringify(reply)}\n`);
-    const timer = setTimeout(() => this.#socket.destroy(), farewellMs);
+    const timer = setTimeout(() => this.#socket.destroy(), closeGraceMs);
     this.#socket.once('close', () => clearTimeout(timer));
   }
 

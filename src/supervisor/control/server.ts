@@ -2,7 +2,7 @@
 import { chmodSync, statSync, unlinkSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { askSupervisor } from './client.ts';
-import { ControlConnection, farewellMs, type Handler } from './connection.ts';
+import { ControlConnection, closeGraceMs, type Handler } from './connection.ts';
 import type { RunStatus } from './protocol.ts';
 
 /** The most connections with at least one valid request. Further ones are refused. */
@@ -83,7 +83,7 @@ export class ControlServer {
     const connections = [...this.#served, ...this.#strangers];
     const timer = setTimeout(() => {
       for (const connection of connections) connection.destroy();
-    }, farewellMs);
+    }, closeGraceMs);
     for (const connection of connections) void connection.finish();
     await closed;
     clearTimeout(timer);

@@ -43,7 +43,7 @@ function restore(folder: string): boolean {
     mkdirSync(folder, { mode: 0o700 });
     return true;
   } catch {
-    return false; // the next look tries again
+    return false; // the next poll tries again
   }
 }
 

@@ -72,19 +72,19 @@ export class HistoryReader {
   /** Returns where the clock was set back in the records ahead, which are counted from 0. They stay ahead. */
   stepsAhead(): ClockSteps {
     const steps = new ClockSteps();
-    const scout = new HistoryReader(this.#folder, this.name);
-    if (this.#descriptor !== null) scout.#descriptor = tryOpen(`/dev/fd/${this.#descriptor}`);
-    scout.#offset = this.#offset;
-    scout.#pending = this.#pending;
+    const probe = new HistoryReader(this.#folder, this.name);
+    if (this.#descriptor !== null) probe.#descriptor = tryOpen(`/dev/fd/${this.#descriptor}`);
+    probe.#offset = this.#offset;
+    probe.#pending = this.#pending;
     let at = 0;
     let beforeMs = 0;
-    for (const { timeMs } of scout.records()) {
+    for (const { timeMs } of probe.records()) {
       const orderMs = orderAfter(beforeMs, timeMs);
       if (orderMs < beforeMs) steps.add(at, orderMs);
       beforeMs = orderMs;
       at++;
     }
-    scout.close();
+    probe.close();
     return steps;
   }
 

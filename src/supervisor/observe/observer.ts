@@ -32,7 +32,7 @@ const metricsEvery = 10;
 /** How often bundled members push besides after changes: while somebody looks, and otherwise. */
 const watchedPushMs = 500;
 const idlePushMs = 10_000;
-/** A little longer than one look can take. */
+/** A little longer than one poll can take. */
 const pollTimeoutMs = 1_200;
 /** How long the observer keeps looking after a single request, so that the next one finds rates. */
 const leaseMs = 10_000;
@@ -134,13 +134,13 @@ export class Observer {
     const running = [...this.#members.values()].filter((member) => member.running);
     if (running.length > 0) {
       const probe = await this.#openProbe();
-      const looks = running.flatMap((member) => [
+      const polls = running.flatMap((member) => [
         member.orderStatus(),
         member.poll(probe),
         member.checkHealth(probe),
         member.readMetrics(probe),
       ]);
-      await within(Promise.all(looks), timeoutMs);
+      await within(Promise.all(polls), timeoutMs);
     }
     if (isFirst) this.#sampleLag();
     return this.observation();

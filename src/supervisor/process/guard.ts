@@ -65,7 +65,7 @@ done
 `;
 
 /** A guard that takes longer to end, perhaps because it is suspended, is killed. After the same time again it is left alone. */
-const farewellMs = 1_000;
+const closeGraceMs = 1_000;
 
 export class Guard {
   readonly #child: ChildProcess;
@@ -126,8 +126,8 @@ export class Guard {
     this.#note('bye');
     this.#tell();
     this.#child.stdin?.end();
-    const killing = setTimeout(() => this.#child.kill('SIGKILL'), farewellMs);
-    await within(Promise.all([this.#exited, this.#record?.close()]), 2 * farewellMs);
+    const killing = setTimeout(() => this.#child.kill('SIGKILL'), closeGraceMs);
+    await within(Promise.all([this.#exited, this.#record?.close()]), 2 * closeGraceMs);
     clearTimeout(killing);
   }
 

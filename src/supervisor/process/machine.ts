@@ -205,7 +205,7 @@ function stepStopping(state: StateOf<'stopping'>, input: Input): Transition {
   switch (input.type) {
     case 'kill':
     case 'graceElapsed': {
-      if (state.sent === 'SIGKILL') return input.type === 'kill' ? same({ ...state, next: 'rest' }) : undying();
+      if (state.sent === 'SIGKILL') return input.type === 'kill' ? same({ ...state, next: 'rest' }) : survivedKill();
       return {
         state: { ...state, sent: 'SIGKILL', next: input.type === 'kill' ? 'rest' : state.next },
         effects: [{ type: 'signal', target: 'group', signal: 'SIGKILL' }, { type: 'armLast' }],
@@ -235,7 +235,7 @@ function nextAfter({ type }: Extract<Input, { type: 'start' | 'hold' | 'restart'
 }
 
 /** Treats a leader that survives SIGKILL as a leftover. No new instance starts in its place, because it still has its ports and files. */
-function undying(): Transition {
+function survivedKill(): Transition {
   const { state, effects } = leaderGone({ code: null, signal: 'SIGKILL' }, 'SIGKILL', 'rest');
   return { state, effects: [{ type: 'disown' }, ...effects] };
 }

@@ -115,14 +115,14 @@ export class TerminalLeader implements GroupLeader {
     const pty = this.#pty;
     const kept = keptOpen(pty);
     const lineEnds = new LineEnds();
-    let look: NodeJS.Timeout | null = null;
+    let timer: NodeJS.Timeout | null = null;
     let mayWait = true;
     const goOn = () => {
-      clearInterval(look ?? undefined);
-      look = null;
+      clearInterval(timer ?? undefined);
+      timer = null;
       pty.resume();
     };
-    const lookForEnd = () => {
+    const pollForEnd = () => {
       if (isAlive(pty.pid)) return;
       mayWait = false;
       goOn();
@@ -131,15 +131,15 @@ export class TerminalLeader implements GroupLeader {
     pty.onData((chunk) => {
       this.#show(chunk);
       const hasRoom = output.push(Buffer.from(lineEnds.push(chunk), 'latin1'));
-      if (hasRoom || !mayWait || look !== null) return;
+      if (hasRoom || !mayWait || timer !== null) return;
       pty.pause();
-      look = setInterval(lookForEnd, pollMs);
+      timer = setInterval(pollForEnd, pollMs);
     });
     pty.onExit(() => {
       this.#hasEnded = true;
       for (const viewer of this.#viewers) viewer.ended();
       if (kept !== null) closeSync(kept);
-      clearInterval(look ?? undefined);
+      clearInterval(timer ?? undefined);
       const rest = lineEnds.end();
       if (rest !== '') output.push(Buffer.from(rest));
       output.push(null);

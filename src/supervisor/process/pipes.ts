@@ -44,7 +44,7 @@ export function needsPipes(spec: Program): boolean {
 const madeMax = 16;
 
 /** Keeps pipes for processes that are about to start. */
-export class PipeStock {
+export class PipePool {
   readonly #isNeeded: boolean;
   #made: Pipes[] = [];
   #isMaking = false;

@@ -5,7 +5,7 @@ import type { LogChannel } from '../output/log-mux.ts';
 import { Readiness } from '../ready/readiness.ts';
 import { type ProcessGroup, type Streams, startGroup, taggedEnvironment } from './group.ts';
 import { describeExit, type Effect, type Exit, type Input, idle, type Signal, type State, step } from './machine.ts';
-import { needsPipes, type PipeStock } from './pipes.ts';
+import { needsPipes, type PipePool } from './pipes.ts';
 import { statusOf } from './process-status.ts';
 import { ProcessTerminal } from './process-terminal.ts';
 import { Restarts } from './restarts.ts';
@@ -39,7 +39,7 @@ export class SupervisedProcess {
   readonly #tag: string;
   readonly #log: LogChannel;
   readonly #scan: ProcessScan;
-  readonly #pipes: PipeStock;
+  readonly #pipes: PipePool;
   readonly #events: ProcessEvents;
   readonly #readiness: Readiness;
   #state: State = idle;
@@ -71,7 +71,7 @@ export class SupervisedProcess {
     tag: string,
     log: LogChannel,
     scan: ProcessScan,
-    pipes: PipeStock,
+    pipes: PipePool,
     events: ProcessEvents,
   ) {
     this.#spec = spec;

@@ -27,9 +27,9 @@ export type ReadyCheck =
   | ({ readonly type: 'etcd'; readonly endpoint: MemberEndpoint } & Timing);
 
 export interface Timing {
-  /** The delay from the end of one look to the next. */
+  /** The delay from the end of one attempt to the next. */
   readonly intervalMs: number;
-  /** A look that takes longer than this has failed. */
+  /** An attempt that takes longer than this has failed. */
   readonly timeoutMs: number;
 }
 

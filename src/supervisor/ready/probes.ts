@@ -15,10 +15,10 @@ export type PolledCheck = Exclude<ReadyCheck, { type: 'started' | 'finished' | '
 const answerBytesMax = 16 * 1024;
 const restMs = 1_000;
 
-/** Resolves to null if the look succeeds, else to the reason. Never rejects. Ends after `timeoutMs`, or at once when `signal` aborts. */
+/** Resolves to null if the attempt succeeds, else to the reason. Never rejects. Ends after `timeoutMs`, or at once when `signal` aborts. */
 export async function probe(
   check: PolledCheck,
-  surroundings: CheckEnvironment,
+  environment: CheckEnvironment,
   signal: AbortSignal,
 ): Promise<string | null> {
   // AbortSignal.any would leave something behind on `signal`, which outlives many polls.
@@ -27,7 +27,7 @@ export async function probe(
   const timer = setTimeout(abort, check.timeoutMs);
   signal.addEventListener('abort', abort);
   if (signal.aborted) abort();
-  const reason = await start(check, surroundings, limit.signal, signal).catch(messageOf);
+  const reason = await start(check, environment, limit.signal, signal).catch(messageOf);
   clearTimeout(timer);
   signal.removeEventListener('abort', abort);
   return reason === null || !limit.signal.aborted ? reason : `no answer within ${check.timeoutMs / 1000} s`;
@@ -35,7 +35,7 @@ export async function probe(
 
 function start(
   check: PolledCheck,
-  surroundings: CheckEnvironment,
+  environment: CheckEnvironment,
   signal: AbortSignal,
   calledOff: AbortSignal,
 ): Promise<string | null> {
@@ -45,7 +45,7 @@ function start(
     case 'http':
       return answers(check, signal);
     case 'exec':
-      return commandSucceeds(check.command, surroundings, signal, calledOff);
+      return commandSucceeds(check.command, environment, signal, calledOff);
     case 'etcd':
       return takesPart(check.endpoint, check.timeoutMs, signal);
     default:

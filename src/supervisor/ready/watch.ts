@@ -10,7 +10,7 @@ const slowAfterMs = 10_000;
 const livenessIntervalMs = 1_000;
 /** An etcd prints this when it begins to serve clients. The check is then repeated at once. */
 const servesClients = 'ready to serve client requests';
-/** A process counts as lost after this many failed looks in a row. A single one may be a coincidence. */
+/** A process counts as lost after this many failed attempts in a row. A single one may be a coincidence. */
 const failuresUntilLost = 2;
 
 export interface Watched extends CheckEnvironment {
@@ -33,7 +33,7 @@ export class ReadyWatch {
   readonly #abort = new AbortController();
   readonly #events: ReadyEvents;
   readonly #slowTimer: NodeJS.Timeout;
-  /** Why the last look failed. */
+  /** Why the last attempt failed. */
   #reason: string;
 
   constructor(check: Exclude<ReadyCheck, { type: 'started' | 'finished' }>, watched: Watched, events: ReadyEvents) {
@@ -44,7 +44,7 @@ export class ReadyWatch {
     else void this.#poll(check, watched);
   }
 
-  /** Ends the watch together with any look that is under way. */
+  /** Ends the watch together with any attempt that is under way. */
   close(): void {
     clearTimeout(this.#slowTimer);
     this.#abort.abort();
@@ -58,7 +58,7 @@ export class ReadyWatch {
 
   async #poll(check: PolledCheck, watched: Watched): Promise<void> {
     const { signal } = this.#abort;
-    /** Null if no such line is expected, or if the look that follows it has been taken. */
+    /** Null if no such line is expected, or if the attempt that follows it has been taken. */
     let served = check.type === 'etcd' ? this.#untilServed(watched) : null;
     while (!signal.aborted) {
       const reason = await probe(check, watched, signal);
@@ -74,13 +74,13 @@ export class ReadyWatch {
     if (check.type !== 'exec') await this.#keepPolling(check, watched);
   }
 
-  async #keepPolling(check: PolledCheck, surroundings: CheckEnvironment): Promise<void> {
+  async #keepPolling(check: PolledCheck, environment: CheckEnvironment): Promise<void> {
     const { signal } = this.#abort;
     let failures = 0;
     for (;;) {
       await pause(failures > 0 ? check.intervalMs : Math.max(check.intervalMs, livenessIntervalMs));
       if (signal.aborted) return;
-      const reason = await probe(check, surroundings, signal);
+      const reason = await probe(check, environment, signal);
       if (signal.aborted) return;
       if (reason === null && failures >= failuresUntilLost) this.#events.onRegained();
       failures = reason === null ? 0 : failures + 1;

@@ -161,10 +161,10 @@ export class Terminal {
   #waitForReturn(timeoutMs: number): void {
     process.on('SIGCONT', this.#onContinue);
     // After a stop, this timer has run out before SIGCONT is heard, which then comes first.
-    const look = () => {
+    const poll = () => {
       if (this.#return !== null) this.#comeBack();
     };
-    this.#return = setTimeout(() => setImmediate(look), timeoutMs);
+    this.#return = setTimeout(() => setImmediate(poll), timeoutMs);
   }
 
   #stopWaiting(): void {

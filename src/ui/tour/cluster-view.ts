@@ -52,7 +52,7 @@ export function isWhole(observation: Observation): boolean {
 }
 
 /** Returns the member that runs without knowing a leader while a majority follows one, or null. */
-export function outcastIn(observation: Observation): Etcd | null {
+export function isolatedIn(observation: Observation): Etcd | null {
   if (leaderIn(observation) === null) return null;
   return runningIn(observation).find(({ member }) => member.leader === '0') ?? null;
 }
@@ -65,6 +65,6 @@ export function missingAt({ name, member }: Etcd, observation: Observation): num
 
 /** Returns the member that is cut off from the others and clearly behind them, or null. */
 export function strandedIn(observation: Observation): Etcd | null {
-  const outcast = outcastIn(observation);
-  return outcast !== null && missingAt(outcast, observation) >= behindMin ? outcast : null;
+  const isolated = isolatedIn(observation);
+  return isolated !== null && missingAt(isolated, observation) >= behindMin ? isolated : null;
 }

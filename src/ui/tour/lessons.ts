@@ -8,12 +8,12 @@ import { quorumOf } from '../../supervisor/observe/cluster-progress.ts';
 import { countText, latencyText } from '../../supervisor/observe/format.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import {
+  isolatedIn,
   latestTermIn,
   leaderIn,
   memberCalled,
   membersOf,
   missingAt,
-  outcastIn,
   runningIn,
   spareIn,
   strandedIn,
@@ -98,10 +98,10 @@ export const lessons: readonly Lesson[] = [
     hasLoad: true,
     outcome(begun, now) {
       const change = changeOf(begun, now);
-      return change !== null && outcastIn(now)?.name === change.old ? change : null;
+      return change !== null && isolatedIn(now)?.name === change.old ? change : null;
     },
     choices: names,
-    answer: (now) => outcastIn(now)?.name ?? null,
+    answer: (now) => isolatedIn(now)?.name ?? null,
   },
   {
     name: 'reads',

@@ -3,7 +3,7 @@ import { unreachable } from '../../base/assert.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { TourBinding } from '../input/bindings.ts';
 import type { DashboardAction } from '../source.ts';
-import { isWhole, leaderIn, membersOf, outcastIn, strandedIn } from './cluster-view.ts';
+import { isolatedIn, isWhole, leaderIn, membersOf, strandedIn } from './cluster-view.ts';
 import { type Lesson, lessons } from './lessons.ts';
 import type { Values } from './texts.ts';
 
@@ -88,7 +88,7 @@ function hasOtherLeader(begun: Observation, now: Observation): boolean {
 
 /** Returns what is still to be done before the task makes sense. */
 function preparation(lesson: Lesson, now: Observation, isLoadOn: boolean): TourEffect | 'time' | 'nothing' {
-  const isStranded = lesson.begins === 'stranded' && outcastIn(now) !== null;
+  const isStranded = lesson.begins === 'stranded' && isolatedIn(now) !== null;
   if (!isStranded && !isWhole(now)) {
     // A cut needs its time until the member notices that it is alone.
     if (lesson.begins === 'stranded' && now.faults.some(({ links }) => links.length > 0)) return 'time';

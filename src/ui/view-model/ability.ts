@@ -19,7 +19,7 @@ export function abilityOf(observation: Observation): Ability | null {
 function abilityOfCluster(members: readonly Etcd[], observation: Observation): Ability {
   const voters = votersOf(members, observation.faults);
   const quorum = quorumOf(voters);
-  const connected = voters.map((one) => ({ one, count: companyOf(one, voters, observation) }));
+  const connected = voters.map((one) => ({ one, count: reachableFrom(one, voters, observation) }));
   const most = Math.max(0, ...connected.map(({ count }) => count));
   // A leader that is cut off believes that it leads until its election time-out is over.
   const led = connected.filter(({ one, count }) => one.member.role === 'leader' && count >= quorum);
@@ -30,7 +30,7 @@ function abilityOfCluster(members: readonly Etcd[], observation: Observation): A
 }
 
 /** Counts the members that run and hear this one, and that it hears, with itself. A member that does not run has no company. */
-function companyOf(one: Etcd, voters: readonly Etcd[], { faults }: Observation): number {
+function reachableFrom(one: Etcd, voters: readonly Etcd[], { faults }: Observation): number {
   if (one.state !== 'running') return 0;
   const hears = ({ name, state }: Etcd) =>
     state === 'running' && (name === one.name || !(isCut(faults, one.name, name) || isCut(faults, name, one.name)));

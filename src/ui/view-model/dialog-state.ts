@@ -33,7 +33,7 @@ export type DialogStep =
   | { readonly type: 'perform'; readonly binding: Binding }
   | { readonly type: 'quit' };
 
-export interface DialogSurroundings {
+export interface DialogContext {
   readonly keymap: Keymap;
   /** The last line with which help can begin, while it is open. */
   readonly helpScrollMax: number;
@@ -42,7 +42,7 @@ export interface DialogSurroundings {
 const close: DialogStep = { type: 'close' };
 const pageRows = 10;
 
-export function stepDialog(dialog: Dialog, event: KeyEvent, around: DialogSurroundings): DialogStep {
+export function stepDialog(dialog: Dialog, event: KeyEvent, around: DialogContext): DialogStep {
   const { keymap } = around;
   if (dialog.type === 'palette') return stepPalette(dialog, event, around);
   const binding = keymap.dialogBindingOf(event.key);
@@ -71,7 +71,7 @@ export function stepDialog(dialog: Dialog, event: KeyEvent, around: DialogSurrou
   }
 }
 
-function stepPalette(dialog: PaletteDialog, { key, text }: KeyEvent, around: DialogSurroundings): DialogStep {
+function stepPalette(dialog: PaletteDialog, { key, text }: KeyEvent, around: DialogContext): DialogStep {
   const { query, index, observation } = dialog;
   const { keymap } = around;
   const ask = (next: string): DialogStep => ({ type: 'show', dialog: { ...dialog, query: next, index: 0 } });
@@ -96,14 +96,14 @@ export function pasteInto(dialog: Dialog, text: string): Dialog {
 }
 
 /** The wheel moves within a dialog, and a click closes it. */
-export function pointAtDialog(dialog: Dialog, { action }: MouseEvent, around: DialogSurroundings): DialogStep {
+export function pointAtDialog(dialog: Dialog, { action }: MouseEvent, around: DialogContext): DialogStep {
   if (action === 'press') return close;
   const binding = action === 'wheel-up' ? 'dialog-up' : action === 'wheel-down' ? 'dialog-down' : null;
   return { type: 'show', dialog: moved(dialog, binding, around) };
 }
 
 /** Moves the text of the help, or the choice in a list. Returns the same dialog if the key moves nothing. */
-function moved(dialog: Dialog, binding: DialogBinding | null, around: DialogSurroundings): Dialog {
+function moved(dialog: Dialog, binding: DialogBinding | null, around: DialogContext): Dialog {
   switch (dialog.type) {
     case 'help': {
       const to = scrolledTo(binding, dialog.scroll, around.helpScrollMax);

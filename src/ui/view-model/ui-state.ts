@@ -11,8 +11,8 @@ import type { TourState } from '../tour/tour-state.ts';
 import { type ActionBinding, type Choice, intentOf, isAlive } from './actions.ts';
 import {
   type Dialog,
+  type DialogContext,
   type DialogStep,
-  type DialogSurroundings,
   pasteInto,
   pointAtDialog,
   stepDialog,
@@ -68,7 +68,7 @@ export interface UiTransition {
 }
 
 /** What is on the screen when the user does something. */
-export interface Surroundings extends DialogSurroundings {
+export interface Context extends DialogContext {
   readonly observation: Observation;
   /** What is known now, even if an earlier moment is on the screen. */
   readonly newest: Observation;
@@ -116,7 +116,7 @@ export function settle(state: UiState, observation: Observation, layout: Layout)
   return { ...settled, selected, focus, typing };
 }
 
-export function update(state: UiState, event: InputEvent, around: Surroundings): UiTransition {
+export function update(state: UiState, event: InputEvent, around: Context): UiTransition {
   const { dialog, typing } = state;
   if (typing !== null) {
     if (event.type === 'mouse') {
@@ -150,13 +150,13 @@ export function update(state: UiState, event: InputEvent, around: Surroundings):
 const typingEnded = 'keys are for the dashboard again';
 
 /** Whether a key does the same in this dialog as elsewhere. */
-function isEverywhere({ key }: KeyEvent, dialog: Dialog, { keymap }: Surroundings): boolean {
+function isEverywhere({ key }: KeyEvent, dialog: Dialog, { keymap }: Context): boolean {
   const binding = keymap.bindingOf(key);
   const leavesText = dialog.type === 'palette' && keymap.textBindingOf(key) === 'text-cancel';
   return (key === 'ctrl-c' && binding === 'quit' && !leavesText) || (key === 'ctrl-z' && binding === 'suspend');
 }
 
-function after(state: UiState, step: DialogStep, around: Surroundings): UiTransition {
+function after(state: UiState, step: DialogStep, around: Context): UiTransition {
   const closed = { ...state, dialog: null };
   switch (step.type) {
     case 'show':
@@ -178,14 +178,14 @@ function only(state: UiState): UiTransition {
   return { state, effects: [] };
 }
 
-function onKey(state: UiState, { key }: KeyEvent, around: Surroundings): UiTransition {
+function onKey(state: UiState, { key }: KeyEvent, around: Context): UiTransition {
   const binding = around.keymap.bindingOf(key);
   // Ctrl-C means it, here as in any program.
   if (binding === 'quit' && key === 'ctrl-c') return { state, effects: [{ type: 'quit' }] };
   return binding === null ? only(state) : perform(state, binding, around);
 }
 
-function perform(state: UiState, binding: Binding, around: Surroundings): UiTransition {
+function perform(state: UiState, binding: Binding, around: Context): UiTransition {
   const { observation, layout } = around;
   switch (binding) {
     case 'quit':
@@ -279,7 +279,7 @@ function perform(state: UiState, binding: Binding, around: Surroundings): UiTran
 }
 
 /** Lets the user type into the selected process, or offers to give it a terminal first. */
-function typeInto(state: UiState, around: Surroundings): UiTransition {
+function typeInto(state: UiState, around: Context): UiTransition {
   const { newest, layout, isOver, keymap } = around;
   const process = newest.processes.find((one) => one.name === state.selected);
   if (process === undefined || isOver) return only(said(state, 'Nothing runs here that you could type into.'));
@@ -299,7 +299,7 @@ function typeInto(state: UiState, around: Surroundings): UiTransition {
   };
 }
 
-function openAddress(state: UiState, { newest, isOver }: Surroundings): UiTransition {
+function openAddress(state: UiState, { newest, isOver }: Context): UiTransition {
   const process = newest.processes.find((one) => one.name === state.selected);
   if (process === undefined || isOver || process.pid === null)
     return only(said(state, 'Nothing runs here that has an address.'));
@@ -352,13 +352,13 @@ function scroll(state: UiState, observation: Observation, share: number): UiStat
 }
 
 /** Shows the last election as it was decided, or the last thing that happened if there was none. */
-export function freeze(state: UiState, { newest }: Pick<Surroundings, 'newest'>): UiState {
+export function freeze(state: UiState, { newest }: Pick<Context, 'newest'>): UiState {
   const steps = stepsOf(newest);
   const voted = steps.findLastIndex((step) => step.type === 'event' && step.event.type === 'leader-changed');
   return at(withView(state, 'leadership'), steps, voted < 0 ? steps.length - 1 : voted);
 }
 
-function stepBy(state: UiState, { newest }: Pick<Surroundings, 'newest'>, by: number): UiState {
+function stepBy(state: UiState, { newest }: Pick<Context, 'newest'>, by: number): UiState {
   if (state.frozen === null) return state;
   const steps = stepsOf(newest);
   return at(state, steps, placeOf(state.frozen, steps) + by);
@@ -375,7 +375,7 @@ function zoomBy(state: UiState, by: number): UiState {
   return { ...state, window: { ...state.window, zoom } };
 }
 
-function followIntent(state: UiState, binding: ActionBinding, around: Surroundings): UiTransition {
+function followIntent(state: UiState, binding: ActionBinding, around: Context): UiTransition {
   const process = around.newest.processes.find((one) => one.name === state.selected) ?? null;
   const intent = intentOf(binding, process, around.newest);
   switch (intent.type) {
@@ -390,17 +390,17 @@ function followIntent(state: UiState, binding: ActionBinding, around: Surroundin
   }
 }
 
-function choose(state: UiState, choice: Choice, around: Surroundings): UiTransition {
+function choose(state: UiState, choice: Choice, around: Context): UiTransition {
   if (choice.question !== null) return only({ ...state, dialog: { type: 'confirm', choice } });
   return act(state, choice.action, around);
 }
 
-function act(state: UiState, action: DashboardAction, { named }: Surroundings): UiTransition {
+function act(state: UiState, action: DashboardAction, { named }: Context): UiTransition {
   const notice: Notice = { level: 'busy', text: commandText(action, named) };
   return { state: { ...state, dialog: null, lastAction: action, notice }, effects: [{ type: 'act', action }] };
 }
 
-function onMouse(state: UiState, event: MouseEvent, around: Surroundings): UiTransition {
+function onMouse(state: UiState, event: MouseEvent, around: Context): UiTransition {
   const { layout, observation } = around;
   const section = sectionAt(layout, event.row, event.column);
   if (event.action === 'wheel-up' || event.action === 'wheel-down') {

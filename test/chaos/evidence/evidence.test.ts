@@ -96,8 +96,13 @@ it.each([
 });
 
 it('gives the job page the verdict, the operations, and the time without a leader', () => {
-  const reign = { fromMs: 0, toMs: 1, leader: 'etcd1', term: 2 };
-  const story = { reigns: [reign, reign, reign], leaderless: [{ fromMs: 0, toMs: 1_250 }], faults: [], members: [] };
+  const period = { fromMs: 0, toMs: 1, leader: 'etcd1', term: 2 };
+  const story = {
+    leaders: [period, period, period],
+    leaderless: [{ fromMs: 0, toMs: 1_250 }],
+    faults: [],
+    members: [],
+  };
   expect(summaryMarkdown(result, story)).toBe(`### ❌ leader loss: failed
 
 1 of 2 checks passed · 9 s · 3 members (bundled 3.6.5) · seed 7
@@ -162,8 +167,8 @@ it('leaves the text of users as text, whatever they write', () => {
       const suite = parseXml(junitXml([withText(text)])).children[0];
       expect(suite?.attributes['failures']).toBe('2');
       const fault = { id: text, text, fromMs: startMs, toMs: startMs + 1_000, afterMs: 1 };
-      const reign = { leader: text, term: 2, fromMs: startMs, toMs: startMs + 9_000 };
-      const story = { reigns: [reign], leaderless: [], faults: [fault], members: [] };
+      const period = { leader: text, term: 2, fromMs: startMs, toMs: startMs + 9_000 };
+      const story = { leaders: [period], leaderless: [], faults: [fault], members: [] };
       const html = reportHtml({ result: withText(text), story, elections: [], load: null, files: [text] });
       expect(html.match(/<(?:script|img|style)\b/g)).toEqual(['<style', '<script', '<script']);
       const body = html.slice(html.indexOf('<body>'), html.indexOf('<script'));

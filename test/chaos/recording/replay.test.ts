@@ -79,8 +79,8 @@ it('brings back any moment, in any order', () => {
 it('tells who led when, when nobody did, and which faults there were', () => {
   const endMs = records.at(-1)?.at ?? 0;
   const story = storyOf(records, endMs);
-  expect(story.reigns.map(({ leader, term }) => `${leader} ${term}`)).toEqual(['etcd1 2', 'etcd3 3', 'etcd1 4']);
-  expect(story.reigns.at(-1)?.toMs).toBe(endMs);
+  expect(story.leaders.map(({ leader, term }) => `${leader} ${term}`)).toEqual(['etcd1 2', 'etcd3 3', 'etcd1 4']);
+  expect(story.leaders.at(-1)?.toMs).toBe(endMs);
   expect(leaderlessText(story.leaderless)).toBe('Nobody led for 188 ms in all, 168 ms at most.');
   expect(story.faults.map(({ text }) => text)).toEqual([
     'etcd1 is killed (SIGKILL) and stays down',

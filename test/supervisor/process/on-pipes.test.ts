@@ -3,16 +3,16 @@ import { text } from 'node:stream/consumers';
 import { describe, expect, it } from 'vitest';
 import type { GroupLeader } from '../../../src/supervisor/process/leader.ts';
 import { startOnPipes } from '../../../src/supervisor/process/on-pipes.ts';
-import { closeEnds, PipeStock, type Pipes, pipesIdIn } from '../../../src/supervisor/process/pipes.ts';
+import { closeEnds, PipePool, type Pipes, pipesIdIn } from '../../../src/supervisor/process/pipes.ts';
 
-function programs(count: number): Parameters<PipeStock['prepare']>[0] {
+function programs(count: number): Parameters<PipePool['prepare']>[0] {
   return Array.from({ length: count }, () => ({ tty: false, generated: null, command: 'true', cwd: '/', env: {} }));
 }
 
 /** Takes pipes from the stock as soon as there are some. */
-async function taken(stock: PipeStock): Promise<Pipes | null> {
+async function taken(stock: PipePool): Promise<Pipes | null> {
   for (;;) {
-    let pipes: ReturnType<PipeStock['take']> = null;
+    let pipes: ReturnType<PipePool['take']> = null;
     await new Promise<void>((resolve) => {
       pipes = stock.take(resolve);
       if (pipes !== 'later') resolve();
@@ -40,7 +40,7 @@ function openEnds(): number {
 
 describe.runIf(process.platform === 'linux')('a process on pipes', () => {
   it('can open /dev/stdout and /dev/stderr', async () => {
-    const stock = new PipeStock();
+    const stock = new PipePool();
     const command = 'echo a > /dev/stdout; echo b > /dev/stderr; echo c | tee /dev/stderr';
     const leader = startOnPipes(command, '/', process.env, await taken(stock), () => {});
     expect(await outputOf(leader)).toEqual(['a\nc\n', 'b\nc\n']);
@@ -48,7 +48,7 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
   });
 
   it('reads nothing, and no end, from its standard input', async () => {
-    const stock = new PipeStock();
+    const stock = new PipePool();
     const leader = startOnPipes('read line; echo "read $?"', '/', process.env, await taken(stock), () => {});
     const output = outputOf(leader);
     const isOver = await Promise.race([output.then(() => true), new Promise((r) => setTimeout(r, 100, false))]);
@@ -60,7 +60,7 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
 
   it('takes few descriptors in advance, however many processes are to start', async () => {
     await expect.poll(openEnds).toBe(0);
-    const stock = new PipeStock();
+    const stock = new PipePool();
     stock.prepare(programs(24));
     let most = 0;
     for (let started = 0; started < 24; started++) {
@@ -75,7 +75,7 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
   });
 
   it('gets pipes again after they could not be made once', async () => {
-    const stock = new PipeStock();
+    const stock = new PipePool();
     const before = process.env['TMPDIR'];
     process.env['TMPDIR'] = '/no such folder';
     try {
@@ -91,7 +91,7 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
   });
 
   it('is called when there are pipes for it, and not each time when others get some', async () => {
-    const stock = new PipeStock();
+    const stock = new PipePool();
     const count = 40;
     let calls = 0;
     await new Promise<void>((resolve) => {
@@ -113,7 +113,7 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
 
   it('leaves no pipe open, whether it starts or not', async () => {
     await expect.poll(openEnds).toBe(0);
-    const stock = new PipeStock();
+    const stock = new PipePool();
     stock.prepare(programs(4));
     expect(await outputOf(startOnPipes('true', '/', process.env, await taken(stock), () => {}))).toEqual(['', '']);
     const pipes = await taken(stock);
@@ -125,7 +125,7 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
   });
 
   it('leaves no pipe open if the run ends while they are being made', async () => {
-    const stock = new PipeStock();
+    const stock = new PipePool();
     const start = new Promise((resolve) => stock.take(() => resolve(stock.take(() => {}))));
     await null; // mkfifo runs now, and its end cannot be known before the next turn
     stock.close();

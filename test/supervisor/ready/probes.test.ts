@@ -25,16 +25,16 @@ async function listen(server: Server, host = '127.0.0.1', port = 0): Promise<num
 
 const timing = { intervalMs: 10, timeoutMs: 1_000 };
 
-function look(what: PolledCheck, signal = new AbortController().signal): Promise<string | null> {
+function attempt(what: PolledCheck, signal = new AbortController().signal): Promise<string | null> {
   return probe(what, { cwd: '/', env: { PATH: process.env['PATH'], X: '7' } }, signal);
 }
 
-describe('a look', () => {
+describe('an attempt', () => {
   it('at a port succeeds when somebody listens', async () => {
     const port = await listen(createServer((socket) => socket.destroy()));
-    expect(await look({ type: 'port', port, ...timing })).toBeNull();
+    expect(await attempt({ type: 'port', port, ...timing })).toBeNull();
     for (const server of servers.splice(0)) await new Promise((resolve) => server.close(resolve));
-    expect(await look({ type: 'port', port, ...timing })).toContain('ECONNREFUSED');
+    expect(await attempt({ type: 'port', port, ...timing })).toContain('ECONNREFUSED');
   });
 
   it('at an address wants its status, however long and in however many pieces the answer is', async () => {
@@ -44,9 +44,9 @@ describe('a look', () => {
       response.end();
     });
     const url = `http://127.0.0.1:${await listen(server)}`;
-    expect(await look({ type: 'http', url: `${url}/up?x=1`, status: 200, ...timing })).toBeNull();
-    expect(await look({ type: 'http', url, status: 503, ...timing })).toBeNull();
-    expect(await look({ type: 'http', url, status: 200, ...timing })).toBe(`${url} answers 503`);
+    expect(await attempt({ type: 'http', url: `${url}/up?x=1`, status: 200, ...timing })).toBeNull();
+    expect(await attempt({ type: 'http', url, status: 503, ...timing })).toBeNull();
+    expect(await attempt({ type: 'http', url, status: 200, ...timing })).toBe(`${url} answers 503`);
   });
 
   it('at an address does not wait for the end of an answer that never ends', async () => {
@@ -55,8 +55,8 @@ describe('a look', () => {
     const secure = createSecureServer(certificate, stream);
     for (const [scheme, server] of [['http', createHttpServer(stream)] as const, ['https', secure] as const]) {
       const url = `${scheme}://127.0.0.1:${await listen(server)}/`;
-      expect(await look({ type: 'http', url, status: 200, ...timing })).toBeNull();
-      expect(await look({ type: 'http', url, status: 204, ...timing })).toBe(`${url} answers 200`);
+      expect(await attempt({ type: 'http', url, status: 200, ...timing })).toBeNull();
+      expect(await attempt({ type: 'http', url, status: 204, ...timing })).toBe(`${url} answers 200`);
       server.closeAllConnections();
     }
   });
@@ -67,10 +67,10 @@ describe('a look', () => {
     const port = await listen(other, '::1');
     const check = resolveReady({ type: 'http', url: '/', status: 200 }, port);
     if (!check.ok || check.value.type !== 'http') throw new Error('no address');
-    expect(await look(check.value)).toBe(`http://[::1]:${port}/ answers 403`);
-    expect(await look({ ...check.value, status: 403 })).toBeNull();
+    expect(await attempt(check.value)).toBe(`http://[::1]:${port}/ answers 403`);
+    expect(await attempt({ ...check.value, status: 403 })).toBeNull();
     await listen(serve(200), '127.0.0.1', port);
-    expect(await look(check.value)).toBeNull();
+    expect(await attempt(check.value)).toBeNull();
   });
 
   it('at a path finds an app on ::1 while another program answers at 127.0.0.1', async () => {
@@ -80,9 +80,9 @@ describe('a look', () => {
     if (!check.ok || check.value.type !== 'http') throw new Error('no address');
     const app = serve(503);
     await listen(app, '::1', port);
-    expect(await look(check.value)).toBe(`http://127.0.0.1:${port}/ answers 403`);
+    expect(await attempt(check.value)).toBe(`http://127.0.0.1:${port}/ answers 403`);
     app.removeAllListeners('request').on('request', (_, response) => response.end());
-    expect(await look(check.value)).toBeNull();
+    expect(await attempt(check.value)).toBeNull();
   });
 
   it('at an address with a user logs in', async () => {
@@ -92,28 +92,28 @@ describe('a look', () => {
     });
     const port = await listen(server);
     const url = (user: string) => `http://${user}127.0.0.1:${port}/`;
-    expect(await look({ type: 'http', url: url('ann:p%C3%A4:ss@'), status: 200, ...timing })).toBeNull();
-    expect(await look({ type: 'http', url: url(''), status: 401, ...timing })).toBeNull();
+    expect(await attempt({ type: 'http', url: url('ann:p%C3%A4:ss@'), status: 200, ...timing })).toBeNull();
+    expect(await attempt({ type: 'http', url: url(''), status: 401, ...timing })).toBeNull();
   });
 
   it('is not deceived by what is no HTTP', async () => {
     const port = await listen(createServer((socket) => socket.resume().end('SSH-2.0-x\r\n')));
     const url = `http://127.0.0.1:${port}/`;
-    expect(await look({ type: 'http', url, status: 200, ...timing })).toBe(`no HTTP answer from 127.0.0.1:${port}`);
+    expect(await attempt({ type: 'http', url, status: 200, ...timing })).toBe(`no HTTP answer from 127.0.0.1:${port}`);
   });
 
   it('at what cannot be asked has a reason', async () => {
-    expect(await look({ type: 'port', port: 70_000, ...timing })).toContain('70000');
-    expect(await look({ type: 'http', url: 'http://localhost:$X/', status: 200, ...timing })).toBe('Invalid URL');
+    expect(await attempt({ type: 'port', port: 70_000, ...timing })).toContain('70000');
+    expect(await attempt({ type: 'http', url: 'http://localhost:$X/', status: 200, ...timing })).toBe('Invalid URL');
   });
 
   it('ends in time when nobody answers', async () => {
     const silent = createServer((socket) => socket.resume().on('error', () => {}));
     const url = `http://127.0.0.1:${await listen(silent)}/`;
-    const reason = await look({ type: 'http', url, status: 200, intervalMs: 10, timeoutMs: 50 });
+    const reason = await attempt({ type: 'http', url, status: 200, intervalMs: 10, timeoutMs: 50 });
     expect(reason).toBe('no answer within 0.05 s');
     const command: PolledCheck = { type: 'exec', command: 'sleep 60 & sleep 60', intervalMs: 10, timeoutMs: 50 };
-    expect(await look(command)).toBe('no answer within 0.05 s');
+    expect(await attempt(command)).toBe('no answer within 0.05 s');
   });
 
   it('that hangs leaves nothing behind, not even what has left its process group', async () => {
@@ -121,7 +121,7 @@ describe('a look', () => {
     const pids = join(folder, 'pids');
     try {
       const command = `setsid sleep 60 & echo $! >${pids}; sleep 60 & echo $! >>${pids}; wait`;
-      expect(await look({ type: 'exec', command, intervalMs: 10, timeoutMs: 1_000 })).toBe('no answer within 1 s');
+      expect(await attempt({ type: 'exec', command, intervalMs: 10, timeoutMs: 1_000 })).toBe('no answer within 1 s');
       const started = readFileSync(pids, 'utf8').trim().split('\n').map(Number);
       expect(started).toHaveLength(2);
       await expect.poll(() => started.filter(isAlive), { timeout: 5_000 }).toEqual([]);
@@ -132,14 +132,14 @@ describe('a look', () => {
 
   it('ends at once when it is called off', async () => {
     const abort = new AbortController();
-    const looking = look({ type: 'exec', command: 'sleep 60', intervalMs: 10, timeoutMs: 60_000 }, abort.signal);
+    const looking = attempt({ type: 'exec', command: 'sleep 60', intervalMs: 10, timeoutMs: 60_000 }, abort.signal);
     abort.abort();
     expect(await looking).not.toBeNull();
   });
 
   it('by a command runs in the environment it is given', async () => {
-    expect(await look({ type: 'exec', command: 'test "$X $PWD" = "7 /"', ...timing })).toBeNull();
-    expect(await look({ type: 'exec', command: 'exit 3', ...timing })).toBe('`exit 3` exits with 3');
+    expect(await attempt({ type: 'exec', command: 'test "$X $PWD" = "7 /"', ...timing })).toBeNull();
+    expect(await attempt({ type: 'exec', command: 'exit 3', ...timing })).toBe('`exit 3` exits with 3');
   });
 
   it('at an etcd wants a leader', async () => {

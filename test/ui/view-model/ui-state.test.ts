@@ -6,8 +6,8 @@ import { helpLines, keyBarView, statusLine } from '../../../src/ui/view-model/ch
 import { dialogView } from '../../../src/ui/view-model/dialog.ts';
 import { layoutOf } from '../../../src/ui/view-model/layout.ts';
 import {
+  type Context,
   initialState,
-  type Surroundings,
   settle,
   type UiEffect,
   type UiState,
@@ -16,7 +16,7 @@ import {
 import { keymap, keymapWith } from '../keymap.ts';
 import { calm, facts, leaderCutOff, leaderKilled, nothingRuns, startMs } from '../observations.ts';
 
-function aroundOf(state: UiState, observation: Observation, keys = keymap): Surroundings {
+function aroundOf(state: UiState, observation: Observation, keys = keymap): Context {
   const contents = { processes: observation.processes.length, members: 3 };
   const layout = layoutOf({ width: 100, height: 30 }, state.view, state.zoomed ? state.focus : null, contents);
   const keyBar = keyBarView(

@@ -133,7 +133,7 @@ export class LeadershipTransfer {
     return new Promise((done) => {
       const finish = (isElected: boolean): void => {
         timer?.cancel();
-        look?.cancel();
+        poll?.cancel();
         stopListening();
         this.#waiting.delete(finish);
         done(isElected);
@@ -142,7 +142,7 @@ export class LeadershipTransfer {
         if (isWanted(leader)) finish(true);
       });
       const timer = caller === undefined ? clock.after(this.#timeoutMs, () => finish(false)) : null;
-      const look =
+      const poll =
         isHopeless === undefined
           ? null
           : clock.every(pollMs, () => {

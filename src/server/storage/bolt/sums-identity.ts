@@ -13,8 +13,8 @@ import { type PageSums, sumOf } from './page-sums.ts';
 /**
  * How many pages from the root down are checked, and how many children of each: for the file itself, and for one that only looks like it.
  */
-const ownLook = { pages: 24, children: 8 };
-const strangeLook = { pages: 256, children: 64 };
+const ownSample = { pages: 24, children: 8 };
+const foreignSample = { pages: 256, children: 64 };
 /** How many different pages are checked bit by bit, which takes some 25 ms each. */
 const closeLooksMax = 2;
 
@@ -32,16 +32,16 @@ interface Different {
 export async function describes(sums: PageSums, file: DiskFile, meta: Meta, isSameFile: boolean): Promise<boolean> {
   let known = 0;
   const different: Different[] = [];
-  const look = isSameFile ? ownLook : strangeLook;
+  const sample = isSameFile ? ownSample : foreignSample;
   const queue = [meta.root];
-  for (let next = 0; next < Math.min(queue.length, look.pages); next++) {
+  for (let next = 0; next < Math.min(queue.length, sample.pages); next++) {
     const page = queue[next] ?? meta.root;
     const bytes = Buffer.alloc(meta.pageSize);
     await file.read(bytes, page * meta.pageSize);
     const expected = sums.get(page);
     if (expected !== 0) known++;
     if (expected !== 0 && sumOf(bytes) !== expected) different.push({ bytes, expected });
-    for (const child of childrenOf(bytes, page, meta.highWater, look.children))
+    for (const child of childrenOf(bytes, page, meta.highWater, sample.children))
       if (!queue.includes(child)) queue.push(child);
   }
   if (different.length === 0 || !isSameFile) return different.length === 0;
