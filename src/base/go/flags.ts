@@ -39,35 +39,46 @@ export type FlagError =
 /** Parses `argv` (without the program's name). Stops at the first error, as Go does. */
 export function parseFlags<T extends FlagTable>(table: T, argv: readonly string[]): Result<ParsedFlags<T>, FlagError> {
   const values = defaultValues(table);
-  const set = new Set<string>();
-  let next = 0;
-  while (next < argv.length) {
-    const word = argv[next] ?? '';
-    if (word.length < 2 || !word.startsWith('-')) break;
-    next++;
-    if (word === '--') break;
-
-    const body = word.slice(word.startsWith('--') ? 2 : 1);
-    if (body === '' || body.startsWith('-') || body.startsWith('=')) return usage(`bad flag syntax: ${word}`);
-    const equals = body.indexOf('=');
-    const name = equals < 0 ? body : body.slice(0, equals);
-    let text = equals < 0 ? undefined : body.slice(equals + 1);
-
-    const flag = lookUp(table, name);
-    if (flag === undefined) {
-      if (name === 'help' || name === 'h') return err({ type: 'help' });
-      return usage(`flag provided but not defined: -${name}`);
-    }
-    if (text === undefined && !flag.standsAlone) {
-      text = argv[next++];
-      if (text === undefined) return usage(`flag needs an argument: -${name}`);
-    }
-    const value = flag.parse(text ?? 'true', values[name]);
-    if (!value.ok) return usage(badValue(flag, name, text, value.error));
-    values[name] = value.value;
-    set.add(name);
+  const { uses, rest } = splitCommandLine(table, argv);
+  for (const use of uses) {
+    const value = parseUse(use, values[use.name]);
+    if (!value.ok) return value;
+    values[use.name] = value.value;
   }
-  return ok({ values: typed(table, values), set, rest: argv.slice(next) });
+  return ok({ values: typed(table, values), set: new Set(uses.map(({ name }) => name)), rest });
+}
+
+/** One flag on a command line, not checked yet. */
+interface FlagUse {
+  readonly word: string;
+  /** Empty if the word is malformed. */
+  readonly name: string;
+  readonly flag: Flag<unknown> | undefined;
+  /** What follows `=`, or the next word if the flag needs a value. */
+  readonly text: string | undefined;
+}
+
+function splitCommandLine(table: FlagTable, argv: readonly string[]): { uses: FlagUse[]; rest: string[] } {
+  const uses: FlagUse[] = [];
+  const rest = [...argv];
+  while (/^-./s.test(rest[0] ?? '')) {
+    const word = rest.shift() ?? '';
+    if (word === '--') break;
+    const [, name = '', attached] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+    const flag = lookUp(table, name);
+    uses.push({ word, name, flag, text: flag?.standsAlone === false ? (attached ?? rest.shift()) : attached });
+  }
+  return { uses, rest };
+}
+
+function parseUse({ word, name, flag, text }: FlagUse, previous: unknown): Result<unknown, FlagError> {
+  if (flag === undefined) {
+    if (name === 'help' || name === 'h') return err({ type: 'help' });
+    return usage(name === '' ? `bad flag syntax: ${word}` : `flag provided but not defined: -${name}`);
+  }
+  if (text === undefined && !flag.standsAlone) return usage(`flag needs an argument: -${name}`);
+  const value = flag.parse(text ?? 'true', previous);
+  return value.ok ? value : usage(badValue(flag, name, text, value.error));
 }
 
 /** Sets one flag as if the user had given it, although it comes from elsewhere than the command line. The error is only the reason. */

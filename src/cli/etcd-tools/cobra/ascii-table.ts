@@ -40,29 +40,19 @@ function cellWidth(text: string): number {
   return Math.max(Math.min(displayWidth(text), cellWidthMax), ...text.split(/[ \n]/).map(displayWidth));
 }
 
-/** Breaks the text of a cell into lines, so that the differences from the full width, squared, have the smallest sum. */
+/** Breaks the text of a cell into even lines: the squared gaps of all lines but the last have the smallest sum. */
 function cellLines(text: string): readonly string[] {
-  const words = text.replaceAll('\n', ' ').split(' ');
+  const words = text.split(/[ \n]/);
   const width = cellWidth(text);
-  /** The best way to break the words from each on: its cost, and where its second line begins. */
-  const best: { readonly cost: number; readonly next: number }[] = [];
-  for (let from = words.length - 1; from >= 0; from--) {
-    if (displayWidth(words.slice(from).join(' ')) <= width) {
-      best[from] = { cost: 0, next: words.length };
-      continue;
-    }
-    for (let next = from + 1; next < words.length; next++) {
-      const length = displayWidth(words.slice(from, next).join(' '));
-      if (length > width) break;
-      const cost = (width - length) ** 2 + (best[next]?.cost ?? 0);
-      if (cost < (best[from]?.cost ?? Number.POSITIVE_INFINITY)) best[from] = { cost, next };
-    }
+  // While a word is laid out, layouts[n] is the best layout of what remains if n more words share its line.
+  const layouts: { readonly lines: readonly string[]; readonly cost: number }[] = [{ lines: [], cost: 0 }];
+  for (const start of [...words.keys()].reverse()) {
+    const choices = layouts.slice(0, width + 1).flatMap(({ lines, cost }, more) => {
+      const line = words.slice(start, start + more + 1).join(' ');
+      const gap = width - displayWidth(line);
+      return gap < 0 ? [] : { lines: [line, ...lines], cost: lines.length === 0 ? 0 : cost + gap ** 2 };
+    });
+    layouts.unshift(choices.reduce((best, choice) => (choice.cost < best.cost ? choice : best)));
   }
-  const lines: string[] = [];
-  for (let from = 0; from < words.length; ) {
-    const next = best[from]?.next ?? words.length;
-    lines.push(words.slice(from, next).join(' '));
-    from = next;
-  }
-  return lines;
+  return layouts[0]?.lines ?? [];
 }

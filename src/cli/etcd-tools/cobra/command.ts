@@ -5,7 +5,7 @@
 import { goQuote } from '../../../base/go/quote.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { boolFlag, type FlagTable } from './flags.ts';
-import { flagOfLetter, standaloneText } from './parse-flags.ts';
+import { flagOfLetter, isSwitch } from './parse-flags.ts';
 
 /** One command. A is what its program runs for it. */
 export interface Command<A> {
@@ -138,7 +138,7 @@ function argumentPositions(flags: FlagTable, words: readonly string[]): readonly
 function takesNextWord(flags: FlagTable, word: string): boolean {
   if (word.includes('=')) return false;
   const name = word.startsWith('--') ? word.slice(2) : /^-.$/.test(word) ? flagOfLetter(flags, word.slice(1)) : null;
-  return name !== null && standaloneText(flags[name ?? '']) === null;
+  return name !== null && !isSwitch(flags[name ?? '']);
 }
 
 /** Returns the command of this name, or the only one that begins with it. */

@@ -16,7 +16,7 @@ import {
 import type { Flag, FlagTable } from './flags.ts';
 import type { Host } from './host.ts';
 import { flagsOf } from './interpret.ts';
-import { flagOfLetter, type ParsedFlags, parseFlags, standaloneText } from './parse-flags.ts';
+import { flagOfLetter, isSwitch, type ParsedFlags, parseFlags } from './parse-flags.ts';
 
 /** What the shell does besides offering the answers (cobra's ShellCompDirective). */
 const directives = {
@@ -80,7 +80,7 @@ function awaitingFlag(flags: FlagTable, words: readonly string[], typed: string)
   if (!/^(?:--.|-[^-])/.test(word) || word.includes('=')) return null;
   const name = word.startsWith('--') ? word.slice(2) : (flagOfLetter(flags, word.at(-1) ?? '') ?? word.slice(-1));
   const flag = Object.hasOwn(flags, name) ? flags[name] : undefined;
-  return equals < 0 && standaloneText(flag) !== null ? null : { name, flag };
+  return equals < 0 && isSwitch(flag) ? null : { name, flag };
 }
 
 function valuesOf(flag: Flag<unknown> | undefined): Answer {

@@ -17,9 +17,9 @@ export interface ParsedFlags {
   readonly beforeDash: number | null;
 }
 
-/** Returns the text that a flag has without a value, or null if it needs one. */
-export function standaloneText(flag: Flag<unknown> | undefined): string | null {
-  return flag?.type === 'bool' ? 'true' : null;
+/** Returns whether a flag needs no value. Alone, it means "true". */
+export function isSwitch(flag: Flag<unknown> | undefined): boolean {
+  return flag?.type === 'bool';
 }
 
 export function flagOfLetter(table: FlagTable, letter: string): string | undefined {
@@ -28,94 +28,74 @@ export function flagOfLetter(table: FlagTable, letter: string): string | undefin
 
 /** Stops at the first error, which has pflag's text. */
 export function parseFlags(table: FlagTable, words: readonly string[]): Result<ParsedFlags, string> {
-  const setting = new Settings(table);
+  const values = Object.fromEntries(Object.entries(table).map(([name, { initial }]) => [name, initial]));
   const args: string[] = [];
-  const rest = [...words];
-  let beforeDash: number | null = null;
-  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (word === '--') {
-      beforeDash = args.length;
-      args.push(...rest);
-      break;
+  let parsed: ParsedFlags = { values, given: new Set(), args, beforeDash: null };
+  const remaining = words.values();
+  for (const word of remaining) {
+    if (word === '--') return ok({ ...parsed, args: [...args, ...remaining], beforeDash: args.length });
+    if (!/^-./s.test(word)) args.push(word);
+    for (const use of usesIn(table, word)) {
+      if (!use.ok) return use;
+      const { name, shown, attached } = use.value;
+      const text = attached ?? (isSwitch(table[name]) ? 'true' : remaining.next().value);
+      if (text === undefined) return err(`flag needs an argument: ${shown}`);
+      const assigned = assignFlag(table, parsed, name, text);
+      if (!assigned.ok) return assigned;
+      parsed = assigned.value;
     }
-    if (!word.startsWith('-') || word === '-') {
-      args.push(word);
-      continue;
-    }
-    const problem = word.startsWith('--') ? longFlag(setting, word, rest) : letters(setting, word.slice(1), rest);
-    if (problem !== null) return err(problem);
   }
-  return ok({ values: setting.values, given: setting.given, args, beforeDash });
+  return ok(parsed);
 }
 
-/** Sets a flag as if the user had given it, although it comes from the environment. */
+/** Sets a flag, from the command line or from the environment. */
 export function assignFlag(
   table: FlagTable,
   parsed: ParsedFlags,
   name: string,
   text: string,
 ): Result<ParsedFlags, string> {
-  const setting = new Settings(table, parsed);
-  const problem = setting.set(name, text);
-  return problem === null ? ok({ ...parsed, values: setting.values, given: setting.given }) : err(problem);
+  const flag = table[name];
+  if (flag === undefined) return err(`no such flag -${name}`);
+  const { values, given } = parsed;
+  const value = flag.parse(text, given.has(name) ? values[name] : null);
+  if (value.ok) return ok({ ...parsed, values: { ...values, [name]: value.value }, given: new Set(given).add(name) });
+  const shown = flag.letter === '' ? `--${name}` : `-${flag.letter}, --${name}`;
+  return err(`invalid argument ${goQuote(text)} for "${shown}" flag: ${value.error}`);
 }
 
-/** The values that were set so far. */
-class Settings {
-  readonly table: FlagTable;
-  readonly values: Record<string, unknown> = Object.create(null);
-  readonly given: Set<string>;
-
-  constructor(table: FlagTable, from: ParsedFlags | null = null) {
-    this.table = table;
-    this.given = new Set(from?.given);
-    if (from === null) for (const name in table) this.values[name] = table[name]?.initial;
-    else Object.assign(this.values, from.values);
-  }
-
-  /** Returns what is wrong with the text, or null. */
-  set(name: string, text: string): string | null {
-    const flag = this.table[name];
-    if (flag === undefined) return `no such flag -${name}`;
-    const value = flag.parse(text, this.given.has(name) ? this.values[name] : null);
-    if (!value.ok) {
-      const shown = flag.letter === '' ? `--${name}` : `-${flag.letter}, --${name}`;
-      return `invalid argument ${goQuote(text)} for "${shown}" flag: ${value.error}`;
-    }
-    this.values[name] = value.value;
-    this.given.add(name);
-    return null;
-  }
+/** One flag on a command line. */
+interface FlagUse {
+  readonly name: string;
+  /** What errors call it. */
+  readonly shown: string;
+  /** The value, if it is in the same word. */
+  readonly attached: string | undefined;
 }
 
-/** Reads --name, --name=value or --name value. Takes the value out of `rest`. Returns what is wrong, or null. */
-function longFlag(setting: Settings, word: string, rest: string[]): string | null {
-  if (/^--[-=]/.test(word)) return `bad flag syntax: ${word}`;
-  const equals = word.indexOf('=');
-  const name = word.slice(2, equals < 0 ? undefined : equals);
-  if (!Object.hasOwn(setting.table, name)) return `unknown flag: --${name}`;
-  const text = equals < 0 ? (standaloneText(setting.table[name]) ?? rest.shift()) : word.slice(equals + 1);
-  return text === undefined ? `flag needs an argument: ${word}` : setting.set(name, text);
+/** Returns the flags in a word. An argument has none. */
+function usesIn(table: FlagTable, word: string): Result<FlagUse, string>[] {
+  if (!word.startsWith('-')) return [];
+  if (word.startsWith('--')) return [readName(table, word)];
+  // Each switch stands alone unless `=value` follows it. Any other letter takes the rest of the word.
+  const switches = Object.values(table).flatMap((flag) => (isSwitch(flag) ? flag.letter : []));
+  const parts = word.slice(1).match(new RegExp(`[${switches.join('')}](?!=.)|.+`, 'gs')) ?? [];
+  return parts.map((part) => readLetter(table, part));
 }
 
-/** Reads the letters of -abc, of which the last may have a value: -cvalue, -c=value or -c value. */
-function letters(setting: Settings, word: string, rest: string[]): string | null {
-  for (let left = word; left !== ''; ) {
-    const letter = left[0] ?? '';
-    const after = left.slice(1);
-    const name = flagOfLetter(setting.table, letter);
-    if (name === undefined) return `unknown shorthand flag: ${quoteByte(left)} in -${left}`;
-    const alone = standaloneText(setting.table[name]);
-    let text: string | undefined;
-    if (after.length > 1 && after.startsWith('=')) [text, left] = [after.slice(1), ''];
-    else if (alone !== null) [text, left] = [alone, after];
-    else if (after !== '') [text, left] = [after, ''];
-    else [text, left] = [rest.shift(), ''];
-    if (text === undefined) return `flag needs an argument: ${quoteByte(letter)} in -${letter}`;
-    const problem = setting.set(name, text);
-    if (problem !== null) return problem;
-  }
-  return null;
+/** Reads `--name` or `--name=value`. */
+function readName(table: FlagTable, word: string): Result<FlagUse, string> {
+  const [, name, attached] = /^--([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+  if (name === undefined) return err(`bad flag syntax: ${word}`);
+  return Object.hasOwn(table, name) ? ok({ name, shown: word, attached }) : err(`unknown flag: --${name}`);
+}
+
+/** Reads `x`, `xvalue` or `x=value`. */
+function readLetter(table: FlagTable, part: string): Result<FlagUse, string> {
+  const name = flagOfLetter(table, part.charAt(0));
+  const shown = `${quoteByte(part)} in -${part}`;
+  if (name === undefined) return err(`unknown shorthand flag: ${shown}`);
+  return ok({ name, shown, attached: /^.=?(.+)$/s.exec(part)?.[1] });
 }
 
 /** Returns the first byte of a text as Go's %q shows it. */

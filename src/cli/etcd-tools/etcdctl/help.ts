@@ -14,7 +14,8 @@ import {
 } from '../cobra/command.ts';
 import type { FlagTable } from '../cobra/flags.ts';
 import { apiVersion } from '../cobra/version.ts';
-import { alignColumns } from './tab-columns.ts';
+
+const tabWidth = 8;
 
 /** Returns the help page of a command. */
 export function helpText(path: Path<unknown>): string {
@@ -61,4 +62,14 @@ function flagSection(title: string, flags: FlagTable): string {
     return `${letter}--${name}${flag.type === 'bool' ? `[${initial}]` : initial}\t${flag.summary}`;
   });
   return section(title, lines.join('\n'));
+}
+
+/** Adds tabs, so that what follows the tab begins in the same column in consecutive lines. No line has more than one tab. */
+function alignColumns(text: string): string {
+  const stopsIn = (cell: string): number => Math.floor([...cell].length / tabWidth);
+  const firstCells = /^(.*)\t/gm;
+  return text.replace(/(?:^.*\t.*\n)+/gm, (block) => {
+    const stops = Math.max(...Array.from(block.matchAll(firstCells), ([, cell = '']) => stopsIn(cell)));
+    return block.replace(firstCells, (_, cell: string) => cell + '\t'.repeat(stops + 1 - stopsIn(cell)));
+  });
 }
