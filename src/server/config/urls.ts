@@ -97,60 +97,28 @@ interface UrlParts {
   readonly suffix: string;
 }
 
-/** Splits a URL as Go's url.Parse does. Only the rules that can apply to URLs of members are here. */
+/** Scheme, authority, path, and the rest (RFC 3986, appendix B). It matches every text. */
+const urlSyntax = /^(?:([a-z][a-z\d+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(.*)$/is;
+
+/** Splits a URL. Of the texts that Go refuses, it refuses those that could be meant as the URL of a member. */
 function splitUrl(text: string): Result<UrlParts, string> {
-  if ([...text].some((character) => character < ' ' || character === '\x7f')) {
-    return err('net/url: invalid control character in URL');
-  }
-  if (text.startsWith(':')) return err('missing protocol scheme');
-  const scheme = /^([a-zA-Z][a-zA-Z0-9+.-]*):/.exec(text)?.[1] ?? '';
-  const afterScheme = scheme === '' ? text : text.slice(scheme.length + 1);
-  const suffixAt = afterScheme.search(/[?#]/);
-  const rest = suffixAt < 0 ? afterScheme : afterScheme.slice(0, suffixAt);
-  const suffix = suffixAt < 0 ? '' : afterScheme.slice(suffixAt);
-
-  if (!rest.startsWith('/')) {
-    // With a scheme and no slash the URL is opaque. Without a scheme, a colon in the first segment would look like the end of one.
-    if (scheme === '' && /^[^/]*:/.test(rest)) return err('first path segment in URL cannot contain colon');
-    return ok({ scheme: scheme.toLowerCase(), authority: '', path: rest, suffix });
-  }
-  if (!rest.startsWith('//')) return ok({ scheme: scheme.toLowerCase(), authority: '', path: rest, suffix });
-  const slash = rest.indexOf('/', 2);
-  const authority = slash < 0 ? rest.slice(2) : rest.slice(2, slash);
-  const problem = authorityProblem(authority);
-  if (problem !== null) return err(problem);
-  return ok({ scheme: scheme.toLowerCase(), authority, path: slash < 0 ? '' : rest.slice(slash), suffix });
+  const [, scheme = '', authority = '', path = '', suffix = ''] = urlSyntax.exec(text) ?? [];
+  const isBracketed = authority.startsWith('[');
+  const [forbidden] = (isBracketed ? null : /[ \\^`{|}]/.exec(authority)) ?? [];
+  const [port = ''] = (isBracketed ? /[^\]]*$/ : /:[^:]*$/).exec(authority) ?? [];
+  if (/[^ -~\x80-\uffff]/.test(text)) return err('net/url: invalid control character in URL');
+  if (scheme === '' && /^[^/]*:/.test(path))
+    return err(text.startsWith(':') ? 'missing protocol scheme' : 'first path segment in URL cannot contain colon');
+  if (isBracketed && !authority.includes(']')) return err("missing ']' in host");
+  if (forbidden !== undefined) return err(`invalid character ${goQuote(forbidden)} in host name`);
+  if (!/^(?::\d*)?$/.test(port)) return err(`invalid port ${goQuote(port)} after host`);
+  return ok({ scheme: scheme.toLowerCase(), authority, path, suffix });
 }
 
-function authorityProblem(authority: string): string | null {
-  let portText: string;
-  if (authority.startsWith('[')) {
-    const close = authority.lastIndexOf(']');
-    if (close < 0) return "missing ']' in host";
-    portText = authority.slice(close + 1);
-  } else {
-    const invalid = /[^A-Za-z0-9_.~!$&'()*+,;=:[\]<>"%@-]/u.exec(authority.replace(/[\u0080-\u{10ffff}]/gu, ''))?.[0];
-    if (invalid !== undefined) return `invalid character ${goQuote(invalid)} in host name`;
-    portText = authority.includes(':') ? authority.slice(authority.lastIndexOf(':')) : '';
-  }
-  return portText === '' || /^:[0-9]*$/.test(portText) ? null : `invalid port ${goQuote(portText)} after host`;
-}
-
-/** Splits an address as Go's net.SplitHostPort does. */
+/** Splits "host:port" or "[host]:port". The error has Go's text, which leaves out an empty address. */
 function splitHostPort(address: string): Result<{ readonly host: string; readonly port: string }, string> {
-  // Go's AddrError leaves out an empty address.
-  const failed = (why: string): Result<never, string> => err(address === '' ? why : `address ${address}: ${why}`);
-  const lastColon = address.lastIndexOf(':');
-  if (lastColon < 0) return failed('missing port in address');
-  if (address.startsWith('[')) {
-    const close = address.indexOf(']');
-    if (close < 0) return failed("missing ']' in address");
-    if (close + 1 === address.length) return failed('missing port in address');
-    if (close + 1 !== lastColon) {
-      return failed(address[close + 1] === ':' ? 'too many colons in address' : 'missing port in address');
-    }
-    return ok({ host: address.slice(1, close), port: address.slice(lastColon + 1) });
-  }
-  if (address.indexOf(':') !== lastColon) return failed('too many colons in address');
-  return ok({ host: address.slice(0, lastColon), port: address.slice(lastColon + 1) });
+  const failed = (why: string) => err(address === '' ? why : `address ${address}: ${why}`);
+  const [, bracketed, plain = '', port] = /^(?:\[([^\]]*)\]|(?!\[)([^:]*)):(.*)$/s.exec(address) ?? [];
+  if (port === undefined) return failed(`missing ${/^\[(?!.*\]).*:/s.test(address) ? "']'" : 'port'} in address`);
+  return port.includes(':') ? failed('too many colons in address') : ok({ host: bracketed ?? plain, port });
 }

@@ -214,25 +214,16 @@ export class PrimaryLessor {
 }
 
 /**
- * Spreads the ends of leases, which `order` lists from the earliest to the latest. If too many are within one second, the excess ones become
- * later, in proportion to their position.
+ * Spreads the ends of leases, which `order` lists from the earliest to the latest. A burst lasts as long as it takes to revoke its leases, but
+ * at least a second. The leases that do not fit into its first second end when it is their turn.
  */
 function spread(ends: Float64Array, order: Uint32Array): void {
-  let windowMs = Number.NEGATIVE_INFINITY;
-  let windowEndMs = Number.NEGATIVE_INFINITY;
-  let inWindow = 0;
+  const revokingMs = (leases: number): number => (leases * 1_000) / inheritedPerSecond;
+  let burst = { startMs: Number.NEGATIVE_INFINITY, leases: 0 };
   for (const place of order) {
     const endMs = ends[place] as number;
-    if (endMs > windowEndMs) {
-      windowMs = endMs;
-      windowEndMs = windowMs + 1_000;
-      inWindow = 1;
-      continue;
-    }
-    inWindow++;
-    if (inWindow <= inheritedPerSecond) continue;
-    windowEndMs = windowMs + (inWindow * 1_000) / inheritedPerSecond;
-    ends[place] = windowEndMs;
+    if (endMs > burst.startMs + Math.max(1_000, revokingMs(burst.leases))) burst = { startMs: endMs, leases: 0 };
+    if (++burst.leases > inheritedPerSecond) ends[place] = burst.startMs + revokingMs(burst.leases);
   }
 }
 

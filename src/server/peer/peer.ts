@@ -145,8 +145,8 @@ export class Peer {
   }
 
   update(urls: readonly string[]): void {
-    this.#picker.update(urls);
-    for (const picker of this.#probePickers) picker.update(urls);
+    this.#picker.replace(urls);
+    for (const picker of this.#probePickers) picker.replace(urls);
   }
 
   async close(): Promise<void> {

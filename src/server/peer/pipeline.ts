@@ -62,7 +62,7 @@ export class Pipeline {
   #post(message: Message): void {
     const context = this.#context;
     const body = encodeMessage(message);
-    const url = this.#picker.pick();
+    const url = this.#picker.current;
     const request = context.requester.request({
       method: 'POST',
       url,
@@ -130,7 +130,7 @@ export class Pipeline {
   }
 
   #failed(message: Message, url: string, reason: string): void {
-    this.#picker.unreachable(url);
+    this.#picker.skip(url);
     this.#status.deactivate('write', 'pipeline', reason);
     this.#lose(message);
   }

@@ -59,7 +59,7 @@ export class Prober {
     this.#busy = true;
     const { clock, requester } = this.#context;
     const startedAt = clock.monotonicMs();
-    const url = this.#picker.pick();
+    const url = this.#picker.current;
     const request = requester.request({ method: 'GET', url, path: '/raft/probing', headers: {}, kind: this.#kind });
     let settled = false;
     const settle = (failure: string | null): void => {
@@ -68,7 +68,7 @@ export class Prober {
       this.#busy = false;
       this.#healthy = failure === null;
       this.#error = failure;
-      if (failure !== null) this.#picker.unreachable(url);
+      if (failure !== null) this.#picker.skip(url);
     };
     request.on('error', (problem) => settle(errorText(problem)));
     request.once('response', (response) => {

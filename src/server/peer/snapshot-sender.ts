@@ -29,14 +29,14 @@ export async function sendSnapshot(
     size: humanBytes(snapshot.bytes),
   };
   context.logger.info('sending database snapshot', fields);
-  const url = picker.pick();
+  const url = picker.current;
   const posted = await post(context, snapshot, url, signal);
   if (signal.aborted) return;
   if (!posted.ok) {
     const failure = posted.error;
     context.logger.warn('failed to send database snapshot', { ...fields, error: failure });
     if (failure === memberRemovedText) context.raft.removedFromCluster();
-    picker.unreachable(url);
+    picker.skip(url);
     status.deactivate('post', 'sendMsgSnap', failure);
     context.lost(to);
     context.metrics.sentFailure(formatId(to));

@@ -76,7 +76,7 @@ export class StreamReader {
   #dial(): void {
     const context = this.#context;
     this.#dialledAt = context.clock.monotonicMs();
-    const url = this.#picker.pick();
+    const url = this.#picker.current;
     const path = `/raft/stream/${this.#type}/${formatId(context.localId)}`;
     context.logger.debug('dial stream reader', {
       from: formatId(context.localId),
@@ -100,7 +100,7 @@ export class StreamReader {
   }
 
   #failed(url: string, reason: string): void {
-    this.#picker.unreachable(url);
+    this.#picker.skip(url);
     this.#status.deactivate('dial', streamTypeName[this.#type], reason);
     this.#state = this.#wait();
   }
@@ -109,7 +109,7 @@ export class StreamReader {
     const version = headerOf(response, 'x-server-version') ?? unsaidVersion;
     if (!servesStreams(version, this.#context.serverVersion)) {
       response.destroy();
-      this.#picker.unreachable(url);
+      this.#picker.skip(url);
       this.#state = this.#wait();
     } else if (response.statusCode === 200) this.#connected(response);
     else this.#refused(url, response);

@@ -2,27 +2,25 @@
 import { invariant } from '../../base/assert.ts';
 
 export class UrlPicker {
-  #urls: readonly string[];
-  #picked = 0;
+  /** The URL in use comes first, the one that failed most recently last. */
+  #queue: readonly string[] = [];
+
+  constructor(urls: readonly string[]) {
+    this.replace(urls);
+  }
+
+  get current(): string {
+    return this.#queue[0] ?? '';
+  }
 
   /** `urls` must not be empty. */
-  constructor(urls: readonly string[]) {
+  replace(urls: readonly string[]): void {
     invariant(urls.length > 0, 'a peer has a URL');
-    this.#urls = urls;
+    this.#queue = urls;
   }
 
-  update(urls: readonly string[]): void {
-    invariant(urls.length > 0, 'a peer has a URL');
-    this.#urls = urls;
-    this.#picked = 0;
-  }
-
-  pick(): string {
-    return this.#urls[this.#picked] ?? '';
-  }
-
-  /** Records that `url` failed. If it is still the chosen one, the next one is chosen. */
-  unreachable(url: string): void {
-    if (url === this.pick()) this.#picked = (this.#picked + 1) % this.#urls.length;
+  /** Moves on from a URL that has failed, unless an earlier failure has done that already. */
+  skip(url: string): void {
+    if (url === this.current) this.#queue = [...this.#queue.slice(1), url];
   }
 }

@@ -74,12 +74,12 @@ describe('texts', () => {
 describe('UrlPicker', () => {
   it('moves on from a URL that failed, and only from the one in use', () => {
     const picker = new UrlPicker(['a', 'b']);
-    picker.unreachable('b');
-    expect(picker.pick()).toBe('a');
-    picker.unreachable('a');
-    expect(picker.pick()).toBe('b');
-    picker.unreachable('b');
-    expect(picker.pick()).toBe('a');
+    picker.skip('b');
+    expect(picker.current).toBe('a');
+    picker.skip('a');
+    expect(picker.current).toBe('b');
+    picker.skip('b');
+    expect(picker.current).toBe('a');
     expect(() => new UrlPicker([])).toThrow('a peer has a URL');
   });
 });

@@ -1,5 +1,6 @@
 /** Decides how a node is divided into pages. */
 import type { Node } from './node.ts';
+import { pageHeaderBytes } from './page.ts';
 
 /** The fewest items in a page that can be split, so that a branch stays a branch. */
 const itemsPerPageMin = 2;
@@ -10,31 +11,21 @@ const itemsPerPageMin = 2;
  * large for a page is stored in pages that overflow, with as few other items as the minimum allows.
  */
 export function splitPoints(node: Node, pageSize: number, fillPercent: number): number[] {
-  const threshold = Math.floor(pageSize * fillPercent);
+  const roomBytes = Math.floor(pageSize * fillPercent) - pageHeaderBytes;
+  // As in etcd's files, the last page has at least one item more than the minimum.
+  const lastStartMax = node.count - itemsPerPageMin - 1;
   const ends: number[] = [];
-  let from = 0;
-  let rest = node.bytes();
-  while (node.count - from > 2 * itemsPerPageMin && rest >= pageSize) {
-    const page = filledPage(node, from, threshold);
-    ends.push(page.end);
-    rest -= page.itemBytes;
-    from = page.end;
+  let restBytes = node.bytes();
+  for (let at = 0, start = 0, usedBytes = 0; restBytes >= pageSize && node.count - start > 2 * itemsPerPageMin; at++) {
+    const bytes = node.itemBytes(at);
+    if (at === lastStartMax || (at - start >= itemsPerPageMin && usedBytes + bytes > roomBytes)) {
+      ends.push(at);
+      restBytes -= usedBytes;
+      start = at;
+      usedBytes = 0;
+    }
+    usedBytes += bytes;
   }
   ends.push(node.count);
   return ends;
-}
-
-function filledPage(node: Node, from: number, threshold: number): { end: number; itemBytes: number } {
-  // As in bbolt: if the threshold is never reached, the last page keeps one item more than necessary.
-  const endMax = node.count - itemsPerPageMin - 1;
-  let end = from;
-  let itemBytes = 0;
-  let bytes = node.bytes(from, from);
-  for (; end < endMax; end++) {
-    const next = node.itemBytes(end);
-    if (end - from >= itemsPerPageMin && bytes + next > threshold) break;
-    itemBytes += next;
-    bytes += next;
-  }
-  return { end, itemBytes };
 }
