@@ -2,7 +2,6 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { allVoters, jointVote } from '../../../src/server/raft/quorum/joint.ts';
 import { majorityIndex, majorityVote, type VoteResult } from '../../../src/server/raft/quorum/majority.ts';
-import { countedIndex } from './harness/quorum-commands.ts';
 
 const voters = fc
   .uniqueArray(fc.bigInt({ min: 1n, max: 7n }), { maxLength: 7 })
@@ -38,7 +37,8 @@ describe('a majority quorum', () => {
     fc.assert(
       fc.property(voters, acked, (ids, indexes) => {
         const scratch = ids.map((id) => indexes.get(id) ?? 0);
-        expect(majorityIndex(scratch)).toBe(countedIndex(ids, indexes));
+        const reached = scratch.filter((index) => scratch.filter((other) => other >= index).length * 2 > ids.length);
+        expect(majorityIndex(scratch)).toBe(ids.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...reached));
       }),
     );
   });

@@ -1,7 +1,9 @@
 /** Prints entries, messages and Readys like the transcripts of etcd-io/raft do. */
+import { goQuoteBytes } from '../../../../src/base/go/quote.ts';
 import {
   type ConfChangeSingle,
   type ConfState,
+  confChangeType,
   type Entry,
   entryType,
   type HardState,
@@ -12,6 +14,7 @@ import { confChange, confChangeV2 } from '../../../../src/etcd/proto/raftpb-tabl
 import { messageTypeName } from '../../../../src/server/raft/describe.ts';
 import type { Ready } from '../../../../src/server/raft/ready.ts';
 import { hex, localAppendThread, localApplyThread, none } from '../../../../src/server/raft/types.ts';
+import { id } from './arguments.ts';
 
 export function describeReady(ready: Ready): string {
   let text = '';
@@ -80,7 +83,7 @@ function describeEntry({ type, term, index, data }: Entry): string {
   const head = `${term}/${index}`;
   switch (type) {
     case entryType.normal:
-      return `${head} EntryNormal ${quote(bytes)}`;
+      return `${head} EntryNormal ${goQuoteBytes(bytes)}`;
     case entryType.confChange: {
       const { type: changeType, nodeId } = confChange.decode(bytes);
       return `${head} EntryConfChange ${describeChanges([{ type: changeType, nodeId }])}`;
@@ -99,46 +102,11 @@ function describeChanges(changes: readonly ConfChangeSingle[]): string {
   return changes.map(({ type, nodeId }) => `${changeLetters[type] ?? 'unknown'}${nodeId}`).join(' ');
 }
 
-/** Parses `v1 l2 r3 u4`. Errors have the reference's text. */
+/** Parses `v1 l2 r3 u4`. */
 export function parseChanges(text: string): ConfChangeSingle[] {
-  const tokens = text.trim() === '' ? [] : text.trim().split(' ');
-  return tokens.map((token) => {
-    if (token.length < 2) throw new Error(`unknown token ${token}`);
-    const type = changeLetters.indexOf(token.charAt(0));
-    if (type !== 0 && type !== 1 && type !== 2 && type !== 3) throw new Error(`unknown input: ${token}`);
-    const digits = token.slice(1);
-    if (!/^\d+$/.test(digits)) throw new Error(`strconv.ParseUint: parsing ${JSON.stringify(digits)}: invalid syntax`);
-    return { type, nodeId: BigInt(digits) };
+  return (text.match(/\S+/g) ?? []).map((word) => {
+    const type = Object.values(confChangeType).find((one) => word.startsWith(changeLetters.charAt(one)));
+    if (type === undefined) throw new Error(`${word} is no change`);
+    return { type, nodeId: id(word.slice(1)) };
   });
-}
-
-const escapes: Readonly<Record<number, string>> = {
-  7: '\\a',
-  8: '\\b',
-  9: '\\t',
-  10: '\\n',
-  11: '\\v',
-  12: '\\f',
-  13: '\\r',
-  34: '\\"',
-  92: '\\\\',
-};
-
-/** Does what Go's `%q` does with bytes. Printable ASCII stays as it is; other bytes are text if they are UTF-8 of printable characters. */
-function quote(bytes: Uint8Array): string {
-  const text = Buffer.from(bytes).toString('utf8');
-  if (Buffer.from(text).equals(bytes)) return `"${Array.from(text, quoteCharacter).join('')}"`;
-  return `"${Array.from(bytes, (byte) => (byte < 0x80 ? quoteCharacter(String.fromCharCode(byte)) : hexByte(byte))).join('')}"`;
-}
-
-function quoteCharacter(character: string): string {
-  const code = character.codePointAt(0) ?? 0;
-  const special = escapes[code];
-  if (special !== undefined) return special;
-  if (code < 0x20 || code === 0x7f) return hexByte(code);
-  return character;
-}
-
-function hexByte(byte: number): string {
-  return `\\x${byte.toString(16).padStart(2, '0')}`;
 }

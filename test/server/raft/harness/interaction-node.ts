@@ -57,13 +57,7 @@ export class InteractionNode {
     this.id = id;
     this.settings = settings;
     this.storage = new AppliedStorage(initial);
-    if (!isEmpty(initial)) {
-      const { index } = initial.metadata;
-      if (index <= 1) throw new Error('index must be specified as > 1 due to bootstrap');
-      this.store(null, [], initial);
-      const first = this.storage.firstIndex();
-      if (first !== index + 1) throw new Error(`failed to establish first index ${index + 1}; got ${first}`);
-    }
+    if (initial.metadata.index > 0) this.store(null, [], initial);
     this.raw = new RawNode({ ...settings, id, storage: this.storage });
   }
 
@@ -91,10 +85,7 @@ export class InteractionNode {
 
   /** Puts a message for this node's storage into the right queue. */
   queueLocal(message: Message): void {
-    if (!this.settings.asyncStorageWrites) throw new Error('unexpected local msg target');
-    if (message.type === messageType.storageAppend) this.appendWork.push(message);
-    else if (message.type === messageType.storageApply) this.applyWork.push(message);
-    else throw new Error(`unexpected message type ${message.type}`);
+    (message.type === messageType.storageAppend ? this.appendWork : this.applyWork).push(message);
   }
 
   #applyEntry({ type, data }: Entry): { data: Uint8Array | null; confState: ConfState | null } {
@@ -106,11 +97,6 @@ export class InteractionNode {
         : { version: 2, change: confChangeV2.decode(bytes) };
     return { data: applied.change.context, confState: this.raw.applyConfChange(applied) };
   }
-}
-
-function isEmpty({ data, metadata }: Snapshot): boolean {
-  const { voters, learners } = metadata.confState;
-  return data === null && metadata.index === 0 && voters.length === 0 && learners.length === 0;
 }
 
 function concatenated(a: Uint8Array | null, b: Uint8Array | null): Uint8Array {
