@@ -4,8 +4,8 @@
  *   message, proposal → step.ts → step-follower.ts, step-candidate.ts or step-leader.ts ┐
  *   tick → tick.ts ─────────────────────────────────────────────────────────────────────┴→ raft.ts, log.ts → ready.ts → Ready
  *
- * It has the shape of etcd-io/raft's RawNode, whose transcripts test its behaviour. It is not reentrant: no call may be made during
- * another.
+ * This folder is adapted from etcd-io/raft (see NOTICE), whose transcripts test its behaviour. A node is not reentrant: no call may be made
+ * during another.
  */
 import { invariant } from '../../base/assert.ts';
 import { err, type Result } from '../../base/result.ts';
