@@ -320,7 +320,7 @@ const pureFolders = [
     'v2-store',
     'versions',
   ].map((file) => `src/server/cluster/${file}.ts`),
-  ...['command', 'complete', 'csv', 'flags', 'interpret', 'parse-flags', 'usage'].map(
+  ...['command', 'complete', 'flags', 'interpret', 'parse-flags', 'usage'].map(
     (file) => `src/cli/etcd-tools/cobra/${file}.ts`,
   ),
   'src/cli/etcd-tools/etcdctl/printers',

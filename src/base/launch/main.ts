@@ -2,11 +2,11 @@
  * The launcher, which the build writes to dist/etcd.js, clusterctl.js and the like. It makes the process behave as a program in Go does, and
  * runs the bundle of the same name. It is compiled at every start, so it must stay small.
  */
+import { writeFileSync } from 'node:fs';
 import { join, parse } from 'node:path';
 import { CachedScript } from './code-cache.ts';
 import { keepDebuggerClosed } from './debugger.ts';
 import { handOver } from './handover.ts';
-import { nameProcess } from './process-name.ts';
 import { ignoreSignals, inheritedIgnoredSignals } from './signals.ts';
 
 const program = parse(__filename).name;
@@ -28,3 +28,19 @@ const bundle = join(__dirname, `${program}.bundle.js`);
 const script = new CachedScript(bundle, program);
 handOver({ ignoredSignals, warmedUp: () => script.warmedUp() });
 script.run()(exports, require, module, bundle, __dirname);
+
+/**
+ * Replaces the name `node`, so that `pgrep -x`, `pidof`, `killall` and `top` know the program. Does nothing outside Linux, where the supervisor
+ * finds processes by an environment that `ps` reads from behind the command line.
+ */
+function nameProcess(name: string): void {
+  if (process.platform !== 'linux') return;
+  const commandLine = [name, ...process.argv.slice(2)].join(' ');
+  // Node has lost the bytes that are not UTF-8. The kernel's copy must stay, because etcdctl reads them there.
+  if (!commandLine.includes('\ufffd')) process.title = commandLine;
+  try {
+    writeFileSync('/proc/self/comm', name); // the title has put its first 15 bytes there
+  } catch {
+    // Without /proc, no tool can look for the name.
+  }
+}

@@ -26,7 +26,7 @@ export interface Command<A> {
   readonly action: A | 'help' | null;
 }
 
-export interface ArgumentRule {
+interface ArgumentRule {
   readonly count: number;
   /** The only arguments that are accepted, or null for any. */
   readonly words: readonly string[] | null;

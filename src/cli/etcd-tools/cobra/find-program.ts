@@ -19,8 +19,8 @@ export function findProgram(name: string, env: EnvironmentVariables): Result<str
   if (name === '') return err('exec: no command');
   const file = name.includes('/') ? ok(name) : lookUp(name, env);
   if (!file.ok) return err(`exec: ${goQuote(name)}: ${file.error}`);
-  const refusal = refusalOf(file.value, 0);
-  return refusal === null ? file : err(`fork/exec ${file.value}: ${refusal}`);
+  const executable = checkExecutable(file.value, 0);
+  return executable.ok ? file : err(`fork/exec ${file.value}: ${executable.error}`);
 }
 
 function lookUp(name: string, { PATH = '', GODEBUG = '' }: EnvironmentVariables): Result<string, string> {
@@ -31,19 +31,19 @@ function lookUp(name: string, { PATH = '', GODEBUG = '' }: EnvironmentVariables)
   return isAllowed ? ok(file) : err('cannot run executable found relative to current directory');
 }
 
-/** Returns why the kernel would not run the file, or null. Node would not tell: it gives a file of an unknown format to a shell. */
-function refusalOf(file: string, scripts: number): string | null {
+/** Checks that the kernel would run the file. Node would not tell: it gives a file of an unknown format to a shell. */
+function checkExecutable(file: string, scripts: number): Result<void, string> {
   try {
     accessSync(file, constants.X_OK);
-    if (!statSync(file).isFile()) return 'permission denied';
+    if (!statSync(file).isFile()) return err('permission denied');
   } catch (error) {
-    return errnoText(error);
+    return err(errnoText(error));
   }
   const head = startOf(file, headBytes)?.toString('latin1');
   // A binary need not be readable.
-  if (head === undefined || binaryStarts.some((start) => head.startsWith(start))) return null;
+  if (head === undefined || binaryStarts.some((start) => head.startsWith(start))) return ok(undefined);
   const [, interpreter] = /^#![ \t]*([^ \t\n\0]+)/.exec(head) ?? [];
-  if (interpreter === undefined) return 'exec format error';
-  if (scripts === scriptsMax) return 'too many levels of symbolic links';
-  return refusalOf(Buffer.from(interpreter, 'latin1').toString(), scripts + 1);
+  if (interpreter === undefined) return err('exec format error');
+  if (scripts === scriptsMax) return err('too many levels of symbolic links');
+  return checkExecutable(Buffer.from(interpreter, 'latin1').toString(), scripts + 1);
 }

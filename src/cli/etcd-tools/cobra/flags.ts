@@ -6,7 +6,6 @@ import { Duration, parseDuration } from '../../../base/duration.ts';
 import { parseGoBool, parseGoInt, parseGoUint } from '../../../base/go/number.ts';
 import { goQuote } from '../../../base/go/quote.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { readCsvLine, writeCsvLine } from './csv.ts';
 
 export interface Flag<T> {
   /** pflag's name of the type, which help pages show. */
@@ -88,4 +87,40 @@ export function safeNumber(value: bigint): number {
   const limit = BigInt(Number.MAX_SAFE_INTEGER);
   if (value > limit) return Number.MAX_SAFE_INTEGER;
   return value < -limit ? Number.MIN_SAFE_INTEGER : Number(value);
+}
+
+/** Returns the fields of the first line of CSV. The error has Go's text, with the column in bytes. */
+export function readCsvLine(text: string): Result<readonly string[], string> {
+  const fields: string[] = [];
+  let at = 0;
+  while (true) {
+    if (text[at] !== '"') {
+      const field = /^[^,\r\n]*/.exec(text.slice(at))?.[0] ?? '';
+      const quote = field.indexOf('"');
+      if (quote >= 0) return csvFailure(text, at + quote, 'bare " in non-quoted-field');
+      fields.push(field);
+      at += field.length;
+    } else {
+      const inner = /^"((?:[^"]|"")*)"/.exec(text.slice(at));
+      if (inner === null) return csvFailure(text, text.length, 'extraneous or missing " in quoted-field');
+      fields.push((inner[1] ?? '').replaceAll('""', '"'));
+      at += inner[0].length;
+      if (at < text.length && !/^(?:,|\r?\n)/.test(text.slice(at)))
+        return csvFailure(text, at - 1, 'extraneous or missing " in quoted-field');
+    }
+    if (text[at] !== ',') return ok(fields);
+    at++;
+  }
+}
+
+function csvFailure(text: string, at: number, reason: string): Result<never, string> {
+  return err(`parse error on line 1, column ${Buffer.byteLength(text.slice(0, at)) + 1}: ${reason}`);
+}
+
+export function writeCsvLine(fields: readonly string[]): string {
+  return fields.map((field) => (needsQuotes(field) ? `"${field.replaceAll('"', '""')}"` : field)).join(',');
+}
+
+function needsQuotes(field: string): boolean {
+  return field === '\\.' || /[,"\r\n]|^\s/.test(field);
 }

@@ -1,7 +1,7 @@
 /** Decides what a command line asks of a program built on cobra: to run a command, to show help, or nothing, because it is wrong. Pure. */
 import { goQuote } from '../../../base/go/quote.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
 import {
-  type ArgumentRule,
   type Command,
   commandOf,
   findCommand,
@@ -28,15 +28,14 @@ export function interpret<A>(root: Command<A>, words: readonly string[]): Order<
   if (!found.ok) return { type: 'unknownCommand', message: found.error };
   const { path } = found.value;
   const command = commandOf(path);
-  const flags = flagsOf(path);
-  const parsed = parseFlags(flags, found.value.words);
+  const parsed = parseFlags(flagsOf(path), found.value.words);
   if (!parsed.ok) return { type: 'refused', message: parsed.error, path };
 
-  const { values, given, args } = parsed.value;
+  const { values, args } = parsed.value;
   if (values['help'] === true || command.action === null) return { type: 'help', path };
   if (command.action === 'help') return helpOn(root, args);
-  const problem = argumentProblem(command.arguments, args, path) ?? missingFlags(flags, given);
-  if (problem !== null) return { type: 'refused', message: problem, path };
+  const checked = checkCall(path, parsed.value);
+  if (!checked.ok) return { type: 'refused', message: checked.error, path };
   return { type: 'run', action: command.action, path, parsed: parsed.value };
 }
 
@@ -52,14 +51,13 @@ function helpOn<A>(root: Command<A>, words: readonly string[]): Order<A> {
   return { type: 'unknownTopic', message: `Unknown help topic [${shown.join(' ')}]` };
 }
 
-function argumentProblem(rule: ArgumentRule | null, args: readonly string[], path: Path<unknown>): string | null {
-  if (rule === null) return null;
-  if (args.length !== rule.count) return `accepts ${rule.count} arg(s), received ${args.length}`;
-  const wrong = rule.words === null ? undefined : args.find((word) => rule.words?.includes(word) === false);
-  return wrong === undefined ? null : `invalid argument ${goQuote(wrong)} for ${goQuote(pathText(path))}`;
-}
-
-function missingFlags(flags: FlagTable, given: ReadonlySet<string>): string | null {
+/** Checks that a command has the arguments and flags that it requires. */
+function checkCall(path: Path<unknown>, { args, given }: ParsedFlags): Result<void, string> {
+  const { count, words } = commandOf(path).arguments ?? { count: args.length, words: null };
+  if (args.length !== count) return err(`accepts ${count} arg(s), received ${args.length}`);
+  const wrong = args.find((word) => words?.includes(word) === false);
+  if (wrong !== undefined) return err(`invalid argument ${goQuote(wrong)} for ${goQuote(pathText(path))}`);
+  const flags = flagsOf(path);
   const missing = Object.keys(flags).filter((name) => flags[name]?.isRequired === true && !given.has(name));
-  return missing.length === 0 ? null : `required flag(s) "${missing.sort().join('", "')}" not set`;
+  return missing.length === 0 ? ok(undefined) : err(`required flag(s) "${missing.sort().join('", "')}" not set`);
 }

@@ -10,7 +10,6 @@ import type { CommandEnd, Host } from './host.ts';
 import { inheritedDescriptors, type OpenFiles, openFiles } from './inherited-descriptors.ts';
 import { InputLines } from './input-lines.ts';
 import { type Program, runProgram } from './program.ts';
-import { catchRequests, firstRequest, sameRequestMs } from './signals.ts';
 
 const [input, output, errors] = [0, 1, 2];
 /** The exit codes that a shell reports for these signals. */
@@ -19,6 +18,13 @@ const exitCodes = { SIGINT: 130, SIGPIPE: 141, SIGTERM: 143 };
 const exitPanic = 2;
 /** The commands that call `run`. */
 const runners = ['lock', 'watch'];
+/** The signals that ask this process to end. */
+const signals = ['SIGINT', 'SIGTERM'] as const;
+/**
+ * How long signals count as one request, in milliseconds. `timeout` sends its signal twice, and npm passes on the Ctrl-C that the terminal
+ * has sent to all processes already.
+ */
+const sameRequestMs = 1000;
 
 /** Runs the program, then ends the process with its exit code. */
 export function runInProcess(program: Program): void {
@@ -35,7 +41,7 @@ export function runInProcess(program: Program): void {
 
 /** The kernel ignores signals to the first process of a container unless that listens for them. */
 function endAtRequests(): void {
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+  for (const signal of signals) {
     process.on(signal, () => {
       // A command that listens itself decides what happens.
       if (process.listenerCount(signal) === 1) process.exit(exitCodes[signal]);
@@ -198,4 +204,23 @@ async function readWithoutEcho(lines: InputLines): Promise<string> {
   terminal.close();
   keyboard.destroy();
   return answer;
+}
+
+/** Returns a signal that aborts at the first request. A later one ends the process at once. */
+export function firstRequest(): AbortSignal {
+  const controller = new AbortController();
+  const release = catchRequests(() => {
+    if (controller.signal.aborted) return;
+    setTimeout(release, sameRequestMs);
+    controller.abort();
+  });
+  return controller.signal;
+}
+
+/** Calls the listener at each request, which does not end the process meanwhile. The returned function stops that. */
+function catchRequests(listener: () => void): () => void {
+  for (const signal of signals) process.on(signal, listener);
+  return () => {
+    for (const signal of signals) process.off(signal, listener);
+  };
 }

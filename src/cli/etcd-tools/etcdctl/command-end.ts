@@ -1,15 +1,16 @@
 /** How etcdctl reports the end of a command that it has run. */
+import { err, ok, type Result } from '../../../base/result.ts';
 import type { CommandEnd } from '../cobra/host.ts';
 
-/** Returns what Go says about a command that did not succeed, or null. */
-export function commandProblem(end: CommandEnd): string | null {
+/** Checks that a command has succeeded. The error has Go's text. */
+export function checkCommandEnd(end: CommandEnd): Result<void, string> {
   switch (end.type) {
     case 'exited':
-      return end.code === 0 ? null : `exit status ${end.code}`;
+      return end.code === 0 ? ok(undefined) : err(`exit status ${end.code}`);
     case 'killed':
-      return `signal: ${signalTexts[end.signal] ?? end.signal}`;
+      return err(`signal: ${signalTexts[end.signal] ?? end.signal}`);
     case 'missing':
-      return end.reason;
+      return err(end.reason);
   }
 }
 

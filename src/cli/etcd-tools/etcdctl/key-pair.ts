@@ -1,5 +1,6 @@
 /** Checks a client certificate and its key before they are used, with the errors of Go's tls.X509KeyPair. Pure. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { err, ok, type Result } from '../../../base/result.ts';
 
 interface PemBlock {
   readonly type: string;
@@ -7,13 +8,13 @@ interface PemBlock {
   readonly text: string;
 }
 
-/** Returns why the contents of the two files cannot be used together, or null. */
-export function keyPairProblem(certFile: Buffer, keyFile: Buffer): string | null {
+/** Checks that the contents of the two files can be used together. */
+export function checkKeyPair(certFile: Buffer, keyFile: Buffer): Result<void, string> {
   const [certs, keys] = [blocksOf(certFile), blocksOf(keyFile)];
   const cert = certs.find(({ type }) => type === 'CERTIFICATE');
-  if (cert === undefined) return missingCertificate(certs.map(({ type }) => type));
+  if (cert === undefined) return err(missingCertificate(certs.map(({ type }) => type)));
   const key = keys.find(({ type }) => isKey(type));
-  return key === undefined ? missingKey(keys.map(({ type }) => type)) : matchProblem(cert.text, key.text);
+  return key === undefined ? err(missingKey(keys.map(({ type }) => type))) : checkMatch(cert.text, key.text);
 }
 
 function blocksOf(file: Buffer): readonly PemBlock[] {
@@ -41,16 +42,18 @@ function missingKey(types: readonly string[]): string {
     : `tls: failed to find PEM block with type ending in "PRIVATE KEY" in key input after skipping PEM blocks of the following types: [${types.join(' ')}]`;
 }
 
-function matchProblem(cert: string, key: string): string | null {
+function checkMatch(cert: string, key: string): Result<void, string> {
   let certificate: X509Certificate;
   try {
     certificate = new X509Certificate(cert);
   } catch {
-    return 'x509: malformed certificate';
+    return err('x509: malformed certificate');
   }
   try {
-    return certificate.checkPrivateKey(createPrivateKey(key)) ? null : 'tls: private key does not match public key';
+    return certificate.checkPrivateKey(createPrivateKey(key))
+      ? ok(undefined)
+      : err('tls: private key does not match public key');
   } catch {
-    return 'tls: failed to parse private key';
+    return err('tls: failed to parse private key');
   }
 }

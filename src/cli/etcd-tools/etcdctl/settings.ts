@@ -15,7 +15,7 @@ import { Log } from '../cobra/log.ts';
 import type { Call } from '../cobra/program.ts';
 import { variableOf, withEnvironment } from './environment.ts';
 import { type clusterFlags, type GlobalFlags, type OutputFormat, outputFormats } from './flags.ts';
-import { keyPairProblem } from './key-pair.ts';
+import { checkKeyPair } from './key-pair.ts';
 
 export interface Settings {
   readonly endpoints: readonly string[];
@@ -101,8 +101,8 @@ export function tlsOf({ cert, key, cacert, serverName, isPlain, isVerified }: Tl
     const message = `KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`;
     throw new Failure(exitCode.badArguments, message);
   }
-  const problem = cert === '' ? null : keyPairProblem(read(cert, readBytes), read(key, readBytes));
-  if (problem !== null) throw new Failure(exitCode.badArguments, problem);
+  const pair = cert === '' ? null : checkKeyPair(read(cert, readBytes), read(key, readBytes));
+  if (pair?.ok === false) throw new Failure(exitCode.badArguments, pair.error);
   if (cacert !== '') read(cacert, readAuthorities);
   const names = [cert, key, cacert, serverName];
   if (isPlain && isVerified && names.every((name) => name === '')) return null;

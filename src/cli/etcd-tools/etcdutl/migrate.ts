@@ -1,6 +1,7 @@
 /** `etcdutl migrate`: changes the database of a member that does not run, so that another version of etcd can open it. */
 import { dirname } from 'node:path';
 import { goQuote } from '../../../base/go/quote.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
 import { decodeInternalRequest } from '../../../etcd/proto/raft-internal.ts';
 import { type Entry, entryType } from '../../../etcd/proto/raftpb.ts';
 import { isBefore, minorVersion, shortVersion } from '../../../server/cluster/versions.ts';
@@ -27,6 +28,8 @@ const unnoted = '3.5.0';
 /** The newest version that this program knows. */
 const newest = '3.6.0';
 
+type Folders = { readonly dataDir: string; readonly walDir: string };
+
 export async function migrate({ parsed, host }: Call): Promise<void> {
   const target = targetVersion(String(parsed.values['target-version']));
   const folders = { dataDir: String(parsed.values['data-dir']), walDir: '' };
@@ -39,10 +42,10 @@ export async function migrate({ parsed, host }: Call): Promise<void> {
       log.info('storage version up-to-date', { 'storage-version': shortVersion(current) });
       return;
     }
-    const problem = planProblem(current, target) ?? logProblem(current, target, await logVersion(folders));
-    if (problem !== null) {
-      if (parsed.values['force'] !== true) throw new Failure(exitCode.failed, problem);
-      log.info('normal migrate failed, trying with force', { error: problem });
+    const checked = await checkMigration(current, target, folders);
+    if (!checked.ok) {
+      if (parsed.values['force'] !== true) throw new Failure(exitCode.failed, checked.error);
+      log.info('normal migrate failed, trying with force', { error: checked.error });
     }
     await setVersion(database, target).catch((error: unknown) => {
       throw fileFailure('write', path, error);
@@ -74,20 +77,21 @@ function currentVersion(database: Backend, log: Log): string {
   throw new Failure(exitCode.failed, 'missing term information');
 }
 
-/** Returns why there is no way from one version to the other, or null. */
-function planProblem(current: string, target: string): string | null {
-  if (current[0] !== target[0]) return 'cannot create migration plan: changing major storage version is not supported';
+/** Checks that there is a way from one version to the other, and that the log allows it. */
+async function checkMigration(current: string, target: string, folders: Folders): Promise<Result<void, string>> {
+  const noPlan = (reason: string) => err(`cannot create migration plan: ${reason}`);
+  if (current[0] !== target[0]) return noPlan('changing major storage version is not supported');
   const unknown = [current, target].find((version) => isBefore(newest, version));
-  return unknown === undefined ? null : `cannot create migration plan: version "${unknown}" is not supported`;
-}
-
-function logProblem(current: string, target: string, needed: string | null): string | null {
-  if (!isBefore(target, current) || needed === null || !isBefore(target, needed)) return null;
-  return `cannot downgrade storage, WAL contains newer entries, as the target version (${target}) is lower than the version (${needed}) detected from WAL logs`;
+  if (unknown !== undefined) return noPlan(`version "${unknown}" is not supported`);
+  const needed = await logVersion(folders);
+  if (!isBefore(target, current) || needed === null || !isBefore(target, needed)) return ok(undefined);
+  return err(
+    `cannot downgrade storage, WAL contains newer entries, as the target version (${target}) is lower than the version (${needed}) detected from WAL logs`,
+  );
 }
 
 /** Returns the newest version that an entry in the log requires, or null if all suit any version. Reads only what follows the last snapshot. */
-async function logVersion(folders: { readonly dataDir: string; readonly walDir: string }): Promise<string | null> {
+async function logVersion(folders: Folders): Promise<string | null> {
   const folder = walFolder(folders);
   const known = await validSnapshots(nodeDisk, folder);
   if (!known.ok) throw new Failure(exitCode.failed, `failed to get the latest snapshot: ${known.error.message}`);

@@ -1,14 +1,15 @@
 /** Flags are read as pflag does. The errors are those of the real etcdctl. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readCsvLine, writeCsvLine } from '../../../../src/cli/etcd-tools/cobra/csv.ts';
 import {
   boolFlag,
   durationFlag,
   intFlag,
   listFlag,
+  readCsvLine,
   stringFlag,
   uintFlag,
+  writeCsvLine,
 } from '../../../../src/cli/etcd-tools/cobra/flags.ts';
 import { parseFlags } from '../../../../src/cli/etcd-tools/cobra/parse-flags.ts';
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
 import { etcdctl } from '../../../../src/cli/etcd-tools/etcdctl/commands.ts';
-import { keyPairProblem } from '../../../../src/cli/etcd-tools/etcdctl/key-pair.ts';
+import { checkKeyPair } from '../../../../src/cli/etcd-tools/etcdctl/key-pair.ts';
 import { createAuthority } from '../../../support/certificates.ts';
 import { runTool } from '../../../support/tool-host.ts';
 
@@ -24,7 +24,8 @@ it.each([
   ['the key of another', cert, otherKey, 'tls: private key does not match public key'],
   ['a certificate as key', cert, cert, 'tls: found a certificate rather than a key in the PEM for the private key'],
 ])('%s', (_what, certText = '', keyText = '', problem = null) => {
-  expect(keyPairProblem(Buffer.from(certText), Buffer.from(keyText))).toBe(problem);
+  const checked = checkKeyPair(Buffer.from(certText), Buffer.from(keyText));
+  expect(checked.ok ? null : checked.error).toBe(problem);
 });
 
 it('etcdctl ends at once', async () => {

@@ -1,7 +1,7 @@
 /** What etcdctl makes of answers that a test cluster rarely gives. */
 import { describe, expect, it } from 'vitest';
 import { Failure } from '../../../../src/cli/etcd-tools/cobra/failure.ts';
-import { commandProblem } from '../../../../src/cli/etcd-tools/etcdctl/command-end.ts';
+import { checkCommandEnd } from '../../../../src/cli/etcd-tools/etcdctl/command-end.ts';
 import { discoveredEndpoints } from '../../../../src/cli/etcd-tools/etcdctl/discovery.ts';
 import { LoadReport } from '../../../../src/cli/etcd-tools/etcdctl/load-report.ts';
 import { statusText } from '../../../../src/cli/etcd-tools/etcdctl/printers/endpoints.ts';
@@ -110,5 +110,5 @@ it.each([
     'exec: "x": executable file not found in $PATH',
   ],
 ] as const)('a command that ended as %j: %s', (end, problem) => {
-  expect(commandProblem(end)).toBe(problem);
+  expect(checkCommandEnd(end)).toEqual(problem === null ? { ok: true } : { ok: false, error: problem });
 });

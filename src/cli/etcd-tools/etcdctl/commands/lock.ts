@@ -3,7 +3,7 @@ import { exitCode, Failure } from '../../cobra/failure.ts';
 import type { FlagValues } from '../../cobra/flags.ts';
 import type { CommandEnd } from '../../cobra/host.ts';
 import { Log } from '../../cobra/log.ts';
-import { commandProblem } from '../command-end.ts';
+import { checkCommandEnd } from '../command-end.ts';
 import type { lockFlags } from '../flags.ts';
 import { defaultTtl, HeldPlace, keptLease } from '../held-place.ts';
 import type { Session } from '../session.ts';
@@ -40,8 +40,8 @@ export async function lock(
 
 /** Ends with the exit code of the command, which matters more than whether the lock could be given up. */
 function expectSuccess(end: CommandEnd): void {
-  const problem = commandProblem(end);
-  if (problem === null) return;
+  const outcome = checkCommandEnd(end);
+  if (outcome.ok) return;
   const codes = { exited: end.type === 'exited' ? end.code : 0, killed: 255, missing: exitCode.failed };
-  throw new Failure(codes[end.type], problem);
+  throw new Failure(codes[end.type], outcome.error);
 }

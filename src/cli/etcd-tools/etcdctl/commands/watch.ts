@@ -12,7 +12,7 @@ import { exitCode, Failure } from '../../cobra/failure.ts';
 import type { FlagValues } from '../../cobra/flags.ts';
 import type { Host } from '../../cobra/host.ts';
 import { parseFlags } from '../../cobra/parse-flags.ts';
-import { commandProblem } from '../command-end.ts';
+import { checkCommandEnd } from '../command-end.ts';
 import { watchFlags } from '../flags.ts';
 import { eventNames, nameOfValue, quoted } from '../printers/text.ts';
 import type { Session } from '../session.ts';
@@ -127,9 +127,9 @@ async function runForEach({ header, events }: WatchResponse, command: readonly s
       ETCD_WATCH_KEY: quoted(kv.key),
       ETCD_WATCH_VALUE: quoted(kv.value),
     });
-    const problem = commandProblem(end);
-    if (problem === null) continue;
-    host.complain(`command [${command.map(goQuote).join(' ')}] error (${problem})\n`);
+    const outcome = checkCommandEnd(end);
+    if (outcome.ok) continue;
+    host.complain(`command [${command.map(goQuote).join(' ')}] error (${outcome.error})\n`);
     throw new Failure(exitCode.failed, '');
   }
 }

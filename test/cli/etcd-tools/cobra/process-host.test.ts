@@ -1,6 +1,6 @@
 /** What becomes of requests to end a process. */
 import { afterEach, expect, it, vi } from 'vitest';
-import { firstRequest } from '../../../../src/cli/etcd-tools/cobra/signals.ts';
+import { firstRequest } from '../../../../src/cli/etcd-tools/cobra/process-host.ts';
 
 afterEach(() => {
   vi.useRealTimers();
