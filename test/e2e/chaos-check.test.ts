@@ -1,12 +1,8 @@
-/** `clusterctl chaos check`, as people and programs use it. */
-import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+/** `clusterctl chaos check`, as people and programs use it. The examples of its page show the exit codes 0 and 1. */
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Installation, install, Run } from './supervisor-harness.ts';
-
-const page = readFileSync(new URL('../../docs/reference/chaos-history.md', import.meta.url), 'utf8');
-/** The histories on the page. */
-const [broken = '', correct = ''] = [...page.matchAll(/```jsonl\n(.*?)```/gs)].map((match) => match[1] ?? '');
 
 let installation: Installation;
 let cwd: string;
@@ -14,8 +10,6 @@ let cwd: string;
 beforeAll(async () => {
   installation = await install();
   cwd = mkdtempSync(join(installation.folder, 'case-'));
-  writeFileSync(join(cwd, 'history.jsonl'), broken);
-  writeFileSync(join(cwd, 'correct.jsonl'), correct);
 });
 afterAll(() => installation.remove());
 
@@ -26,17 +20,6 @@ async function check(...args: readonly string[]) {
 }
 
 describe('clusterctl chaos check', () => {
-  it('exits 1 and shows what its page shows', async () => {
-    const shown = /```\n\$ clusterctl chaos check history.jsonl\n(.*?)```/s.exec(page)?.[1];
-    expect(await check('history.jsonl')).toEqual({ code: 1, stdout: shown, stderr: '' });
-  });
-
-  it('exits 0 if every promise was kept', async () => {
-    const { code, stdout } = await check('correct.jsonl');
-    expect(stdout.split('\n').filter((line) => line.startsWith('  '))).toHaveLength(5);
-    expect([code, stdout.includes('failed  ')]).toEqual([0, false]);
-  });
-
   it('exits 2 and names the line and the field that are wrong', async () => {
     writeFileSync(
       join(cwd, 'bad.jsonl'),

@@ -29,13 +29,12 @@ try() {
   fi
 }
 
-# Runs the tests of docs/guides/testing.md, each with its own test runner, where npm has installed the package.
+# Runs the examples of the guides that need Vitest, Jest and etcd3, where npm has installed the package.
 examples() {
   local started=$SECONDS log=$work/examples.log
   cd "$work/npm" || exit
-  if { npm install --no-audit --no-fund vitest jest etcd3 && node "$root/test/install/examples.mjs" . &&
-    npx --no vitest run vitest.test.ts tls.test.ts promises.test.ts &&
-    node --test node.test.mjs && npx --no jest jest.test.js; } > "$log" 2>&1; then
+  page() (mkdir "$1" && cd "$1" && PATH=$work/npm/node_modules/.bin:$PATH node "$root/test/manual/run-page.mjs" "$root/docs/guides/$1.md")
+  if { npm install --no-audit --no-fund vitest jest etcd3 && page testing && page shared-cluster; } > "$log" 2>&1; then
     echo "examples: ok ($((SECONDS - started)) s)"
   else
     failed=1

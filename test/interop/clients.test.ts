@@ -5,6 +5,7 @@
 import { type Cluster, startCluster } from 'clusterctl';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import type { Result } from '../../src/base/result.ts';
+import { runPage } from '../manual/run-page.ts';
 import { type Program, story } from '../support/client-program.ts';
 import { realProgram } from '../support/real-etcd.ts';
 import { clientPrograms, install } from './clients/programs.ts';
@@ -38,4 +39,17 @@ describe.skipIf(realEtcd === null)('bundled and real members look the same to (n
     const [bundled, real] = await Promise.all(clusters.map((cluster) => story(program.value, cluster)));
     expect(bundled).toEqual(real);
   });
+});
+
+it.for([
+  ['go', 'clientv3 for Go', ['go/go.mod', 'go/go.sum']],
+  ['python', 'etcd3gw', []],
+] as const)('the guide to tests in %s does what it shows', async ([page, library, files], { skip }) => {
+  const client = clientPrograms.find(({ name }) => name === library) ?? expect.unreachable();
+  const program = await install(client);
+  if (!program.ok) return skip(program.error);
+  // vet would analyse all of gRPC first.
+  const env = { ...program.value.env, GOFLAGS: '-vet=off' };
+  const copies = files.map((file) => `${import.meta.dirname}/clients/${file}`);
+  await runPage(`docs/guides/${page}.md`, env, copies);
 });

@@ -1,0 +1,20 @@
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { execa } from 'execa';
+
+const root = join(import.meta.dirname, '../..');
+
+/** Runs the examples of a page in a new project that has clusterctl and copies of `files`. Rejects with the command that failed. */
+export async function runPage(page: string, env: NodeJS.ProcessEnv = {}, files: readonly string[] = []): Promise<void> {
+  const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-page-'));
+  try {
+    mkdirSync(join(cwd, 'node_modules'));
+    symlinkSync(root, join(cwd, 'node_modules/clusterctl'));
+    for (const file of files) cpSync(file, join(cwd, basename(file)));
+    const own = { PATH: `${root}/bin:${process.env['PATH']}`, XDG_RUNTIME_DIR: cwd, XDG_STATE_HOME: cwd };
+    await execa('node', [join(root, 'test/manual/run-page.mjs'), join(root, page)], { cwd, env: { ...env, ...own } });
+  } finally {
+    rmSync(cwd, { recursive: true, force: true });
+  }
+}
