@@ -34,7 +34,7 @@ for (const folder of ['shims', 'path-first']) await mkdir(join(dist, folder), { 
 const late = {
   config: 'src/supervisor/config/parse.ts',
   settings: 'src/cli/settings-file.ts',
-  chaos: 'src/cli/commands/chaos.ts',
+  chaos: 'src/cli/commands/chaos-table.ts',
   replay: 'src/cli/commands/replay.ts',
   judge: 'src/chaos/runner/judge.ts',
   'go-yaml': 'src/base/files/go-yaml.ts',

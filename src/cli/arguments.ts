@@ -1,157 +1,158 @@
 /**
- * Parses the command line: a command, words, and flags before or after the command in Go's spelling (one dash or two). Pure.
+ * Parses the command line: a command, words, and flags before or after the command in Go's spelling (one dash or two).
  *
- * goreman's flags stand before the command, foreman's after it. They differ only on `-p`, so there the place decides: before the command it
- * is goreman's RPC port, after it foreman's base port.
+ * Only the command that is named gets loaded. A flag that neither it nor the shared groups know loads all others, to tell the flag of
+ * another command (a warning) from a typing mistake (an error).
  */
-import type { Flag, FlagTable, FlagValues } from '../base/go/flags.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { type Command, type CommandTable, listAllCommands, loadCommand } from './command.ts';
+import type { Flag, Flags, Values } from './flags.ts';
+import { commonFlags, runFlags, screenFlags } from './shared-flags.ts';
 import { suggest } from './suggest.ts';
 
-export interface Syntax<T extends FlagTable> {
-  readonly flags: T;
-  /** Other spellings of flags, wherever they stand. */
-  readonly aliases: Readonly<Record<string, keyof T & string>>;
-  /** Other spellings that hold only before, or after, the command. It is null if there is none. */
-  aliasesBeforeCommand(command: string | null): Readonly<Record<string, keyof T & string>>;
-  aliasesAfterCommand(command: string): Readonly<Record<string, keyof T & string>>;
-  /** Whether `word`, the first after the command, begins the command line of another program. Flags after it belong to that program. */
-  isVerbatim(command: string, word: string): boolean;
-  /** Whether the command reads flags itself that are not in the table. They stay among its words. */
-  hasOwnFlags(command: string): boolean;
-  /** Whether the command reads the flag of this name itself, although the table has one too. */
-  isOwnFlag(command: string, name: string): boolean;
+export interface CommandLine {
+  /** The words that name the command, such as `chaos` and `run`. Empty if there is no word at all. */
+  readonly path: readonly string[];
+  /** Null if there is no command of that name. */
+  readonly command: Command | null;
+  readonly words: readonly string[];
+  /** The values of the flags that were given, keyed by their long names. Flags of other commands are among them. */
+  readonly given: ReadonlyMap<string, unknown>;
+  /** How these flags were typed, such as `-f`. */
+  readonly typed: ReadonlyMap<string, string>;
 }
 
-export interface Arguments<T extends FlagTable> {
-  /** The first word; null if there is none. */
-  readonly command: string | null;
-  readonly words: readonly string[];
-  readonly values: FlagValues<T>;
-  /** The names of the flags that were given. */
-  readonly given: ReadonlySet<string>;
+/** The flag that a word such as `-x`, `--x=text` or `--no-x` stands for. */
+export interface FoundFlag {
+  readonly name: string;
+  readonly flag: Flag<unknown>;
+  /** The value that the word itself gives. Undefined if the next word is the value. */
+  readonly text: string | undefined;
 }
+
+type NamedFlags = readonly (readonly [string, Flag<unknown>])[];
+
+const sharedFlags: NamedFlags = Object.entries({ ...commonFlags, ...runFlags, ...screenFlags });
+
+/** goreman's flags stand before the command, so there these letters mean what they mean to goreman. */
+const goremanSpellings = new Map([
+  ['p', 'rpc-port'],
+  ['f', 'procfile'],
+]);
 
 /** Parses the words after the program's name. The error is a sentence for the user. */
-export function parseArguments<T extends FlagTable>(
-  syntax: Syntax<T>,
+export async function parseArguments(
+  table: CommandTable,
   argv: readonly string[],
-): Result<Arguments<T>, string> {
-  const values = Object.fromEntries(Object.entries(syntax.flags).map(([name, flag]) => [name, flag.default]));
-  const given = new Set<string>();
+): Promise<Result<CommandLine, string>> {
+  const { path, command } = await findCommand(table, argv);
+  const given = new Map<string, unknown>();
+  const typed = new Map<string, string>();
   const words: string[] = [];
-  const coming = commandIn(syntax, argv);
-  let command: string | null = null;
-
-  for (let next = 0; next < argv.length; next++) {
-    const word = argv[next] ?? '';
-    if (word === '--') {
-      const rest = argv.slice(next + 1);
-      if (command === null) command = rest.shift() ?? null;
-      words.push(...rest);
-      break;
-    }
+  const rest = [...argv];
+  for (let word = rest.shift(); word !== undefined && word !== '--'; word = rest.shift()) {
     if (!isFlag(word)) {
-      if (command === null) {
-        command = word;
-        continue;
-      }
       words.push(word);
-      if (words.length > 1 || !syntax.isVerbatim(command, word)) continue;
-      words.push(...argv.slice(next + 1));
-      break;
-    }
-    const { name, text } = splitFlag(word);
-    const found = resolve(syntax, name, command, coming);
-    if (found === null && command !== null && syntax.hasOwnFlags(command)) {
-      words.push(word);
+      if (words.length === path.length + 1 && command?.isVerbatim?.(word) === true) break;
       continue;
     }
-    if (found === null) return err(unknownFlag(syntax, word, name));
-    let value = text ?? (found.negated ? 'false' : undefined);
-    if (value === undefined && found.flag.standsAlone) value = 'true';
-    if (value === undefined) {
-      value = argv[++next];
-      if (value === undefined) return err(`flag ${dashed(word)} needs a value`);
+    const found = await findFlag(table, command, words.length === 0 ? null : words.slice(path.length), word);
+    const [dashed = word] = word.split('=');
+    if (found === null && words.length > 0 && command?.ownsFlag !== undefined) words.push(word);
+    else if (found === null) return err(await unknownFlag(table, dashed));
+    else {
+      const text = found.text ?? rest.shift();
+      if (text === undefined) return err(`flag ${dashed} needs a value`);
+      const parsed = found.flag.parse(text, found.flag.default);
+      if (!parsed.ok) return err(`invalid value ${JSON.stringify(text)} for flag ${dashed}: ${parsed.error}`);
+      given.set(found.name, parsed.value);
+      typed.set(found.name, dashed);
     }
-    const parsed = found.flag.parse(value, values[found.name]);
-    if (!parsed.ok) return err(`invalid value ${JSON.stringify(value)} for flag ${dashed(word)}: ${parsed.error}`);
-    values[found.name] = parsed.value;
-    given.add(found.name);
   }
-  // Every value is a default of the table or comes from its parser.
-  return ok({ command, words, values: values as FlagValues<T>, given });
+  return ok({ path, command, words: [...words, ...rest].slice(path.length), given, typed });
 }
 
-/** Returns the first word that is neither a flag nor the value of one, or null if there is none. */
-function commandIn<T extends FlagTable>(syntax: Syntax<T>, argv: readonly string[]): string | null {
-  for (let next = 0; next < argv.length; next++) {
-    const word = argv[next] ?? '';
-    if (word === '--') return argv[next + 1] ?? null;
-    if (!isFlag(word)) return word;
-    const found = findFlag(syntax, word, null);
-    if (found !== null && found.text === undefined && !found.flag.standsAlone) next++;
+/** Returns a warning for each flag on the command line that the command does not read. `values` are those of its own flags. */
+export function flagWarnings({ path, command, words, typed }: CommandLine, values: Values<Flags>): string[] {
+  // Without its second word, such a command only reports that mistake.
+  if (command === null || command.subcommands !== undefined) return [];
+  const ignored = command.ignores?.(words, values);
+  return [...typed].flatMap(([name, dashed]) => {
+    if (ignored?.flags.includes(name)) return [`warning: ${dashed} has no effect on ${ignored.form}`];
+    const isRead = Object.hasOwn(command.flags, name) || Object.hasOwn(commonFlags, name);
+    return isRead ? [] : [`warning: ${dashed} has no effect on ${path.join(' ')}`];
+  });
+}
+
+/** Finds the command: the first word that is neither a flag nor the value of one, and the next such word if that names a subcommand. */
+async function findCommand(
+  table: CommandTable,
+  argv: readonly string[],
+): Promise<Pick<CommandLine, 'path' | 'command'>> {
+  const words = wordsIn(table, argv);
+  const { value: name } = await words.next();
+  if (name === undefined) return { path: [], command: null };
+  const command = await loadCommand(table, name);
+  if (command?.subcommands === undefined) return { path: [name], command };
+  const { value: second = '' } = await words.next();
+  const subcommand = await loadCommand(await command.subcommands(), second);
+  return subcommand === null ? { path: [name], command } : { path: [name, second], command: subcommand };
+}
+
+async function* wordsIn(table: CommandTable, argv: readonly string[]): AsyncGenerator<string, undefined> {
+  const rest = [...argv];
+  for (let word = rest.shift(); word !== undefined && word !== '--'; word = rest.shift()) {
+    const found = isFlag(word) ? await findFlag(table, null, null, word) : null;
+    if (!isFlag(word)) yield word;
+    else if (found !== null && found.text === undefined) rest.shift();
   }
-  return null;
+  yield* rest;
 }
 
 function isFlag(word: string): boolean {
   return word.length > 1 && word.startsWith('-');
 }
 
-/** Returns the flag that a word such as `-x`, `--x=text` or `--no-x` stands for after `command`, or null if there is none. */
-export function findFlag<T extends FlagTable>(
-  syntax: Syntax<T>,
+/**
+ * Resolves to the flag that `word` stands for, or to null if it is unknown or if the command parses it itself. `words` are those between
+ * the command and the flag; null means that the flag stands before the command.
+ */
+export async function findFlag(
+  table: CommandTable,
+  command: Command | null,
+  words: readonly string[] | null,
   word: string,
-  command: string | null,
-): {
-  readonly name: string;
-  readonly flag: Flag<unknown>;
-  readonly negated: boolean;
-  readonly text: string | undefined;
-} | null {
-  const { name, text } = splitFlag(word);
-  const found = resolve(syntax, name, command);
-  return found === null ? null : { ...found, text };
+): Promise<FoundFlag | null> {
+  const [, written = '', text] = /^--?([^=]*)(?:=(.*))?$/s.exec(word) ?? [];
+  if (words !== null && command?.ownsFlag?.(written, words) === true) return null;
+  const spelling = (words === null ? goremanSpellings.get(written) : undefined) ?? written;
+  const own = Object.entries(command?.flags ?? {});
+  const local = own.flatMap(([name, flag]) =>
+    flag.localAliases === undefined ? [] : [[name, { ...flag, aliases: flag.localAliases }] as const],
+  );
+  return lookUp([...local, ...own, ...sharedFlags], spelling, text) ?? lookUp(await allFlags(table), spelling, text);
 }
 
-function splitFlag(word: string): { readonly name: string; readonly text: string | undefined } {
-  const body = word.replace(/^--?/, '');
-  const equals = body.indexOf('=');
-  return equals < 0 ? { name: body, text: undefined } : { name: body.slice(0, equals), text: body.slice(equals + 1) };
+/** Returns the first of the flags that has this spelling. */
+function lookUp(flags: NamedFlags, spelling: string, text: string | undefined): FoundFlag | null {
+  for (const [name, flag] of flags) {
+    const spellings = [name, ...(flag.aliases ?? [])];
+    if (spellings.includes(spelling)) return { name, flag, text: text ?? (flag.standsAlone ? 'true' : undefined) };
+    if (flag.standsAlone && spellings.some((one) => `no-${one}` === spelling))
+      return { name, flag, text: text ?? 'false' };
+  }
+  return null;
 }
 
-/** `command` is null for a flag that stands before the command, which is then `coming`. */
-function resolve<T extends FlagTable>(
-  syntax: Syntax<T>,
-  name: string,
-  command: string | null,
-  coming: string | null = null,
-): { readonly name: string; readonly flag: Flag<unknown>; readonly negated: boolean } | null {
-  if (command !== null && syntax.isOwnFlag(command, name)) return null;
-  const lookUp = (spelling: string) => {
-    const here = command === null ? syntax.aliasesBeforeCommand(coming) : syntax.aliasesAfterCommand(command);
-    const placed = own(here, spelling);
-    const canonical = placed ?? own(syntax.aliases, spelling) ?? spelling;
-    const flag = own(syntax.flags, canonical);
-    return flag === undefined ? null : { name: canonical, flag };
-  };
-  const exact = lookUp(name);
-  if (exact !== null) return { ...exact, negated: false };
-  const positive = name.startsWith('no-') ? lookUp(name.slice('no-'.length)) : null;
-  return positive?.flag.standsAlone === true ? { ...positive, negated: true } : null;
+async function allFlags(table: CommandTable): Promise<NamedFlags> {
+  return [...sharedFlags, ...(await listAllCommands(table)).flatMap(([, { flags }]) => Object.entries(flags))];
 }
 
-function own<V>(record: Readonly<Record<string, V>>, key: string): V | undefined {
-  return Object.hasOwn(record, key) ? record[key] : undefined;
-}
-
-function unknownFlag<T extends FlagTable>(syntax: Syntax<T>, word: string, name: string): string {
-  const known = [...Object.keys(syntax.flags), ...Object.keys(syntax.aliases)].filter((one) => one.length > 1);
-  const near = suggest(name, known);
-  return `unknown flag ${dashed(word)}${near === null ? '' : `: did you mean --${near}?`}`;
-}
-
-function dashed(word: string): string {
-  return word.split('=')[0] ?? word;
+async function unknownFlag(table: CommandTable, dashed: string): Promise<string> {
+  const known = (await allFlags(table)).flatMap(([name, { aliases = [] }]) => [name, ...aliases]);
+  const near = suggest(
+    dashed.replace(/^--?/, ''),
+    known.filter((one) => one.length > 1),
+  );
+  return `unknown flag ${dashed}${near === null ? '' : `: did you mean --${near}?`}`;
 }

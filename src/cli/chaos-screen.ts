@@ -11,9 +11,9 @@ import {
 } from '../chaos/evidence/result.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
 import type { ProgressListener } from '../chaos/runner/progress.ts';
-import { wantsColour } from './colour.ts';
 import { complain } from './complain.ts';
-import type { ColourChoice } from './syntax.ts';
+import { wantsColour } from './output.ts';
+import type { ColourChoice } from './shared-flags.ts';
 
 const colours: Readonly<Record<Outcome, number>> = { passed: 32, failed: 31, inconclusive: 33 };
 const outcomeWidth = 'inconclusive'.length;

@@ -1,6 +1,23 @@
+/** Reports errors and warnings on standard error. */
 import { plainText } from '../base/plain-text.ts';
+import { exitCode } from './exit-codes.ts';
 
-/** Prints a line on standard error in the form of all our errors. Control characters from elsewhere are shown as text. */
+/** Set for the process that `start --detach` starts, to the file that gets its standard error. Its parent has warned about the flags already. */
+export const detachedVariable = 'CLUSTERCTL_DETACHED';
+
+/** Prints a line in the form of all our errors. Control characters from elsewhere are shown as text. */
 export function complain(message: string): void {
   process.stderr.write(`clusterctl: ${plainText(message)}\n`);
+}
+
+/** Says why a request cannot be carried out, and returns the exit code for that. */
+export function failed(message: string): number {
+  complain(message);
+  return exitCode.failed;
+}
+
+/** Says what is wrong with the command line or another input, and returns the exit code for that. */
+export function misused(message: string): number {
+  complain(message);
+  return exitCode.usage;
 }

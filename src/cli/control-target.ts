@@ -1,19 +1,27 @@
 /** Finds the supervisor that a command in another terminal means: the one of this folder, or the one that flags name. */
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute, relative, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { err, ok, type Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { tokenFileOf } from '../run/control.ts';
-import { defaultOptions, defaultProcfile, sourceOf, stateDirOf } from '../run/options.ts';
+import { defaultOptions, defaultProcfile, procfileOf, sourceOf, stateDirOf } from '../run/options.ts';
 import { runVariable } from '../run/variables.ts';
 import { askSupervisor, type ControlAddress, mayListen } from '../supervisor/control/client.ts';
 import { controlFolder, type Source, socketPath, socketsIn, sourceText } from '../supervisor/control/path.ts';
 import type { RunStatus } from '../supervisor/control/protocol.ts';
 import { readToken } from '../supervisor/control/token.ts';
+import { pollUntil } from '../supervisor/observe/poll-until.ts';
+import { isAlive } from '../supervisor/process/alive.ts';
 import { complain } from './complain.ts';
+import type { Values } from './flags.ts';
 import { settingsFiles } from './read-settings.ts';
 import { runOptions } from './run-options.ts';
-import type { Options } from './syntax.ts';
+import type { targetFlags } from './shared-flags.ts';
+
+export type TargetValues = Values<typeof targetFlags>;
+/** The flags that name a run, without those that reach it over TCP. */
+type RunName = Omit<TargetValues, 'control-tcp' | 'control-token-file'>;
 
 export interface ControlTarget {
   readonly address: ControlAddress;
@@ -24,26 +32,20 @@ export interface ControlTarget {
  * Returns the supervisor that flags name, or else the one of this folder's Procfile or generated cluster. It never returns another one:
  * what a command changes must be what its user means. The error lists what runs instead, with the words that choose it.
  */
-export async function findSupervisor(
-  options: Options,
-  given: ReadonlySet<string>,
-): Promise<Result<ControlTarget, string>> {
-  const found = await lookFor(options, given);
+export async function findSupervisor(flags: TargetValues): Promise<Result<ControlTarget, string>> {
+  const found = await search(flags);
   return found.type === 'found' ? ok(found.target) : err(found.problem);
 }
 
 /**
- * Does the same for commands that only look. In a folder without a Procfile they may show the only supervisor that runs, and say on
+ * Does the same for commands that change nothing. In a folder without a Procfile they may show the only supervisor that runs, and say on
  * standard error whose it is.
  */
-export async function findSupervisorToShow(
-  options: Options,
-  given: ReadonlySet<string>,
-): Promise<Result<ControlTarget, string>> {
-  const found = await lookFor(options, given);
+export async function findSupervisorToShow(flags: TargetValues): Promise<Result<ControlTarget, string>> {
+  const found = await search(flags);
   if (found.type === 'found') return ok(found.target);
   const [only] = found.others;
-  const isClear = !isNamed(options, given) && !existsSync(options.procfile);
+  const isClear = !isNamed(flags) && !existsSync(procfileOf(runOptions(flags)));
   if (only === undefined || found.others.length > 1 || !isClear) return err(found.problem);
   complain(`nothing runs here: this is ${only.status.source} (process ${only.status.pid})`);
   return ok(only);
@@ -53,25 +55,25 @@ type Search =
   | { readonly type: 'found'; readonly target: ControlTarget }
   | { readonly type: 'missing'; readonly problem: string; readonly others: readonly ControlTarget[] };
 
-async function lookFor(options: Options, given: ReadonlySet<string>): Promise<Search> {
+async function search(flags: TargetValues): Promise<Search> {
   const missing = (problem: string, others: readonly ControlTarget[] = []): Search => ({
     type: 'missing',
     problem,
     others,
   });
-  if (options['control-tcp'] !== null) {
-    const found = await findOverTcp(options['control-tcp'], options, given);
+  if (flags['control-tcp'] !== null) {
+    const found = await findOverTcp(flags['control-tcp'], flags);
     return found.ok ? { type: 'found', target: found.value } : missing(found.error);
   }
   const folder = controlFolder();
   if (!folder.ok) return missing(folder.error);
-  const here = await findRunHere(options, given);
+  const here = await findRunHere(flags);
   if (here !== null) return { type: 'found', target: here };
   const all = await Promise.all(socketsIn(folder.value).map(targetAt));
   const others = all.filter((target) => target !== null);
   const list = others.map(({ status }) => `\n  ${wordsFor(status.source)}   (process ${status.pid})`).join('');
   const advice = others.length === 0 ? '' : `; to mean one that runs elsewhere, add:${list}`;
-  return missing(`no supervisor runs ${sourcesHere(options, given).slice(0, 1).map(sourceText)}${advice}`, others);
+  return missing(`no supervisor runs ${sourcesHere(flags).slice(0, 1).map(sourceText)}${advice}`, others);
 }
 
 /** Returns the words that choose a run on the command line. `source` is what its status reports. */
@@ -108,8 +110,8 @@ function isFolder(path: string): boolean {
 }
 
 /** Returns the run of this folder, or the one that flags name, or null if it does not run. It looks for no other. */
-export async function findRunHere(options: Options, given: ReadonlySet<string>): Promise<ControlTarget | null> {
-  for (const source of sourcesHere(options, given)) {
+export async function findRunHere(flags: RunName): Promise<ControlTarget | null> {
+  for (const source of sourcesHere(flags)) {
     const target = await findRunOf(source);
     if (target !== null) return target;
   }
@@ -117,12 +119,12 @@ export async function findRunHere(options: Options, given: ReadonlySet<string>):
 }
 
 /** Returns whether the run that the command means may be alive, although `findSupervisor` does not find it. */
-export async function mayRun(options: Options, given: ReadonlySet<string>): Promise<boolean> {
-  const tcp = options['control-tcp'];
+export async function mayRun(flags: TargetValues): Promise<boolean> {
+  const tcp = flags['control-tcp'];
   if (tcp !== null) return mayListen(tcp);
   const folder = controlFolder();
   if (!folder.ok) return false;
-  const sockets = sourcesHere(options, given).map((source) => socketPath(folder.value, source));
+  const sockets = sourcesHere(flags).map((source) => socketPath(folder.value, source));
   return (await Promise.all(sockets.map(mayListen))).includes(true);
 }
 
@@ -139,10 +141,9 @@ async function targetAt(address: ControlAddress): Promise<ControlTarget | null> 
 
 async function findOverTcp(
   { host, port }: { readonly host: string; readonly port: number },
-  options: Options,
-  given: ReadonlySet<string>,
+  flags: TargetValues,
 ): Promise<Result<ControlTarget, string>> {
-  const token = clientToken(options, given);
+  const token = clientToken(flags);
   if (!token.ok) return token;
   const address = { host, port, token: token.value };
   const reply = await askSupervisor(address, { command: 'status', names: [] });
@@ -150,14 +151,14 @@ async function findOverTcp(
   return reply.ok ? ok({ address, status: reply.status }) : err(`${host}:${port}: ${reply.error}`);
 }
 
-function clientToken(options: Options, given: ReadonlySet<string>): Result<string, string> {
+function clientToken(flags: TargetValues): Result<string, string> {
   const fromEnvironment = process.env['CLUSTERCTL_TOKEN'] ?? '';
-  if (options['control-token-file'] === null && fromEnvironment !== '') return ok(fromEnvironment);
-  if (options['control-token-file'] !== null) return readToken(resolve(options['control-token-file']));
+  if (flags['control-token-file'] === null && fromEnvironment !== '') return ok(fromEnvironment);
+  if (flags['control-token-file'] !== null) return readToken(resolve(flags['control-token-file']));
   const folder = controlFolder();
   if (!folder.ok) return folder;
   // Tokens outlive their runs: the newest is that of the last run here.
-  const [file] = sourcesHere(options, given)
+  const [file] = sourcesHere(flags)
     .flatMap((source) => {
       const file = tokenFileOf(source);
       return file.ok && existsSync(file.value) ? [file.value] : [];
@@ -169,11 +170,11 @@ function clientToken(options: Options, given: ReadonlySet<string>): Result<strin
 }
 
 /** Returns the sources that the command may mean, the most likely first. */
-export function sourcesHere(options: Options, given: ReadonlySet<string>): Source[] {
-  const run = runOptions({ names: [], options, given });
-  if (isNamed(options, given)) {
+export function sourcesHere(flags: RunName): Source[] {
+  const run = runOptions(flags);
+  if (isNamed(flags)) {
     // If a settings file names a Procfile, --state-dir is the folder of a generated cluster, or of that Procfile's run.
-    const isAmbiguous = run.procfile !== null && run.number === null && !given.has('procfile');
+    const isAmbiguous = run.procfile !== null && run.number === null && flags.procfile === null;
     return isAmbiguous ? [sourceOf({ ...run, procfile: null }), sourceOf(run)] : [sourceOf(run)];
   }
   const around = process.env[runVariable] ?? '';
@@ -182,9 +183,13 @@ export function sourcesHere(options: Options, given: ReadonlySet<string>): Sourc
 }
 
 /** Whether flags of the command line name a run. */
-function isNamed(options: Options, given: ReadonlySet<string>): boolean {
-  const { number } = runOptions({ names: [], options, given });
-  return (
-    (number !== null && given.has('rpc-port')) || ['procfile', 'state-dir', 'members'].some((flag) => given.has(flag))
-  );
+function isNamed(flags: RunName): boolean {
+  const hasNumber = flags['rpc-port'] !== null && runOptions(flags).number !== null;
+  return hasNumber || [flags.procfile, flags['state-dir'], flags.members].some((value) => value !== null);
+}
+
+/** Resolves to true once a supervisor has ended, or to false if it still runs after `timeoutMs`. It closes its control a little earlier. */
+export async function hasEnded(pid: number, timeoutMs = 2_000): Promise<boolean> {
+  const poll = async () => (isAlive(pid) ? err(null) : ok(null));
+  return (await pollUntil(poll, { timeoutMs, pause: () => sleep(10) })).ok;
 }

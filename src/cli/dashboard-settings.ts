@@ -8,8 +8,8 @@ import { err, ok, type Result } from '../base/result.ts';
 import type { DashboardConfig } from '../supervisor/config/settings.ts';
 import { type Keymap, keymapOf, keyProblems } from '../ui/input/keymap.ts';
 import type { ThemeName } from '../ui/theme.ts';
-import { wantsColour } from './colour.ts';
-import type { RunRequest } from './run-options.ts';
+import { wantsColour } from './output.ts';
+import type { ColourChoice } from './shared-flags.ts';
 
 export interface DashboardSettings {
   readonly keymap: Keymap;
@@ -36,15 +36,15 @@ function userFile(): string | null {
  */
 export async function dashboardSettings(
   ofRun: DashboardConfig,
-  { options, given }: Pick<RunRequest, 'options' | 'given'>,
+  { tui, color }: { readonly tui: boolean | null; readonly color: ColourChoice },
 ): Promise<Result<DashboardSettings | null, string>> {
   const own = await readOwn();
   if (!own.ok) return own;
-  if (!given.has('tui') && (ofRun.tui ?? own.value.tui) === false) return ok(null);
+  if (tui === null && (ofRun.tui ?? own.value.tui) === false) return ok(null);
   const keymap = keymapOf(own.value.keys, ofRun.keys);
   // Each file is correct by itself. Only together can they leave an action without a key.
   if (!keymap.ok) return err(keymap.error.map(({ message, hint = '' }) => `keys: ${message}: ${hint}`).join('\n'));
-  const chosen = wantsColour(options.color) ? (ofRun.theme ?? own.value.theme) : 'mono';
+  const chosen = wantsColour(color) ? (ofRun.theme ?? own.value.theme) : 'mono';
   return ok({ keymap: keymap.value, theme: chosen ?? terminalTheme(), isThemeGuessed: chosen === null });
 }
 

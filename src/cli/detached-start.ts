@@ -13,15 +13,16 @@ import { readyTimeoutMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
 import { controlFolder, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { readIfThere, removeIfThere } from '../supervisor/small-files.ts';
-import { complain } from './complain.ts';
+import { complain, detachedVariable, failed, misused } from './complain.ts';
 import { findRunOf } from './control-target.ts';
 import { exitCode, signalCode } from './exit-codes.ts';
-import { type RunRequest, runOptions } from './run-options.ts';
+import type { Values } from './flags.ts';
+import { printResult } from './output.ts';
+import { runOptions } from './run-options.ts';
 import { becomeReady, type RunTask } from './run-task.ts';
-import type { Options } from './syntax.ts';
+import type { outputFlags, runFlags } from './shared-flags.ts';
 
-/** Tells the other process its role, and the file that it prints to. */
-const variable = 'CLUSTERCTL_DETACHED';
+type StartValues = Values<typeof runFlags & typeof outputFlags>;
 
 /** The message of the other process when all is ready. */
 interface Ready {
@@ -29,15 +30,12 @@ interface Ready {
 }
 
 /** Starts the other process and waits for it. `from` is the folder in which the command was given. */
-export async function startDetached(request: RunRequest, from: string): Promise<number> {
-  const { options, given } = request;
-  if (!options['rpc-server'] && options['control-tcp'] === null) {
-    complain('--detach: without its control, nothing could stop the run: leave out --control=false');
-    return exitCode.usage;
-  }
+export async function startDetached(flags: StartValues, from: string): Promise<number> {
+  if (!flags['rpc-server'] && flags['control-tcp'] === null)
+    return misused('--detach: without its control, nothing could stop the run: leave out --control=false');
   const folder = controlFolder();
   if (!folder.ok) return failed(folder.error);
-  const source = sourceOf(runOptions(request));
+  const source = sourceOf(runOptions(flags));
   const other = await findRunOf(source);
   if (other !== null) {
     const { pid } = other.status;
@@ -48,39 +46,33 @@ export async function startDetached(request: RunRequest, from: string): Promise<
   const file = socketPath(folder.value, source).replace(/\.sock$/, '.said');
   const said = openSync(file, 'w', 0o600);
   const [program = '', ...args] = process.argv.slice(1);
-  const flags = [...process.execArgv, ...closedDebuggerFlags(nodeFlags())];
-  const child = spawn(process.execPath, [...flags, program, ...args], {
+  const ofNode = [...process.execArgv, ...closedDebuggerFlags(nodeFlags())];
+  const child = spawn(process.execPath, [...ofNode, program, ...args], {
     cwd: from,
-    env: { ...process.env, [variable]: file },
+    env: { ...process.env, [detachedVariable]: file },
     detached: true,
-    stdio: [options.procfile === '-' ? 'inherit' : 'ignore', said, said, 'ipc'],
+    stdio: [flags.procfile === '-' ? 'inherit' : 'ignore', said, said, 'ipc'],
   });
   closeSync(said);
   const outcome = await outcomeOf(child);
   process.stderr.write(readIfThere(file));
   if (typeof outcome === 'number') {
     removeIfThere(file);
-    if (outcome === exitCode.ok) process.stdout.write('everything has ended already\n');
-    return outcome;
+    if (outcome !== exitCode.ok) return outcome;
+    return printResult(flags, { version: 1, pid: null, processes: 0 }, ['everything has ended already']);
   }
   const processes = outcome.processes === 1 ? '1 process is' : `${outcome.processes} processes are`;
-  process.stdout.write(
-    `${processes} ready under supervisor ${child.pid}; clusterctl stop${choiceOf(options, given)} ends the run\n`,
-  );
-  return exitCode.ok;
+  return printResult(flags, { version: 1, pid: child.pid, processes: outcome.processes }, [
+    `${processes} ready under supervisor ${child.pid}; clusterctl stop${choiceOf(flags)} ends the run`,
+  ]);
 }
 
 /** Returns the flags with which other commands mean the same run, as they were given. */
-function choiceOf(options: Options, given: ReadonlySet<string>): string {
-  const flags = [
-    ['basedir', '-d'],
-    ['procfile', '-f'],
-    ['state-dir', '--state-dir'],
-    ['members', '--members'],
-    ['rpc-port', '-p'],
-  ] as const;
-  const chosen = flags.filter(([name]) => given.has(name));
-  return chosen.map(([name, flag]) => ` ${flag} ${shellWord(String(options[name]))}`).join('');
+function choiceOf({ basedir, procfile, 'state-dir': stateDir, members, 'rpc-port': port }: StartValues): string {
+  const choice = { '-d': basedir, '-f': procfile, '--state-dir': stateDir, '--members': members, '-p': port };
+  return Object.entries(choice)
+    .map(([flag, value]) => (value === null ? '' : ` ${flag} ${shellWord(String(value))}`))
+    .join('');
 }
 
 /** Resolves when the other process is ready, or to its exit code if it has ended instead. */
@@ -107,13 +99,13 @@ function outcomeOf(child: ChildProcess): Promise<Ready | number> {
 }
 
 /** Returns the task of a run that was started like this, else null. Call it only once: what it starts must not take itself for one. */
-export function detachedTask({ options }: RunRequest): RunTask | null {
-  const file = process.env[variable];
-  delete process.env[variable];
+export function detachedTask(timeoutMs: number | null): RunTask | null {
+  const file = process.env[detachedVariable];
+  delete process.env[detachedVariable];
   if (file === undefined || process.send === undefined) return null;
   // After a failure the file stays, with what was printed before.
   process.once('exit', (code) => code === exitCode.ok && removeIfThere(file));
-  return new DetachedTask(options.deadline ?? readyTimeoutMs);
+  return new DetachedTask(timeoutMs ?? readyTimeoutMs);
 }
 
 class DetachedTask implements RunTask {
@@ -143,9 +135,4 @@ class DetachedTask implements RunTask {
   }
 
   kill(): void {}
-}
-
-function failed(message: string): number {
-  complain(message);
-  return exitCode.failed;
 }

@@ -1,8 +1,7 @@
 /** Follows the log history of a running supervisor: first its last lines, then what is new. */
 import type { RunStatus } from '../supervisor/control/protocol.ts';
 import { historyNames } from '../supervisor/history/files.ts';
-import { type HistoryLine, MergedHistory, showLines, wantedLines } from './merged-history.ts';
-import type { Options } from './syntax.ts';
+import { type HistoryLine, type LineValues, MergedHistory, showLines, wantedLines } from './merged-history.ts';
 
 /** How many earlier lines are shown, unless --lines or --since ask for more. */
 const linesBefore = 10;
@@ -15,7 +14,7 @@ export async function followHistory(
   folder: string,
   { processes, startedAt }: Pick<RunStatus, 'processes' | 'startedAt'>,
   names: readonly string[],
-  options: Options,
+  flags: LineValues,
   print: (lines: readonly HistoryLine[], shown: readonly string[]) => void,
 ): Promise<() => Promise<void>> {
   const entries = new Map(processes.map((one) => [one.name, one.entry]));
@@ -32,16 +31,16 @@ export async function followHistory(
       print(lines, [...shown]);
     });
 
-  const sinceMs = options.since === null ? Date.parse(startedAt) : Date.now() - options.since;
-  const isRecent = wantedLines(sinceMs, options);
+  const sinceMs = flags.since === null ? Date.parse(startedAt) : Date.now() - flags.since;
+  const isRecent = wantedLines(sinceMs, flags);
   // The other histories are of earlier runs, until their processes are started again.
   const isOfRun = (line: HistoryLine) => entries.has(line.name) && isRecent(line);
-  const count = options.lines ?? (options.since === null ? linesBefore : null);
+  const count = flags.lines ?? (flags.since === null ? linesBefore : null);
   addNames();
   history.seekBack(count ?? Number.POSITIVE_INFINITY, sinceMs, isOfRun);
   await show(isOfRun, count);
   // What comes from now on is new, whatever its time says: the clock may have been set back.
-  const isNew = wantedLines(0, options);
+  const isNew = wantedLines(0, flags);
   return () => {
     addNames();
     return show(isNew, null);

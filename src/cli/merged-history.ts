@@ -7,9 +7,11 @@ import { HistoryReader } from '../supervisor/history/reader.ts';
 import { linePrefix, type OutputStyle, prefixLines, prefixLinesForTerminal } from '../supervisor/output/line-format.ts';
 import { clockText } from '../supervisor/output/log-mux.ts';
 import { eventRecord, lineRecords } from '../supervisor/output/ndjson-format.ts';
-import { wantedStyle } from './colour.ts';
-import { outputTaken } from './output-end.ts';
-import type { Options } from './syntax.ts';
+import type { Values } from './flags.ts';
+import { lineStyle, outputTaken, type StyleValues } from './output.ts';
+import type { lineFlags } from './shared-flags.ts';
+
+export type LineValues = Values<typeof lineFlags>;
 
 /** How many lines are printed at once. */
 const batchLines = 4096;
@@ -138,18 +140,14 @@ function linesOf(name: string, { timeMs, stream, block }: HistoryRecord): Histor
 }
 
 /** Returns a function that tells which lines `--grep` and `sinceMs` (since the Unix epoch) let through. */
-export function wantedLines(sinceMs: number, { grep }: Options): (line: HistoryLine) => boolean {
+export function wantedLines(sinceMs: number, { grep }: LineValues): (line: HistoryLine) => boolean {
   return ({ timeMs, bytes }) => timeMs >= sinceMs && (grep?.test(bytes.toString('utf8', 0, bytes.length - 1)) ?? true);
 }
 
 /** Returns the style of the output. The position of a name in `names` decides its colour. */
-export function styleOf(names: readonly string[], options: Options): OutputStyle | 'ndjson' {
-  if (options.output === 'ndjson') return 'ndjson';
-  return {
-    ...wantedStyle(options.color),
-    timestamps: options.timestamps,
-    nameWidth: Math.max(...names.map(displayWidth)),
-  };
+export function styleOf(names: readonly string[], flags: StyleValues): OutputStyle | 'ndjson' {
+  const style = lineStyle(flags);
+  return style === 'ndjson' ? style : { ...style, nameWidth: Math.max(...names.map(displayWidth)) };
 }
 
 export function printLines(

@@ -3,8 +3,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { RunStatus } from '../supervisor/control/protocol.ts';
 import { eventsMax, type Observation } from '../supervisor/observe/model.ts';
-import { findSupervisorToShow } from './control-target.ts';
-import type { Options } from './syntax.ts';
+import { findSupervisorToShow, type TargetValues } from './control-target.ts';
 
 export interface ObservedRun {
   readonly status: RunStatus;
@@ -12,8 +11,8 @@ export interface ObservedRun {
 }
 
 /** Resolves to the observation, or to the reason why nobody reports one. */
-export async function observedRun(options: Options, given: ReadonlySet<string>): Promise<Result<ObservedRun, string>> {
-  const target = await findSupervisorToShow(options, given);
+export async function observedRun(flags: TargetValues): Promise<Result<ObservedRun, string>> {
+  const target = await findSupervisorToShow(flags);
   if (!target.ok) return target;
   const reply = await askSupervisor(target.value.address, { command: 'observation' });
   if (reply === null) return err(`the supervisor (process ${target.value.status.pid}) ended without an answer`);

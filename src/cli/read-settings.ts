@@ -4,14 +4,14 @@ import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { distrustHere } from '../run/file-trust.ts';
 import { sayProblems } from '../run/say.ts';
-import type { Arguments } from './arguments.ts';
 import { complain } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
-import { runOptions } from './run-options.ts';
+import { type FileDefaults, valuesOf } from './flags.ts';
 import type { FileSetting } from './settings-file.ts';
-import type { syntax } from './syntax.ts';
+import { projectFlags } from './shared-flags.ts';
 
-type CommandLine = Arguments<typeof syntax.flags>;
+/** The values of flags, keyed by their long names. */
+type Given = ReadonlyMap<string, unknown>;
 
 /** A setting of a file, and what sets the flag instead of it. `beatenBy` is null if the setting is used. */
 export interface ExplainedSetting extends FileSetting {
@@ -19,7 +19,8 @@ export interface ExplainedSetting extends FileSetting {
 }
 
 export interface Settled {
-  readonly commandLine: CommandLine;
+  readonly given: Given;
+  readonly fileDefaults: FileDefaults;
   readonly settings: readonly ExplainedSetting[];
 }
 
@@ -28,13 +29,11 @@ export const settingsFiles = ['.goreman', '.foreman'];
 /** The flags that `--members` replaces. */
 const beatenByMembers = ['procfile', 'formation'];
 
-/** Returns the command line with the settings. If a file is wrong, prints its errors and returns the exit code. */
-export async function withSettingsFiles(commandLine: CommandLine): Promise<Result<Settled, number>> {
+/** Returns the flags of the command line with the settings. If a file is wrong, prints its errors and returns the exit code. */
+export async function withSettingsFiles(given: Given): Promise<Result<Settled, number>> {
   const found: FileSetting[] = [];
-  const { words: names, values: options, given } = commandLine;
-  const run = runOptions({ names, options, given });
   for (const file of settingsFiles) {
-    const distrust = distrustHere(file, run);
+    const distrust = distrustHere(file, valuesOf(projectFlags, given));
     if (distrust !== null) {
       complain(distrust);
       return err(exitCode.failed);
@@ -48,30 +47,22 @@ export async function withSettingsFiles(commandLine: CommandLine): Promise<Resul
     if (problems.some((problem) => problem.severity === 'error')) return err(exitCode.usage);
     found.push(...settings);
   }
-  if (found.length === 0) return ok({ commandLine, settings: [] });
-  return ok(settle(commandLine, found));
+  return ok(settle(given, found));
 }
-
-/** These flags tell which run a command means if they stand on the command line. In a file they only change the default. */
-const namesOfRuns = ['procfile', 'rpc-port'];
 
 /** Decides which settings are used. Pure. */
-export function settle(commandLine: CommandLine, found: readonly FileSetting[]): Settled {
-  const given = new Set(commandLine.given);
-  const values: Record<string, unknown> = { ...commandLine.values };
-  const settings = found.map((setting) => {
-    const beatenBy = winner(setting, commandLine.given, found);
-    if (beatenBy === null) {
-      values[setting.flag] = setting.value;
-      if (!namesOfRuns.includes(setting.flag)) given.add(setting.flag);
-    }
-    return { ...setting, beatenBy };
-  });
-  // The values come from the parsers of the same table.
-  return { commandLine: { ...commandLine, values: values as CommandLine['values'], given }, settings };
+export function settle(typed: Given, found: readonly FileSetting[]): Settled {
+  const given = new Map(typed);
+  const fileDefaults: FileDefaults = {};
+  const settings = found.map((setting) => ({ ...setting, beatenBy: winner(setting, typed, found) }));
+  for (const { flag, value } of settings.filter(({ beatenBy }) => beatenBy === null)) {
+    if (flag === 'procfile' || flag === 'rpc-port') Object.assign(fileDefaults, { [flag]: value });
+    else given.set(flag, value);
+  }
+  return { given, fileDefaults, settings };
 }
 
-function winner(setting: FileSetting, given: ReadonlySet<string>, all: readonly FileSetting[]): string | null {
+function winner(setting: FileSetting, given: Given, all: readonly FileSetting[]): string | null {
   const { flag } = setting;
   if (given.has(flag)) return `--${flag} of the command line`;
   if (given.has('members') && beatenByMembers.includes(flag)) return '--members of the command line';

@@ -9,18 +9,19 @@ import type { DashboardConfig } from '../supervisor/config/settings.ts';
 import { flushToReader } from '../supervisor/output/flush-to-reader.ts';
 import { describeExit } from '../supervisor/process/machine.ts';
 import { keyProblems } from '../ui/input/keymap.ts';
-import { wantedStyle } from './colour.ts';
-import { complain } from './complain.ts';
+import { complain, failed } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
 import { exitCodeOf, startedNothing } from './exit-policy.ts';
+import type { Values } from './flags.ts';
+import { lineStyle } from './output.ts';
 import type { RunScreen } from './run-screen.ts';
 import type { RunTask } from './run-task.ts';
+import type { screenFlags } from './shared-flags.ts';
 import { listenForSignals } from './signals.ts';
-import type { Options } from './syntax.ts';
 
 export interface RunHere {
   readonly options: RunOptions;
-  readonly flags: Pick<Options, 'color' | 'timestamps' | 'output' | 'exit-code'>;
+  readonly flags: Values<typeof screenFlags>;
   /** Null if the run has no other purpose. It then ends by itself, or when it is told to. */
   readonly task: RunTask | null;
   /** Returns what shows the run. `dashboard` comes from `clusterctl.yaml`. */
@@ -41,15 +42,10 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
   const plan = await planRun(options, reader);
   if (!plan.ok) return exitCode[plan.error];
   const shown = await screenFor(plan.value.config.dashboard);
-  if (!shown.ok) {
-    complain(shown.error);
-    return exitCode.failed;
-  }
+  if (!shown.ok) return failed(shown.error);
   const screen = shown.value;
   const { output } = screen;
-  const style =
-    flags.output === 'ndjson' ? flags.output : { ...wantedStyle(flags.color), timestamps: flags.timestamps };
-  const opened = await openRun(plan.value, { ...reader, output, style });
+  const opened = await openRun(plan.value, { ...reader, output, style: lineStyle(flags) });
   if (!opened.ok) {
     screen.close();
     await screen.flush(flushTimeoutMs);

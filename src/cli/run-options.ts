@@ -1,54 +1,48 @@
-/** Turns the command line into what a run is asked to do. */
+/** Turns the flags of a command into what a run is asked to do. */
 import { defaultProcfile, type RunOptions } from '../run/options.ts';
-import type { Options } from './syntax.ts';
-
-/** The command line of a command that starts a run, or that needs to know what a run would start. */
-export interface RunRequest {
-  /** The entries or instances to run. Empty means all. */
-  readonly names: readonly string[];
-  readonly options: Options;
-  /** The names of the flags that were given. */
-  readonly given: ReadonlySet<string>;
-}
+import { defaultHistoryLimits } from '../supervisor/history/files.ts';
+import { type Values, valuesOf } from './flags.ts';
+import { runFlags } from './shared-flags.ts';
 
 /** goreman's default when there is no `-p`. Giving it explicitly does not name another supervisor. */
 const goremanPort = 8555;
 
-export function runOptions({ names, options, given }: RunRequest): RunOptions {
-  const said = <T>(flag: keyof Options, value: T): T | null => (given.has(flag) ? value : null);
-  const { 'rpc-port': number, env } = options;
+/** Flags that the command does not take have their defaults. `names` are the entries or instances to run; empty means all. */
+export function runOptions(some: Partial<Values<typeof runFlags>>, names: readonly string[] = []): RunOptions {
+  const flags = { ...valuesOf(runFlags, new Map()), ...some };
+  const { procfile: ofFile = defaultProcfile, 'rpc-port': portOfFile = null } = flags.fileDefaults;
+  const number = flags['rpc-port'] ?? portOfFile;
+  const history = {
+    fileBytes: flags['history-size'] ?? defaultHistoryLimits.fileBytes,
+    files: flags['history-files'] ?? defaultHistoryLimits.files,
+  };
   return {
     names,
-    // A settings file may have changed it without naming the run.
-    procfile: options.procfile === defaultProcfile ? said('procfile', options.procfile) : options.procfile,
-    members: options.members,
-    etcdFlags: options['etcd-flags'],
-    formation: options.formation,
-    config: options.config,
-    envFiles: env === null ? null : env.split(',').filter((name) => name !== ''),
-    envRules: options['env-rules'],
-    basePort: said('base-port', options['base-port']),
-    setPorts: options['set-ports'],
-    clientPort: options['client-port'],
-    etcd: said('etcd', options.etcd),
+    procfile: flags.procfile ?? (ofFile === defaultProcfile ? null : ofFile),
+    members: flags.members,
+    etcdFlags: flags['etcd-flags'] ?? '',
+    formation: flags.formation,
+    config: flags.config,
+    envFiles: flags.env?.split(',').filter((name) => name !== '') ?? null,
+    envRules: flags['env-rules'],
+    basePort: flags['base-port'],
+    setPorts: flags['set-ports'],
+    clientPort: flags['client-port'],
+    etcd: flags.etcd,
     memberEtcds: [],
     variables: {},
-    fabric: options.fabric,
-    stateDir: said('state-dir', options['state-dir']),
+    fabric: flags.fabric,
+    stateDir: flags['state-dir'],
     tls: false,
-    fresh: options.fresh,
+    fresh: flags.fresh,
     number: number === goremanPort ? null : number,
-    graceMs: said('grace', options.grace),
-    stopSignal: said('stop-signal', options['stop-signal']),
-    exitOnError: options['exit-on-error'],
-    exitOnAny: options['exit-on-any'],
-    exitOnStop: options['exit-on-stop'],
-    history: options.history ? { fileBytes: options['history-size'], files: options['history-files'] } : null,
-    control: {
-      socket: options['rpc-server'],
-      tcp: options['control-tcp'],
-      tokenFile: options['control-token-file'],
-    },
+    graceMs: flags.grace,
+    stopSignal: flags['stop-signal'],
+    exitOnError: flags['exit-on-error'],
+    exitOnAny: flags['exit-on-any'],
+    exitOnStop: flags['exit-on-stop'],
+    history: flags.history ? history : null,
+    control: { socket: flags['rpc-server'], tcp: flags['control-tcp'], tokenFile: flags['control-token-file'] },
     isIsolated: false,
   };
 }

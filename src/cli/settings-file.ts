@@ -6,10 +6,11 @@ import { goScalar } from '../base/files/go-yaml.ts';
 import type { Problem } from '../base/files/problem.ts';
 import { YamlText } from '../base/files/yaml.ts';
 import { ok, type Result } from '../base/result.ts';
+import type { Flag } from './flags.ts';
+import { settingsFlags } from './shared-flags.ts';
 import { suggest } from './suggest.ts';
-import { type Options, syntax } from './syntax.ts';
 
-type FlagName = keyof Options & string;
+type FlagName = keyof typeof settingsFlags;
 
 /** One setting of the file. Its value has been checked. */
 export interface FileSetting {
@@ -111,8 +112,8 @@ function isWord(value: unknown): value is Word {
 function parseValue(flag: FlagName, value: unknown): Result<Pick<FileSetting, 'value' | 'text'>, string> | null {
   const words: unknown[] = Array.isArray(value) ? value : [value];
   if (!words.every(isWord)) return null;
-  // Only flags that add to their value need the one before, and none of these does.
-  const parse = (text: string) => syntax.flags[flag].parse(text, undefined as never);
+  const declared: Flag<unknown> = settingsFlags[flag];
+  const parse = (text: string) => declared.parse(text, declared.default);
   const text = words.map((word) => word.written).join(',');
   const written = parse(text);
   if (written.ok) return ok({ value: written.value, text });

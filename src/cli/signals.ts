@@ -1,10 +1,13 @@
 /** What signals mean for a run in this terminal. */
 import { launch } from '../base/launch/handover.ts';
+import type { ApartRun } from '../run/apart.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
+import { signalCode } from './exit-codes.ts';
 import { hasTerminal } from './terminal-use.ts';
 
 /** npm passes on a Ctrl-C that the terminal has sent us already. A second signal this soon after the first is the same one. */
 const sameSignalMs = 150;
+const endingSignals = ['SIGINT', 'SIGTERM'] as const;
 
 /**
  * The first signal stops the run and the second one kills it. SIGHUP reloads, unless it says that the terminal is gone. That stops the run,
@@ -24,11 +27,23 @@ export function listenForSignals(
       stop(signal);
     } else if (nowMs - firstMs > sameSignalMs) kill();
   };
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => heard(signal));
+  for (const signal of endingSignals) process.on(signal, () => heard(signal));
   process.on('SIGHUP', () => {
     if (!hadTerminal || hasTerminal()) reload();
     else if (launch().ignoredSignals.includes('SIGHUP')) hadTerminal = false;
     else heard('SIGHUP');
   });
   return heard;
+}
+
+/** Removes the folders of a run if a signal comes before the run has begun. Call the returned function once it handles signals itself. */
+export function removeOnSignal(run: Pick<ApartRun, 'removeFolders'>): () => void {
+  const leave = (signal: Signal) => {
+    run.removeFolders();
+    process.exit(signalCode(signal));
+  };
+  for (const signal of endingSignals) process.on(signal, leave);
+  return () => {
+    for (const signal of endingSignals) process.off(signal, leave);
+  };
 }

@@ -2,16 +2,16 @@
 import { closeSync, constants, openSync } from 'node:fs';
 import { isatty } from 'node:tty';
 import { isInBackground } from '../ui/terminal/background.ts';
-import type { RunRequest } from './run-options.ts';
+import { type OutputValues, wantsJson } from './output.ts';
 
 /**
  * Whether to open the dashboard. That needs a capable terminal, this process in its foreground, and a person rather than a CI system behind
  * it. `--tui` and `--tui=false` have the last word.
  */
-export function wantsDashboard({ options, given }: RunRequest): boolean {
-  if (!options.tui || options.output !== 'text' || !isatty(0) || !isatty(1) || isInBackground()) return false;
+export function wantsDashboard(flags: OutputValues & { readonly tui: boolean | null }): boolean {
+  if (flags.tui === false || wantsJson(flags) || !isatty(0) || !isatty(1) || isInBackground()) return false;
   const ci = process.env['CI'] ?? '';
-  return given.has('tui') || ((ci === '' || ci === 'false' || ci === '0') && process.env['TERM'] !== 'dumb');
+  return flags.tui === true || ((ci === '' || ci === 'false' || ci === '0') && process.env['TERM'] !== 'dumb');
 }
 
 /** Whether a terminal controls this process. */

@@ -1,75 +1,62 @@
 import { describe, expect, it } from 'vitest';
 import { parseArguments } from '../../src/cli/arguments.ts';
-import { helpText } from '../../src/cli/help.ts';
+import { listAllCommands } from '../../src/cli/command.ts';
+import { commands } from '../../src/cli/command-table.ts';
 import { suggest } from '../../src/cli/suggest.ts';
-import { syntax } from '../../src/cli/syntax.ts';
+import { parsed } from './command-line.ts';
 
-function parse(line: string) {
-  return parseArguments(
-    syntax,
-    line.split(' ').filter((word) => word !== ''),
-  );
-}
-
-function parsed(line: string) {
-  const result = parse(line);
-  if (!result.ok) throw new Error(result.error);
-  return result.value;
-}
+// Compiling all commands takes seconds, which must not count against the first test that needs them.
+await listAllCommands(commands);
 
 describe('the command line', () => {
-  it('takes flags before and after the command, with one dash or two', () => {
-    for (const line of ['-f x start a b', 'start -f x a b', 'start a --procfile=x b', 'start a b -procfile x']) {
-      const { command, words, values } = parsed(line);
-      expect([command, ...words, values.procfile]).toEqual(['start', 'a', 'b', 'x']);
-    }
+  it.each<[string, string[], Record<string, unknown>]>([
+    // Flags stand before or after the command, with one dash or two.
+    ['-f x start a b', ['a', 'b'], { procfile: 'x' }],
+    ['start a --procfile=x b', ['a', 'b'], { procfile: 'x' }],
+    ['start a b -procfile x', ['a', 'b'], { procfile: 'x' }],
+    ['--seed 4 chaos --repeat 2 run x', ['x'], { seed: 4, repeat: 2 }],
+    // goreman's booleans, and foreman's flags.
+    [
+      '-set-ports=false -exit-on-error -logtime=false start',
+      [],
+      { 'set-ports': false, 'exit-on-error': true, timestamps: false },
+    ],
+    [
+      'start -p 7000 -t 5 -d dir --no-timestamp -c',
+      [],
+      { 'base-port': 7000, grace: 5000, basedir: 'dir', timestamps: false, color: 'always' },
+    ],
+    // -p and -f depend on where they stand.
+    ['-p 9000 start', [], { 'rpc-port': 9000 }],
+    ['stop -p 9000', [], { 'rpc-port': 9000 }],
+    ['-f x logs -f -n 5', [], { procfile: 'x', follow: true, lines: 5 }],
+    // -t and --timeout depend on the command, wherever they stand.
+    ['-t 5 wait web', ['web'], { deadline: 5000 }],
+    ['-f wait --timeout 5s -- wait', [], { procfile: 'wait', deadline: 5000 }],
+    ['-t 5 start wait', ['wait'], { grace: 5000 }],
+    ['-t 5', [], { grace: 5000 }],
+    // The flags of a user's command are left alone, but not those after goreman's words.
+    ['run -e x ls -l -f', ['ls', '-l', '-f'], { env: 'x' }],
+    ['exec stop -f', ['stop', '-f'], {}],
+    ['run stop web -f x', ['stop', 'web'], { procfile: 'x' }],
+    // Two dashes end the flags.
+    ['start -- -f', ['-f'], {}],
+    ['-- check -f', ['-f'], {}],
+    // A fault has flags of its own.
+    ['fault clock a --jump -1h --for 5s --json', ['clock', 'a', '--jump', '-1h', '--for', '5s'], { json: true }],
+  ])('%s', async (line, words, flags) => {
+    const { words: found, given } = await parsed(...line.split(' '));
+    expect([found, Object.fromEntries(given)]).toEqual([words, flags]);
   });
 
-  it("reads goreman's booleans", () => {
-    const { values } = parsed('-set-ports=false -exit-on-error -logtime=false start');
-    expect([values['set-ports'], values['exit-on-error'], values.timestamps]).toEqual([false, true, false]);
+  it('leaves --force to a fault that takes it, although export has such a flag too', async () => {
+    expect((await parsed('fault', 'remove', 'etcd1', '--force')).words).toEqual(['remove', 'etcd1', '--force']);
   });
 
-  it("reads foreman's flags", () => {
-    const { values } = parsed('start -p 7000 -t 5 -d dir --no-timestamp -c');
-    expect(values).toMatchObject({
-      'base-port': 7000,
-      grace: 5000,
-      basedir: 'dir',
-      timestamps: false,
-      color: 'always',
-    });
-  });
-
-  it('reads -p and -f by where they stand', () => {
-    expect(parsed('-p 9000 start').values['rpc-port']).toBe(9000);
-    expect(parsed('start -p 9000').values['base-port']).toBe(9000);
-    expect(parsed('stop -p 9000').values['rpc-port']).toBe(9000);
-    expect(parsed('-f x logs -f -n 5').values).toMatchObject({ procfile: 'x', follow: true, lines: 5 });
-  });
-
-  it('reads -t and --timeout by the command, wherever they stand', () => {
-    for (const line of ['-t 5 wait web', '--timeout=5s wait', '-f wait --timeout 5s -- wait', 'wait -t 5']) {
-      expect(parsed(line).values, line).toMatchObject({ deadline: 5000, grace: 10_000 });
-    }
-    expect(parsed('-t 5 start wait').values).toMatchObject({ deadline: null, grace: 5000 });
-    expect(parsed('-t 5').values.grace).toBe(5000);
-  });
-
-  it("leaves the flags of a user's command alone, not those of goreman's words", () => {
-    expect(parsed('run -e x ls -l -f').words).toEqual(['ls', '-l', '-f']);
-    expect(parsed('exec stop -f').words).toEqual(['stop', '-f']);
-    expect(parsed('run stop web -f x').values.procfile).toBe('x');
-  });
-
-  it('ends flags at two dashes', () => {
-    expect(parsed('start -- -f').words).toEqual(['-f']);
-    expect(parsed('-- check -f').command).toBe('check');
-  });
-
-  it('knows no command when there is none', () => {
-    expect(parsed('').command).toBe(null);
-    expect(parsed('--version').values.version).toBe(true);
+  it('loads no other command than the one that it names', async () => {
+    const broken = () => Promise.reject(new Error('loaded'));
+    const table = { ...commands, start: broken, chaos: broken };
+    expect(await parseArguments(table, ['-f', 'start', 'run', 'start', 'web', '--json'])).toMatchObject({ ok: true });
   });
 
   it.each([
@@ -84,17 +71,11 @@ describe('the command line', () => {
     ['start -set-ports=perhaps', 'invalid value "perhaps" for flag -set-ports: expected true or false'],
     ['start --exit-code last', 'invalid value "last" for flag --exit-code: expected goreman, first or max'],
     ['start -m web', 'invalid value "web" for flag -m: "web" is not name=count'],
+    ['check --seed x', 'invalid value "x" for flag --seed: expected a number of 15 digits at most'],
+    ['env -u me', 'unknown flag -u: did you mean --tui?'],
     ['start -toString', 'unknown flag -toString'],
-  ])('%j: %s', (line, message) => {
-    expect(parse(line)).toEqual({ ok: false, error: message });
-  });
-});
-
-describe('help', () => {
-  it.each([null, 'start', 'export', 'fault'])('on %s fits a screen', (topic) => {
-    const lines = helpText(topic).trimEnd().split('\n');
-    expect(lines.length).toBeLessThanOrEqual(24);
-    for (const line of lines) expect(line.length).toBeLessThanOrEqual(80);
+  ])('%j: %s', async (line, message) => {
+    expect(await parseArguments(commands, line.split(' '))).toEqual({ ok: false, error: message });
   });
 });
 

@@ -1,12 +1,12 @@
-import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { findFlag, parseArguments } from '../../src/cli/arguments.ts';
-import { commandInfos, flagInfos } from '../../src/cli/catalogue.ts';
+import { listAllCommands } from '../../src/cli/command.ts';
+import { commands } from '../../src/cli/command-table.ts';
 import { answer } from '../../src/cli/completion/answer.ts';
 import { whatIsWanted } from '../../src/cli/completion/question.ts';
 import { completionScripts } from '../../src/cli/completion/scripts.ts';
-import { helpText } from '../../src/cli/help.ts';
-import { syntax } from '../../src/cli/syntax.ts';
+
+// Compiling all commands takes seconds, which must not count against the first test that needs them.
+await listAllCommands(commands);
 
 const names = {
   entries: async () => ['web', 'work', 'name with space'],
@@ -17,7 +17,7 @@ const names = {
 /** Returns the mode and the candidates, without summaries, for a line whose last word is being typed. */
 async function complete(...line: string[]): Promise<string[]> {
   const current = line.pop() ?? '';
-  const question = whatIsWanted(line, current);
+  const question = await whatIsWanted(commands, line, current);
   if (question === null) return [];
   const text = await answer(question.wanted, current, names);
   return text
@@ -173,68 +173,28 @@ describe('completion', () => {
       ['completion', ''],
       ['words', 'bash', 'zsh', 'fish'],
     ],
+    [
+      ['chaos', 'r'],
+      ['words', 'run', 'record'],
+    ],
+    [
+      ['chaos', 'run', '--se'],
+      ['words', '--seed'],
+    ],
+    [['chaos', 'lint', ''], ['files']],
+    [
+      ['help', 'ti'],
+      ['words', 'timeline'],
+    ],
     [['--ver'], ['words', '--version']],
     [['nosuch', ''], ['words']],
     [['start', '--nosuch', ''], []],
     [['start', '--grace', 'x', ''], []],
   ])('of %j: %j', async (line, words) => expect(await complete(...line)).toEqual(words));
 
-  it('looks where the flags typed so far say', () => {
-    const question = whatIsWanted(['-f', 'other', 'start', '-d', 'dir'], '');
-    expect(question?.values).toMatchObject({ procfile: 'other', basedir: 'dir' });
-  });
-});
-
-describe('the catalogue', () => {
-  it('has every command that there is', () => {
-    const main = readFileSync(new URL('../../src/cli/main.ts', import.meta.url), 'utf8');
-    const cases = [...main.matchAll(/^ {4}case '(\w+)':/gm)].map((match) => match[1] ?? '');
-    expect(Object.keys(commandInfos).sort()).toEqual(cases.filter((name) => !name.startsWith('__')).sort());
-  });
-
-  it.each(Object.entries(commandInfos))(
-    '%s offers flags that the command line takes, in few words',
-    (command, info) => {
-      for (const name of info.flags) {
-        const { spelling = name, summary, value } = flagInfos[name];
-        const flag = findFlag(syntax, `--${spelling}`, command);
-        expect(flag?.name).toBe(name);
-        expect(summary.length).toBeLessThanOrEqual(60);
-        // A flag that takes a value must not be treated like one that stands alone, and the other way round.
-        if (spelling.includes('=')) expect(flag?.flag.standsAlone).toBe(true);
-        const words = value.type === 'words' ? value.words : [];
-        for (const word of words) {
-          expect(parseArguments(syntax, [command, `--${spelling}=${word}`]).ok, `--${spelling}=${word}`).toBe(true);
-        }
-      }
-      expect(info.summary.length).toBeLessThanOrEqual(60);
-    },
-  );
-
-  it.each(Object.entries(commandInfos))(
-    '%s has a help of its own, with its flags, that fits a terminal',
-    (command, info) => {
-      const text = helpText(command);
-      expect(text).toMatch(new RegExp(`^Usage: clusterctl ${command}`));
-      for (const line of text.split('\n')) expect(line.length, line).toBeLessThanOrEqual(80);
-      const offered =
-        text
-          .replace(/^Example: .*/m, '')
-          .match(/--[a-z-]+/g)
-          ?.map((flag) => findFlag(syntax, flag, command)?.name) ?? [];
-      if (!['start', 'test', 'export', 'fault', 'chaos'].includes(command)) expect(offered).toEqual(info.flags);
-    },
-  );
-
-  it('knows the flags of every command that the help names', () => {
-    const named = new Set((helpText('start') + helpText('export')).match(/(?<=\s)--[a-z-]+/g));
-    const offered = new Set([
-      ...(commandInfos['start']?.flags ?? []),
-      ...(commandInfos['export']?.flags ?? []),
-    ] as readonly string[]);
-    for (const flag of named) expect(offered, flag).toContain(findFlag(syntax, flag, 'start')?.name);
-    const commands = [...helpText(null).matchAll(/^ {2}([a-z]+)\b/gm)].map((match) => match[1] ?? '');
-    expect(Object.keys(commandInfos)).toEqual(expect.arrayContaining(commands));
+  it('looks where the flags typed so far say', async () => {
+    const question = await whatIsWanted(commands, ['-f', 'other', 'start', '-d', 'dir'], '');
+    expect(Object.fromEntries(question?.given ?? [])).toEqual({ procfile: 'other', basedir: 'dir' });
   });
 });
 

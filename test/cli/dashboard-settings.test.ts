@@ -4,9 +4,10 @@ import os, { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { ok } from '../../src/base/result.ts';
-import { parseArguments } from '../../src/cli/arguments.ts';
 import { dashboardSettings } from '../../src/cli/dashboard-settings.ts';
-import { syntax } from '../../src/cli/syntax.ts';
+import { valuesOf } from '../../src/cli/flags.ts';
+import { screenFlags } from '../../src/cli/shared-flags.ts';
+import { parsed } from './command-line.ts';
 
 let folder: string;
 
@@ -25,11 +26,9 @@ const user = (text: string) => writeFileSync(join(folder, 'clusterctl', 'config.
 
 type Config = Partial<Parameters<typeof dashboardSettings>[0]>;
 
-function asked(dashboard: Config, flags: readonly string[]) {
-  const parsed = parseArguments(syntax, ['start', ...flags]);
-  if (!parsed.ok) throw new Error(parsed.error);
-  const { values, given } = parsed.value;
-  return dashboardSettings({ tui: null, theme: null, keys: {}, ...dashboard }, { options: values, given });
+async function asked(dashboard: Config, flags: readonly string[]) {
+  const { given } = await parsed('start', ...flags);
+  return dashboardSettings({ tui: null, theme: null, keys: {}, ...dashboard }, valuesOf(screenFlags, given));
 }
 
 async function settings(dashboard: Config = {}, flags: readonly string[] = ['--color']) {

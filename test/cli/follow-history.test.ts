@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { parseArguments } from '../../src/cli/arguments.ts';
+import { valuesOf } from '../../src/cli/flags.ts';
 import { followHistory } from '../../src/cli/follow-history.ts';
-import { syntax } from '../../src/cli/syntax.ts';
+import { lineFlags } from '../../src/cli/shared-flags.ts';
 import type { ProcessStatus } from '../../src/supervisor/control/protocol.ts';
 import { HistoryWriter } from '../../src/supervisor/history/history.ts';
 
@@ -24,12 +24,10 @@ async function write(name: string, afterMs: number, ...lines: string[]): Promise
 
 /** Follows a run of `web`. Returns what is printed, and the function that prints what is new. */
 async function follow() {
-  const parsed = parseArguments(syntax, ['attach']);
-  if (!parsed.ok) throw new Error(parsed.error);
   const printed: string[] = [];
   const web = { name: 'web', entry: 'web' } as ProcessStatus;
   const status = { processes: [web], startedAt: new Date(startMs).toISOString() };
-  const showNew = await followHistory(folder, status, [], parsed.value.values, (lines) => {
+  const showNew = await followHistory(folder, status, [], valuesOf(lineFlags, new Map()), (lines) => {
     printed.push(...lines.map(({ name, bytes }) => `${name}: ${bytes}`.trimEnd()));
   });
   return { printed, showNew };

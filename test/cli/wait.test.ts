@@ -2,16 +2,15 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import { parseArguments } from '../../src/cli/arguments.ts';
-import { wait, whyDown } from '../../src/cli/commands/wait.ts';
+import { commands } from '../../src/cli/command-table.ts';
+import { command, whyDown } from '../../src/cli/commands/wait.ts';
 import { exitCode } from '../../src/cli/exit-codes.ts';
-import { settle } from '../../src/cli/read-settings.ts';
-import { parseSettings } from '../../src/cli/settings-file.ts';
-import { syntax } from '../../src/cli/syntax.ts';
+import { valuesOf } from '../../src/cli/flags.ts';
 import { controlFolder, socketPath } from '../../src/supervisor/control/path.ts';
 import type { ProcessStatus } from '../../src/supervisor/control/protocol.ts';
 import { ControlServer } from '../../src/supervisor/control/server.ts';
 import { until } from '../support/until.ts';
+import { parsed } from './command-line.ts';
 
 function status(name: string, more: Partial<ProcessStatus>): ProcessStatus {
   return {
@@ -32,6 +31,11 @@ function status(name: string, more: Partial<ProcessStatus>): ProcessStatus {
     outcome: null,
     ...more,
   };
+}
+
+async function wait(...argv: readonly string[]): Promise<number> {
+  const flags = valuesOf(command.flags, (await parsed('wait', ...argv)).given);
+  return command.run({ words: [], flags, from: '.', settings: [], commands });
 }
 
 describe('a wait for all to be ready', () => {
@@ -78,18 +82,15 @@ it('a wait for the exit goes on after the socket of the run is gone, as at a log
     lines: () => () => {},
   });
   if (listening.type === 'taken') throw new Error('not prepared');
-  const parsed = parseArguments(syntax, ['wait', '--for=exit', '-f', procfile]);
-  if (!parsed.ok) throw new Error(parsed.error);
-  const { values, given } = parsed.value;
   let code: number | null = null;
-  const waited = wait([], values, given).then((ended) => {
+  const waited = wait('--for=exit', '-f', procfile).then((ended) => {
     code = ended;
   });
   try {
     await until(() => asked > 2);
     rmSync(folder, { recursive: true });
     // Another wait gives up after several looks.
-    expect(await wait([], { ...values, for: 'ready', deadline: 200 }, given)).toBe(exitCode.timedOut);
+    expect(await wait('-f', procfile, '--timeout=200ms')).toBe(exitCode.timedOut);
     expect(code).toBeNull();
   } finally {
     await listening.server.close();
@@ -108,10 +109,7 @@ it('a wait for the exit goes on while somebody listens, even if that one does no
     terminal: () => null,
     lines: () => () => {},
   });
-  const parsed = parseArguments(syntax, ['wait', '--for=exit', '--control-tcp', `${server.port}`]);
-  if (!parsed.ok) throw new Error(parsed.error);
-  const { values, given } = settle(parsed.value, parseSettings('.goreman', '').settings).commandLine;
-  const waited = () => wait([], { ...values, deadline: 0 }, given);
+  const waited = () => wait('--for=exit', '--control-tcp', `${server.port}`, '--timeout=0');
   try {
     expect(await waited()).toBe(exitCode.timedOut);
   } finally {

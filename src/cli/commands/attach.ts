@@ -5,46 +5,56 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followLines, supervisorGone } from '../../supervisor/control/client.ts';
 import type { ProcessStatus } from '../../supervisor/control/protocol.ts';
-import { complain } from '../complain.ts';
-import { type ControlTarget, findSupervisor, findSupervisorToShow } from '../control-target.ts';
+import { defineCommand } from '../command.ts';
+import { complain, failed } from '../complain.ts';
+import { type ControlTarget, findSupervisor, findSupervisorToShow, hasEnded } from '../control-target.ts';
 import { connectTerminal } from '../distant-terminal.ts';
 import { exitCode } from '../exit-codes.ts';
+import type { Values } from '../flags.ts';
 import { followHistory } from '../follow-history.ts';
 import { type HistoryLine, printLines, styleOf, wantedLines } from '../merged-history.ts';
-import { hasEnded } from '../supervisor-end.ts';
-import type { Options } from '../syntax.ts';
+import { wantsJson } from '../output.ts';
+import { lineFlags, styleFlags, targetFlags } from '../shared-flags.ts';
 
 /** The delay between two polls of the growing files. */
 const intervalMs = 50;
 
-/** Whoever uses one of these flags wants lines. */
-const aboutLines = ['lines', 'since', 'grep', 'timestamps', 'output'];
+const ownFlags = { ...targetFlags, ...lineFlags, ...styleFlags };
+type OwnValues = Values<typeof ownFlags>;
 
-export async function attach(names: readonly string[], options: Options, given: ReadonlySet<string>): Promise<number> {
-  const target = await findSupervisorToShow(options, given);
+export const command = defineCommand({
+  summary: 'Follow the output from here, or type into one process',
+  usage: '[NAME…]',
+  example: 'clusterctl attach web',
+  operands: [{ type: 'processes' }],
+  flags: ownFlags,
+  run: ({ words, flags }) => attach(words, flags),
+});
+
+async function attach(names: readonly string[], flags: OwnValues): Promise<number> {
+  const target = await findSupervisorToShow(flags);
   if (!target.ok) return failed(target.error);
   const { status, address } = target.value;
   const { processes } = status;
   const unknown = names.find((name) => !processes.some((one) => isCalled(one, [name])));
   if (unknown !== undefined) return failed(`unknown proc: ${unknown}`);
 
-  if (process.stdin.isTTY && process.stdout.isTTY && !aboutLines.some((flag) => given.has(flag))) {
+  if (process.stdin.isTTY && process.stdout.isTTY && !wantsLines(flags)) {
     const [named] = names.length === 1 ? processes.filter((one) => isCalled(one, names)) : [];
     // Only this folder's run, or the one that flags name, gets what somebody types.
-    if (named?.tty === true && (await findSupervisor(options, given)).ok)
-      return connectTerminal(target.value, named.name);
+    if (named?.tty === true && (await findSupervisor(flags)).ok) return connectTerminal(target.value, named.name);
     const [asking] = processes.filter((one) => one.tty && (names.length === 0 || isCalled(one, names)));
     if (asking !== undefined) complain(`clusterctl attach ${asking.name} lets you type into ${asking.name}`);
   }
   process.once('SIGINT', () => process.exit(exitCode.ok));
   // A supervisor of an older version does not report this field.
-  if (!status.history) return attachLive(target.value, names, options);
+  if (!status.history) return attachLive(target.value, names, flags);
   let over = false;
   void supervisorGone(address).then(() => {
     over = true;
   });
-  const showNew = await followHistory(status.history, status, names, options, (lines, shown) =>
-    printLines(lines, shown, styleOf(shown, options)),
+  const showNew = await followHistory(status.history, status, names, flags, (lines, shown) =>
+    printLines(lines, shown, styleOf(shown, flags)),
   );
   while (!over) {
     await sleep(intervalMs);
@@ -55,6 +65,11 @@ export async function attach(names: readonly string[], options: Options, given: 
   return exitCode.ok;
 }
 
+/** Whether a flag says how to print lines, so that the user cannot have meant the terminal of the process. */
+function wantsLines({ lines, since, grep, timestamps, output, json }: OwnValues): boolean {
+  return json || [lines, since, grep, timestamps, output].some((value) => value !== null);
+}
+
 function isCalled({ name, entry }: ProcessStatus, names: readonly string[]): boolean {
   return names.includes(name) || names.includes(entry);
 }
@@ -63,20 +78,20 @@ function isCalled({ name, entry }: ProcessStatus, names: readonly string[]): boo
 async function attachLive(
   { status, address }: ControlTarget,
   names: readonly string[],
-  options: Options,
+  flags: OwnValues,
 ): Promise<number> {
   complain(`process ${status.pid} keeps no log history: earlier output is not shown`);
   const known = status.processes.map((one) => one.name);
-  const wanted = wantedLines(0, options);
+  const wanted = wantedLines(0, flags);
   const refusal = await followLines(address, names, (record) => {
     const line = lineOf(record);
     if (line === null || !wanted(line)) return;
-    if (options.output === 'ndjson') {
+    if (wantsJson(flags)) {
       process.stdout.write(`${record}\n`);
       return;
     }
     if (!known.includes(line.name)) known.push(line.name);
-    printLines([line], known, styleOf(known, options));
+    printLines([line], known, styleOf(known, flags));
   });
   if (refusal !== null) return failed(`process ${status.pid} keeps no log history to follow, and says: ${refusal}`);
   return (await hasEnded(status.pid))
@@ -92,9 +107,4 @@ function lineOf(record: string): HistoryLine | null {
   const bytes = typeof base64 === 'string' ? Buffer.from(base64, 'base64') : Buffer.from(said);
   const kind = line === undefined ? 'n' : stream === 'stderr' ? 'e' : 'o';
   return { timeMs: Date.parse(time), name, stream: kind, bytes: Buffer.concat([bytes, Buffer.of(0x0a)]) };
-}
-
-function failed(message: string): number {
-  complain(message);
-  return exitCode.failed;
 }

@@ -5,9 +5,12 @@ import type { History } from '../../chaos/check/history.ts';
 import { timeAxis } from '../../chaos/check/time-axis.ts';
 import { readHistory } from '../../chaos/runner/judge.ts';
 import { sayAll } from '../../run/say.ts';
-import { complain } from '../complain.ts';
+import { defineCommand } from '../command.ts';
+import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
-import type { Options } from '../syntax.ts';
+import { durationFlag } from '../flags.ts';
+import { print, printResult, wantsJson } from '../output.ts';
+import { outputFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
 
 type CheckOutcome = 'passed' | 'failed' | 'undecided' | 'invalid';
@@ -29,22 +32,26 @@ interface Report {
   readonly problems?: readonly string[];
 }
 
-export function checkHistories(files: readonly string[], options: Options): number {
-  if (files.length === 0) {
-    complain('expected chaos check FILE…, where - is standard input');
-    return exitCode.usage;
-  }
-  const isJson = options.json || options.findings === 'json';
-  const reports = files.map((file) => {
-    const report = reportOn(file, options['write-gap']);
-    sayAll(report.problems ?? [], complain);
-    if (!isJson) process.stdout.write(textOf(report));
-    return report;
-  });
-  const outcome = worst(reports.map((report) => report.outcome));
-  if (isJson) process.stdout.write(`${JSON.stringify({ version: 1, outcome, files: reports })}\n`);
-  return exitCodes[outcome];
-}
+export const command = defineCommand({
+  summary: 'Check a history of what clients saw; - reads stdin',
+  usage: 'FILE…',
+  example: 'clusterctl chaos check history.jsonl',
+  operands: [{ type: 'files' }],
+  flags: { 'write-gap': durationFlag('Fail if no write was acknowledged for this long'), ...outputFlags },
+  run({ words: files, flags }) {
+    if (files.length === 0) return misused('expected chaos check FILE…, where - is standard input');
+    const reports = files.map((file) => {
+      const report = reportOn(file, flags['write-gap']);
+      sayAll(report.problems ?? [], complain);
+      // A file may take long, so people see each result at once.
+      if (!wantsJson(flags)) print(textOf(report));
+      return report;
+    });
+    const outcome = worst(reports.map((report) => report.outcome));
+    printResult(flags, { version: 1, outcome, files: reports }, []);
+    return exitCodes[outcome];
+  },
+});
 
 function reportOn(name: string, writeGapMs: number | null): Report {
   const file = name === '-' ? 'stdin' : name;

@@ -7,8 +7,11 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import type { Scenario } from '../../chaos/scenario/scenario.ts';
 import { sayAll } from '../../run/say.ts';
+import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
+import { printResult } from '../output.ts';
+import { outputFlags } from '../shared-flags.ts';
 
 export interface ScenarioFile {
   readonly file: string;
@@ -16,20 +19,30 @@ export interface ScenarioFile {
   readonly scenario: Scenario;
 }
 
-export function lint(files: readonly string[]): number {
-  const read = readScenarios(files);
-  if (!read.ok) return exitCode.usage;
-  process.stdout.write(read.value.map(({ file }) => `${file}: ok\n`).join(''));
-  return exitCode.ok;
-}
+export const command = defineCommand({
+  summary: 'Print the mistakes in scenarios, and run nothing',
+  usage: 'FILE…',
+  example: 'clusterctl chaos lint leader-loss.yaml',
+  operands: [{ type: 'files' }],
+  flags: outputFlags,
+  run({ words, flags }) {
+    const read = readScenarios(words);
+    const files = words.map((file, at) => ({ file, problems: read.ok ? [] : read.error[at] }));
+    printResult(flags, { version: 1, valid: read.ok, files }, read.ok ? words.map((file) => `${file}: ok`) : []);
+    return read.ok ? exitCode.ok : exitCode.usage;
+  },
+});
 
-/** Reads all scenarios, or says what is wrong with them. */
-export function readScenarios(files: readonly string[]): Result<readonly ScenarioFile[], null> {
+/** Reads all scenarios, or says what is wrong with them. The error has the problems of each file. */
+export function readScenarios(
+  files: readonly string[],
+): Result<readonly ScenarioFile[], readonly (readonly string[])[]> {
   if (files.length === 0) complain('name the files of scenarios; clusterctl chaos init writes one');
   const read = files.map(readScenario);
-  for (const one of read) if (!one.ok) sayAll(one.error, complain);
+  const problems = read.map((one) => (one.ok ? [] : one.error));
+  for (const ofFile of problems) sayAll(ofFile, complain);
   const good = read.flatMap((one) => (one.ok ? [one.value] : []));
-  return good.length < Math.max(1, files.length) ? err(null) : ok(good);
+  return good.length < Math.max(1, files.length) ? err(problems) : ok(good);
 }
 
 function readScenario(file: string): Result<ScenarioFile, readonly string[]> {

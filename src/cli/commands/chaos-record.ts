@@ -1,29 +1,33 @@
 /** `clusterctl chaos record` writes down what is done to a running cluster, as a scenario that does it again. */
 import { writeFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { errnoText } from '../../base/go/errno.ts';
 import { leftOut, recordedScenario } from '../../chaos/scenario/record.ts';
 import { followSupervisor } from '../../supervisor/control/client.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
-import { complain } from '../complain.ts';
+import { defineCommand, type Invocation } from '../command.ts';
+import { complain, failed, misused } from '../complain.ts';
 import { findSupervisor } from '../control-target.ts';
-import { exitCode } from '../exit-codes.ts';
-import type { Options } from '../syntax.ts';
+import { printResult } from '../output.ts';
+import { outputFlags, targetFlags } from '../shared-flags.ts';
+
+const ownFlags = { ...targetFlags, ...outputFlags };
+
+export const command = defineCommand({
+  summary: 'Write a scenario from the faults that you inject',
+  usage: '[FILE]',
+  example: 'clusterctl chaos record mine.yaml',
+  operands: [{ type: 'files' }],
+  flags: ownFlags,
+  // The connection to the supervisor is still open.
+  run: async (invocation) => process.exit(await record(invocation)),
+});
 
 /** Records until Ctrl-C, or until the run ends. Without a file, prints the scenario. */
-export async function record(
-  [file, ...others]: readonly string[],
-  options: Options,
-  given: ReadonlySet<string>,
-): Promise<number> {
-  if (others.length > 0) {
-    complain('chaos record writes one file');
-    return exitCode.usage;
-  }
-  const target = await findSupervisor(options, given);
-  if (!target.ok) {
-    complain(target.error);
-    return exitCode.failed;
-  }
+async function record({ words: [file, ...others], flags, from }: Invocation<typeof ownFlags>): Promise<number> {
+  if (others.length > 0) return misused('chaos record writes one file');
+  const target = await findSupervisor(flags);
+  if (!target.ok) return failed(target.error);
   const { address, status } = target.value;
   const members = status.processes.flatMap(({ name, endpoint }) => (endpoint === null ? [] : [name]));
   const events: RunEvent[] = [];
@@ -33,30 +37,20 @@ export async function record(
     if (event.atMs >= startMs || event.type === 'leader-changed') events.push(event);
   });
   complain(`recording what is done to ${status.source} until Ctrl-C`);
-  const interrupted = new Promise<void>((resolve) => {
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => resolve());
+  const interrupted = new Promise<void>((done) => {
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => done());
   });
   await Promise.race([ended, interrupted]);
   for (const fault of leftOut(events, members))
     complain(`left out, because a recorded scenario runs only etcds: ${fault}`);
-  return write(recordedScenario(events, members), file);
-}
-
-function write(scenario: string | null, file: string | undefined): number {
-  if (scenario === null) {
-    complain('nothing was done, so nothing is written');
-    return exitCode.failed;
-  }
-  if (file === undefined) {
-    process.stdout.write(scenario);
-    return exitCode.ok;
-  }
+  const scenario = recordedScenario(events, members);
+  if (scenario === null) return failed('nothing was done, so nothing is written');
+  if (file === undefined) return printResult(flags, { version: 1, file: null, scenario }, [scenario.trimEnd()]);
   try {
-    writeFileSync(file, scenario);
+    writeFileSync(resolve(from, file), scenario);
   } catch (error) {
-    complain(`${file}: ${errnoText(error)}`);
-    return exitCode.failed;
+    return failed(`${file}: ${errnoText(error)}`);
   }
   complain(`${file} is written`);
-  return exitCode.ok;
+  return printResult(flags, { version: 1, file, scenario }, []);
 }

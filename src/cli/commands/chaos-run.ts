@@ -9,11 +9,14 @@ import { junitXml } from '../../chaos/evidence/junit.ts';
 import { type Outcome, type ScenarioResult, severest } from '../../chaos/evidence/result.ts';
 import type { Signal } from '../../supervisor/process/machine.ts';
 import { ChaosScreen } from '../chaos-screen.ts';
+import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import { exitCode, signalCode } from '../exit-codes.ts';
+import { numberFlag, switchFlag, textFlag, type Values } from '../flags.ts';
+import { printResult, wantsJson } from '../output.ts';
 import { type Played, play } from '../scenario-play.ts';
+import { outputFlags, processFlags, styleFlags } from '../shared-flags.ts';
 import { listenForSignals } from '../signals.ts';
-import type { Options } from '../syntax.ts';
 import { readScenarios } from './chaos-lint.ts';
 
 const exitCodes: Readonly<Record<Outcome, number>> = {
@@ -25,16 +28,33 @@ const exitCodes: Readonly<Record<Outcome, number>> = {
 /** Seeds that are easy to read out. */
 const seedMax = 1_000_000;
 
-/** Resolves to the exit code. */
-export async function runScenarios(
-  files: readonly string[],
-  options: Options,
-  given: ReadonlySet<string>,
-): Promise<number> {
+const ownFlags = {
+  seed: numberFlag('Make the random choices of an earlier run', 0, 10 ** 15 - 1, 'a number of 15 digits at most'),
+  repeat: numberFlag('Run so often, each time with the next seed', 1, 999_999, 'how often'),
+  'until-fail': switchFlag('Repeat until a round does not pass'),
+  etcd: processFlags.etcd,
+  report: textFlag('Keep all evidence in this folder', { type: 'folders' }),
+  junit: textFlag('Write results for CI systems', { type: 'files' }),
+  ...outputFlags,
+  color: styleFlags.color,
+};
+type OwnValues = Values<typeof ownFlags>;
+
+export const command = defineCommand({
+  summary: 'Run scenarios, each on a new cluster',
+  usage: 'FILE…',
+  example: 'clusterctl chaos run leader-loss.yaml --repeat 3',
+  operands: [{ type: 'files' }],
+  flags: ownFlags,
+  // Whatever a program of the user has left open must not keep this process alive.
+  run: async ({ words, flags }) => process.exit(await runScenarios(words, flags)),
+});
+
+async function runScenarios(files: readonly string[], flags: OwnValues): Promise<number> {
   const read = readScenarios(files);
   if (!read.ok) return exitCode.usage;
-  const { junit, report } = options;
-  const rounds = options.repeat ?? (options['until-fail'] ? Number.POSITIVE_INFINITY : 1);
+  const { junit, report, etcd } = flags;
+  const rounds = flags.repeat ?? (flags['until-fail'] ? Number.POSITIVE_INFINITY : 1);
   const isSingle = read.value.length === 1 && rounds === 1;
   if (!makeFolders(junit, report, isSingle)) return exitCode.usage;
   const interrupted = new AbortController();
@@ -47,11 +67,9 @@ export async function runScenarios(
     () => process.exit(signalCode(signal)),
     () => {},
   );
-  const isJson = options.json || options.findings === 'json';
-  const screen = new ChaosScreen(options.color, isJson);
-  const etcd = given.has('etcd') ? options.etcd : null;
+  const screen = new ChaosScreen(flags.color, wantsJson(flags));
   const plays = new Set(
-    read.value.map((file) => ({ file, firstSeed: options.seed ?? file.scenario.seed ?? randomInt(seedMax) })),
+    read.value.map((file) => ({ file, firstSeed: flags.seed ?? file.scenario.seed ?? randomInt(seedMax) })),
   );
   const folders = new Set<string>();
   const played: Played[] = [];
@@ -66,12 +84,12 @@ export async function runScenarios(
       if (interrupted.signal.aborted) break;
       if (last.type !== 'begun') plays.delete(one); // it could not begin the next time either
     }
-    if (options['until-fail'] && played.some(({ result }) => result.outcome !== 'passed')) break;
+    if (flags['until-fail'] && played.some(({ result }) => result.outcome !== 'passed')) break;
   }
   const results = played.map(({ result }) => result);
   if (junit !== null) writeJunit(junit, results);
   const outcome = severest(results.map((one) => one.outcome));
-  if (isJson) process.stdout.write(`${JSON.stringify({ version: 1, outcome, scenarios: results })}\n`);
+  printResult(flags, { version: 1, outcome, scenarios: results }, []);
   if (interrupted.signal.aborted) {
     complain('interrupted; everything is healed and stopped');
     return signalCode(signal);

@@ -1,28 +1,41 @@
 /** `clusterctl chaos WORD …` breaks clusters by scripts, and checks that they keep their promises. */
-import { complain } from '../complain.ts';
-import { exitCode } from '../exit-codes.ts';
-import type { Options } from '../syntax.ts';
+import { defineCommand } from '../command.ts';
+import { misused } from '../complain.ts';
 
-export async function chaos(
-  [verb, ...words]: readonly string[],
-  options: Options,
-  given: ReadonlySet<string>,
-): Promise<number> {
-  switch (verb) {
-    case 'run':
-      // Whatever a program of the user has left open must not keep this process alive.
-      return process.exit(await (await import('./chaos-run.ts')).runScenarios(words, options, given));
-    case 'init':
-      return (await import('./chaos-init.ts')).init(words, options);
-    case 'lint':
-      return (await import('./chaos-lint.ts')).lint(words);
-    case 'record':
-      // The connection to the supervisor is still open.
-      return process.exit(await (await import('./chaos-record.ts')).record(words, options, given));
-    case 'check':
-      return (await import('./chaos-check.ts')).checkHistories(words, options);
-    default:
-      complain(`chaos ${verb === undefined ? 'needs' : `has no ${verb}, but`} run, init, lint, record or check`);
-      return exitCode.usage;
-  }
-}
+const help = `Usage: clusterctl chaos WORD [FILE…] [flags]
+Breaks a cluster as a scenario says, while clients read and write, and checks
+that it keeps its promises. docs/guides/chaos.md describes scenarios.
+  init [FILE]            Write an example to start from; --from NAME: another
+  lint FILE…             Print the mistakes in scenarios, and run nothing
+  run FILE…              Run scenarios, each on a new cluster
+      --seed N           Make the same random choices as an earlier run
+      --repeat N         Run N times, each time with the next seed
+      --until-fail       Repeat until a round does not pass, or for --repeat N
+      --etcd WHICH       bundled (default), system, or the path of an etcd
+      --report DIR       Keep the evidence of all runs (default: if not passed)
+      --junit FILE       Write the results for CI systems
+      --color[=WHEN]     auto, always or never
+  record [FILE]          Write a scenario from the faults that you inject until
+                         Ctrl-C, with clusterctl fault or the dashboard
+  check FILE…            Check a history of what clients saw; - reads stdin
+      --write-gap TIME   Fail if no write was acknowledged for this long
+Exit code: 0 all passed, 1 something failed, 2 a file has a mistake, 3 something
+could not be decided, 130 Ctrl-C. With --json, each prints JSON.
+Example: clusterctl chaos init && clusterctl chaos run leader-loss.yaml
+`;
+
+const subcommands = async () => (await import('./chaos-table.ts')).chaosCommands;
+
+export const command = defineCommand({
+  summary: 'Break a cluster as a file says, and check its promises',
+  usage: 'WORD [FILE…]',
+  help,
+  flags: {},
+  subcommands,
+  async run({ words: [word] }) {
+    const known = Object.keys(await subcommands());
+    return misused(
+      `chaos ${word === undefined ? 'needs' : `has no ${word}, but`} ${known.slice(0, -1).join(', ')} or ${known.at(-1)}`,
+    );
+  },
+});

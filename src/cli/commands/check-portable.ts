@@ -1,5 +1,6 @@
 /** `clusterctl check --portable` shows what other tools would make of the Procfile. */
 import { dirname, relative } from 'node:path';
+import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfileText, usable } from '../../run/read-procfile.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
@@ -8,42 +9,40 @@ import { comparePortability, type Difference, type Portability } from '../../sup
 import { tools } from '../../supervisor/procfile/tools.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
-import { runOptions } from '../run-options.ts';
-import type { Options } from '../syntax.ts';
+import { type OutputValues, printResult } from '../output.ts';
 
-export function checkPortable(options: Options, given: ReadonlySet<string>): number {
-  const read = readProcfileText(options.procfile, complain);
+export function checkPortable(run: RunOptions, flags: OutputValues): number {
+  const file = procfileOf(run);
+  const read = readProcfileText(file, complain);
   if (!read.ok) return exitCode[read.error];
   const { name, text, savedAs } = read.value;
   const parsed = parseProcfile(name, text);
   // Warnings would only repeat what the comparison says.
   const procfile = usable({ ...parsed, problems: parsed.problems.filter((one) => one.severity === 'error') }, complain);
   if (!procfile.ok) return exitCode[procfile.error];
-  const variables = readEnvFiles(runOptions({ names: [], options, given }), complain);
+  const variables = readEnvFiles(run, complain);
   if (!variables.ok) return exitCode[variables.error];
 
-  const folder = options.procfile === '-' ? '' : relative('', dirname(options.procfile));
+  const folder = file === '-' ? '' : relative('', dirname(file));
   const setting = {
     env: effective(variables.value),
-    basePort: options['base-port'],
+    basePort: run.basePort ?? defaultBasePort,
     folder: folder === '' ? null : folder,
     savedAs,
   };
   const found = comparePortability(text, setting);
   const names = procfile.value.entries.map((entry) => entry.name);
-  process.stdout.write(
-    options.json ? `${JSON.stringify(jsonOf(name, text, names, found))}\n` : textOf(name, names, found),
-  );
+  printResult(flags, jsonOf(name, text, names, found), linesOf(name, names, found));
   return found.differences.length === 0 ? exitCode.ok : exitCode.failed;
 }
 
-function textOf(file: string, entries: readonly string[], { differences }: Portability): string {
+function linesOf(file: string, entries: readonly string[], { differences }: Portability): string[] {
   const lines = differences.map((one) => `${file}:${one.line}:${one.column}: ${describe(one)}`);
   const last =
     differences.length === 0
       ? `portable: ${listOf(tools)} run the same (${entries.join(', ')})`
       : `not portable: ${counted(differences.length, 'difference')} in ${counted(new Set(differences.map((one) => one.line)).size, 'line')}`;
-  return [...lines, last].map((line) => `${line}\n`).join('');
+  return [...lines, last];
 }
 
 function describe({ tools: group, message, hint }: Difference): string {

@@ -1,5 +1,6 @@
 /** `clusterctl check` reports what is wrong with the Procfile and `clusterctl.yaml`, or prints the entries. */
 
+import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
 import { readyCheckOf } from '../../run/process-ready.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { readConfig } from '../../run/read-config.ts';
@@ -9,24 +10,43 @@ import { sayAll } from '../../run/say.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { planProcesses } from '../../supervisor/plan.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
+import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
+import { switchFlag } from '../flags.ts';
+import { type OutputValues, printResult } from '../output.ts';
 import { runOptions } from '../run-options.ts';
-import type { Options } from '../syntax.ts';
+import { fileFlags, formationFlags, outputFlags } from '../shared-flags.ts';
 
-export async function check(options: Options, given: ReadonlySet<string>): Promise<number> {
-  const procfile = readProcfile(options.procfile, complain);
+export const command = defineCommand({
+  summary: 'Check the Procfile and print its entries',
+  example: 'clusterctl check --portable',
+  flags: {
+    ...fileFlags,
+    ...formationFlags,
+    portable: switchFlag('Compare with what other tools would do'),
+    ...outputFlags,
+  },
+  ignores: (_, { portable }) =>
+    portable ? { form: 'check --portable', flags: ['config', 'formation', 'set-ports'] } : null,
+  async run({ flags }) {
+    if (!flags.portable) return check(runOptions(flags), flags);
+    return (await import('./check-portable.ts')).checkPortable(runOptions(flags), flags);
+  },
+});
+
+async function check(run: RunOptions, flags: OutputValues): Promise<number> {
+  const procfile = readProcfile(procfileOf(run), complain);
   if (!procfile.ok) return exitCode[procfile.error];
   const { entries } = procfile.value;
   const names = entries.map((entry) => entry.name);
-  const { formation, 'base-port': basePort, 'set-ports': setPorts } = options;
-  const planned = planProcesses(entries, { formation, only: [], basePort, setPorts });
+  const { formation, setPorts } = run;
+  const planned = planProcesses(entries, { formation, only: [], basePort: run.basePort ?? defaultBasePort, setPorts });
   if (!planned.ok) {
     sayAll(planned.error, complain);
     return exitCode.failed;
   }
   const reader = { say: complain, checkKeys: keyProblems };
-  const run = runOptions({ names: [], options, given });
   const config = await readConfig(run, { entries: names, specs: planned.value }, reader);
   if (!config.ok) return exitCode[config.error];
   const variables = readEnvFiles(run, () => {}); // what is wrong with them is for start to say
@@ -40,9 +60,5 @@ export async function check(options: Options, given: ReadonlySet<string>): Promi
     sayAll(unready, complain);
     return exitCode.failed;
   }
-  const result = options.json
-    ? JSON.stringify({ version: 1, entries: names })
-    : `valid procfile detected (${names.join(', ')})`;
-  process.stdout.write(`${result}\n`);
-  return exitCode.ok;
+  return printResult(flags, { version: 1, entries: names }, [`valid procfile detected (${names.join(', ')})`]);
 }

@@ -2,34 +2,43 @@
 import { statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { readTextFile } from '../../base/files/text-file.ts';
+import { procfileOf } from '../../run/options.ts';
 import type { RunStatus } from '../../supervisor/control/protocol.ts';
 import { parseProcfile } from '../../supervisor/procfile/parse.ts';
+import { type CommandTable, defineCommand } from '../command.ts';
 import { answer } from '../completion/answer.ts';
 import { whatIsWanted } from '../completion/question.ts';
-import { findSupervisor } from '../control-target.ts';
+import { findSupervisor, type TargetValues } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
-import type { Options } from '../syntax.ts';
+import { valuesOf } from '../flags.ts';
+import { print } from '../output.ts';
+import { targetFlags } from '../shared-flags.ts';
 
 /** If a supervisor takes longer than this, its names are guessed. People do not wait for the Tab key. */
 const timeoutMs = 250;
 
+export const command = defineCommand({
+  summary: 'Print the completions of a command line',
+  flags: {},
+  // A supervisor that has not answered in time still has its connection.
+  run: async ({ words, commands }) => process.exit(await complete(commands, words)),
+});
+
 /** Prints the completions. If anything goes wrong, there is nothing to complete and nothing to report. */
-export async function complete(typed: readonly string[]): Promise<number> {
-  const words = typed.slice(0, -1).map(withHome);
+async function complete(commands: CommandTable, typed: readonly string[]): Promise<number> {
   const current = typed.at(-1) ?? '';
-  const question = whatIsWanted(words, current);
+  const question = await whatIsWanted(commands, typed.slice(0, -1).map(withHome), current);
   if (question === null) return exitCode.failed;
-  const { wanted, values, given } = question;
+  const flags = valuesOf(targetFlags, question.given);
   try {
-    if (values.basedir !== '') process.chdir(values.basedir);
+    if (flags.basedir !== null && flags.basedir !== '') process.chdir(flags.basedir);
   } catch {
     return exitCode.failed;
   }
-  const entries = async () => entryNames(values);
-  const processes = async () => (await runningNames(values, given)) ?? entryNames(values);
-  const faults = async () => (await runningStatus(values, given))?.faults.map((one) => one.id) ?? [];
-  process.stdout.write(await answer(wanted, current, { entries, processes, faults }));
-  return exitCode.ok;
+  const entries = async () => entryNames(flags);
+  const processes = async () => (await runningStatus(flags))?.processes.map((one) => one.name) ?? entryNames(flags);
+  const faults = async () => (await runningStatus(flags))?.faults.map((one) => one.id) ?? [];
+  return print(await answer(question.wanted, current, { entries, processes, faults }));
 }
 
 /** Expands `~/`, because shells pass on what was typed before they expand it. */
@@ -37,7 +46,9 @@ function withHome(word: string): string {
   return word.startsWith('~/') ? homedir() + word.slice(1) : word;
 }
 
-function entryNames({ procfile, members }: Options): readonly string[] {
+function entryNames(flags: TargetValues): readonly string[] {
+  const { members } = flags;
+  const procfile = procfileOf(flags);
   if (members !== null) return Array.from({ length: members }, (_, at) => `etcd${at + 1}`);
   try {
     // Reading a pipe or a terminal would wait for input.
@@ -48,14 +59,9 @@ function entryNames({ procfile, members }: Options): readonly string[] {
   }
 }
 
-async function runningNames(values: Options, given: ReadonlySet<string>): Promise<readonly string[] | null> {
-  const status = await runningStatus(values, given);
-  return status === null ? null : status.processes.map((one) => one.name);
-}
-
 /** Returns null if no supervisor answers in time. */
-async function runningStatus(values: Options, given: ReadonlySet<string>): Promise<RunStatus | null> {
+async function runningStatus(flags: TargetValues): Promise<RunStatus | null> {
   const timeout = new Promise<null>((resolve) => setTimeout(() => resolve(null), timeoutMs).unref());
-  const found = await Promise.race([findSupervisor(values, given), timeout]);
+  const found = await Promise.race([findSupervisor(flags), timeout]);
   return found?.ok === true ? found.value.status : null;
 }

@@ -1,14 +1,20 @@
 /** `clusterctl config schema` prints what `clusterctl.yaml` may contain, for editors. */
+import { defineCommand } from '../command.ts';
+import { misused } from '../complain.ts';
+import { oneOf } from '../completion/wanted.ts';
+import { print } from '../output.ts';
+import { outputFlags } from '../shared-flags.ts';
 
-import { complain } from '../complain.ts';
-import { exitCode } from '../exit-codes.ts';
-
-export async function config(words: readonly string[]): Promise<number> {
-  if (words.join(' ') !== 'schema') {
-    complain('config needs the word schema: clusterctl config schema');
-    return exitCode.usage;
-  }
-  const { configJsonSchema } = await import('../../supervisor/config/parse.ts');
-  process.stdout.write(`${JSON.stringify(configJsonSchema(), null, 2)}\n`);
-  return exitCode.ok;
-}
+export const command = defineCommand({
+  summary: 'Print the JSON schema of clusterctl.yaml',
+  usage: 'schema',
+  example: 'clusterctl config schema > clusterctl.schema.json',
+  operands: [oneOf('schema')],
+  flags: outputFlags,
+  async run({ words, flags }) {
+    if (words.join(' ') !== 'schema') return misused('config needs the word schema: clusterctl config schema');
+    const { configJsonSchema } = await import('../../supervisor/config/parse.ts');
+    // The schema is JSON anyway, and people read it too. Only `ndjson` asks for a single line.
+    return print(`${JSON.stringify(configJsonSchema(), null, flags.output === 'ndjson' ? 0 : 2)}\n`);
+  },
+});

@@ -10,45 +10,91 @@ import { configFile, readConfig } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { effective, type Variable } from '../../supervisor/env-file/merge.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
+import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
+import { switchFlag, unlisted } from '../flags.ts';
+import { printResult } from '../output.ts';
 import type { ExplainedSetting } from '../read-settings.ts';
-import { type RunRequest, runOptions } from '../run-options.ts';
+import { runOptions } from '../run-options.ts';
+import { fileFlags, formationFlags, outputFlags, processFlags, settingsFlags } from '../shared-flags.ts';
 
-/** `request` has no names. */
-export async function env(request: RunRequest, settings: readonly ExplainedSetting[]): Promise<number> {
-  const run = runOptions(request);
-  const variables = readEnvFiles(run, complain);
-  if (!variables.ok) return exitCode[variables.error];
-  const lines = request.options.explain
-    ? [...settings.map(explainSetting), ...(await explainVariables(run, variables.value))]
-    : Object.entries(effective(variables.value)).map(([key, value]) => `${key}=${value}`);
-  process.stdout.write(lines.map((line) => `${line}\n`).join(''));
-  return exitCode.ok;
+/** `--explain` also says what these flags do to the variables, and to the settings files. */
+const explained = unlisted({ ...settingsFlags, ...formationFlags, 'state-dir': processFlags['state-dir'] });
+const ownFlags = { ...explained, ...fileFlags, explain: switchFlag('Show which file sets each value'), ...outputFlags };
+
+export const command = defineCommand({
+  summary: 'Print the variables that the env files set',
+  example: 'clusterctl env --explain',
+  flags: ownFlags,
+  ignores(_, { explain }) {
+    const flags = [
+      'config',
+      ...Object.keys(explained).filter((name) => !(name in fileFlags)),
+    ] as (keyof typeof ownFlags)[]; // all are its keys
+    return explain ? null : { form: 'env without --explain', flags };
+  },
+  async run({ flags, settings }) {
+    const run = runOptions(flags);
+    const read = readEnvFiles(run, complain);
+    if (!read.ok) return exitCode[read.error];
+    const variables = effective(read.value);
+    if (!flags.explain)
+      return printResult(
+        flags,
+        { version: 1, variables },
+        Object.entries(variables).map(([key, value]) => `${key}=${value}`),
+      );
+    const ofFlags = settings.map(explainSetting);
+    const ofVariables = await explainVariables(run, read.value);
+    return printResult(flags, { version: 1, variables, settings: ofFlags, definitions: ofVariables }, [
+      ...ofFlags.map((one) => lineOf(one, `--${one.name} ${one.value}`)),
+      ...ofVariables.map((one) => lineOf(one, `${one.name}=${JSON.stringify(one.value)}`)),
+    ]);
+  },
+});
+
+/** Where a flag or a variable is set, and what becomes of that value. */
+interface Definition {
+  readonly file: string;
+  /** Null in `clusterctl.yaml`. */
+  readonly line: number | null;
+  readonly name: string;
+  readonly value: string;
+  /** Begins with `used` or `not used`. */
+  readonly effect: string;
 }
 
-function explainSetting({ flag, text, file, line, beatenBy }: ExplainedSetting): string {
-  return `${file}:${line}: --${flag} ${text} (${beatenBy === null ? 'used' : `not used: ${beatenBy} has it`})`;
+function lineOf({ file, line, effect }: Definition, text: string): string {
+  return `${file}${line === null ? '' : `:${line}`}: ${text} (${effect})`;
 }
 
-async function explainVariables(options: RunOptions, variables: readonly Variable[]): Promise<string[]> {
+function explainSetting({ flag, text, file, line, beatenBy }: ExplainedSetting): Definition {
+  return { file, line, name: flag, value: text, effect: beatenBy === null ? 'used' : `not used: ${beatenBy} has it` };
+}
+
+async function explainVariables(options: RunOptions, variables: readonly Variable[]): Promise<Definition[]> {
   const own = await configured(options, effective(variables));
-  const fileName = configFile(options);
+  const config = configFile(options);
   const ofFiles = variables.map((variable) => {
     const { key, value, file, line } = variable;
     const others = own.filter((one) => one.key === key).map((one) => one.process);
-    const fate = fateOf(variable, options);
-    const but = fate === 'used' && others.length > 0 ? `, but by ${others.join(', ')}: ${fileName} has it` : '';
-    return `${file}:${line}: ${key}=${JSON.stringify(value)} (${fate}${but})`;
+    const effect = effectOf(variable, options);
+    const but = effect === 'used' && others.length > 0 ? `, but by ${others.join(', ')}: ${config} has it` : '';
+    return { file, line, name: key, value, effect: effect + but };
   });
-  const ofConfig = own.map(
-    ({ key, value, process }) => `${fileName}: ${key}=${JSON.stringify(value)} (used by ${process})`,
-  );
+  const ofConfig = own.map(({ key, value, process }) => ({
+    file: config,
+    line: null,
+    name: key,
+    value,
+    effect: `used by ${process}`,
+  }));
   return [...ofFiles, ...ofConfig];
 }
 
 /** Says whether a variable is used. PS and PORT belong to each process, whatever the files say. */
-function fateOf({ key, value, shadowedBy }: Variable, options: RunOptions): string {
+function effectOf({ key, value, shadowedBy }: Variable, options: RunOptions): string {
   if (shadowedBy !== null) return `not used: ${shadowedBy} has it`;
   if (key === 'PS') return 'not used: each process has its own';
   if (key !== 'PORT' || !options.setPorts) return 'used';

@@ -4,27 +4,36 @@ import { followSupervisor } from '../../supervisor/control/client.ts';
 import { eventText } from '../../supervisor/observe/event-text.ts';
 import { eventsMax } from '../../supervisor/observe/model.ts';
 import { runEventRecord } from '../../supervisor/output/ndjson-format.ts';
-import { complain } from '../complain.ts';
-import { findSupervisorToShow } from '../control-target.ts';
+import { defineCommand } from '../command.ts';
+import { complain, failed } from '../complain.ts';
+import { findSupervisorToShow, hasEnded } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
+import type { Values } from '../flags.ts';
 import { eventsGone, momentText } from '../observed-run.ts';
-import { hasEnded } from '../supervisor-end.ts';
-import type { Options } from '../syntax.ts';
+import { wantsJson } from '../output.ts';
+import { lineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
+
+const ownFlags = { ...targetFlags, since: lineFlags.since, ...outputFlags };
+type OwnValues = Values<typeof ownFlags>;
+
+export const command = defineCommand({
+  summary: 'Follow leaders, elections and faults as they happen',
+  example: 'clusterctl events --since 5m',
+  flags: ownFlags,
+  run: ({ flags }) => events(flags),
+});
 
 /** Prints events until the supervisor ends, or until Ctrl-C, which ends nothing else. */
-export async function events(options: Options, given: ReadonlySet<string>): Promise<number> {
-  const target = await findSupervisorToShow(options, given);
-  if (!target.ok) {
-    complain(target.error);
-    return exitCode.failed;
-  }
+async function events(flags: OwnValues): Promise<number> {
+  const target = await findSupervisorToShow(flags);
+  if (!target.ok) return failed(target.error);
   process.once('SIGINT', () => process.exit(exitCode.ok));
   const askedMs = Date.now();
-  const sinceMs = options.since === null ? null : askedMs - options.since;
+  const sinceMs = flags.since === null ? null : askedMs - flags.since;
   let past = 0;
   let firstMs = 0;
   const refusal = await followSupervisor(target.value.address, sinceMs, (event) => {
-    const line = options.json
+    const line = wantsJson(flags)
       ? runEventRecord(event, null)
       : `${momentText(event.atMs)}  ${plainText(eventText(event))}\n`;
     process.stdout.write(line);
@@ -32,6 +41,5 @@ export async function events(options: Options, given: ReadonlySet<string>): Prom
     if (event.atMs < askedMs && ++past === eventsMax) complain(eventsGone(firstMs));
   });
   if (refusal === null && (await hasEnded(target.value.status.pid))) return exitCode.ok;
-  complain(refusal ?? 'cut off: events came faster than they were printed; --since shows what is missing');
-  return exitCode.failed;
+  return failed(refusal ?? 'cut off: events came faster than they were printed; --since shows what is missing');
 }

@@ -2,37 +2,55 @@
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { etcdFor } from '../../run/etcd-choice.ts';
+import { procfileOf } from '../../run/options.ts';
 import { configFile, readConfig } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfile } from '../../run/read-procfile.ts';
 import { emptyConfig, over, ownSettings } from '../../supervisor/config/settings.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { endpointsVariable, neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
-import { complain } from '../complain.ts';
+import { defineCommand } from '../command.ts';
+import { complain, failed, misused } from '../complain.ts';
 import { findRunHere } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
-import { runInForeground } from '../foreground.ts';
+import type { Values } from '../flags.ts';
 import { runOptions } from '../run-options.ts';
-import type { Options } from '../syntax.ts';
+import { fileFlags, runFlags } from '../shared-flags.ts';
+
+const ownFlags = {
+  ...fileFlags,
+  etcd: runFlags.etcd,
+  // The command gets the endpoints of the run that these name.
+  'state-dir': runFlags['state-dir'],
+  'rpc-port': runFlags['rpc-port'],
+};
+type OwnValues = Values<typeof ownFlags>;
+
+export const command = defineCommand({
+  summary: 'Run one command in the environment of the processes',
+  usage: 'CMD…',
+  example: 'clusterctl exec npm run migrate',
+  operands: [{ type: 'entries' }],
+  flags: ownFlags,
+  isVerbatim: () => true,
+  run: ({ words, flags }) => exec(words, flags),
+});
 
 /** Resolves to the exit code of the command, or to 128 plus the number of the signal that ended it. */
-export async function exec(words: readonly string[], options: Options, given: ReadonlySet<string>): Promise<number> {
+export async function exec(words: readonly string[], flags: OwnValues): Promise<number> {
   const [program, ...args] = words;
-  if (program === undefined) {
-    complain('exec needs a command');
-    return exitCode.usage;
-  }
-  const wanted = runOptions({ names: [], options, given });
+  if (program === undefined) return misused('exec needs a command');
+  const wanted = runOptions(flags);
   const variables = readEnvFiles(wanted, complain);
   if (!variables.ok) return exitCode[variables.error];
   const read = await readConfig(wanted, null, { say: complain, checkKeys: () => [] });
-  // Only who names the file relies on it. The command may need nothing of it.
+  // A broken file is an error only if the user has named it, because the command may need nothing of it.
   if (!read.ok && wanted.config !== null) return exitCode[read.error];
   if (!read.ok) complain(`${program} runs without the variables of ${configFile(wanted)}`);
   const config = read.ok ? read.value : emptyConfig;
 
   // A single word is a line for the shell or the name of an entry. Several words are a program and its arguments, unchanged.
-  const ofEntry = args.length === 0 ? entryCommand(program, options) : null;
+  const ofEntry = args.length === 0 ? entryCommand(program, procfileOf(wanted)) : null;
   const { defaults } = config;
   const settings = ofEntry === null ? defaults : over(defaults, ownSettings(config, { name: program, entry: program }));
   const environment: NodeJS.ProcessEnv = { ...process.env, ...effective(variables.value) };
@@ -40,7 +58,7 @@ export async function exec(words: readonly string[], options: Options, given: Re
   for (const [key, value] of Object.entries(settings.env)) if (process.env[key] === undefined) environment[key] = value;
   const etcd = etcdFor(wanted, environment['PATH'] ?? '', false);
   if (!etcd.ok) return failed(etcd.error);
-  const run = await findRunHere(options, given);
+  const run = await findRunHere(flags);
   const etcds = run?.status.processes.map(({ endpoint }) => ({ endpoint })) ?? [];
   const added = neighbourEnv(etcds, process.env[endpointsVariable])({ endpoint: null, env: environment });
   // Every shell has a PATH, so the one in the file would never count if the user's won.
@@ -49,23 +67,19 @@ export async function exec(words: readonly string[], options: Options, given: Re
   // An entry runs in its own folder. Any other command runs where the user is.
   const cwd =
     ofEntry === null || settings.cwd === null ? undefined : resolve(dirname(configFile(wanted)), settings.cwd);
-  const command = runInForeground(file, rest, env, cwd);
+  const { runInForeground } = await import('../foreground.ts');
+  const child = runInForeground(file, rest, env, cwd);
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     // The terminal sends Ctrl-C to the command as well, and the command decides when to end.
-    process.on(signal, () => signal !== 'SIGINT' && command.kill(signal));
+    process.on(signal, () => signal !== 'SIGINT' && child.kill(signal));
   }
-  const code = await command.ended;
+  const code = await child.ended;
   etcd.value.close();
   return code;
 }
 
-function entryCommand(name: string, options: Options): string | null {
-  if (!existsSync(options.procfile)) return null;
-  const procfile = readProcfile(options.procfile, complain);
+function entryCommand(name: string, file: string): string | null {
+  if (!existsSync(file)) return null;
+  const procfile = readProcfile(file, complain);
   return procfile.ok ? (procfile.value.entries.find((entry) => entry.name === name)?.command ?? null) : null;
-}
-
-function failed(message: string): number {
-  complain(message);
-  return exitCode.failed;
 }

@@ -15,7 +15,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { generatedEnv } from '../../run/certificates.ts';
 import { bundledFolders, etcdFolder } from '../../run/etcd-choice.ts';
-import { type RunOptions, stateDirOf } from '../../run/options.ts';
+import { procfileOf, type RunOptions, stateDirOf } from '../../run/options.ts';
 import { clustersOf, planAll, portOptions } from '../../run/planned-specs.ts';
 import { endpointOf } from '../../run/process-endpoint.ts';
 import { processSettings } from '../../run/process-settings.ts';
@@ -43,34 +43,72 @@ import {
 import { makeFolder } from '../../supervisor/make-folder.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
-import { complain } from '../complain.ts';
+import { defineCommand, type Invocation } from '../command.ts';
+import { complain, failed, misused } from '../complain.ts';
+import { oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
+import { switchFlag } from '../flags.ts';
 import { makeLogFolder } from '../log-folder.ts';
-import { type RunRequest, runOptions } from '../run-options.ts';
+import { printResult } from '../output.ts';
+import { runOptions } from '../run-options.ts';
+import { applicationFlags, outputFlags, processFlags } from '../shared-flags.ts';
 import { suggest } from '../suggest.ts';
 
-export interface ExportRequest extends RunRequest {
-  /** As the user wrote them. Undefined if left out. */
-  readonly format: string | undefined;
-  readonly location: string | undefined;
-  /** The folder to which `location` and --log are relative: the one the user is in, not the one of --basedir. */
-  readonly from: string;
-}
+const help = `Usage: clusterctl export FORMAT DIR [NAME…] [flags]
+Writes files for systemd, upstart, supervisord or launchd, which then run the
+Procfile as start does: commands, PORT, PS, env files, folder, grace period.
+      --app NAME         The files' names begin with it (default app)
+      --user USER        Runs the processes (default the app; '' for none)
+      --log DIR          Folder for logs (default the journal, or /var/log/APP)
+      --force            Replace files that no export of this app wrote
+  -f, --procfile FILE    The Procfile (default Procfile)
+  -d, --basedir DIR      Change to this folder first; DIR above is not in it
+  -e, --env FILES        Env files, separated by commas (default .env)
+  -m, --formation F      Instances: web=2 (no others), or all=1,web=2
+  -p, --base-port N      PORT of the first entry; +100 for each (default 5000)
+      --members N        No Procfile, but a cluster of N etcd members
+      --etcd WHICH       bundled (default), system, or the path of an etcd
+  -t, --grace TIME       From the stop signal to SIGKILL (default 10s)
+      --stop-signal SIG  TERM (default), INT, HUP or QUIT
+      --json             Print the paths of the files as JSON
+Files of an earlier export that are no longer needed are removed.
+Example: clusterctl export systemd /etc/systemd/system --app shop -m web=2
+`;
+
+const ownFlags = {
+  ...processFlags,
+  app: { ...applicationFlags.app, localAliases: ['a'] },
+  user: { ...applicationFlags.user, localAliases: ['u'] },
+  log: { ...applicationFlags.log, localAliases: ['l'] },
+  force: switchFlag('Replace files that no export wrote'),
+  ...outputFlags,
+};
+
+export const command = defineCommand({
+  summary: 'Write files for systemd, upstart, supervisord or launchd',
+  usage: 'FORMAT DIR',
+  help,
+  operands: [oneOf(...exportFormats), { type: 'folders' }, { type: 'entries' }],
+  flags: ownFlags,
+  run: exportFiles,
+});
 
 /** One of our own files has its signature within this many bytes. */
 const signatureWithin = 1024;
 
-export async function exportFiles(request: ExportRequest): Promise<number> {
-  const { options, format, location } = request;
+/** The location and `--log` are relative to the folder that the user is in, not to that of `--basedir`. */
+async function exportFiles({ words, flags, from }: Invocation<typeof ownFlags>): Promise<number> {
+  const [format, location, ...names] = words;
   const known = exportFormats.find((one) => one === format);
-  if (known === undefined || location === undefined) return usage(request);
-  if (!applicationName.test(options.app)) {
-    return wrong(`--app ${JSON.stringify(options.app)}: expected letters and digits, with single . _ - between them`);
-  }
-  const user = options.user ?? options.app;
-  if (!/^(?:[A-Za-z0-9_][\w.-]*)?$/.test(user)) return wrong(`--user ${JSON.stringify(user)} is not a valid user name`);
+  if (known === undefined || location === undefined) return usage(format, location);
+  const name = flags.app ?? 'app';
+  if (!applicationName.test(name))
+    return misused(`--app ${JSON.stringify(name)}: expected letters and digits, with single . _ - between them`);
+  const user = flags.user ?? name;
+  if (!/^(?:[A-Za-z0-9_][\w.-]*)?$/.test(user))
+    return misused(`--user ${JSON.stringify(user)} is not a valid user name`);
 
-  const run = runOptions(request);
+  const run = runOptions(flags, names);
   // The init system has none of the variables of this shell, but a PATH.
   const variables = readEnvFiles(run, complain, { PATH: systemPath });
   if (!variables.ok) return exitCode[variables.error];
@@ -82,22 +120,27 @@ export async function exportFiles(request: ExportRequest): Promise<number> {
   const config = await readConfig(run, { entries, specs: all }, reader);
   if (!config.ok) return exitCode[config.error];
   const units = await unitsOf(specs, config.value, added, run);
-  if (!units.ok) return failed([units.error]);
+  if (!units.ok) return failed(units.error);
 
   const app = {
-    name: options.app,
+    name,
     user: user === '' ? null : user,
-    log: options.log === null ? null : resolve(request.from, options.log),
+    log: flags.log === null ? null : resolve(from, flags.log),
     units: units.value,
   };
   const files = generate(known, app);
-  if (!files.ok) return failed(files.error);
+  if (!files.ok) return failedAll(files.error);
   for (const message of leftOut(known, app)) complain(`warning: ${message}`);
-  const mode = exportMode([...envFilesOf(run), options.procfile, configFile(run)].flatMap(modeOf));
-  const folder = resolve(request.from, location);
+  const mode = exportMode([...envFilesOf(run), procfileOf(run), configFile(run)].flatMap(modeOf));
+  const folder = resolve(from, location);
   try {
-    const written = write(folder, files.value, { ...options, format: known, mode });
-    if (!written.ok) return failed(written.error);
+    const changed = write(folder, files.value, { format: known, app: name, force: flags.force, mode });
+    if (!changed.ok) return failedAll(changed.error);
+    const { written, removed } = changed.value;
+    printResult(flags, { version: 1, written, removed }, [
+      ...written.map((file) => `writing ${file}`),
+      ...removed.map((file) => `removing ${file}`),
+    ]);
     const logs = neededLogFolder(known, app);
     // Only with upstart, the shell of a job opens its log, as the user of the job.
     const missing = logs === null ? null : makeLogFolder(logs, known === 'upstart' ? app.user : null);
@@ -105,7 +148,7 @@ export async function exportFiles(request: ExportRequest): Promise<number> {
     return exitCode.ok;
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
-    return failed([`cannot write to ${folder}: choose a folder that you can write to (${error.message})`]);
+    return failed(`cannot write to ${folder}: choose a folder that you can write to (${error.message})`);
   }
 }
 
@@ -217,7 +260,7 @@ function write(
   folder: string,
   files: readonly ExportFile[],
   { format, app, force, mode }: WriteOptions,
-): Result<null, string[]> {
+): Result<{ readonly written: readonly string[]; readonly removed: readonly string[] }, string[]> {
   makeFolder(folder);
   const ours = signature(format, app);
   const present = readdirSync(folder, { withFileTypes: true });
@@ -236,17 +279,14 @@ function write(
   }
 
   for (const { name, text } of files) {
-    process.stdout.write(`writing ${join(folder, name)}\n`);
     const fresh = join(folder, `.${name}.${process.pid}`);
     writeFileSync(fresh, text, { flag: 'wx', mode });
     renameSync(fresh, join(folder, name));
   }
-  for (const entry of present) {
-    if (names.has(entry.name) || !entry.name.startsWith(app) || !isOurs(entry)) continue;
-    process.stdout.write(`removing ${join(folder, entry.name)}\n`);
-    rmSync(join(folder, entry.name));
-  }
-  return ok(null);
+  const leftOver = present.filter((entry) => !names.has(entry.name) && entry.name.startsWith(app) && isOurs(entry));
+  const removed = leftOver.map(({ name }) => join(folder, name));
+  for (const file of removed) rmSync(file);
+  return ok({ written: files.map(({ name }) => join(folder, name)), removed });
 }
 
 /** Returns no more than the first bytes of a file, because the folder may contain files of any kind and size. */
@@ -260,20 +300,15 @@ function readStart(file: string, bytes: number): Buffer {
   }
 }
 
-function usage({ format, location }: ExportRequest): number {
+function usage(format: string | undefined, location: string | undefined): number {
   const formats = exportFormats.join(', ');
-  if (format === undefined) return wrong(`export needs a format (${formats}) and a folder to write to`);
-  if (location === undefined) return wrong(`export ${format} needs a folder to write to`);
+  if (format === undefined) return misused(`export needs a format (${formats}) and a folder to write to`);
+  if (location === undefined) return misused(`export ${format} needs a folder to write to`);
   const near = suggest(format, exportFormats);
-  return wrong(`no format ${format}: ${near === null ? `choose among ${formats}` : `did you mean ${near}?`}`);
+  return misused(`no format ${format}: ${near === null ? `choose among ${formats}` : `did you mean ${near}?`}`);
 }
 
-function wrong(message: string): number {
-  complain(message);
-  return exitCode.usage;
-}
-
-function failed(messages: readonly string[]): number {
+function failedAll(messages: readonly string[]): number {
   for (const message of messages) complain(message);
   return exitCode.failed;
 }

@@ -4,11 +4,13 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { controlFolder } from '../../supervisor/control/path.ts';
 import type { ProcessStatus } from '../../supervisor/control/protocol.ts';
 import { historyFolder, historyNames, lastWriteMs } from '../../supervisor/history/files.ts';
-import { complain } from '../complain.ts';
+import { defineCommand } from '../command.ts';
+import { failed } from '../complain.ts';
 import { type ControlTarget, findRunHere, findSupervisorToShow, sourcesHere } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
+import { switchFlag, type Values } from '../flags.ts';
 import { MergedHistory, printLines, showLines, styleOf, wantedLines } from '../merged-history.ts';
-import type { Options } from '../syntax.ts';
+import { lineFlags, styleFlags, targetFlags } from '../shared-flags.ts';
 
 /** The delay between two polls of the growing files. */
 const followIntervalMs = 100;
@@ -20,8 +22,25 @@ interface HistoryFolder {
   readonly processes: readonly ProcessStatus[];
 }
 
-export async function logs(names: readonly string[], options: Options, given: ReadonlySet<string>): Promise<number> {
-  const found = options['control-tcp'] === null ? await folderHere(options, given) : await folderOfRun(options, given);
+const ownFlags = {
+  ...targetFlags,
+  follow: { ...switchFlag('Print new lines as they come'), localAliases: ['f'] },
+  ...lineFlags,
+  ...styleFlags,
+};
+type OwnValues = Values<typeof ownFlags>;
+
+export const command = defineCommand({
+  summary: 'Print the output of the processes, also of earlier runs',
+  usage: '[NAME…]',
+  example: 'clusterctl logs -f --grep error web',
+  operands: [{ type: 'processes' }],
+  flags: ownFlags,
+  run: ({ words, flags }) => logs(words, flags),
+});
+
+async function logs(names: readonly string[], flags: OwnValues): Promise<number> {
+  const found = flags['control-tcp'] === null ? await folderHere(flags) : await folderOfRun(flags);
   if (!found.ok) return failed(found.error);
   const { folder, processes } = found.value;
   const known = historyNames(folder);
@@ -37,18 +56,17 @@ export async function logs(names: readonly string[], options: Options, given: Re
     return now;
   };
   addNames();
-  const sinceMs = options.since === null ? 0 : Date.now() - options.since;
-  const wanted = wantedLines(sinceMs, options);
+  const sinceMs = flags.since === null ? 0 : Date.now() - flags.since;
+  const wanted = wantedLines(sinceMs, flags);
   const show = (count: number | null) => {
     const all = addNames();
-    const style = styleOf(history.names, options);
+    const style = styleOf(history.names, flags);
     return showLines(history.lines(), wanted, count, (lines) => printLines(lines, all, style));
   };
 
-  if (options.lines !== null || sinceMs > 0)
-    history.seekBack(options.lines ?? Number.POSITIVE_INFINITY, sinceMs, wanted);
-  await show(options.lines);
-  if (!options.follow) return exitCode.ok;
+  if (flags.lines !== null || sinceMs > 0) history.seekBack(flags.lines ?? Number.POSITIVE_INFINITY, sinceMs, wanted);
+  await show(flags.lines);
+  if (!flags.follow) return exitCode.ok;
   for (;;) {
     await new Promise((resolve) => setTimeout(resolve, followIntervalMs));
     await show(null);
@@ -76,23 +94,23 @@ function chooser(
 }
 
 /** Returns the folder of the run that is here now, or else of the last one. */
-async function folderHere(options: Options, given: ReadonlySet<string>): Promise<Result<HistoryFolder, string>> {
-  const run = await findRunHere(options, given);
+async function folderHere(flags: OwnValues): Promise<Result<HistoryFolder, string>> {
+  const run = await findRunHere(flags);
   if (run !== null) return folderOf(run);
-  const folders = sourcesHere(options, given).map((source) => historyFolder(source, process.env, controlFolder));
+  const folders = sourcesHere(flags).map((source) => historyFolder(source, process.env, controlFolder));
   const [last] = folders
     .flatMap((folder) => (folder.ok && historyNames(folder.value).length > 0 ? [folder.value] : []))
     .sort((a, b) => lastWriteMs(b) - lastWriteMs(a));
   if (last !== undefined) return ok({ folder: last, processes: [] });
-  const target = await findSupervisorToShow(options, given);
+  const target = await findSupervisorToShow(flags);
   return target.ok
     ? folderOf(target.value)
     : err('no log history here: name the Procfile that was started with --procfile');
 }
 
 /** Returns the folder that a running supervisor names. A control port is always one of this machine, so the files are here too. */
-async function folderOfRun(options: Options, given: ReadonlySet<string>): Promise<Result<HistoryFolder, string>> {
-  const target = await findSupervisorToShow(options, given);
+async function folderOfRun(flags: OwnValues): Promise<Result<HistoryFolder, string>> {
+  const target = await findSupervisorToShow(flags);
   return target.ok ? folderOf(target.value) : target;
 }
 
@@ -104,9 +122,4 @@ function folderOf({ status: { history, pid, processes } }: ControlTarget): Resul
   } catch {
     return err(`${history}: the log history of process ${pid} is not yours to read`);
   }
-}
-
-function failed(message: string): number {
-  complain(message);
-  return exitCode.failed;
 }

@@ -1,26 +1,77 @@
 /** `clusterctl start` runs the Procfile or a generated cluster in this terminal, with the dashboard or with lines. */
 import { ok, type Result } from '../../base/result.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
+import { defineCommand } from '../command.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
+import { detachedTask, startDetached } from '../detached-start.ts';
+import { durationFlag, switchFlag, type Values } from '../flags.ts';
 import { runHere } from '../run-here.ts';
-import { type RunRequest, runOptions } from '../run-options.ts';
+import { runOptions } from '../run-options.ts';
 import { dashboardScreen, lineScreen, noScreen, type RunScreen } from '../run-screen.ts';
-import type { RunTask } from '../run-task.ts';
+import { runFlags, screenFlags } from '../shared-flags.ts';
 import { wantsDashboard } from '../terminal-use.ts';
 
-/** Resolves to the exit code. With a `task`, the run exists only for that, and none of its output is shown. */
-export function start(request: RunRequest, task: RunTask | null): Promise<number> {
-  return runHere({
-    options: runOptions(request),
-    flags: request.options,
-    task,
-    screenFor: async (dashboard) => (task === null ? screenFor(request, dashboard) : ok(noScreen())),
-  });
-}
+const help = `Usage: clusterctl start [NAME…] [flags]
+Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
+  -f, --procfile FILE    The Procfile (default Procfile; - reads stdin)
+      --config FILE      Settings of the processes (default clusterctl.yaml)
+  -d, --basedir DIR      Change to this folder first
+  -e, --env FILES        Env files, separated by commas (default .env)
+      --env-rules R      goreman (default): the environment wins, then the first
+                         file; foreman: the last file wins
+  -m, --formation F      Instances: web=2 (no others), or all=1,web=2
+  -b, --base-port N      PORT of the first (default 5000), or --set-ports=false
+      --members N        No Procfile, but N etcds; --client-port N, --etcd-flags
+      --etcd WHICH       bundled (default), system, or the path of an etcd
+      --state-dir DIR    Cluster data (default .clusterctl); --fresh deletes it
+      --fabric F         Link faults on real members: auto (default), off, socks
+      --detach           Return when all is ready; clusterctl stop ends it
+  -t, --grace TIME       From the stop signal to SIGKILL (default 10s)
+      --stop-signal SIG  TERM, INT, HUP or QUIT (default: the one received)
+      --exit-on-error    Stop all when one fails; --exit-on-any: when one ends
+      --exit-on-stop=false  Keep running when no process is left
+      --exit-code P      goreman (default: 0), or first or max of the processes'
+      --control=false    No control; --control-tcp PORT, --control-token-file F
+      --history=false    No logs; their size: --history-size, --history-files
+      --tui=false        Lines, no dashboard; --logtime=false: without the time
+  -c, --color[=WHEN]     auto, always, never; --json: lines as JSON
+`;
 
-async function screenFor(request: RunRequest, dashboard: DashboardConfig): Promise<Result<RunScreen, string>> {
-  if (!wantsDashboard(request)) return ok(lineScreen());
-  const settings = await dashboardSettings(dashboard, request);
+const ownFlags = {
+  ...runFlags,
+  ...screenFlags,
+  detach: switchFlag('Return when everything is ready, and keep it running'),
+  deadline: durationFlag('For --detach: give up after this time (default 5m)'),
+};
+type OwnValues = Values<typeof ownFlags>;
+
+export const command = defineCommand({
+  summary: 'Start the Procfile, or only these entries',
+  usage: '[NAME…]',
+  help,
+  operands: [{ type: 'entries' }],
+  flags: ownFlags,
+  supervises: true,
+  ignores: (_, { detach }) =>
+    detach
+      ? { form: 'start --detach', flags: ['tui', 'color', 'timestamps'] }
+      : { form: 'start without --detach', flags: ['deadline'] },
+  run({ words, flags, from }) {
+    const task = detachedTask(flags.deadline);
+    if (flags.detach && task === null) return startDetached(flags, from);
+    // Nobody reads the output of a detached run.
+    return runHere({
+      options: runOptions(flags, words),
+      flags,
+      task,
+      screenFor: async (dashboard) => (task === null ? screenFor(flags, dashboard) : ok(noScreen())),
+    });
+  },
+});
+
+async function screenFor(flags: OwnValues, dashboard: DashboardConfig): Promise<Result<RunScreen, string>> {
+  if (!wantsDashboard(flags)) return ok(lineScreen());
+  const settings = await dashboardSettings(dashboard, flags);
   if (!settings.ok) return settings;
   return ok(settings.value === null ? lineScreen() : await dashboardScreen(settings.value));
 }

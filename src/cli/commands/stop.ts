@@ -1,32 +1,28 @@
 /** `clusterctl stop` ends the run of this folder, or the one that flags name. It returns when nothing of the run is left. */
 import { askSupervisor } from '../../supervisor/control/client.ts';
-import { isAlive } from '../../supervisor/process/alive.ts';
-import { complain } from '../complain.ts';
-import { findSupervisor } from '../control-target.ts';
-import { exitCode } from '../exit-codes.ts';
-import type { Options } from '../syntax.ts';
+import { defineCommand } from '../command.ts';
+import { failed, misused } from '../complain.ts';
+import { findSupervisor, hasEnded } from '../control-target.ts';
+import { printResult } from '../output.ts';
+import { outputFlags, targetFlags } from '../shared-flags.ts';
 
 /** How long a supervisor may take to clean up when nothing runs any more. */
 const farewellMs = 5_000;
-const pollMs = 10;
 
-export async function stop(names: readonly string[], options: Options, given: ReadonlySet<string>): Promise<number> {
-  if (names.length > 0) {
-    complain(`stop ends everything: clusterctl run stop ${names.join(' ')} ends what you name`);
-    return exitCode.usage;
-  }
-  const target = await findSupervisor(options, given);
-  if (!target.ok) return failed(target.error);
-  const { pid } = target.value.status;
-  const reply = await askSupervisor(target.value.address, { command: 'stop-all', names: [] });
-  if (reply?.ok === false) return failed(reply.error);
-  // Wait for the supervisor itself, so that the next start finds its files free.
-  const endMs = performance.now() + farewellMs;
-  while (isAlive(pid) && performance.now() < endMs) await new Promise((resolve) => setTimeout(resolve, pollMs));
-  return exitCode.ok;
-}
-
-function failed(message: string): number {
-  complain(message);
-  return exitCode.failed;
-}
+export const command = defineCommand({
+  summary: 'Stop what runs in this folder',
+  example: 'clusterctl stop',
+  flags: { ...targetFlags, ...outputFlags },
+  async run({ words, flags }) {
+    if (words.length > 0)
+      return misused(`stop ends everything: clusterctl run stop ${words.join(' ')} ends what you name`);
+    const target = await findSupervisor(flags);
+    if (!target.ok) return failed(target.error);
+    const { pid, source } = target.value.status;
+    const reply = await askSupervisor(target.value.address, { command: 'stop-all', names: [] });
+    if (reply?.ok === false) return failed(reply.error);
+    // Wait for the supervisor itself, so that the next start finds its files free.
+    await hasEnded(pid, farewellMs);
+    return printResult(flags, { version: 1, pid, source }, []);
+  },
+});

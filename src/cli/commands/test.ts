@@ -2,52 +2,86 @@
 import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { type ApartRun, apartRun } from '../../run/apart.ts';
+import { defaultGraceMs, procfileOf } from '../../run/options.ts';
 import { readyTimeoutMs } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
 import { runVariables } from '../../run/variables.ts';
 import { endStrays } from '../../supervisor/process/end-strays.ts';
 import type { Signal } from '../../supervisor/process/machine.ts';
 import { tagVariable } from '../../supervisor/process/scan.ts';
-import { complain } from '../complain.ts';
+import { defineCommand } from '../command.ts';
+import { complain, misused } from '../complain.ts';
 import { exitCode, signalCode } from '../exit-codes.ts';
+import { switchFlag, type Values, valuesOf } from '../flags.ts';
 import { type ForegroundCommand, runInForeground } from '../foreground.ts';
-import { removeOnSignal } from '../remove-on-signal.ts';
 import { runHere } from '../run-here.ts';
 import { runOptions } from '../run-options.ts';
 import { noScreen } from '../run-screen.ts';
 import { becomeReady, type RunTask } from '../run-task.ts';
-import type { Options } from '../syntax.ts';
+import { deadlineFlags, runFlags, screenFlags } from '../shared-flags.ts';
+import { removeOnSignal } from '../signals.ts';
 import { hasTerminal } from '../terminal-use.ts';
 
+const help = `Usage: clusterctl test [flags] [--] CMD…
+Starts the Procfile or a cluster, runs CMD when everything is ready, then stops
+everything and exits with the code of CMD (128 + N after signal N).
+      --members N        No Procfile, but a cluster of N etcd members
+  -f, --procfile FILE    The Procfile (default Procfile)
+  -m, --formation F      Instances: web=2 (no others), or all=1,web=2
+      --timeout TIME     For everything to be ready (default 5m); then exit 124
+      --keep             Keep data and logs, and print where they are
+      --state-dir DIR    Keep the data there for the next run
+      --base-port N      PORT of the first entry (default: free ports)
+Also the flags of start: --config, --env, --etcd, --fabric, --grace…
+CMD gets these variables:
+  CLUSTERCTL_ENDPOINTS   Client URLs of the etcds, separated by commas
+  CLUSTERCTL_PORT_WEB    PORT of the entry web
+  CLUSTERCTL_RUN         Makes clusterctl fault, status… in CMD act on this run
+Any number can run at once in one folder: each has its own ports and data.
+Example: clusterctl test --members 3 -- npm test
+`;
+
+/** The run is named by its own state folder, and lasts as long as the command. */
+const { 'rpc-port': _, 'exit-on-stop': __, ...ofRun } = runFlags;
+const ownFlags = { ...ofRun, ...deadlineFlags, keep: switchFlag('Keep data and logs') };
+type OwnValues = Values<typeof ownFlags>;
+
+export const command = defineCommand({
+  summary: 'Start everything, run a command, and stop everything',
+  usage: '-- CMD…',
+  help,
+  operands: [{ type: 'files' }],
+  flags: ownFlags,
+  supervises: true,
+  isVerbatim: () => true,
+  run: ({ words, flags }) => test(words, flags),
+});
+
 /** Resolves to the exit code of the command, or to the reason why it never ran, as an exit code. */
-export async function test(words: readonly string[], options: Options, given: ReadonlySet<string>): Promise<number> {
-  if (words.length === 0) {
-    complain('test needs a command: clusterctl test --members 3 -- npm test');
-    return exitCode.usage;
-  }
-  if (options.procfile === '-') {
-    complain('test: standard input is for the command: name the file of the Procfile with -f');
-    return exitCode.usage;
-  }
-  const run = await apartRun(runOptions({ names: [], options, given }));
+async function test(words: readonly string[], flags: OwnValues): Promise<number> {
+  if (words.length === 0) return misused('test needs a command: clusterctl test --members 3 -- npm test');
+  const options = runOptions(flags);
+  if (procfileOf(options) === '-')
+    return misused('test: standard input is for the command: name the file of the Procfile with -f');
+  const run = await apartRun(options);
   const onBegun = removeOnSignal(run);
-  const task = new CommandTask(words, run, options, onBegun);
+  const task = new CommandTask(words, run, flags, onBegun);
   try {
     const screenFor = async () => ok(noScreen());
-    const code = await runHere({ options: run.options, flags: options, task, screenFor });
-    if (options.keep) complain(`kept: clusterctl logs --state-dir ${shellWord(run.stateDir)}`);
+    const code = await runHere({ options: run.options, flags: valuesOf(screenFlags, new Map()), task, screenFor });
+    if (flags.keep) complain(`kept: clusterctl logs --state-dir ${shellWord(run.stateDir)}`);
     else if (task.hasFailed && run.folders.length > 0)
       complain('--keep leaves data and logs for a look at what has failed');
     return code;
   } finally {
-    if (!options.keep) run.removeFolders();
+    if (!flags.keep) run.removeFolders();
   }
 }
 
 class CommandTask implements RunTask {
   readonly #words: readonly string[];
   readonly #run: ApartRun;
-  readonly #options: Options;
+  readonly #flags: OwnValues;
   readonly #onBegun: () => void;
   #command: ForegroundCommand | null = null;
   #interruptedBy: Signal | null = null;
@@ -57,10 +91,10 @@ class CommandTask implements RunTask {
   #hasFailed = false;
 
   /** `onBegun` is called once the run handles signals itself. */
-  constructor(words: readonly string[], run: ApartRun, options: Options, onBegun: () => void) {
+  constructor(words: readonly string[], run: ApartRun, flags: OwnValues, onBegun: () => void) {
     this.#words = words;
     this.#run = run;
-    this.#options = options;
+    this.#flags = flags;
     this.#onBegun = onBegun;
   }
 
@@ -69,10 +103,14 @@ class CommandTask implements RunTask {
     return this.#hasFailed;
   }
 
+  get #graceMs(): number {
+    return this.#flags.grace ?? defaultGraceMs;
+  }
+
   async begin(run: Run): Promise<number> {
     this.#onBegun();
-    if (!this.#options.keep) run.supervisor.ownFolders(this.#run.folders);
-    const notReady = await becomeReady(run, this.#options.deadline ?? readyTimeoutMs);
+    if (!this.#flags.keep) run.supervisor.ownFolders(this.#run.folders);
+    const notReady = await becomeReady(run, this.#flags.deadline ?? readyTimeoutMs);
     const code = notReady ?? (await this.#runCommand(run));
     // A command that cleans up and exits with 0 after an interrupt has not done its work either.
     return this.#interruptedBy === null ? code : signalCode(this.#interruptedBy);
@@ -84,21 +122,21 @@ class CommandTask implements RunTask {
     const [program = '', ...args] = this.#words;
     // A single word is a line for the shell, as with exec.
     const [file, rest] = args.length === 0 ? ['/bin/sh', ['-c', program]] : [program, args];
-    const command = runInForeground(file, rest, {
+    const child = runInForeground(file, rest, {
       ...process.env,
       ...runVariables(supervisor.processes, this.#run.stateDir),
       [tagVariable]: outer === '' ? tag : `${outer}/${tag}`,
     });
-    this.#command = command;
+    this.#command = child;
     const end = () => {
       complain('everything is being stopped, and so is the command');
       this.#isAbandoned = true;
       this.#endCommand('SIGTERM');
     };
     ending.addEventListener('abort', end);
-    const code = await command.ended;
+    const code = await child.ended;
     ending.removeEventListener('abort', end);
-    await endStrays(tag, this.#options.grace, this.#hurry.signal);
+    await endStrays(tag, this.#graceMs, this.#hurry.signal);
     this.#hasFailed = code !== exitCode.ok && this.#interruptedBy === null;
     return this.#isAbandoned ? exitCode.failed : code;
   }
@@ -114,7 +152,7 @@ class CommandTask implements RunTask {
   /** Null means that the command already has its signal. */
   #endCommand(signal: Signal | null): void {
     if (signal !== null) this.#command?.kill(signal);
-    setTimeout(() => this.kill(), this.#options.grace).unref();
+    setTimeout(() => this.kill(), this.#graceMs).unref();
   }
 
   kill(): void {

@@ -2,44 +2,35 @@
 import { plainText } from '../../base/plain-text.ts';
 import { durationText, eventText } from '../../supervisor/observe/event-text.ts';
 import { type LeaderPeriod, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
-import { eventsMax, type Observation } from '../../supervisor/observe/model.ts';
-import { complain } from '../complain.ts';
-import { exitCode } from '../exit-codes.ts';
+import { eventsMax } from '../../supervisor/observe/model.ts';
+import { defineCommand } from '../command.ts';
+import { complain, failed } from '../complain.ts';
 import { eventsGone, momentText, observedRun } from '../observed-run.ts';
-import type { Options } from '../syntax.ts';
+import { printResult } from '../output.ts';
+import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
 
-export async function timeline(options: Options, given: ReadonlySet<string>): Promise<number> {
-  const run = await observedRun(options, given);
-  if (!run.ok) {
-    complain(run.error);
-    return exitCode.failed;
-  }
-  const { status, observation } = run.value;
-  const { startedMs, atMs, events } = observation;
-  const [first] = events;
-  if (first !== undefined && events.length >= eventsMax) complain(eventsGone(first.atMs));
-  if (options.json) {
-    const { version, pid, source } = status;
-    const periods = timelineOf(events).periods;
-    process.stdout.write(`${JSON.stringify({ version, pid, source, startedMs, atMs, leaders: periods, events })}\n`);
-  } else
-    process.stdout.write(
-      timelineLines(observation, Date.now())
-        .map((line) => `${plainText(line)}\n`)
-        .join(''),
-    );
-  return exitCode.ok;
-}
+export const command = defineCommand({
+  summary: 'Show who led when, with elections and faults',
+  example: 'clusterctl timeline',
+  flags: { ...targetFlags, ...outputFlags },
+  async run({ flags }) {
+    const run = await observedRun(flags);
+    if (!run.ok) return failed(run.error);
+    const { version, pid, source } = run.value.status;
+    const { startedMs, atMs, events } = run.value.observation;
+    const [first] = events;
+    if (first !== undefined && events.length >= eventsMax) complain(eventsGone(first.atMs));
+    const leaders = timelineOf(events).periods;
+    const happened = events.map((event) => `${momentText(event.atMs)}  ${eventText(event)}`);
+    const lines = [...happened, ...leaderTable(leaders, Date.now())];
+    return printResult(flags, { version, pid, source, startedMs, atMs, leaders, events }, lines.map(plainText));
+  },
+});
 
-function timelineLines({ events }: Observation, nowMs: number): string[] {
-  const happened = events.map((event) => `${momentText(event.atMs)}  ${eventText(event)}`);
-  const periods = timelineOf(events).periods;
-  return periods.length === 0 ? happened : [...happened, '', ...leaderTable(periods, nowMs)];
-}
-
-/** Returns who led when. The last leader has led until `nowMs`. */
+/** Returns an empty line and who led when, or nothing if nobody did. The last leader has led until `nowMs`. */
 export function leaderTable(periods: readonly LeaderPeriod[], nowMs: number): string[] {
+  if (periods.length === 0) return [];
   const rows = periods.map(({ cluster, leader, term, fromMs, toMs, downtimeMs }) => [
     leader,
     String(term),
@@ -49,5 +40,5 @@ export function leaderTable(periods: readonly LeaderPeriod[], nowMs: number): st
     downtimeMs === null ? '-' : durationText(downtimeMs),
     cluster,
   ]);
-  return tableLines([['LEADER', 'TERM', 'FROM', 'TO', 'LED FOR', 'NOBODY BEFORE', 'CLUSTER'], ...rows]);
+  return ['', ...tableLines([['LEADER', 'TERM', 'FROM', 'TO', 'LED FOR', 'NOBODY BEFORE', 'CLUSTER'], ...rows])];
 }

@@ -2,51 +2,63 @@
 import { err, ok, type Result } from '../../base/result.ts';
 import { apartRun } from '../../run/apart.ts';
 import { defaultOptions } from '../../run/options.ts';
-import { languageOf } from '../../ui/tour/languages.ts';
-import { complain } from '../complain.ts';
+import { languageOf, languages } from '../../ui/tour/languages.ts';
+import { defineCommand } from '../command.ts';
+import { misused } from '../complain.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
-import { exitCode } from '../exit-codes.ts';
-import { removeOnSignal } from '../remove-on-signal.ts';
+import { choiceFlag, optional, unlisted, type Values } from '../flags.ts';
 import { runHere } from '../run-here.ts';
 import { dashboardScreen, type RunScreen } from '../run-screen.ts';
-import type { Options } from '../syntax.ts';
+import { screenFlags } from '../shared-flags.ts';
+import { removeOnSignal } from '../signals.ts';
 import { wantsDashboard } from '../terminal-use.ts';
 
 const memberCount = 3;
 
+const { color, json: _, ...others } = screenFlags;
+const ownFlags = {
+  lang: optional(choiceFlag('Language (default from LC_ALL or LANG)', ...languages)),
+  color,
+  ...unlisted(others),
+};
+type OwnValues = Values<typeof ownFlags>;
+
+export const command = defineCommand({
+  summary: 'Learn etcd in eight short lessons, on a live cluster',
+  example: 'clusterctl tour',
+  flags: ownFlags,
+  supervises: true,
+  run: ({ words, flags }) => tour(words, flags),
+});
+
 /** Resolves to the exit code when the cluster has ended. */
-export async function tour(words: readonly string[], options: Options, given: ReadonlySet<string>): Promise<number> {
-  if (words.length > 0) {
-    complain(`tour takes no names, but got ${words.join(' ')}: clusterctl tour --lang en`);
-    return exitCode.usage;
-  }
+async function tour(words: readonly string[], flags: OwnValues): Promise<number> {
+  if (words.length > 0) return misused(`tour takes no names, but got ${words.join(' ')}: clusterctl tour --lang en`);
   // The tour needs its screen, so CI and TERM cannot switch that off.
-  const request = { names: [], options, given: new Set([...given, 'tui']) };
-  if (!wantsDashboard(request)) {
-    complain('tour needs a terminal, in the foreground: run clusterctl tour in a shell');
-    return exitCode.usage;
-  }
-  const language = options.lang ?? languageOf(process.env);
+  const screen = { ...flags, json: false, tui: flags.tui ?? true };
+  if (!wantsDashboard(screen))
+    return misused('tour needs a terminal, in the foreground: run clusterctl tour in a shell');
+  const language = flags.lang ?? languageOf(process.env);
   const run = await apartRun({ ...defaultOptions, members: memberCount });
   // The files of this folder must not affect the tour's cluster.
   process.chdir(run.stateDir);
   const onBegun = removeOnSignal(run);
   try {
     const screenFor = async (): Promise<Result<RunScreen, string>> => {
-      const settings = await dashboardSettings({ tui: true, keys: {}, theme: null }, request);
+      const settings = await dashboardSettings({ tui: true, keys: {}, theme: null }, screen);
       if (!settings.ok) return settings;
       if (settings.value === null) return err('the tour needs the dashboard');
-      const screen = await dashboardScreen(settings.value, language);
+      const dashboard = await dashboardScreen(settings.value, language);
       return ok({
-        ...screen,
+        ...dashboard,
         open: (begun, onQuit) => {
           onBegun();
           begun.supervisor.ownFolders(run.folders);
-          return screen.open(begun, onQuit);
+          return dashboard.open(begun, onQuit);
         },
       });
     };
-    return await runHere({ options: run.options, flags: options, task: null, screenFor });
+    return await runHere({ options: run.options, flags: screen, task: null, screenFor });
   } finally {
     run.removeFolders();
   }

@@ -13,10 +13,13 @@ import type { Observation } from '../../supervisor/observe/model.ts';
 import { pollUntil } from '../../supervisor/observe/poll-until.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/probes.ts';
+import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import { findSupervisor, mayRun } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
-import type { Options } from '../syntax.ts';
+import { choiceFlag, type Values } from '../flags.ts';
+import { printResult } from '../output.ts';
+import { deadlineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
 
 /** The delay between two polls. */
 const intervalMs = 50;
@@ -33,43 +36,58 @@ interface Goal {
   isConnected: boolean;
 }
 
+const ownFlags = {
+  ...targetFlags,
+  for: choiceFlag('What to wait for', 'ready', 'leader', 'new-leader', 'caught-up', 'exit'),
+  ...deadlineFlags,
+  ...outputFlags,
+};
+type OwnValues = Values<typeof ownFlags>;
+
+export const command = defineCommand({
+  summary: 'Wait until processes are ready, have a leader, or exit',
+  usage: '[NAME…]',
+  example: 'clusterctl wait --for leader --timeout 30s',
+  operands: [{ type: 'processes' }],
+  flags: ownFlags,
+  run: ({ words, flags }) => wait(words, flags),
+});
+
 /** Waits until the condition holds, even if no supervisor runs yet. Without a deadline it waits forever. */
-export async function wait(names: readonly string[], options: Options, given: ReadonlySet<string>): Promise<number> {
+async function wait(names: readonly string[], flags: OwnValues): Promise<number> {
   const goal: Goal = { problemOf: null, isConnected: false };
+  const startMs = performance.now();
   let lastReason = '';
   const poll = async () => {
-    const missing = await notYet(names, options, given, goal);
-    if (missing === null) return ok(exitCode.ok);
+    const missing = await notYet(names, flags, goal);
     // A process that is being restarted has ended for a moment, so the reason must show up twice.
-    const isSure = missing.type === 'never' && missing.reason === lastReason;
+    if (missing === null || (missing.type === 'never' && missing.reason === lastReason)) return ok(missing);
     lastReason = missing.reason;
-    if (!isSure) return err(missing.reason);
-    complain(missing.reason);
-    return ok(exitCode.failed);
+    return err(missing.reason);
   };
-  const timeoutMs = options.deadline ?? Number.POSITIVE_INFINITY;
-  const waited = await pollUntil(poll, { timeoutMs, pause: () => sleep(intervalMs) });
-  if (waited.ok) return waited.value;
-  complain(`gave up waiting: ${waited.error}`);
-  return exitCode.timedOut;
+  const waited = await pollUntil(poll, {
+    timeoutMs: flags.deadline ?? Number.POSITIVE_INFINITY,
+    pause: () => sleep(intervalMs),
+  });
+  const reason = waited.ok ? (waited.value?.reason ?? null) : `gave up waiting: ${waited.error}`;
+  const waitedMs = Math.round(performance.now() - startMs);
+  printResult(flags, { version: 1, for: flags.for, reached: reason === null, waitedMs, reason }, []);
+  if (reason === null) return exitCode.ok;
+  complain(reason);
+  return waited.ok ? exitCode.failed : exitCode.timedOut;
 }
 
-async function notYet(
-  names: readonly string[],
-  options: Options,
-  given: ReadonlySet<string>,
-  goal: Goal,
-): Promise<Missing> {
-  const target = await findSupervisor(options, given);
+async function notYet(names: readonly string[], flags: OwnValues, goal: Goal): Promise<Missing> {
+  const target = await findSupervisor(flags);
   if (!target.ok) {
-    if (options.for !== 'exit') return { type: 'later', reason: target.error };
-    const mayBeAlive = goal.isConnected || (await mayRun(options, given));
+    if (flags.for !== 'exit') return { type: 'later', reason: target.error };
+    const mayBeAlive = goal.isConnected || (await mayRun(flags));
     return mayBeAlive ? { type: 'later', reason: `the supervisor does not answer: ${target.error}` } : null;
   }
   const { status, address } = target.value;
   const chosen = choose(status, names);
   if (typeof chosen === 'string') return { type: 'never', reason: chosen };
-  switch (options.for) {
+  switch (flags.for) {
     case 'exit': {
       if (!goal.isConnected) {
         goal.isConnected = true;
@@ -92,13 +110,13 @@ async function notYet(
         return { type: 'later', reason: `the supervisor (process ${status.pid}) does not report its members` };
       const { observation } = reply;
       const isKnown = observation.processes.some(({ member }) => member?.leader !== null && member !== null);
-      goal.problemOf ??= milestoneCheck(options.for);
+      goal.problemOf ??= milestoneCheck(flags.for);
       // Members that are named must follow the leader themselves. Some etcds report nothing but their health.
       const reason = names.length > 0 || !isKnown ? await firstUnhealthy(etcds) : goal.problemOf(observation);
       return reason === null ? null : { type: 'later', reason };
     }
     default:
-      return unreachable(options.for);
+      return unreachable(flags.for);
   }
 }
 

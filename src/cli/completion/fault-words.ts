@@ -3,8 +3,7 @@ import { cutModes } from '../../etcd/admin-protocol.ts';
 import { type FaultVerb, faultVerbs } from '../../faults/command.ts';
 import { diskErrors } from '../../faults/limits.ts';
 import { faultFlags } from '../../faults/parse.ts';
-import type { Kind } from '../catalogue.ts';
-import type { Wanted } from './wanted.ts';
+import type { Kind, Wanted } from './wanted.ts';
 
 const summaries: Readonly<Record<string, string>> = {
   all: 'All active faults',

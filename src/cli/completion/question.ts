@@ -1,85 +1,66 @@
-/** Finds out what a shell wants completed: which kind of word, judging by what stands before the cursor. Pure. */
-import { type Arguments, findFlag, parseArguments } from '../arguments.ts';
-import { commandInfos, flagInfos, type Kind } from '../catalogue.ts';
-import { type Options, syntax } from '../syntax.ts';
-import { wantedOfFault } from './fault-words.ts';
-import type { Candidate, Wanted } from './wanted.ts';
+/** Finds out what a shell wants completed: which kind of word, judging by what stands before the cursor. */
+import { type CommandLine, findFlag, parseArguments } from '../arguments.ts';
+import { type CommandTable, listCommands } from '../command.ts';
+import { listedFlags } from '../help.ts';
+import { commonFlags, projectFlags } from '../shared-flags.ts';
+import { type Candidate, files, type Kind, type Wanted } from './wanted.ts';
 
 export interface Question {
   readonly wanted: Wanted;
-  /** The values of the flags typed so far. */
-  readonly values: Options;
-  readonly given: ReadonlySet<string>;
+  /** The values of the flags typed so far, keyed by their long names. */
+  readonly given: CommandLine['given'];
 }
 
-type Parsed = Arguments<typeof syntax.flags>;
+const beforeCommand = { procfile: projectFlags.procfile, basedir: projectFlags.basedir, version: commonFlags.version };
 
-/** `words` are those between the program's name and `current`, the word that is being typed. Returns null if they make no sense. */
-export function whatIsWanted(words: readonly string[], current: string): Question | null {
-  const before = parseArguments(syntax, words.slice(0, -1));
-  const awaiting = before.ok && !words.includes('--') ? awaitingValue(before.value, words.at(-1) ?? '') : null;
-  const parsed = awaiting === null ? parseArguments(syntax, words) : before;
+/** `typed` are the words between the program's name and `current`, the one that is being typed. Resolves to null if they make no sense. */
+export async function whatIsWanted(
+  table: CommandTable,
+  typed: readonly string[],
+  current: string,
+): Promise<Question | null> {
+  const takesFlags = !typed.includes('--');
+  const before = await parseArguments(table, typed.slice(0, -1));
+  if (before.ok && takesFlags && !isVerbatim(before.value)) {
+    const last = await flagAfter(table, before.value, typed.at(-1) ?? '');
+    if (last !== null && last.text === undefined) return { wanted: kind(last.flag.value), given: before.value.given };
+  }
+  const parsed = await parseArguments(table, typed);
   if (!parsed.ok) return null;
-  const { values, given } = parsed.value;
-  const wanted = awaiting === null ? wantedAfter(parsed.value, words, current) : ofFlag(awaiting, '');
-  return { wanted, values, given };
+  const line = parsed.value;
+  const own = isVerbatim(line) ? kind(files) : line.command?.complete?.(line.words, current, table);
+  const isFlag = takesFlags && current.startsWith('-');
+  return {
+    wanted: own ?? (await (isFlag ? flagOrValue(table, line, current) : nextWord(table, line))),
+    given: line.given,
+  };
 }
 
-function wantedAfter({ command, words: operands }: Parsed, words: readonly string[], current: string): Wanted {
-  const [first] = operands;
-  const isVerbatim = command !== null && first !== undefined && syntax.isVerbatim(command, first);
-  if (isVerbatim) return kind({ type: 'files' });
-  const ofFault = command === 'fault' ? wantedOfFault(operands, current) : null;
-  if (ofFault !== null) return ofFault;
-  if (current.startsWith('-') && !words.includes('--')) return flagOrValue(command, current);
-  if (command === null)
-    return candidates(Object.entries(commandInfos).map(([word, { summary }]) => ({ word, summary })));
-  if (command === 'run' && operands.length > 0 && !takesNames(first)) return candidates([]);
-  const all = commandInfos[command]?.operands ?? [];
-  const operand = all[Math.min(operands.length, all.length - 1)];
-  return operand === undefined ? candidates([]) : kind(operand, '', operands);
+function isVerbatim({ command, words: [first] }: CommandLine): boolean {
+  return first !== undefined && command?.isVerbatim?.(first) === true;
 }
 
-/** Whether names follow the word: they do after `run stop`, but not after `run list`. */
-function takesNames(word: string | undefined): boolean {
-  return ['start', 'stop', 'restart'].includes(word ?? '');
+function flagAfter(table: CommandTable, { path, command, words }: CommandLine, word: string) {
+  return /^-./.test(word) ? findFlag(table, command, path.length === 0 ? null : words, word) : null;
 }
 
-/** Returns the flag that `word` stands for if its value comes next, else null. */
-function awaitingValue({ command, words }: Parsed, word: string): keyof Options | null {
-  const isVerbatim = command !== null && words[0] !== undefined && syntax.isVerbatim(command, words[0]);
-  if (word.length < 2 || !word.startsWith('-') || isVerbatim) return null;
-  const found = findFlag(syntax, word, command);
-  return found === null || found.text !== undefined || found.flag.standsAlone || found.negated
-    ? null
-    : known(found.name);
+async function nextWord(table: CommandTable, { path, command, words }: CommandLine): Promise<Wanted> {
+  const below = path.length === 0 ? table : await command?.subcommands?.();
+  if (below !== undefined && words.length === 0)
+    return candidates((await listCommands(below)).map(([word, { summary }]) => ({ word, summary })));
+  const operand = command?.operands?.[words.length] ?? command?.operands?.at(-1);
+  return operand === undefined ? candidates([]) : kind(operand, '', words);
 }
 
-function flagOrValue(command: string | null, current: string): Wanted {
-  const equals = current.indexOf('=');
-  const found = equals < 0 ? null : findFlag(syntax, current, command);
-  const name = found === null ? null : known(found.name);
-  if (found !== null && name !== null) {
-    const prefix = current.slice(0, equals + 1);
-    if (!found.flag.standsAlone || flagInfos[name].value.type === 'words') return ofFlag(name, prefix);
+async function flagOrValue(table: CommandTable, line: CommandLine, current: string): Promise<Wanted> {
+  const prefix = current.slice(0, current.indexOf('=') + 1);
+  const flag = (await flagAfter(table, line, prefix))?.flag;
+  if (flag !== undefined) {
+    if (!flag.standsAlone || flag.value.type === 'words') return kind(flag.value, prefix);
     return candidates(['true', 'false'].map((word) => ({ word: prefix + word, summary: '' })));
   }
-  const flags = command === null ? (['procfile', 'basedir', 'version'] as const) : (commandInfos[command]?.flags ?? []);
-  return candidates(
-    [...flags, 'help' as const].map((one) => ({
-      word: `--${flagInfos[one].spelling ?? one}`,
-      summary: flagInfos[one].summary,
-    })),
-  );
-}
-
-function ofFlag(name: keyof Options, prefix: string): Wanted {
-  return kind(flagInfos[name].value, prefix);
-}
-
-function known(name: string): keyof Options | null {
-  // Only names of the table are ever found.
-  return Object.hasOwn(flagInfos, name) ? (name as keyof Options) : null;
+  const flags = { ...(line.path.length === 0 ? beforeCommand : line.command?.flags), help: commonFlags.help };
+  return candidates(listedFlags(flags).map(([spelling, { summary }]) => ({ word: `--${spelling}`, summary })));
 }
 
 function kind(value: Kind, prefix = '', used: readonly string[] = []): Wanted {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { remoteWords } from '../../../src/cli/syntax.ts';
+import { remoteWords } from '../../../src/cli/commands/run.ts';
 import { parseFault } from '../../../src/faults/parse.ts';
 import {
   type ActionBinding,

@@ -1,0 +1,31 @@
+/** The commands of `clusterctl`, in the order of the help. The first ones get a line there, and the others are only named. */
+import type { CommandTable } from './command.ts';
+
+export const commands: CommandTable = {
+  start: () => import('./commands/start.ts'),
+  stop: () => import('./commands/stop.ts'),
+  test: () => import('./commands/test.ts'),
+  run: () => import('./commands/run.ts'),
+  exec: () => import('./commands/exec.ts'),
+  status: () => import('./commands/status.ts'),
+  endpoints: () => import('./commands/endpoints.ts'),
+  timeline: () => import('./commands/timeline.ts'),
+  logs: () => import('./commands/logs.ts'),
+  attach: () => import('./commands/attach.ts'),
+  wait: () => import('./commands/wait.ts'),
+  fault: () => import('./commands/fault.ts'),
+  chaos: () => import('./commands/chaos.ts'),
+  replay: () => import('./commands/replay.ts'),
+  check: () => import('./commands/check.ts'),
+  export: () => import('./commands/export.ts'),
+  tour: () => import('./commands/tour.ts'),
+  events: () => import('./commands/events.ts'),
+  env: () => import('./commands/env.ts'),
+  etcdctl: async () => (await import('./commands/etcd-tool.ts')).etcdTool('etcdctl'),
+  etcdutl: async () => (await import('./commands/etcd-tool.ts')).etcdTool('etcdutl'),
+  config: () => import('./commands/config.ts'),
+  completion: () => import('./commands/completion.ts'),
+  version: () => import('./commands/version.ts'),
+  help: () => import('./commands/help.ts'),
+  __complete: () => import('./commands/complete.ts'),
+};

@@ -1,0 +1,84 @@
+/** What a command of `clusterctl` consists of. Parsing, warnings, help and completion all follow from it. */
+import type { Kind, Wanted } from './completion/wanted.ts';
+import type { Flags, Values } from './flags.ts';
+import type { ExplainedSetting } from './read-settings.ts';
+
+export interface Command<F extends Flags = Flags> {
+  /** At most 57 characters, so that it fits the overview. */
+  readonly summary: string;
+  /** The words after the command, as the help shows them. */
+  readonly usage?: string;
+  /** A command line that works as it stands. */
+  readonly example?: string;
+  /** The whole text of `--help`, if it needs more than a list of flags. It fits a screen of 80 by 24. */
+  readonly help?: string;
+  /** The flags that the command reads. Those of other commands get a warning. */
+  readonly flags: F;
+  /** What completes the words after the command, in order. The last kind applies to all further words. */
+  readonly operands?: readonly Kind[];
+  /** True if it runs processes in this terminal. It then outlives a closed output, because it has to end them first. */
+  readonly supervises?: boolean;
+  /** Loads the commands that are named by a second word, as in `chaos run`. */
+  subcommands?(): Promise<CommandTable>;
+  /** Whether `word`, the first after the command, begins the command line of another program. Flags after it belong to that program. */
+  isVerbatim?(word: string): boolean;
+  /** Whether the command parses this flag itself, after `words`. Such flags stay among the words, and so do unknown ones. */
+  ownsFlag?(name: string, words: readonly string[]): boolean;
+  /** Returns the flags that this form of the command does not read, and what the warning calls the form. */
+  ignores?(words: readonly string[], flags: Values<F>): Ignored<keyof F> | null;
+  /** Returns the completions where `operands` cannot describe them. Null leaves it to `operands` and `flags`. */
+  complete?(words: readonly string[], current: string, commands: CommandTable): Wanted | null;
+  /** Returns the exit code. */
+  run(invocation: Invocation<F>): number | Promise<number>;
+}
+
+export interface Ignored<Name> {
+  readonly form: string;
+  readonly flags: readonly Name[];
+}
+
+export interface Invocation<F extends Flags> {
+  /** The words after the command that are not flags. */
+  readonly words: readonly string[];
+  readonly flags: Values<F>;
+  /** The folder in which the command was given. `--basedir` has changed the working folder since. */
+  readonly from: string;
+  /** What `.goreman` and `.foreman` say. It is in `flags` already. */
+  readonly settings: readonly ExplainedSetting[];
+  readonly commands: CommandTable;
+}
+
+/** Commands by name. Each is loaded only when it is needed. Help and completion leave out names that begin with `_`. */
+export type CommandTable = Readonly<Record<string, () => Promise<{ readonly command: Command }>>>;
+
+/** Checks a command against its own flags, and returns it in the form that a table holds. */
+export function defineCommand<F extends Flags>(command: Command<F>): Command {
+  return command as unknown as Command; // the caller passes the values of `command.flags`
+}
+
+/** Resolves to the command of this name, or to null if there is none. */
+export async function loadCommand(table: CommandTable, name: string): Promise<Command | null> {
+  const load = Object.hasOwn(table, name) ? table[name] : undefined;
+  return load === undefined ? null : (await load()).command;
+}
+
+/** Returns the names of the commands that people use. */
+export function namesIn(table: CommandTable): string[] {
+  return Object.keys(table).filter((name) => !name.startsWith('_'));
+}
+
+/** Resolves to those commands, with their names, in the order of the table. */
+export function listCommands(table: CommandTable): Promise<readonly (readonly [string, Command])[]> {
+  const listed = Object.entries(table).filter(([name]) => namesIn(table).includes(name));
+  return Promise.all(listed.map(async ([name, load]) => [name, (await load()).command] as const));
+}
+
+/** Does the same, and adds subcommands under names such as `chaos run`. */
+export async function listAllCommands(table: CommandTable): Promise<readonly (readonly [string, Command])[]> {
+  const all: (readonly [string, Command])[] = [];
+  for (const [name, command] of await listCommands(table)) {
+    const below = await listCommands((await command.subcommands?.()) ?? {});
+    all.push([name, command], ...below.map(([word, one]) => [`${name} ${word}`, one] as const));
+  }
+  return all;
+}

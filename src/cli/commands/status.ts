@@ -1,0 +1,147 @@
+/** `clusterctl status` shows the processes of a run. With `--cluster` it shows the state of its etcds. */
+import { plainText } from '../../base/plain-text.ts';
+import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
+import { bytesText, countText, latencyText } from '../../supervisor/observe/format.ts';
+import { leaderless, type MemberFacts, type Observation, type ProcessFacts } from '../../supervisor/observe/model.ts';
+import { describeExit } from '../../supervisor/process/machine.ts';
+import { defineCommand } from '../command.ts';
+import { failed } from '../complain.ts';
+import { findSupervisorToShow } from '../control-target.ts';
+import { switchFlag, type Values } from '../flags.ts';
+import { observedRun } from '../observed-run.ts';
+import { printResult, wantsJson } from '../output.ts';
+import { outputFlags, targetFlags } from '../shared-flags.ts';
+import { tableLines } from '../table.ts';
+
+const ownFlags = {
+  ...targetFlags,
+  cluster: switchFlag('Show the etcd members: roles, terms, indexes'),
+  ...outputFlags,
+};
+type OwnValues = Values<typeof ownFlags>;
+
+export const command = defineCommand({
+  summary: 'Show what runs; with --cluster, the etcd members',
+  example: 'clusterctl status --cluster',
+  flags: ownFlags,
+  run: ({ flags }) => (flags.cluster ? showCluster(flags) : showProcesses(flags)),
+});
+
+async function showProcesses(flags: OwnValues): Promise<number> {
+  const target = await findSupervisorToShow(flags);
+  if (!target.ok) return failed(target.error);
+  const { status } = target.value;
+  return printResult(flags, status, [...statusTable(status.processes), ...faultLines(status)]);
+}
+
+async function showCluster(flags: OwnValues): Promise<number> {
+  const run = await observedRun(flags);
+  if (!run.ok) return failed(run.error);
+  const { status, observation } = run.value;
+  if (!wantsJson(flags) && observation.processes.every((one) => one.member === null))
+    return failed('none of the processes is an etcd');
+  const { events: _, messages: __, ...facts } = observation;
+  const { version, pid, source } = status;
+  const lines = [...clusterTable(observation), ...observation.processes.flatMap(silenceOf)];
+  return printResult(flags, { version, pid, source, ...facts }, lines.map(plainText));
+}
+
+export function faultLines({ faults }: RunStatus): string[] {
+  return faults.map(({ id, text }) => `fault ${id}: ${text}`);
+}
+
+function statusTable(processes: readonly ProcessStatus[]): string[] {
+  return tableLines([
+    ['NAME', 'STATE', 'READY', 'PID', 'PORT', 'UPTIME', 'RESTARTS', 'LAST EXIT'],
+    ...processes.map((one) => [
+      one.name,
+      one.paused ? 'paused' : one.state,
+      one.ready ? 'yes' : 'no',
+      String(one.pid ?? '-'),
+      String(one.port ?? '-'),
+      one.uptimeMs === null ? '-' : uptimeText(one.uptimeMs),
+      String(one.restarts),
+      one.exit === null ? '-' : describeExit(one.exit),
+    ]),
+  ]);
+}
+
+/** Formats a duration, as in `4s`, `3m4s`, `2h3m` or `5d2h`. */
+function uptimeText(uptimeMs: number): string {
+  const seconds = Math.floor(uptimeMs / 1000);
+  const parts = [
+    [Math.floor(seconds / 86_400), 'd'],
+    [Math.floor(seconds / 3_600) % 24, 'h'],
+    [Math.floor(seconds / 60) % 60, 'm'],
+    [seconds % 60, 's'],
+  ] as const;
+  const first = parts.findIndex(([count]) => count > 0);
+  return first < 0
+    ? '0s'
+    : parts
+        .slice(first, first + 2)
+        .map(([count, unit]) => `${count}${unit}`)
+        .join('');
+}
+
+const columns = [
+  'NAME',
+  'ROLE',
+  'TERM',
+  'LEADER',
+  'RAFT',
+  'APPLIED',
+  'LAG',
+  'COMMITS/S',
+  'DB',
+  'IN USE',
+  'SYNC P99',
+  'HEALTH',
+  'VERSION',
+  'CLIENTS',
+] as const;
+
+function clusterTable({ processes }: Observation): string[] {
+  const names = new Map(processes.map(({ name, member }) => [member?.memberId ?? '', name]));
+  const rows = processes.flatMap((one) => (one.member === null ? [] : [memberRow(one, one.member, names)]));
+  return tableLines([columns, ...rows]);
+}
+
+function memberRow(
+  { name, state }: ProcessFacts,
+  member: MemberFacts,
+  names: ReadonlyMap<string, string>,
+): readonly string[] {
+  const { role, term, leader, raftIndex, appliedIndex, lag, commitsPerSecond, dbBytes, dbInUseBytes } = member;
+  const isUp = state === 'running' || state === 'stopping';
+  return [
+    name,
+    isUp ? (role ?? '-') : state,
+    text(term, String),
+    text(leader === '0' ? null : leader, (id) => names.get(id) ?? id),
+    text(raftIndex, String),
+    text(appliedIndex, String),
+    text(lag.at(-1) ?? null, String),
+    text(commitsPerSecond, countText),
+    text(dbBytes, bytesText),
+    text(dbInUseBytes, bytesText),
+    text(member.syncP99Ms, latencyText),
+    text(isUp ? member.healthMs : null, latencyText),
+    text(member.version, String),
+    member.clientUrl,
+  ];
+}
+
+/** Explains why columns are empty if a member does not answer. */
+function silenceOf({ name, state, member }: ProcessFacts): string[] {
+  if (member === null || member.clientError === null || state !== 'running') return [];
+  const { source, clientUrl, clientError, raftIndex } = member;
+  if (clientError === leaderless) return [`${name} answers no reads at ${clientUrl}: ${clientError}`];
+  if (source === 'admin') return [`${name} does not answer at ${clientUrl}: ${clientError}`];
+  const known = raftIndex === null ? 'only its log is known' : 'only its log and metrics are known';
+  return [`${name} does not report its status at ${clientUrl}, so ${known}: ${clientError}`];
+}
+
+function text<T>(value: T | null, show: (value: T) => string): string {
+  return value === null ? '-' : show(value);
+}

@@ -1,0 +1,113 @@
+/** How a flag of `clusterctl` is declared: its parser, its spellings, its line in the help, and what completes its value. Pure. */
+import { parseDuration } from '../base/duration.ts';
+import type { FlagValues, Flag as GoFlag } from '../base/go/flags.ts';
+import { parseGoBool } from '../base/go/number.ts';
+import { err, ok, type Result } from '../base/result.ts';
+import { anything, type Kind, oneOf } from './completion/wanted.ts';
+
+export interface Flag<T> extends GoFlag<T> {
+  /** At most 60 characters. */
+  readonly summary: string;
+  readonly value: Kind;
+  /** Other spellings, without dashes. */
+  readonly aliases?: readonly string[];
+  /** Spellings that mean this flag only in commands that declare it. There they win, as `-f` for `--follow` does over `--procfile`. */
+  readonly localAliases?: readonly string[];
+  /** How help and completion offer the flag, if not by its name. With `=…` it is the value that the flag is useful for. */
+  readonly spelling?: string;
+  /** True if the flag works, but help and completion leave it out. */
+  readonly isUnlisted?: boolean;
+}
+
+/** Flags, keyed by their long names. */
+export type Flags = Readonly<Record<string, Flag<unknown>>>;
+
+/** The Procfile and the port of a settings file. They change the default, whereas the same flags on the command line name a run. */
+export interface FileDefaults {
+  readonly procfile?: string;
+  readonly 'rpc-port'?: number;
+}
+
+/** The value of each of these flags. */
+export type Values<F extends Flags> = FlagValues<F> & { readonly fileDefaults: FileDefaults };
+
+const durationMaxMs = 24 * 60 * 60 * 1000;
+
+/** Returns the values of these flags: those that are `given`, keyed by name, and the defaults of the others. */
+export function valuesOf<F extends Flags>(
+  flags: F,
+  given: ReadonlyMap<string, unknown>,
+  fileDefaults: FileDefaults = {},
+): Values<F> {
+  const values = Object.entries(flags).map(([name, flag]) => [name, given.get(name) ?? flag.default]);
+  return { ...Object.fromEntries(values), fileDefaults };
+}
+
+/** Returns the same flags, left out of help and completion. */
+export function unlisted<F extends Flags>(flags: F): F {
+  return {
+    ...flags,
+    ...Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { ...flag, isUnlisted: true }])),
+  };
+}
+
+/** Returns the same flag with null as its default, for code that must know whether it was given. */
+export function optional<T>(flag: Flag<T>): Flag<T | null> {
+  return { ...flag, default: null, parse: (text) => flag.parse(text, flag.default) };
+}
+
+/** A flag that takes a value, and is null unless it is given. The error of `parse` says what is expected. */
+export function valueFlag<T>(
+  summary: string,
+  parse: (text: string) => Result<T, string>,
+  value = anything,
+): Flag<T | null> {
+  return { summary, value, default: null, standsAlone: false, parse };
+}
+
+export function textFlag(summary: string, value = anything): Flag<string | null> {
+  return valueFlag(summary, ok, value);
+}
+
+export function switchFlag(summary: string, initial = false): Flag<boolean> {
+  const parse = (text: string) => {
+    const parsed = parseGoBool(text);
+    return parsed.ok ? parsed : err('expected true or false');
+  };
+  return { summary, value: anything, default: initial, standsAlone: true, parse };
+}
+
+/** A flag that takes one of these words. The first is the default. */
+export function choiceFlag<const T extends readonly [string, ...string[]]>(
+  summary: string,
+  ...allowed: T
+): Flag<T[number]> {
+  const parse = (text: string) => {
+    const word: T[number] | undefined = allowed.find((one) => one === text);
+    return word === undefined ? err(`expected ${allowed.slice(0, -1).join(', ')} or ${allowed.at(-1)}`) : ok(word);
+  };
+  return { summary, value: oneOf(...allowed), default: allowed[0], standsAlone: false, parse };
+}
+
+/** A whole number from `min` to `max`. */
+export function numberFlag(
+  summary: string,
+  min: number,
+  max: number,
+  expected = `a number from ${min} to ${max}`,
+): Flag<number | null> {
+  return valueFlag(summary, (text) => {
+    const number = Number(text);
+    return /^\d+$/.test(text) && number >= min && number <= max ? ok(number) : err(`expected ${expected}`);
+  });
+}
+
+/** A duration in milliseconds. It is written as in Go, or in seconds as in foreman. */
+export function durationFlag(summary: string): Flag<number | null> {
+  return valueFlag(summary, (text) => {
+    const duration = parseDuration(/^\d+(?:\.\d+)?$/.test(text) ? `${text}s` : text);
+    if (!duration.ok) return err('expected a duration such as 10s, 500ms or 1m');
+    const ms = Number(duration.value / 1_000_000n);
+    return ms >= 0 && ms <= durationMaxMs ? ok(ms) : err('expected between 0s and 24h');
+  });
+}

@@ -1,0 +1,216 @@
+/** The flags that several commands take, in groups, with the spellings of goreman and foreman. Pure. */
+import { parseDuration } from '../base/duration.ts';
+import { uintFlag } from '../base/go/flags.ts';
+import { err, ok, type Result } from '../base/result.ts';
+import { parseFormation } from '../supervisor/formation.ts';
+import { files, folders, oneOf } from './completion/wanted.ts';
+import { choiceFlag, durationFlag, type Flag, numberFlag, optional, switchFlag, textFlag, valueFlag } from './flags.ts';
+
+export type ColourChoice = 'auto' | 'always' | 'never';
+
+const historyFilesMax = 100;
+/** The smallest file that makes sense, so that not every chunk of output starts a new one. The largest is less than a reader can hold. */
+const historySizeMin = 64 * 1024;
+const historySizeMax = 1024 * 1024 * 1024;
+/** The most members of a cluster, as etcd's documentation advises. More make writes slower, not safer. */
+const membersMax = 9;
+
+/** Every command takes these. */
+export const commonFlags = {
+  help: { ...switchFlag('Print help'), aliases: ['h'] },
+  version: { ...switchFlag('Print the version'), aliases: ['v'] },
+};
+
+/** Which Procfile or generated cluster is meant. A command that takes `basedir` also reads `.goreman` and `.foreman`. */
+export const projectFlags = {
+  procfile: { ...textFlag('The Procfile (default Procfile)', files), aliases: ['f'] },
+  members: { ...numberFlag('A generated cluster of N etcd members', 1, membersMax), value: oneOf('1', '3', '5') },
+  basedir: { ...textFlag('Change to this folder first', folders), aliases: ['d', 'root'] },
+};
+
+/** The files that give processes their settings and variables. */
+export const fileFlags = {
+  ...projectFlags,
+  config: textFlag('Settings of processes (default clusterctl.yaml)', files),
+  env: { ...textFlag('Env files, separated by commas (default .env)', files), aliases: ['e'] },
+  'env-rules': choiceFlag('How env files are read', 'goreman', 'foreman'),
+};
+
+/** How many instances there are, and which PORT each gets. */
+export const formationFlags = {
+  formation: {
+    ...valueFlag('Instances of each entry, such as web=2', parseFormation, { type: 'formation' }),
+    aliases: ['m'],
+  },
+  'base-port': { ...valueFlag('PORT of the first entry (default 5000)', parseBasePort), aliases: ['b', 'p', 'port'] },
+  'set-ports': { ...switchFlag('Do not set PORT', true), spelling: 'set-ports=false' },
+};
+
+/** Everything that describes the processes, whoever supervises them. */
+export const processFlags = {
+  ...fileFlags,
+  ...formationFlags,
+  'client-port': portFlag('Client port of the first generated member'),
+  'etcd-flags': textFlag('Flags of etcd for generated members'),
+  etcd: textFlag('Etcd to run: bundled, system, or a path', { type: 'wordsOrFiles', words: ['bundled', 'system'] }),
+  'state-dir': textFlag('Data of generated clusters (default .clusterctl)', folders),
+  grace: { ...durationFlag('Time from the stop signal to SIGKILL (default 10s)'), aliases: ['t', 'timeout'] },
+  'stop-signal': valueFlag(
+    'Signal that asks processes to end',
+    parseStopSignal,
+    oneOf('TERM', 'INT', 'HUP', 'QUIT', 'same'),
+  ),
+};
+
+/** The options of a run. `run-options.ts` turns their values into `RunOptions`. */
+export const runFlags = {
+  ...processFlags,
+  fresh: switchFlag('Delete the data of generated clusters first'),
+  fabric: choiceFlag('Proxy between real members, for faults of their links', 'auto', 'off', 'socks'),
+  'exit-on-any': switchFlag('Stop everything when one process ends, even with 0'),
+  'exit-on-error': switchFlag('Stop everything when a process fails'),
+  'exit-on-stop': { ...switchFlag('Keep running when no process is left', true), spelling: 'exit-on-stop=false' },
+  // goreman's RPC port. Nothing listens on it here.
+  'rpc-port': portFlag('Number that identifies the supervisor'),
+  'rpc-server': {
+    ...switchFlag('No remote control: run, status… cannot reach this run', true),
+    aliases: ['control'],
+    spelling: 'control=false',
+  },
+  'control-tcp': valueFlag('Loopback port of the remote control', parseLoopback),
+  'control-token-file': textFlag('File with the token for that port', files),
+  history: { ...switchFlag('Keep no logs', true), spelling: 'history=false' },
+  'history-files': numberFlag('Log files kept for each process (default 2)', 1, historyFilesMax),
+  'history-size': valueFlag('Largest size of a log file (default 16M)', parseSize),
+};
+
+/** Which supervisor is meant, for `control-target.ts`. */
+export const targetFlags = {
+  ...projectFlags,
+  'state-dir': runFlags['state-dir'],
+  'rpc-port': { ...runFlags['rpc-port'], localAliases: ['p'] },
+  'control-tcp': runFlags['control-tcp'],
+  'control-token-file': runFlags['control-token-file'],
+};
+
+/** Text or JSON, for `output.ts`. */
+export const outputFlags = {
+  json: switchFlag('Print JSON'),
+  output: { ...optional(choiceFlag('What to print', 'text', 'json', 'ndjson')), aliases: ['findings'] },
+};
+
+const color: Flag<ColourChoice> = {
+  ...choiceFlag('When to use colours', 'auto', 'always', 'never'),
+  aliases: ['c', 'colour'],
+  standsAlone: true,
+  parse(text) {
+    if (text === 'auto') return ok(text);
+    if (text === 'always' || text === 'true') return ok('always');
+    return text === 'never' || text === 'false' ? ok('never') : err('expected auto, always or never');
+  },
+};
+
+/** How the lines of processes are printed. */
+export const styleFlags = {
+  ...outputFlags,
+  color,
+  timestamps: {
+    ...optional(switchFlag('No time before each line')),
+    aliases: ['logtime', 'timestamp'],
+    spelling: 'logtime=false',
+  },
+};
+
+/** How a run in this terminal is shown, and how it ends. */
+export const screenFlags = {
+  ...styleFlags,
+  tui: { ...optional(switchFlag('Print lines instead of the dashboard')), spelling: 'tui=false' },
+  'exit-code': choiceFlag('Which exit code to return', 'goreman', 'first', 'max'),
+};
+
+/** Which lines of the log history are printed. */
+export const lineFlags = {
+  lines: { ...numberFlag('How many past lines to print', 0, 999_999_999, 'a number of lines'), localAliases: ['n'] },
+  since: valueFlag('Only what came in this time, such as 5m', parseAge),
+  grep: valueFlag('Only lines that match this pattern', parsePattern),
+};
+
+/** How long a command waits. Where a command does not wait, `-t` and `--timeout` mean `--grace`. */
+export const deadlineFlags = {
+  deadline: {
+    ...durationFlag('Give up after this time, such as 30s'),
+    localAliases: ['t', 'timeout'],
+    spelling: 'timeout',
+  },
+};
+
+/** What `export` calls the application, and how it is run. `.foreman` may set these. */
+export const applicationFlags = {
+  app: textFlag('Name of the application (default app)'),
+  user: textFlag('User that runs the processes (default the application)'),
+  log: textFlag('Folder for logs', folders),
+};
+
+/** The flags that `.goreman` and `.foreman` can set. */
+export const settingsFlags = {
+  ...applicationFlags,
+  procfile: runFlags.procfile,
+  basedir: runFlags.basedir,
+  env: runFlags.env,
+  formation: runFlags.formation,
+  'base-port': runFlags['base-port'],
+  'rpc-port': runFlags['rpc-port'],
+  'exit-on-error': runFlags['exit-on-error'],
+  grace: runFlags.grace,
+  color,
+  timestamps: styleFlags.timestamps,
+};
+
+function portFlag(summary: string): Flag<number | null> {
+  return numberFlag(summary, 0, 99_999, 'a port number');
+}
+
+/** Takes every spelling of a number that goreman does. */
+function parseBasePort(text: string): Result<number, string> {
+  const port = uintFlag(0).parse(text, 0);
+  return port.ok ? port : err('expected a port number');
+}
+
+/** Parses a signal, with or without SIG. `same` passes on the signal that the supervisor got, or SIGTERM if it got none. */
+function parseStopSignal(text: string): Result<'SIGTERM' | 'SIGINT' | 'SIGHUP' | 'SIGQUIT' | 'same', string> {
+  if (text === 'same') return ok(text);
+  const name = text.toUpperCase().replace(/^SIG/, '');
+  const signal = (['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT'] as const).find((one) => one === `SIG${name}`);
+  return signal === undefined ? err('expected TERM, INT, HUP, QUIT or same') : ok(signal);
+}
+
+/** Parses `PORT` or `HOST:PORT` on this machine, because the control is not meant for the network. */
+function parseLoopback(text: string): Result<{ readonly host: string; readonly port: number }, string> {
+  const [, named = '127.0.0.1', digits] = /^(?:(.*):)?(\d{1,5})$/.exec(text) ?? [];
+  const host = named === 'localhost' ? '127.0.0.1' : named.replace(/^\[(.*)\]$/, '$1');
+  if (digits === undefined || Number(digits) > 65_535) return err('expected PORT or HOST:PORT');
+  const isLoopback = host === '::1' || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host);
+  return isLoopback ? ok({ host, port: Number(digits) }) : err(`${host} is not a loopback address such as 127.0.0.1`);
+}
+
+/** Parses a size in bytes, or with K, M or G in powers of 1024. */
+function parseSize(text: string): Result<number, string> {
+  const [, digits, unit = ''] = /^(\d{1,12})([kmg]?)(?:i?b)?$/i.exec(text) ?? [];
+  const bytes = Number(digits) * 1024 ** ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase());
+  const valid = digits !== undefined && bytes >= historySizeMin && bytes <= historySizeMax;
+  return valid ? ok(bytes) : err('expected a size from 64K to 1G such as 16M');
+}
+
+/** Parses a time in the past, into milliseconds before now. */
+function parseAge(text: string): Result<number, string> {
+  const duration = parseDuration(text);
+  return duration.ok ? ok(Number(duration.value / 1_000_000n)) : err('expected a duration such as 10s, 5m or 2h');
+}
+
+function parsePattern(text: string): Result<RegExp, string> {
+  try {
+    return ok(new RegExp(text, 'u'));
+  } catch {
+    return err('expected a regular expression');
+  }
+}

@@ -1,0 +1,118 @@
+import { describe, expect, it } from 'vitest';
+import { flagWarnings } from '../../src/cli/arguments.ts';
+import { listAllCommands, listCommands } from '../../src/cli/command.ts';
+import { commands } from '../../src/cli/command-table.ts';
+import { type Flag, valuesOf } from '../../src/cli/flags.ts';
+import { commandHelp, listedFlags, overview } from '../../src/cli/help.ts';
+import { parsed } from './command-line.ts';
+
+const all = await listAllCommands(commands);
+const flags = new Map(all.flatMap(([, command]) => Object.entries(command.flags)));
+
+const json = 'json output';
+const target = 'procfile members basedir state-dir rpc-port control-tcp control-token-file';
+const envFiles = 'procfile members basedir env env-rules';
+const processes = `${envFiles} config formation base-port set-ports client-port etcd-flags etcd state-dir grace stop-signal`;
+const run = `${processes} fresh fabric exit-on-any exit-on-error rpc-server control-tcp control-token-file history history-files history-size`;
+const lines = `${target} ${json} lines since grep timestamps color`;
+
+/** The flags that have an effect on each form of a command. The flag to try stands in place of `%`, or else at the end. */
+const effective: Readonly<Record<string, string>> = {
+  start: `${run} ${json} rpc-port exit-on-stop exit-code tui color timestamps detach`,
+  'start --detach': `${run} ${json} rpc-port exit-on-stop exit-code deadline detach`,
+  stop: `${target} ${json}`,
+  'test % true': `${run} deadline keep`,
+  'run restart web': `${target} ${json} rolling tty`,
+  'run restart web --rolling': `${target} ${json} rolling tty deadline`,
+  'run % true': `${envFiles} config etcd state-dir rpc-port`,
+  'exec % true': `${envFiles} config etcd state-dir rpc-port`,
+  status: `${target} ${json} cluster`,
+  endpoints: `${target} ${json} shell`,
+  timeline: `${target} ${json}`,
+  events: `${target} ${json} since`,
+  logs: `${lines} follow`,
+  attach: lines,
+  wait: `${target} ${json} for deadline`,
+  'fault list': `${target} ${json} for`,
+  'chaos run': `${json} seed repeat until-fail etcd report junit color`,
+  'chaos init': `${json} from`,
+  'chaos lint': json,
+  'chaos record': `${target} ${json}`,
+  'chaos check': `${json} write-gap`,
+  replay: `${json} basedir color tui`,
+  check: `${envFiles} ${json} config formation base-port set-ports portable`,
+  'check --portable': `${envFiles} ${json} base-port portable`,
+  export: `${processes} ${json} app user log force`,
+  tour: 'lang color tui output timestamps exit-code',
+  env: `${envFiles} ${json} explain`,
+  'env --explain': `${envFiles} ${json} explain config formation base-port set-ports state-dir rpc-port exit-on-error grace color timestamps app user log`,
+  config: json,
+  version: json,
+  completion: '',
+  help: '',
+};
+
+/** Returns a word that sets the flag to a value that it accepts. */
+function example(name: string, { value, parse, default: initial }: Flag<unknown>): string {
+  const texts = [...(value.type === 'words' ? value.words : []), 'true', '3', '3s', '1M', 'web=2'];
+  return `--${name}=${texts.find((text) => parse(text, initial).ok)}`;
+}
+
+async function warnings(...argv: string[]): Promise<string[]> {
+  const line = await parsed(...argv);
+  return flagWarnings(line, valuesOf(line.command?.flags ?? {}, line.given));
+}
+
+describe('a flag', () => {
+  it.each(Object.entries(effective))('gets a warning if it has no effect on %s', async (form, names) => {
+    const quiet: string[] = [];
+    for (const [name, flag] of flags) {
+      const line = (form.includes('%') ? form : `${form} %`).replace('%', example(name, flag));
+      if ((await warnings(...line.split(' '))).length === 0) quiet.push(name);
+    }
+    expect(quiet.sort()).toEqual((names.match(/\S+/g) ?? []).sort());
+  });
+
+  it('is named in its warning as it was typed, with the command', async () => {
+    expect(await warnings('-p', '9000', 'chaos', 'lint', '--no-color', 'x.yaml')).toEqual([
+      'warning: -p has no effect on chaos lint',
+      'warning: --no-color has no effect on chaos lint',
+    ]);
+  });
+});
+
+describe('help', () => {
+  it('names every command, on one screen', async () => {
+    const listed = await listCommands(commands);
+    const text = overview(listed);
+    expectToFit(text);
+    for (const [name] of listed) expect(text).toMatch(new RegExp(`(^ |Also|,) ${name}\\b`, 'm'));
+  });
+
+  it.each(all)('on %s fits a screen, and offers only flags and values that it takes', async (name, command) => {
+    const text = commandHelp(name, command);
+    expect(text).toMatch(new RegExp(`^Usage: clusterctl ${name}`));
+    expectToFit(text);
+    for (const [spelling, flag] of listedFlags(command.flags)) {
+      expect(flag.summary.length).toBeLessThanOrEqual(60);
+      for (const word of flag.value.type === 'words' ? flag.value.words : [])
+        await parsed(...name.split(' '), `--${spelling}=${word}`);
+    }
+    // The parser must know where the value of a flag ends before it knows the command.
+    for (const [long, { standsAlone }] of Object.entries(command.flags))
+      expect(flags.get(long)?.standsAlone, long).toBe(standsAlone);
+    if (command.subcommands !== undefined || command.ownsFlag !== undefined) return;
+    const spellings = Object.entries(command.flags).flatMap(([long, flag]) => [
+      long,
+      ...(flag.aliases ?? []),
+      ...(flag.localAliases ?? []),
+    ]);
+    expect(spellings).toEqual(expect.arrayContaining(text.match(/(?<=\s--)[a-z-]+/g) ?? []));
+  });
+});
+
+function expectToFit(text: string): void {
+  const lines = text.trimEnd().split('\n');
+  expect(lines.length).toBeLessThanOrEqual(24);
+  for (const line of lines) expect(line.length, line).toBeLessThanOrEqual(80);
+}
