@@ -9,7 +9,7 @@ import { err, ok, type Result } from './result.ts';
 /** `at` names the value in the error, such as `fault.rule.slowMs`. */
 export type Check<T> = (value: unknown, at: string) => Result<T, string>;
 
-type Fields<T> = { readonly [Name in keyof T]: Check<T[Name]> };
+export type Fields<T> = { readonly [Name in keyof T]: Check<T[Name]> };
 
 /** Returns those of the variants `T` that can have this `type`, without it. */
 type VariantOf<T, Type> = T extends { readonly type: infer Own } ? (Type extends Own ? Omit<T, 'type'> : never) : never;

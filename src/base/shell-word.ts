@@ -1,6 +1,6 @@
 /** Quotes a text, if necessary, so that a shell reads it as one word. */
 export function shellWord(text: string): string {
-  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+  return /^[\w@%+=:,./\u00b1\u00b5-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 /** Matches the next part of a word: text in quotes, an escaped character, or plain characters. */

@@ -1,9 +1,9 @@
 /** Does what the dashboard asks for as the command line would: `run stop web`, `fault kill leader`. */
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
-import { parseFault } from '../faults/parse.ts';
 import { type ControlCommand, controlCommands } from '../supervisor/control/protocol.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
+import type { DashboardAction } from '../ui/source.ts';
 
 /** What the dashboard can act on. */
 export interface ActedOn {
@@ -14,14 +14,13 @@ export interface ActedOn {
 /** Resolves to a sentence about what has happened. */
 export async function actOn(
   { supervisor, faults }: ActedOn,
-  { words }: { readonly words: readonly string[] },
+  { words, fault }: DashboardAction,
 ): Promise<Result<string, string>> {
-  const [verb = '', word = '', ...rest] = words;
-  if (verb === 'fault') {
-    const command = parseFault(words.slice(1));
-    const done = command.ok ? await faults.execute(command.value) : command;
+  if (fault !== undefined) {
+    const done = await faults.execute(fault);
     return done.ok ? ok(done.value.text) : done;
   }
+  const [verb = '', word = '', ...rest] = words;
   const command: ControlCommand | undefined = rest.includes('--rolling')
     ? 'rolling-restart'
     : controlCommands.find((one) => one === word);

@@ -4,18 +4,24 @@
  */
 import type { Turns } from '../base/turns.ts';
 import type { FaultFacts, RunEvent } from '../supervisor/observe/model.ts';
-import type { Baseline } from './effect.ts';
-import { bringsBack, type FaultEffect, isMomentary, lastsUntilUndone } from './effects.ts';
+import { effectiveAt } from '../supervisor/observe/upgrade.ts';
 import { Flapping } from './flapping.ts';
 import { HealTimer } from './heal-timer.ts';
-import type { FaultPlan, PlannedCommand } from './plan.ts';
+import type { FaultKind } from './kind.ts';
+import { bringsBack, type Injected } from './lifting.ts';
+import { formatFault } from './parse.ts';
+import type { FaultPlan } from './plan.ts';
 import type { FaultProcesses } from './processes.ts';
+import { type Injection, kindOf } from './table.ts';
+import { findProcess, type Outcome } from './tools.ts';
 
-export interface ActiveFault {
+export interface ActiveFault extends Injected {
   facts: FaultFacts;
-  readonly request: PlannedCommand;
-  readonly effect: FaultEffect;
-  readonly before: Baseline;
+  /** The command as it was given, with words such as `leader`. */
+  readonly request: Injection;
+  readonly kind: FaultKind<Injection>;
+  /** How often its process had been started before the fault. */
+  readonly starts: number;
   /** Aborted when nobody needs to watch the fault any more, because it is over or being healed. */
   readonly over: AbortController;
   /** Null if somebody has to heal the fault. */
@@ -33,8 +39,8 @@ export interface ActiveFaultsOptions {
   readonly turns: Turns;
   /** Aborted when the run is ending. */
   readonly over: AbortSignal;
-  /** Heals a fault whose time is over. Resolves to null, or to the reason why it cannot be healed. */
-  heal(id: string): Promise<string | null>;
+  /** Heals a fault whose time is over. */
+  heal(id: string): Promise<Outcome>;
   /** Called whenever a fault comes or goes for a while. */
   flap(): Promise<void>;
 }
@@ -54,10 +60,10 @@ export class ActiveFaults {
   }
 
   /** What they are to do now, without those that are absent for a while or being healed. */
-  get effects(): readonly FaultEffect[] {
-    return this.all.flatMap(({ effect, flapping, over }) => {
-      const isLifted = over.signal.aborted && !lastsUntilUndone(effect);
-      return isLifted || flapping?.isAbsent === true ? [] : [effect];
+  get plans(): readonly FaultPlan[] {
+    return this.all.flatMap(({ plan, kind, flapping, over }) => {
+      const isLifted = over.signal.aborted && kind.lastsUntilUndone !== true;
+      return isLifted || flapping?.isAbsent === true ? [] : [plan];
     });
   }
 
@@ -71,26 +77,33 @@ export class ActiveFaults {
     return number !== undefined && Number(number) >= 1 && Number(number) <= this.#lastId;
   }
 
-  /** Whether a process is down only because of an active fault, so that it starts again when the last one that keeps it down is healed. */
-  isToReturn(name: string | null): boolean {
-    const process = this.#options.processes.all().find((one) => one.name === name);
-    return (
-      process !== undefined && this.all.some(({ effect, before }) => before.running && bringsBack(effect, process))
-    );
-  }
-
   /** Adds a fault that is about to be applied. One that is over as soon as it is done is not listed. */
-  add(plan: FaultPlan, request: PlannedCommand, before: Baseline): ActiveFault {
-    const { type, command, delayMs, text, targets, effect, forMs, flapMs } = plan;
-    const links = effect.type === 'links' ? effect.rules.map(({ mode, jitterMs, ...link }) => link) : [];
-    const id = `f${++this.#lastId}`;
+  add(plan: FaultPlan, request: Injection): ActiveFault {
+    const { command, text, targets, links = [] } = plan;
+    const { type, forMs, flapMs } = command;
+    const kind = kindOf(command);
     const injectedMs = this.#options.now();
-    const healsMs = forMs === null ? null : injectedMs + forMs;
-    const facts = { id, type, command, delayMs, text, targets, links, injectedMs, bitMs: null, healsMs };
-    const timer = forMs === null ? null : this.#timerOf(facts, forMs);
-    const flapping = flapMs === null ? null : new Flapping(flapMs, () => this.#options.flap());
-    const active = { facts, request, effect, before, over: new AbortController(), timer, flapping };
-    if (!isMomentary(effect)) this.#byId.set(id, active);
+    const facts: FaultFacts = {
+      id: `f${++this.#lastId}`,
+      type,
+      command: formatFault(command),
+      delayMs: links[0]?.delayMs || null,
+      text,
+      targets,
+      links: links.map(({ mode, jitterMs, ...link }) => link),
+      ...(kind.isSuspending && { isSuspending: true }),
+      injectedMs,
+      ...effectiveAt(null),
+      healsMs: forMs === undefined ? null : injectedMs + forMs,
+    };
+    const process = findProcess(plan.process, this.#options);
+    const wasRunning =
+      process !== undefined && (process.state === 'running' || this.all.some((one) => bringsBack(one, process)));
+    const timer = forMs === undefined ? null : this.#timerOf(facts, forMs);
+    const flapping = flapMs === undefined ? null : new Flapping(flapMs, () => this.#options.flap());
+    const over = new AbortController();
+    const active = { facts, request, plan, kind, starts: process?.starts ?? 0, wasRunning, over, timer, flapping };
+    if (kind.lasts) this.#byId.set(facts.id, active);
     return active;
   }
 
@@ -117,20 +130,20 @@ export class ActiveFaults {
   /** Tells that the effect of a fault has been observed. */
   markEffective(active: ActiveFault): void {
     const { id, injectedMs } = active.facts;
-    const bitMs = Math.max(this.#options.now(), injectedMs);
-    active.facts = { ...active.facts, bitMs };
-    this.#options.onEvent({ type: 'fault-effective', atMs: bitMs, id, afterMs: bitMs - injectedMs });
+    const atMs = Math.max(this.#options.now(), injectedMs);
+    active.facts = { ...active.facts, ...effectiveAt(atMs) };
+    this.#options.onEvent({ type: 'fault-effective', atMs, id, afterMs: atMs - injectedMs });
   }
 
   /** Ends a fault and reports it as healed. Its effect is undone by others. Safe to repeat. */
   end(active: ActiveFault): void {
     const { id, command } = active.facts;
-    if (!this.#byId.delete(id) && !isMomentary(active.effect)) return;
+    if (!this.#byId.delete(id) && active.kind.lasts) return;
     active.over.abort();
     active.flapping?.end();
     // This turn may still start what the fault has ended.
     active.timer?.end(this.#options.turns.done);
-    if (!isMomentary(active.effect)) this.#note(active.facts, 'healed');
+    if (active.kind.lasts) this.#note(active.facts, 'healed');
     this.#options.onEvent({ type: 'fault-healed', atMs: this.#options.now(), id, command });
   }
 

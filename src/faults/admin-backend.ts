@@ -15,10 +15,10 @@ import {
   adminOrdersSuffix,
 } from '../etcd/admin-protocol.ts';
 import { type AdminOrder, askMember } from '../supervisor/etcd/admin-client.ts';
-import type { DiskRule } from './command.ts';
 import type { LinkBackend, LinkObservation, LinkRule } from './link-backend.ts';
-import type { MemberBackend } from './member-backend.ts';
 import type { FaultProcess, FaultProcesses } from './processes.ts';
+import { type DiskRule, firstFailure, type MemberBackend, type Outcome, success } from './tools.ts';
+import { isAwake } from './view.ts';
 
 /** How long a member may take to answer. A living one takes a few milliseconds, or a few hundred on a busy machine. */
 const answerTimeoutMs = 2_000;
@@ -58,13 +58,13 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     this.#knownIds = knownIds;
   }
 
-  unsupported(name: string): string | null {
+  supports(name: string): Outcome {
     const process = this.#process(name);
-    if (process === undefined) return `there is no process ${name}`;
-    return process.adminSocket === null ? `${name} is not a bundled member` : null;
+    if (process === undefined) return err(`there is no process ${name}`);
+    return process.adminSocket === null ? err(`${name} is not a bundled member`) : success;
   }
 
-  async setLinks(rules: readonly LinkRule[]): Promise<Result<void, string>> {
+  async setLinks(rules: readonly LinkRule[]): Promise<Outcome> {
     const known = await this.#learnIds(new Set(rules.flatMap(({ from, to }) => [from, to])));
     if (!known.ok) return known;
     const links = new Map<string, AdminLinkRule[]>();
@@ -81,33 +81,29 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     return this.#tellAll((name) => ({ op: 'set-links', rules: this.#links.get(name) ?? [] }));
   }
 
-  async setDisk(name: string, rule: DiskRule | null): Promise<Result<void, string>> {
-    const why = rule === null ? null : this.unsupported(name);
-    if (why !== null) return err(`${why}: only bundled members can have disk faults`);
+  async setDisk(name: string, rule: DiskRule | null): Promise<Outcome> {
+    const bundled = rule === null ? success : this.supports(name);
+    if (!bundled.ok) return err(`${bundled.error}: only bundled members can have disk faults`);
     if (rule === null) this.#disks.delete(name);
     else this.#disks.set(name, { syncDelayMs: rule.slowMs, syncError: rule.error, isFull: rule.isFull });
     return this.#tellAll((one) => (one === name ? { op: 'set-disk', rule: this.#disks.get(name) ?? null } : null));
   }
 
-  async setClock(name: string, rule: AdminClockRule | null): Promise<Result<void, string>> {
-    const why = rule === null ? null : this.unsupported(name);
-    if (why !== null) return err(`${why}: other etcds use the clock of this machine, which only root can set`);
+  async setClock(name: string, rule: AdminClockRule | null): Promise<Outcome> {
+    const bundled = rule === null ? success : this.supports(name);
+    if (!bundled.ok) return err(`${bundled.error}: other etcds use the clock of this machine, which only root can set`);
     if (rule === null) this.#clocks.delete(name);
     else this.#clocks.set(name, rule);
     return this.#tellAll((one) => (one === name ? { op: 'set-clock', rule } : null));
   }
 
   async losePower(name: string): Promise<Result<number, string>> {
-    const why = this.unsupported(name);
-    if (why !== null) return err(`${why}: it is unknown what other etcds have not synced: leave out --lose-unsynced`);
+    const bundled = this.supports(name);
+    if (!bundled.ok)
+      return err(`${bundled.error}: it is unknown what other etcds have not synced: leave out --lose-unsynced`);
     const reply = await askMember(this.#process(name)?.adminSocket ?? '', { op: 'lose-power' }, powerTimeoutMs);
     if (reply.type !== 'answer') return err(`${name} does not answer: leave out --lose-unsynced`);
     return reply.answer.ok ? ok(reply.answer.lostBytes ?? 0) : err(reply.answer.error);
-  }
-
-  async clockAheadMs(name: string): Promise<number | null> {
-    const status = await this.status(name);
-    return status === null ? null : status.clockMs - status.atMs;
   }
 
   async syncsHit(name: string): Promise<number | null> {
@@ -136,7 +132,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     return status === null ? null : { cluster: status.clusterId, term: status.term, leads: status.role === 'leader' };
   }
 
-  async moveLeader(from: string, to: string): Promise<Result<void, string>> {
+  async moveLeader(from: string, to: string): Promise<Outcome> {
     const known = await this.#learnIds(new Set([from, to]));
     if (!known.ok) return known;
     const path = this.#process(from)?.adminSocket ?? null;
@@ -144,7 +140,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     const order = { op: 'move-leader', to: this.#ids.get(to) ?? '' } as const;
     const reply = await askMember(path, order, transferTimeoutMs);
     if (reply.type !== 'answer') return err(`${from} does not answer`);
-    return reply.answer.ok ? ok(undefined) : err(reply.answer.error.replaceAll(order.to, to));
+    return reply.answer.ok ? success : err(reply.answer.error.replaceAll(order.to, to));
   }
 
   async observed(among?: ReadonlySet<string>): Promise<readonly LinkObservation[]> {
@@ -195,11 +191,11 @@ export class AdminBackend implements LinkBackend, MemberBackend {
   }
 
   #hasAdmin(name: string): boolean {
-    return this.unsupported(name) === null;
+    return this.supports(name).ok;
   }
 
   /** Finds out the ids of members. A member that is down keeps the id that it had. */
-  async #learnIds(names: ReadonlySet<string>): Promise<Result<void, string>> {
+  async #learnIds(names: ReadonlySet<string>): Promise<Outcome> {
     const isKnown = (name: string) =>
       this.#ids.has(name) && this.#startsAtId.get(name) === (this.#process(name)?.starts ?? 0);
     await Promise.all([...names].map((name) => (isKnown(name) ? null : this.status(name))));
@@ -208,7 +204,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     }
     const unknown = [...names].find((name) => !this.#ids.has(name));
     return unknown === undefined
-      ? ok(undefined)
+      ? success
       : err(`${unknown} has not reported its id yet: wait until it has started once`);
   }
 
@@ -226,37 +222,36 @@ export class AdminBackend implements LinkBackend, MemberBackend {
   }
 
   /** Sends each member its order, and writes all orders to files for members that start later. */
-  async #tellAll(orderFor: (name: string) => FaultOrder | null): Promise<Result<void, string>> {
+  async #tellAll(orderFor: (name: string) => FaultOrder | null): Promise<Outcome> {
     for (const { name, adminSocket } of this.#processes.all()) {
       if (adminSocket !== null) this.#sockets.set(name, adminSocket);
     }
-    const problems = await Promise.all(
+    const outcomes = await Promise.all(
       [...this.#sockets].map(async ([name, path]) => {
         const order = orderFor(name);
-        if (order === null) return null;
+        if (order === null) return success;
         const [kind, text] = [`${order.op} ${name}`, JSON.stringify(order)];
-        if (text === (this.#told.get(kind) ?? JSON.stringify(nothingOf(order.op)))) return null;
+        if (text === (this.#told.get(kind) ?? JSON.stringify(nothingOf(order.op)))) return success;
         // The file comes before the order: a member that is not there yet reads it once it listens.
         const written = writeOrders(path, this.#ordersFor(name));
-        if (!written.ok) return `${name}: ${written.error}`;
+        if (!written.ok) return err(`${name}: ${written.error}`);
         this.#told.set(kind, text);
         const process = this.#process(name);
-        if (process === undefined || process.adminSocket === null || process.state === 'stopped') return null;
+        if (process === undefined || process.adminSocket === null || process.state === 'stopped') return success;
         const asked = askMember(path, order, answerTimeoutMs);
         // A suspended member finds the order when it goes on.
-        if (process.paused) return null;
+        if (process.paused) return success;
         const reply = await asked;
         const now = this.#process(name);
         const isSure = reply.type === 'absent' || (reply.type === 'answer' && reply.answer.ok);
         // The member is told again, whatever the next orders are.
         if (!isSure) this.#told.set(kind, '');
         if (reply.type === 'silent' && now !== undefined && isAwake(now))
-          return `${name} did not confirm within ${answerTimeoutMs / 1000} s`;
-        return reply.type === 'answer' && !reply.answer.ok ? `${name}: ${reply.answer.error}` : null;
+          return err(`${name} did not confirm within ${answerTimeoutMs / 1000} s`);
+        return reply.type === 'answer' && !reply.answer.ok ? err(`${name}: ${reply.answer.error}`) : success;
       }),
     );
-    const problem = problems.find((one) => one !== null) ?? null;
-    return problem === null ? ok(undefined) : err(problem);
+    return firstFailure(outcomes);
   }
 
   /** Adds up the counters of successive processes, so that the result only rises. */
@@ -274,10 +269,6 @@ function nothingOf(op: FaultOrder['op']): FaultOrder {
   return op === 'set-links' ? { op, rules: [] } : { op, rule: null };
 }
 
-function isAwake({ state, paused }: FaultProcess): boolean {
-  return state === 'running' && !paused;
-}
-
 function orderOf(rule: LinkRule, peer: string, direction: 'in' | 'out'): AdminLinkRule {
   const { cut, mode, delayMs, jitterMs, loss, messages = null } = rule;
   return { peer, direction, cut: cut ? mode : null, delayMs, jitterMs, loss, messages };
@@ -288,12 +279,12 @@ function push<V>(map: Map<string, V[]>, key: string, value: V): void {
 }
 
 /** Writes the whole file or nothing, because a member may read it at any moment. */
-function writeOrders(path: string, orders: AdminOrders): Result<void, string> {
+function writeOrders(path: string, orders: AdminOrders): Outcome {
   const file = path + adminOrdersSuffix;
   try {
     writeFileSync(`${file}.new`, JSON.stringify(orders), { mode: 0o600 });
     renameSync(`${file}.new`, file);
-    return ok(undefined);
+    return success;
   } catch (error) {
     return err(`cannot write its orders: ${messageOf(error)}`);
   }

@@ -16,8 +16,8 @@ export class AllLinks implements LinkBackend {
     this.#fabric = fabric;
   }
 
-  unsupported(name: string): string | null {
-    return this.#isBundled(name) ? null : this.#fabric.unsupported(name);
+  supports(name: string): Result<void, string> {
+    return this.#isBundled(name) ? ok(undefined) : this.#fabric.supports(name);
   }
 
   async setLinks(rules: readonly LinkRule[]): Promise<Result<void, string>> {
@@ -37,7 +37,7 @@ export class AllLinks implements LinkBackend {
 
   /** The fabric can send wherever it stands between two members. Bundled members send by themselves. */
   probesFrom(name: string): boolean {
-    return this.#isBundled(name) || this.#fabric.unsupported(name) === null;
+    return this.supports(name).ok;
   }
 
   async probe(links: readonly { readonly from: string; readonly to: string }[]): Promise<void> {
@@ -49,7 +49,7 @@ export class AllLinks implements LinkBackend {
   }
 
   #isBundled(name: string): boolean {
-    return this.#members.unsupported(name) === null;
+    return this.#members.supports(name).ok;
   }
 
   #isOwn({ from, to }: { readonly from: string; readonly to: string }): boolean {

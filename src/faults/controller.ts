@@ -1,35 +1,28 @@
 /**
- * Injects, watches and heals the faults of one run. plan.ts decides what a fault does, and the backends know how to apply it to the
- * members. This file keeps things in order: there is one change at a time, a fault is reported as active only after its effect has been
+ * Injects, watches and heals the faults of one run. The files in `kinds` know what each fault does, and how it is carried out.
+ * This file keeps things in order: there is one change at a time, a fault is reported as active only after its effect has been
  * observed, and everything is healed at the end. There is one exception to the order. If a cluster has to agree before a fault can be
  * undone, other changes go on meanwhile, because one of them may bring back the quorum.
  */
+import { pause } from '../base/pause.ts';
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { Turns } from '../base/turns.ts';
 import { isSevered } from '../supervisor/observe/links.ts';
 import type { FaultFacts, RunEvent } from '../supervisor/observe/model.ts';
 import { type ActiveFault, ActiveFaults } from './active-faults.ts';
-import { applyEffect, type EffectTargets, liftEffects, refusalOf, startAgain } from './apply-effect.ts';
-import type { FaultCommand } from './command.ts';
 import { composeLinks } from './compose.ts';
-import { baselineOf, type EffectSources, seeEffect } from './effect.ts';
-import {
-  bringsNewMember,
-  isAlarm,
-  isLimit,
-  isMomentary,
-  isTiedToEtcd,
-  isUndone,
-  needsCluster,
-  processOf,
-} from './effects.ts';
 import { settleLeftovers } from './leftovers.ts';
-import { type FaultPlan, type PlannedCommand, planFault } from './plan.ts';
+import { lift, startAgain } from './lifting.ts';
+import { endsOf } from './links.ts';
+import { type FaultPlan, planFault } from './plan.ts';
+import type { Procedures } from './procedures.ts';
+import { type FaultCommand, type Injection, kindOf } from './table.ts';
+import { type FaultTools, findProcess, firstFailure, type Outcome, success } from './tools.ts';
 import type { ProcessView } from './view.ts';
 
-export interface FaultOptions extends EffectSources, EffectTargets {
-  readonly members: EffectTargets['members'];
+export interface FaultOptions extends FaultTools {
+  readonly procedures: Pick<Procedures, 'begin' | 'end' | 'close'>;
   /** Returns who runs, and who leads which cluster, at this moment. */
   views(): Promise<readonly ProcessView[]>;
   readonly random: Random;
@@ -51,16 +44,22 @@ interface Lifted {
   /** The ids that were asked for, also of faults that were healed before. */
   readonly known: readonly string[];
   readonly chosen: readonly ActiveFault[];
-  /** Null if nothing went wrong. */
-  readonly problem: string | null;
+  readonly outcome: Outcome;
 }
 
-/**
- * If a fault shows no effect within this time, its command is answered anyway, and the supervisor keeps watching. A disk waits for the next
- * write, which may never come.
- */
-const biteMs = 3_000;
-const diskBiteMs = 500;
+/** A fault that has begun. `done` resolves when its command can be answered. */
+interface Begun {
+  readonly active: ActiveFault;
+  readonly done: Promise<Outcome>;
+}
+
+/** If a fault shows no effect within this time, its command is answered anyway, and the supervisor keeps watching. */
+const effectTimeoutMs = 3_000;
+/** The delays between two polls for an effect: short at first, because most faults show within some milliseconds, then longer. */
+const firstPollMs = 2;
+const earlyPollMs = 10;
+const earlyMs = 500;
+const pollMs = 250;
 
 export class FaultController {
   readonly #options: FaultOptions;
@@ -90,12 +89,14 @@ export class FaultController {
 
   /** Returns a fault that could not be healed if this process became another kind of etcd, or null if there is none. */
   faultTiedTo(name: string): FaultFacts | null {
-    return this.#active.all.find(({ effect }) => isTiedToEtcd(effect, name))?.facts ?? null;
+    const isTied = ({ kind, plan }: ActiveFault) =>
+      (kind.isTiedToEtcd === true && plan.process === name) || endsOf(plan.links ?? []).includes(name);
+    return this.#active.all.find(isTied)?.facts ?? null;
   }
 
   /** Whether a fault will outlast the run unless it is undone while the members still run. */
   get wantsMembers(): boolean {
-    return this.#active.all.some(({ effect }) => isAlarm(effect));
+    return this.#active.all.some(({ kind }) => kind.outlastsRun);
   }
 
   /** Carries out a command. Resolves when the effect has been observed, or after a few seconds. */
@@ -115,11 +116,11 @@ export class FaultController {
   /** Call this when the state of a process may have changed. It ends faults that somebody else has undone. */
   reconcile(): void {
     for (const active of this.#active.all) {
-      const { effect, before } = active;
-      const process = this.#options.processes.all().find(({ name }) => name === processOf(effect));
-      if (!isUndone(effect, before.starts, process)) continue;
+      const { kind, plan, starts } = active;
+      const process = findProcess(plan.process, this.#options);
+      if (kind.isUndone?.(process === undefined || process.starts > starts, process) !== true) continue;
       this.#active.end(active);
-      if (effect.type === 'procedure') void this.#options.procedures.end(effect.procedure);
+      if ('steps' in kind) void this.#options.procedures.end(plan);
     }
   }
 
@@ -130,10 +131,9 @@ export class FaultController {
 
   /** Puts in order what an earlier run has left in the middle of a fault. Call this when the processes have been told to start. */
   async settle(): Promise<void> {
-    const { processes, procedures } = this.#options;
     const replace = (target: string) =>
       this.execute({ type: 'replace', target, isLearnerFirst: false, isForced: true });
-    await settleLeftovers(processes, replace, (name, memberId) => procedures.disarm(name, memberId), this.#over.signal);
+    await settleLeftovers(this.#options, replace, this.#over.signal);
   }
 
   /** Heals everything except processes that are down, and accepts no more commands. */
@@ -143,8 +143,8 @@ export class FaultController {
     this.#closing ??= this.#turns.take(async () => {
       const all = this.#active.all;
       for (const active of all) this.#active.end(active);
-      await this.#undoAlone(all.filter(({ effect }) => !needsCluster(effect)));
-      await this.#undo(all.filter(({ effect }) => needsCluster(effect)));
+      await this.#undoAlone(all.filter(({ kind }) => !kind.needsQuorum));
+      await this.#undo(all.filter(({ kind }) => kind.needsQuorum));
     });
     return this.#closing;
   }
@@ -155,7 +155,7 @@ export class FaultController {
     return { text: lines.length === 0 ? 'no fault is active' : lines.join('\n'), faults };
   }
 
-  async #inject(command: PlannedCommand): Promise<Result<FaultOutcome, string>> {
+  async #inject(command: Injection): Promise<Result<FaultOutcome, string>> {
     const begun = await this.#turns.take(async () => {
       if (this.#closing !== null) return err('everything is being stopped already');
       const plan = planFault(command, await this.#views(), this.#options.random);
@@ -163,83 +163,83 @@ export class FaultController {
     });
     if (!begun.ok) return begun;
     const { active, done } = begun.value;
-    const giveUp = new AbortController();
-    const late = new Promise<null>((resolve) => {
-      const timer = setTimeout(() => resolve(null), active.effect.type === 'disk' ? diskBiteMs : biteMs);
-      giveUp.signal.addEventListener('abort', () => clearTimeout(timer));
-    });
-    // A fault of several steps has its own time limits.
-    const waitsForEnd = isMomentary(active.effect) || active.effect.type === 'procedure';
-    const problem = await (waitsForEnd ? done : Promise.race([done, late]));
-    giveUp.abort();
-    if (problem !== null) return err(problem);
-    const { id, text, injectedMs, bitMs } = active.facts;
-    const shown = bitMs === null ? unseen(active) : `after ${bitMs - injectedMs} ms`;
+    const outcome = await done;
+    if (!outcome.ok) return outcome;
+    const { id, text, injectedMs, effectiveMs } = active.facts;
+    const shown = effectiveMs === null ? unseen(active) : `after ${effectiveMs - injectedMs} ms`;
     return ok({ text: `${id}: ${text} (${shown})`, faults: [active.facts] });
   }
 
   /** Returns who runs, who leads, and who is cut off from whom. */
   async #views(): Promise<readonly ProcessView[]> {
-    const cuts = composeLinks(this.#active.effects).filter(isSevered);
+    const cuts = composeLinks(this.#active.plans).filter(isSevered);
     const cutFrom = (name: string) =>
       new Set(cuts.flatMap(({ from, to }) => (from === name ? [to] : to === name ? [from] : [])));
     return (await this.#options.views()).map((view) => ({ ...view, cutFrom: cutFrom(view.name) }));
   }
 
-  /** Starts a fault. `done` resolves when its effect has been observed: to null, or to the reason why it cannot be. */
-  async #begin(
-    plan: FaultPlan,
-    request: PlannedCommand,
-  ): Promise<Result<{ readonly active: ActiveFault; readonly done: Promise<string | null> }, string>> {
-    const { effect } = plan;
-    const refusal = refusalOf(effect, this.#active.effects, this.#options);
-    if (refusal !== null) return err(refusal);
-    const baseline = await baselineOf(effect, this.#options);
-    const before = { ...baseline, running: baseline.running || this.#active.isToReturn(processOf(effect)) };
-    const active = this.#active.add(plan, request, before);
-    const applied = await applyEffect(effect, this.#active.effects, this.#options);
+  async #begin(plan: FaultPlan, request: Injection): Promise<Result<Begun, string>> {
+    const kind = kindOf(request);
+    const admitted = kind.admit?.(plan, this.#options, this.#active.plans) ?? success;
+    if (!admitted.ok) return admitted;
+    if ('steps' in kind) {
+      const active = this.#active.add(plan, request);
+      this.#active.injected(active);
+      return ok({ active, done: kind.lasts ? this.#proceed(active) : this.#finish(active) });
+    }
+    const isEffective = await kind.watch(plan, this.#options);
+    const active = this.#active.add(plan, request);
+    const applied = await kind.apply(plan, this.#options, this.#active.plans);
     if (!applied.ok) {
       this.#active.withdraw(active);
-      await liftEffects([effect], this.#active.effects, this.#options);
+      await lift([plan], this.#active.plans, this.#options);
       return applied;
     }
     this.#active.injected(active);
-    return ok({ active, done: this.#watch(active, applied.value) });
+    const polled = new AbortController();
+    const polling = this.#poll(active, isEffective).finally(() => polled.abort());
+    const late = pause(kind.effectTimeoutMs ?? effectTimeoutMs, polled.signal);
+    return ok({ active, done: Promise.race([polling, late]).then(() => success) });
   }
 
-  #watch(active: ActiveFault, action: Promise<string | null>): Promise<string | null> {
-    if (isMomentary(active.effect)) return this.#finish(active, action);
-    return active.effect.type === 'procedure' ? this.#proceed(active, action) : this.#awaitEffect(active);
-  }
-
-  async #finish(active: ActiveFault, action: Promise<string | null>): Promise<string | null> {
-    const problem = await action;
-    if (problem === null) this.#active.markEffective(active);
+  /** Carries out a fault that is over as soon as its steps are done. */
+  async #finish(active: ActiveFault): Promise<Outcome> {
+    const { procedures } = this.#options;
+    const done = await procedures.begin(active.plan);
+    if (done.ok) this.#active.markEffective(active);
     this.#active.end(active);
-    if (bringsNewMember(active.effect)) await this.#turns.take(() => this.#setLinks());
-    return problem;
+    if (active.kind.bringsNewMember) await this.#turns.take(() => this.#setLinks());
+    return firstFailure([done, await procedures.end(active.plan)]);
   }
 
-  /** Waits for a fault of several steps. If it fails, what it has done is undone. */
-  async #proceed(active: ActiveFault, action: Promise<string | null>): Promise<string | null> {
-    const problem = await action;
-    if (active.over.signal.aborted) return null;
-    if (problem === null) {
+  /** Carries out the steps of a fault that lasts. If they fail, what they have done is undone. */
+  async #proceed(active: ActiveFault): Promise<Outcome> {
+    const done = await this.#options.procedures.begin(active.plan);
+    if (active.over.signal.aborted) return success;
+    if (done.ok) {
       this.#active.markEffective(active);
-      return null;
+      return done;
     }
     const healed = await this.#heal([active.facts.id]);
-    return healed.ok ? problem : `${problem}; ${healed.error}`;
+    return healed.ok ? done : err(`${done.error}; ${healed.error}`);
+  }
+
+  /** Resolves when the effect of a fault has been observed, or the fault is over. */
+  async #poll(active: ActiveFault, isEffective: () => boolean | Promise<boolean>): Promise<void> {
+    const over = active.over.signal;
+    const startMs = performance.now();
+    for (
+      let waitMs = firstPollMs;
+      !over.aborted && !(await isEffective());
+      waitMs = Math.min(2 * waitMs, earlyPollMs)
+    ) {
+      await pause(performance.now() - startMs < earlyMs ? waitMs : pollMs, over);
+    }
+    if (!over.aborted) this.#active.markEffective(active);
   }
 
   async #setLinks(): Promise<void> {
-    if (this.#closing === null) await this.#options.links.setLinks(composeLinks(this.#active.effects));
-  }
-
-  async #awaitEffect(active: ActiveFault): Promise<null> {
-    const seen = await seeEffect(active.effect, active.before, this.#options, active.over.signal);
-    if (seen && !active.over.signal.aborted) this.#active.markEffective(active);
-    return null;
+    if (this.#closing === null) await this.#options.links.setLinks(composeLinks(this.#active.plans));
   }
 
   async #heal(ids: readonly string[] | 'all'): Promise<Result<FaultOutcome, string>> {
@@ -247,10 +247,10 @@ export class FaultController {
     if (!lifted.ok) return lifted;
     const { known, chosen } = lifted.value;
     // The cluster may have no quorum until another fault is healed, so nobody else waits for it.
-    const refusal = await this.#undo(chosen.filter(({ effect }) => needsCluster(effect)));
-    if (chosen.some(({ effect }) => bringsNewMember(effect))) await this.#turns.take(() => this.#setLinks());
-    const problem = lifted.value.problem ?? refusal;
-    if (problem !== null) return err(problem);
+    const undone = await this.#undo(chosen.filter(({ kind }) => kind.needsQuorum));
+    if (chosen.some(({ kind }) => kind.bringsNewMember)) await this.#turns.take(() => this.#setLinks());
+    const outcome = firstFailure([lifted.value.outcome, undone]);
+    if (!outcome.ok) return outcome;
     const gone = known.filter((id) => !chosen.some(({ facts }) => facts.id === id));
     const lines = [
       ...chosen.map(({ facts }) => `${facts.id} healed: ${facts.text}`),
@@ -272,50 +272,44 @@ export class FaultController {
     const chosen = known.flatMap((id) => this.#active.get(id) ?? []);
     for (const active of chosen) active.over.abort();
     // One that fails must not keep the others from being healed.
-    const problems = [
-      await this.#undoAlone(chosen.filter(({ effect }) => !needsCluster(effect))),
+    const outcomes = [
+      await this.#undoAlone(chosen.filter(({ kind }) => !kind.needsQuorum)),
       // A member whose data cannot be put back stays down, because its fault is still active.
-      await startAgain(chosen, this.#active.effects, this.#options),
+      await startAgain(chosen, this.#active.plans, this.#options),
     ];
-    return ok({ known, chosen, problem: problems.find((one) => one !== null) ?? null });
+    return ok({ known, chosen, outcome: firstFailure(outcomes) });
   }
 
-  /** Undoes faults for which no cluster has to agree, and ends those that are undone. Resolves to null, or to what went wrong. */
-  async #undoAlone(faults: readonly ActiveFault[]): Promise<string | null> {
-    // A member that can open nothing accepts no connection, and so no order to lift other faults.
-    const unlimited = await this.#undo(faults.filter(({ effect }) => isLimit(effect)));
-    const others = faults.filter(({ effect }) => !isLimit(effect));
-    const effects = others.map(({ effect }) => effect);
-    const stuck = await liftEffects(effects, this.#active.effects, this.#options);
-    const undone = await this.#undo(others.filter(({ effect }) => !stuck.has(effect)));
-    return unlimited ?? [...stuck.values()][0] ?? undone;
+  /** Undoes faults for which no cluster has to agree. */
+  async #undoAlone(faults: readonly ActiveFault[]): Promise<Outcome> {
+    const first = await this.#undo(faults.filter(({ kind }) => kind.healsFirst));
+    return firstFailure([first, await this.#undo(faults.filter(({ kind }) => !kind.healsFirst))]);
   }
 
-  /** Undoes faults of several steps, and ends all that are undone. Resolves to null, or to what went wrong. */
-  async #undo(faults: readonly ActiveFault[]): Promise<string | null> {
-    const problems = await Promise.all(
-      faults.map(async (active) => {
-        const { effect } = active;
-        const problem = effect.type === 'procedure' ? await this.#options.procedures.end(effect.procedure) : null;
-        if (problem === null) this.#active.end(active);
-        return problem;
-      }),
-    );
-    return problems.find((problem) => problem !== null) ?? null;
+  /** Lifts faults, then undoes the steps of those that have some, and ends all that are undone. */
+  async #undo(faults: readonly ActiveFault[]): Promise<Outcome> {
+    const plans = faults.map(({ plan }) => plan);
+    const lifted = await lift(plans, this.#active.plans, this.#options);
+    const outcomes = faults.map(async (active, at) => {
+      const undone = 'steps' in active.kind ? await this.#options.procedures.end(active.plan) : (lifted[at] ?? success);
+      if (undone.ok) this.#active.end(active);
+      return undone;
+    });
+    return firstFailure(await Promise.all(outcomes));
   }
 
-  /** Heals a fault whose time is over. Resolves to null, or to the reason why it cannot be healed. */
-  async #healInTime(id: string): Promise<string | null> {
+  /** Heals a fault whose time is over. */
+  async #healInTime(id: string): Promise<Outcome> {
     await this.#turns.done; // it may still be about to begin, and fail
-    const healed = this.#active.get(id) === null ? null : await this.#heal([id]);
-    return healed === null || healed.ok ? null : healed.error;
+    const healed = this.#active.get(id) === null ? success : await this.#heal([id]);
+    return healed.ok ? success : healed;
   }
 
   /** `target` is the name of a paused process, or what `pause` called it, such as `leader`. */
   async #resume(target: string): Promise<Result<FaultOutcome, string>> {
     // A pause that was ordered before has to be known.
     await this.#turns.done;
-    const paused = this.#active.all.filter(({ effect }) => effect.type === 'pause');
+    const paused = this.#active.all.filter(({ request }) => request.type === 'pause');
     const byName = paused.filter(({ facts }) => facts.targets.includes(target));
     const asCalled = paused.filter(({ request }) => request.type === 'pause' && request.target === target);
     const chosen = byName.length > 0 ? byName : asCalled;
@@ -331,14 +325,7 @@ export class FaultController {
   }
 }
 
-function unseen({ over, effect }: ActiveFault): string {
+function unseen({ over, kind }: ActiveFault): string {
   if (over.signal.aborted) return 'healed before an effect was observed';
-  switch (effect.type) {
-    case 'links':
-      return 'no effect observed yet: no message has passed there since';
-    case 'disk':
-      return 'no effect observed yet: nothing was written since';
-    default:
-      return 'no effect observed yet';
-  }
+  return 'whyUnseen' in kind ? `no effect observed yet: ${kind.whyUnseen}` : 'no effect observed yet';
 }

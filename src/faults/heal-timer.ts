@@ -1,13 +1,13 @@
 /** Heals a fault when its time is over. If it cannot be undone yet, for want of a quorum for example, tries again until it is. */
 import { pause } from '../base/pause.ts';
 import type { FaultProcesses } from './processes.ts';
+import type { Outcome } from './tools.ts';
 
 /** The pause before the next try. */
 const againMs = 1_000;
 
 export interface Healing {
-  /** Resolves to null when the fault is healed, or to the reason why it cannot be. */
-  heal(): Promise<string | null>;
+  heal(): Promise<Outcome>;
   /** Called with the reason if the first try fails. */
   onDelayed(problem: string): void;
   /** Aborted when the run is ending, which heals everything anyway. */
@@ -38,9 +38,9 @@ export class HealTimer {
   async #heal(): Promise<void> {
     const { heal, onDelayed, over } = this.#healing;
     for (let isFirst = true; ; isFirst = false) {
-      const problem = await heal();
-      if (problem === null || over.aborted) return;
-      if (isFirst) onDelayed(problem);
+      const healed = await heal();
+      if (healed.ok || over.aborted) return;
+      if (isFirst) onDelayed(healed.error);
       this.end(Promise.resolve()); // the run must not wait for it forever
       await pause(againMs, over);
     }

@@ -1,17 +1,17 @@
 /** Finishes what a run could not undo because it was killed in the middle of a fault: members that were removed, and alarms. */
 import { hasToBeReplaced, readAlarmNote, removeAlarmNote } from '../supervisor/etcd/fault-notes.ts';
-import { until } from './procedures/steps.ts';
-import type { FaultProcesses } from './processes.ts';
+import { disarmAll } from './kinds/alarm.ts';
+import { type FaultTools, until } from './tools.ts';
 
 const timeoutMs = 60_000;
 
 /** Never rejects. What cannot be done is said in the log of the member. */
 export async function settleLeftovers(
-  processes: FaultProcesses,
+  tools: FaultTools,
   replace: (name: string) => Promise<{ readonly ok: boolean }>,
-  disarm: (name: string, memberId: bigint) => Promise<void>,
   over: AbortSignal,
 ): Promise<void> {
+  const { processes } = tools;
   const members = processes
     .all()
     .flatMap(({ name, generated }) => (generated === null ? [] : [{ name, ...generated }]));
@@ -21,7 +21,7 @@ export async function settleLeftovers(
     if (alarm === null) continue;
     processes.note(name, 'the last run has ended with an alarm of this member: disarming it');
     const isDisarmed = () =>
-      disarm(name, alarm).then(
+      disarmAll(name, alarm, tools).then(
         () => true,
         () => false,
       );

@@ -40,8 +40,8 @@ export interface LinkObservation {
 export interface LinkBackend {
   /** Present if the backend can put rules on only some types of messages. */
   readonly tellsMessages?: true;
-  /** Returns why the links of this member cannot have faults here, and what to do about it. Null if they can. */
-  unsupported(name: string): string | null;
+  /** Fails if the links of this member cannot have faults here. The error says what to do about it. */
+  supports(name: string): Result<void, string>;
   /**
    * Replaces the rules of all links at once. A link without a rule is healthy. Resolves when the rules apply to every member that runs. One
    * that starts later gets its rules before it talks to its peers. The error says what could not be done.

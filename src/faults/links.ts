@@ -1,9 +1,10 @@
 /** Finds the links of a cluster that are meant: certain ones, those of a member, or all. Pure. */
 import { unreachable } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import type { LinkChoice, LinkSpec } from './command.ts';
+import type { Command, Plan } from './kind.ts';
+import type { LinkRule } from './link-backend.ts';
+import type { LinkChoice, LinkScope, LinkSpec } from './link-words.ts';
 import type { TargetResolver } from './target-resolver.ts';
-import type { ProcessView } from './view.ts';
 
 /** One direction of a link. */
 export interface Link {
@@ -11,28 +12,59 @@ export interface Link {
   readonly to: string;
 }
 
-export interface ChosenLinks {
+interface ChosenLinks<Choice = LinkChoice> {
   readonly links: readonly Link[];
-  /** The flags that choose the same links. */
-  readonly flags: string;
-  /** A description such as "between etcd1 and etcd2". */
+  /** Chooses the same links by the names of their ends. */
+  readonly choice: Choice;
+  /** A description such as "etcd1 and etcd2". */
   readonly where: string;
 }
 
-export function chosenLinks(choice: LinkChoice, resolver: TargetResolver): Result<ChosenLinks, string> {
+/** Plans a fault that puts the same rule on all links in its scope. `effect` says what the rule does to messages. */
+export function planInScope<C extends Command & LinkScope>(
+  command: C,
+  resolver: TargetResolver,
+  rule: Partial<LinkRule>,
+  effect: string,
+): Result<Plan<C>, string> {
+  const chosen = chosenLinks(command.links, resolver);
+  if (!chosen.ok) return chosen;
+  const { links, choice, where } = chosen.value;
+  const { messages } = command;
+  const text = `${where}: ${effect}${messages === null ? '' : ` (${messages.join(', ')})`}`;
+  return ok({
+    command: { ...command, links: choice },
+    text,
+    targets: endsOf(links),
+    links: rulesOn(links, rule, messages),
+  });
+}
+
+export function rulesOn(
+  links: readonly Link[],
+  rule: Partial<LinkRule>,
+  messages: readonly string[] | null,
+): LinkRule[] {
+  const whole = { cut: false, mode: 'hold', delayMs: 0, jitterMs: 0, loss: 0 } as const;
+  return links.map((link) => ({ ...link, ...whole, ...rule, ...(messages !== null && { messages }) }));
+}
+
+function chosenLinks(choice: LinkChoice, resolver: TargetResolver): Result<ChosenLinks, string> {
   switch (choice.type) {
     case 'all': {
       const cluster = resolver.cluster();
       if (!cluster.ok) return cluster;
       const names = namesOf(cluster.value);
-      return names.length < 2 ? noLinks : ok({ links: meshOf(names), flags: '', where: 'all links' });
+      return names.length < 2 ? noLinks : ok({ links: meshOf(names), choice, where: 'all links' });
     }
     case 'member': {
       const found = resolver.member(choice.target);
       if (!found.ok) return found;
       const { name } = found.value;
       const links = between([name], othersThan([name], namesOf(resolver.clusterOf(name))));
-      return links.length === 0 ? noLinks : ok({ links, flags: ` --member ${name}`, where: `all links of ${name}` });
+      return links.length === 0
+        ? noLinks
+        : ok({ links, choice: { ...choice, target: name }, where: `all links of ${name}` });
     }
     case 'links':
       return specifiedLinks(choice.links, resolver);
@@ -43,9 +75,12 @@ export function chosenLinks(choice: LinkChoice, resolver: TargetResolver): Resul
 
 export const noLinks = err('a cluster of one member has no links');
 
-export function specifiedLinks(specs: readonly LinkSpec[], resolver: TargetResolver): Result<ChosenLinks, string> {
+export function specifiedLinks(
+  specs: readonly LinkSpec[],
+  resolver: TargetResolver,
+): Result<ChosenLinks<Extract<LinkChoice, { type: 'links' }>>, string> {
   const links: Link[] = [];
-  const flags: string[] = [];
+  const named: LinkSpec[] = [];
   for (const { from: a, to: b, bothWays } of specs) {
     const from = resolver.member(a);
     if (!from.ok) return from;
@@ -55,23 +90,17 @@ export function specifiedLinks(specs: readonly LinkSpec[], resolver: TargetResol
     if (x === y) return err(`${a} and ${b} are both ${x}: a member has no link to itself`);
     if (!resolver.clusterOf(x).includes(to.value)) return err(`${x} and ${y} are members of two clusters`);
     links.push({ from: x, to: y }, ...(bothWays ? [{ from: y, to: x }] : []));
-    flags.push(`${x}${bothWays ? '=' : '>'}${y}`);
+    named.push({ from: x, to: y, bothWays });
   }
-  const text = flags.join(',');
-  // A shell would take `>` for a redirection.
-  return ok({ links, flags: ` --link ${text.includes('>') ? `'${text}'` : text}`, where: linkTexts(specs, flags) });
+  const where = named.map(({ from, to, bothWays }) => `${from} ${bothWays ? 'and' : 'to'} ${to}`).join(', ');
+  return ok({ links, choice: { type: 'links', links: named }, where });
 }
 
-function linkTexts(specs: readonly LinkSpec[], flags: readonly string[]): string {
-  return flags
-    .map((flag, at) => {
-      const [from = '', to = ''] = flag.split(/[=>]/);
-      return specs[at]?.bothWays === true ? `${from} and ${to}` : `${from} to ${to}`;
-    })
-    .join(', ');
+export function endsOf(links: readonly Link[]): string[] {
+  return [...new Set(links.flatMap(({ from, to }) => [from, to]))];
 }
 
-export function namesOf(processes: readonly ProcessView[]): string[] {
+export function namesOf(processes: readonly { readonly name: string }[]): string[] {
   return processes.map(({ name }) => name);
 }
 

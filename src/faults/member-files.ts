@@ -3,8 +3,11 @@ import { constants, copyFile, mkdir, open, readdir, rename } from 'node:fs/promi
 import { join } from 'node:path';
 import { err, ok, type Result } from '../base/result.ts';
 import { type Change, takenAway, writeFaultNote } from '../supervisor/etcd/fault-notes.ts';
-import type { Damage } from './command.ts';
 import { isProtected, lengthBytes, recordAt, tornRecord, type WalRecord } from './wal-records.ts';
+
+/** What can be wrong with the data of a member: a record in the log, the first pages of the database, the newest snapshot file, or all. */
+export const damages = ['wal', 'database', 'snapshot', 'wipe'] as const;
+export type Damage = (typeof damages)[number];
 
 /** Leaves a record at the end of the log of which only the first sector was written. Nothing that was complete is lost. */
 export async function tearWal(dataDir: string): Promise<Result<void, string>> {

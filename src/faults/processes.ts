@@ -1,3 +1,4 @@
+import type { Result } from '../base/result.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import type { ClusterHint } from '../supervisor/etcd/members.ts';
 
@@ -50,15 +51,12 @@ export interface FaultProcesses {
   all(): readonly FaultProcess[];
   /** Sends SIGKILL to the whole process. Resolves when nothing of it is alive. It stays down, whatever its restart policy. */
   kill(name: string): Promise<void>;
-  /**
-   * Does the same as `clusterctl run`: only `start` also starts what the process needs. Resolves when that is done: to null, or to the reason
-   * why it failed.
-   */
-  control(command: 'start' | 'stop' | 'restart', name: string): Promise<string | null>;
+  /** Does the same as `clusterctl run`: only `start` also starts what the process needs. Resolves when that is done. */
+  control(command: 'start' | 'stop' | 'restart', name: string): Promise<Result<void, string>>;
   /** Starts a member that has no data yet, so that it joins its running cluster instead of founding it again. */
-  startNewMember(name: string): Promise<string | null>;
+  startNewMember(name: string): Promise<Result<void, string>>;
   /** Restarts these processes one after the other, as `clusterctl run restart --rolling` does. */
-  rollingRestart(names: readonly string[]): Promise<string | null>;
+  rollingRestart(names: readonly string[]): Promise<Result<void, string>>;
   pause(name: string): void;
   resume(name: string): void;
   /** Keeps the run from ending while nothing runs, until the returned function is called. */

@@ -1,7 +1,7 @@
 /** Connects the faults of a run to its supervisor: which processes there are, who leads, and how faults reach them. */
 import { randomInt } from 'node:crypto';
 import { pause } from '../base/pause.ts';
-import { err, type Result } from '../base/result.ts';
+import { err } from '../base/result.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
 import type { MemberFacts, Observation, RunEvent } from '../supervisor/observe/model.ts';
@@ -15,8 +15,10 @@ import { AdminBackend } from './admin-backend.ts';
 import { AllLinks } from './all-links.ts';
 import { FaultController } from './controller.ts';
 import type { LinkBackend } from './link-backend.ts';
-import { Procedures } from './procedures/procedures.ts';
+import { memberClients } from './member-clients.ts';
+import { Procedures } from './procedures.ts';
 import type { FaultProcess, FaultProcesses } from './processes.ts';
+import { type Outcome, success } from './tools.ts';
 import type { ProcessView } from './view.ts';
 
 /**
@@ -49,13 +51,18 @@ export function newRunFaults({ supervisor, observer, fabric, onEvent }: RunFault
   const moveLeader = (from: string, to: string) => moveLeadership(from, to, processes, admin, factsOf);
   const leaderOf = async (names: readonly string[]) =>
     (await views()).find(({ name, member }) => member?.leads === true && names.includes(name))?.name ?? null;
-  return new FaultController({
+  const tools = {
+    ...memberClients,
     processes,
-    views,
     links: new AllLinks(admin, fabric),
     members: admin,
-    procedures: new Procedures({ processes, status: (name) => admin.status(name), leaderOf, moveLeader }),
+    leaderOf,
     moveLeader,
+  };
+  return new FaultController({
+    ...tools,
+    views,
+    procedures: new Procedures(tools),
     random: { below: (bound) => randomInt(bound) },
     now: () => Date.now(),
     onEvent,
@@ -126,7 +133,7 @@ async function moveLeadership(
   processes: FaultProcesses,
   admin: AdminBackend,
   factsOf: () => Promise<ReadonlyMap<string, MemberFacts>>,
-): Promise<Result<void, string>> {
+): Promise<Outcome> {
   const leader = processes.all().find(({ name }) => name === from);
   if (leader?.adminSocket != null) return admin.moveLeader(from, to);
   const heir = (await factsOf()).get(to)?.memberId ?? null;
@@ -176,28 +183,28 @@ class SupervisedFaultProcesses implements FaultProcesses {
     await process?.until(() => process.over);
   }
 
-  async control(command: 'start' | 'stop' | 'restart', name: string): Promise<string | null> {
+  async control(command: 'start' | 'stop' | 'restart', name: string): Promise<Outcome> {
     if (command === 'stop') this.#noteEnd(this.#find(name));
     const done = await this.#supervisor.execute({ command, names: [name] });
-    return done.ok ? null : done.error;
+    return done.ok ? success : done;
   }
 
-  async startNewMember(name: string): Promise<string | null> {
+  async startNewMember(name: string): Promise<Outcome> {
     const process = this.#find(name);
-    if (process === undefined) return `there is no process ${name} any more`;
+    if (process === undefined) return err(`there is no process ${name} any more`);
     const dependsOn = process.spec.dependsOn.filter((other) => other !== name);
     const spec = { ...process.spec, dependsOn };
     const joining = { ...spec, env: { ...spec.env, ...joiningEnv } };
     process.adopt(joining);
-    const problem = await this.control('start', name);
+    const started = await this.control('start', name);
     // A reload may have brought another one.
     if (process.spec === joining) process.adopt(spec);
-    return problem;
+    return started;
   }
 
-  async rollingRestart(names: readonly string[]): Promise<string | null> {
+  async rollingRestart(names: readonly string[]): Promise<Outcome> {
     const done = await this.#supervisor.execute({ command: 'rolling-restart', names });
-    return done.ok ? null : done.error;
+    return done.ok ? success : done;
   }
 
   pause(name: string): void {

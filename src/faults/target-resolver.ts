@@ -2,8 +2,13 @@
 import { unreachable } from '../base/assert.ts';
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { roleTargets, type Target } from './command.ts';
-import type { ProcessView } from './view.ts';
+import { isAwake, type ProcessView } from './view.ts';
+
+/** The name of a process, or one of the `roleTargets`. */
+export type Target = string;
+
+/** Words that stand for a member. A process with such a name has priority. */
+export const roleTargets = ['leader', 'follower', 'random'] as const;
 
 export class TargetResolver {
   readonly #processes: readonly ProcessView[];
@@ -34,6 +39,48 @@ export class TargetResolver {
     );
   }
 
+  /** Returns the process that is meant, if it runs. It may be paused. */
+  running(target: Target): Result<ProcessView, string> {
+    const found = this.process(target);
+    return !found.ok || found.value.state === 'running' ? found : err(`${found.value.name} does not run`);
+  }
+
+  /** Returns the name of the etcd that is meant, if it can answer. */
+  awakeMember(target: Target): Result<string, string> {
+    const found = this.member(target);
+    if (!found.ok) return found;
+    return isAwake(found.value) ? ok(found.value.name) : err(`${found.value.name} does not run`);
+  }
+
+  /** Returns the name of the etcd that is meant, if the others are a quorum without it, or the fault is forced. */
+  expendable(target: Target, isForced: boolean): Result<string, string> {
+    const found = this.member(target);
+    if (!found.ok) return found;
+    const { name } = found.value;
+    const { size, quorum, others } = this.#without(name);
+    return isForced || others.length >= quorum
+      ? ok(name)
+      : err(
+          `without ${name}, ${others.length} of ${size} members run, but a quorum is ${quorum}: start the others first`,
+        );
+  }
+
+  /** Like `expendable`, but one of the others must also reach a quorum, which is needed to change who belongs to the cluster. */
+  removable(target: Target, isForced: boolean): Result<string, string> {
+    const found = this.expendable(target, isForced);
+    if (!found.ok || isForced) return found;
+    const { quorum, others } = this.#without(found.value);
+    return others.some(({ cutFrom }) => others.filter((one) => cutFrom?.has(one.name) !== true).length >= quorum)
+      ? found
+      : err(`without ${found.value}, no member reaches a quorum: heal the links between the others first`);
+  }
+
+  #without(name: string) {
+    const cluster = this.clusterOf(name);
+    const others = cluster.filter((one) => one.name !== name && isAwake(one));
+    return { size: cluster.length, quorum: Math.floor(cluster.length / 2) + 1, others };
+  }
+
   members(): readonly ProcessView[] {
     return this.#processes.filter(({ member }) => member !== null);
   }
@@ -58,7 +105,7 @@ export class TargetResolver {
   #byRole(role: (typeof roleTargets)[number]): Result<ProcessView, string> {
     const cluster = this.cluster();
     if (!cluster.ok) return cluster;
-    const running = cluster.value.filter(({ state, paused }) => state === 'running' && !paused);
+    const running = cluster.value.filter(isAwake);
     switch (role) {
       case 'leader': {
         const leader = running.find(({ member }) => member?.leads === true);

@@ -17,3 +17,8 @@ export interface MemberView {
   /** True if it reports that it leads, and no member leads in a higher term. */
   readonly leads: boolean;
 }
+
+/** Whether a process runs, and is not paused. */
+export function isAwake({ state, paused }: Pick<ProcessView, 'state' | 'paused'>): boolean {
+  return state === 'running' && !paused;
+}

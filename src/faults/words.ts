@@ -1,15 +1,26 @@
-/** Splits the words of a fault into operands and flags, and reads the values that occur in them. Pure. */
+/** The words of a fault: its operands and flags, and the values that occur in them. Pure. */
 import { formatDuration, parseDuration } from '../base/duration.ts';
+import { numberFrom, text } from '../base/json-check.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { delayMaxMs } from './limits.ts';
 
-/** Whether a flag takes no value, needs one, or can do without. */
-export type FlagKind = 'none' | 'value' | 'optional';
-export type Flags = Readonly<Record<string, FlagKind>>;
+/** The longest delay. To Raft, a slower link looks like a cut one. */
+export const delayMaxMs = 60_000;
+
+export interface Flag {
+  /** Whether the flag needs a value, or can do without. It takes none if this is absent. */
+  readonly takes?: 'value' | 'optional';
+  /** What completion says about the flag. */
+  readonly summary: string;
+  /** What completion offers as its value: these words, or what a fault can hit. */
+  readonly values?: readonly string[] | 'targets';
+}
+export type Flags = Readonly<Record<string, Flag>>;
 
 export interface Words {
   readonly operands: readonly string[];
   readonly flags: ReadonlyMap<string, readonly string[]>;
+  /** Lists the flags of the verb, for errors. */
+  readonly possible: string;
 }
 
 export function splitWords(verb: string, kinds: Flags, words: readonly string[]): Result<Words, string> {
@@ -25,16 +36,17 @@ export function splitWords(verb: string, kinds: Flags, words: readonly string[])
     const kind = Object.hasOwn(kinds, name) ? kinds[name] : undefined;
     if (kind === undefined) return err(`fault ${verb}: there is no --${name}; ${possibleFlags(kinds)}`);
     const next = words[at + 1];
-    const takesNext = text === undefined && kind !== 'none' && next !== undefined && !next.startsWith('--');
-    if (kind === 'value' && text === undefined && !takesNext) return err(`fault ${verb}: --${name} needs a value`);
-    if (kind === 'none' && text !== undefined) return err(`fault ${verb}: --${name} takes no value`);
+    const takesNext = text === undefined && kind.takes !== undefined && next !== undefined && !next.startsWith('--');
+    if (kind.takes === 'value' && text === undefined && !takesNext)
+      return err(`fault ${verb}: --${name} needs a value`);
+    if (kind.takes === undefined && text !== undefined) return err(`fault ${verb}: --${name} takes no value`);
     if (takesNext) at++;
     flags.set(name, [...(flags.get(name) ?? []), text ?? (takesNext ? next : '')]);
   }
-  return ok({ operands, flags });
+  return ok({ operands, flags, possible: possibleFlags(kinds) });
 }
 
-export function possibleFlags(kinds: Flags): string {
+function possibleFlags(kinds: Flags): string {
   const names = Object.keys(kinds);
   return names.length === 0 ? 'it takes no flags' : `there are ${names.map((name) => `--${name}`).join(', ')}`;
 }
@@ -49,6 +61,39 @@ export function only(operands: readonly string[], wanted: string): Result<string
   const [first, second] = operands;
   if (first === undefined) return err(`say ${wanted}`);
   return second === undefined ? ok(first) : err(`one at a time: ${first}, then ${second}`);
+}
+
+export const whom = 'whom: the name of a process, or leader, follower or random';
+export const whichMember = 'which member: its name, or leader, follower or random';
+
+/** Adds the only operand to a command as its target. */
+export function withTarget<const C>(
+  { operands }: Words,
+  wanted: string,
+  command: C,
+): Result<C & { readonly target: string }, string> {
+  const target = only(operands, wanted);
+  return target.ok ? ok({ ...command, target: target.value }) : target;
+}
+
+/** Returns the one of these flags that is given. `missing` is the error if none is. */
+export function oneFlagOf<Name extends string>(
+  { flags }: Words,
+  names: readonly Name[],
+  missing: string,
+): Result<Name, string> {
+  const [name, another] = names.filter((one) => flags.has(one));
+  if (name === undefined) return err(missing);
+  return another === undefined
+    ? ok(name)
+    : err(`--${name} and --${another} are two faults: inject one after the other`);
+}
+
+/** Writes flags as words. Those that are false or null are left out. */
+export function flagWords(flags: Readonly<Record<string, string | boolean | null>>): string[] {
+  return Object.entries(flags).flatMap(([name, value]) =>
+    typeof value === 'string' ? [`--${name}`, value] : value === true ? [`--${name}`] : [],
+  );
 }
 
 /** Returns null if the text is no time from 0 to `maxMs`. */
@@ -77,3 +122,23 @@ export function formatShare(share: number): string {
 export function formatMs(ms: number): string {
   return formatDuration(BigInt(Math.round(ms * 1_000)) * 1_000n);
 }
+
+const units = { K: 1024, M: 1024 ** 2, G: 1024 ** 3 } as const;
+export const bytesMax = 999_999 * units.G;
+
+/** Returns the number of bytes that a text such as `100M` names. */
+export function parseMemory(text: string): Result<number, string> {
+  const [, digits, unit] = /^(\d+)([KMG])$/.exec(text) ?? [];
+  const bytes = unit === 'K' || unit === 'M' || unit === 'G' ? Number(digits) * units[unit] : Number.NaN;
+  return bytes <= bytesMax ? ok(bytes) : err(`${text}: expected how much more it may take, such as 100M`);
+}
+
+/** Formats bytes in the largest unit that divides them, or else rounds them up to whole kibibytes. */
+export function formatMemory(bytes: number): string {
+  const unit = (['G', 'M'] as const).find((one) => bytes % units[one] === 0) ?? 'K';
+  return `${Math.ceil(bytes / units[unit])}${unit}`;
+}
+
+export const targetField = text(/./, 'the name of a process, or leader, follower or random');
+/** The smallest share is the smallest that words can name: 0.0001 %. */
+export const shareField = numberFrom(0.000001, 1);

@@ -1,8 +1,9 @@
 /** Translates the calls of a cluster into typed faults. What somebody writes as a text, such as a link, is read here. Pure. */
 import type { Result } from '../base/result.ts';
-import type { Damage, FaultCommand, LinkChoice, LinkSpec, Partition, Timed } from '../faults/command.ts';
-import { parseLinks } from '../faults/parse-links.ts';
-import { parseMemory } from '../faults/parse-resources.ts';
+import type { Timed } from '../faults/kind.ts';
+import { type LinkChoice, type LinkSpec, parseLinks } from '../faults/link-words.ts';
+import type { CommandOf, FaultCommand } from '../faults/table.ts';
+import { parseMemory } from '../faults/words.ts';
 import {
   type ClockTrouble,
   type ClusterChange,
@@ -35,7 +36,7 @@ export function partitionFault(shape: PartitionShape, options: PartitionOptions)
   return { type: 'partition', partition: partitionOf(shape), mode, messages, ...flapping(options) };
 }
 
-function partitionOf(shape: PartitionShape): Partition {
+function partitionOf(shape: PartitionShape): CommandOf<'partition'>['partition'] {
   if ('isolate' in shape) return { type: 'isolate', target: shape.isolate };
   if ('halves' in shape) return { type: 'halves', group: shape.halves === true ? null : shape.halves };
   if ('bridge' in shape) return { type: 'bridge', target: shape.bridge };
@@ -96,7 +97,11 @@ export function starveFault(target: Target, of: Shortage, options: FaultOptions)
   return { type: 'limit', target, limit, ...timed(options) };
 }
 
-export function damageFault(target: Target, what: Damage, options: FaultOptions & Forceable): FaultCommand {
+export function damageFault(
+  target: Target,
+  what: CommandOf<'damage'>['what'],
+  options: FaultOptions & Forceable,
+): FaultCommand {
   return { type: 'damage', target, what, isForced: options.force === true, ...timed(options) };
 }
 

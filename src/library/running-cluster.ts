@@ -2,7 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout } from 'node:timers';
 import { err, ok } from '../base/result.ts';
-import type { FaultCommand } from '../faults/command.ts';
+import type { FaultCommand } from '../faults/table.ts';
 import { TargetResolver } from '../faults/target-resolver.ts';
 import type { ProcessView } from '../faults/view.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
@@ -251,7 +251,7 @@ export class RunningCluster implements Cluster {
   async #hadEffect(id: string): Promise<boolean> {
     const { faults } = await this.#execute({ type: 'list' });
     const active = faults.find((fault) => fault.id === id);
-    if (active !== undefined) return active.bitMs !== null;
+    if (active !== undefined) return active.effectiveMs !== null;
     // An observation waits for members that cannot answer, so an active fault would last longer.
     const { observation } = await this.#supervisor.ask({ command: 'observation' });
     return hadEffectIn(observation?.events ?? [], id);

@@ -2,6 +2,7 @@
 import type { Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
+import type { FaultCommand } from '../faults/table.ts';
 import type { Observation } from '../supervisor/observe/model.ts';
 import type { TerminalSize } from '../supervisor/process/leader.ts';
 import type { Past } from './past.ts';
@@ -12,6 +13,8 @@ import type { Past } from './past.ts';
  */
 export interface DashboardAction {
   readonly words: readonly string[];
+  /** What the words mean, if they are those of a fault. */
+  readonly fault?: FaultCommand;
 }
 
 /** Where the log lines of the run are stored while it runs. */

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { ok } from '../../src/base/result.ts';
 import { actOn } from '../../src/cli/dashboard-actions.ts';
-import type { FaultCommand } from '../../src/faults/command.ts';
+import type { FaultCommand } from '../../src/faults/table.ts';
 import type { ControlRequest } from '../../src/supervisor/control/protocol.ts';
 
 /** Returns what the words become: a request to the supervisor, or a fault. */
-async function orders(line: string) {
+async function orders(line: string, fault?: FaultCommand) {
   const requests: ControlRequest[] = [];
   const commands: FaultCommand[] = [];
   const supervisor = {
@@ -20,7 +20,7 @@ async function orders(line: string) {
       return ok({ text: 'f1: done', faults: [] });
     },
   };
-  const result = await actOn({ supervisor, faults }, { words: line.split(' ') });
+  const result = await actOn({ supervisor, faults }, { words: line.split(' '), ...(fault && { fault }) });
   return { requests, faults: commands, result };
 }
 
@@ -39,16 +39,11 @@ describe('an action of the dashboard', () => {
   });
 
   it('about faults goes to whom faults are ordered from', async () => {
-    expect(await orders('fault pause leader')).toEqual({
+    expect(await orders('fault pause leader', { type: 'pause', target: 'leader' })).toEqual({
       requests: [],
       faults: [{ type: 'pause', target: 'leader' }],
       result: ok('f1: done'),
     });
-  });
-
-  it('about faults that cannot be is refused with the reason', async () => {
-    const { faults, result } = await orders('fault kill');
-    expect([faults, result.ok]).toEqual([[], false]);
   });
 
   it.each(['exec ls', 'run nonsense', 'status'])('%s is refused', async (line) => {

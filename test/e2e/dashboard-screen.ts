@@ -253,7 +253,7 @@ class Mask {
   /** Each fault takes two rows, even if its figures are short enough for one. */
   #faults(rows: readonly string[]): readonly string[] {
     const text = rows.filter((row) => row !== '').join('\n');
-    const apart = text.replace(/(?:\n?) {2,}[\dhms]+, bit after [\d.]+m?s/g, '\n   #, bit after #');
+    const apart = text.replace(/(?:\n?) {2,}[\dhms]+, effective after [\d.]+m?s/g, '\n   #, effective after #');
     return this.#said(apart).split('\n');
   }
 

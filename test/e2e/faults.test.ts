@@ -171,7 +171,7 @@ describe('disk', () => {
     expect(await put(leader, 'slow')).toBe(true);
     expect(performance.now() - startMs).toBeGreaterThan(140);
     await run.until('both are seen to work', async () =>
-      (await run.status()).faults.every(({ bitMs }) => bitMs !== null),
+      (await run.status()).faults.every(({ effectiveMs }) => effectiveMs !== null),
     );
     for (const name of others) expect((await run.member(name))?.syncsHit).toBeGreaterThan(0);
     expect((await run.status()).faults.map(({ id }) => id)).toEqual(

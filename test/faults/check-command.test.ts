@@ -1,51 +1,21 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { checkFaultCommand } from '../../src/faults/check-command.ts';
-import { faultVerbs } from '../../src/faults/command.ts';
-import { parseFault } from '../../src/faults/parse.ts';
+import { faultVerbs } from '../../src/faults/table.ts';
+import { faultOf } from '../support/fault-words.ts';
 
-const lines = [
-  'kill leader --tear-wal --for 5s',
-  'stop a',
-  'restart a',
+const extremes = [
   'pause a --for 1ms',
-  'resume a',
-  'move-leader',
-  'move-leader b',
   'partition --isolate leader --flap 20ms --for 24h',
-  'partition --halves',
-  'partition --halves a,b --mode reset',
-  'partition --bridge a --messages MsgApp,MsgSnap',
-  'partition --ring',
-  'partition --link a>b,c=d',
-  'partition --leader-outbound',
-  'partition --leader-inbound',
-  'partition --majority',
-  'partition --minority',
-  'delay 1ms',
   'delay 1m±1m --member a',
   'loss 0.0001% --link a=b',
-  'loss 100%',
   'disk a --slow 1m --fail EIO --full',
-  'clock a --jump -1h',
-  'clock a --strobe 1h',
   'clock a --drift 90%',
   'clock a --drift -90%',
-  'damage a --wal',
-  'replace a --learner --force',
-  'outdate a',
-  'remove a',
-  'alarm a --corrupt',
-  'compact',
-  'defrag a',
-  'rolling-restart',
   'elections --every 100ms',
   'throttle a 99.9999%',
   'limit a --files=999999',
   'limit a --memory=999999G',
-  'heal f1 f2',
-  'heal --all',
-  'list',
 ];
 
 const refusal = (command: object) => {
@@ -54,14 +24,9 @@ const refusal = (command: object) => {
 };
 
 describe('a fault as JSON', () => {
-  it.each(lines)('%s means the same as its words', (line) => {
-    const parsed = parseFault(line.split(' '));
-    if (!parsed.ok) throw new Error(parsed.error);
-    expect(checkFaultCommand(JSON.parse(JSON.stringify(parsed.value)))).toEqual(parsed);
-  });
+  it.each(extremes)('can go as far as its words: %s', (line) => expect(refusal(faultOf(line))).toBe('accepted'));
 
-  it('can be any that there is, and each is documented', () => {
-    expect(new Set(lines.map((line) => line.split(' ')[0]))).toEqual(new Set(faultVerbs));
+  it('is documented', () => {
     const document = readFileSync(new URL('../../docs/reference/control-protocol.md', import.meta.url), 'utf8');
     const table = document.slice(document.indexOf('| `type` |'), document.indexOf('### What comes back'));
     const documented = [...table.matchAll(/^\| ([^|]+) \|/gm)].flatMap(([, cell = '']) =>

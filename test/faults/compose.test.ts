@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cutModes } from '../../src/etcd/admin-protocol.ts';
-import { composeDisks, composeLinks } from '../../src/faults/compose.ts';
-import type { FaultEffect } from '../../src/faults/effects.ts';
+import { composeLinks } from '../../src/faults/compose.ts';
 import type { LinkRule } from '../../src/faults/link-backend.ts';
 
 const names = ['a', 'b', 'c'];
@@ -17,29 +16,19 @@ const trait = fc.oneof(
   fc.record({ loss: fc.constantFrom(0.25, 0.5) }),
 );
 const types = fc.option(fc.subarray(['MsgApp', 'MsgVote'], { minLength: 1 }), { nil: undefined });
-const linkFault: fc.Arbitrary<FaultEffect> = fc
+const linkFault = fc
   .tuple(fc.uniqueArray(link, { minLength: 1, selector: ({ from, to }) => from + to }), trait, types)
   .map(([links, what, messages]) => ({
-    type: 'links',
-    rules: links.map(
+    links: links.map(
       (one): LinkRule => ({ ...one, ...whole, ...what, ...(messages !== undefined && { messages }) }) as LinkRule,
     ),
   }));
-const diskFault: fc.Arbitrary<FaultEffect> = fc.record({
-  type: fc.constant('disk' as const),
-  name: fc.constantFrom(...names),
-  rule: fc.record({
-    slowMs: fc.integer({ min: 0, max: 100 }),
-    error: fc.constantFrom(null, 'EIO'),
-    isFull: fc.boolean(),
-  }),
-});
-const faults = fc.array(fc.oneof(linkFault, diskFault), { maxLength: 8 });
+const faults = fc.array(linkFault, { maxLength: 8 });
 
 /** Returns what happens to a message of this type on a link, if each fault acts on its own. */
-function suffered(effects: readonly FaultEffect[], from: string, to: string, type: string) {
+function suffered(effects: readonly { readonly links: readonly LinkRule[] }[], from: string, to: string, type: string) {
   const rules = effects
-    .flatMap((effect) => (effect.type === 'links' ? effect.rules : []))
+    .flatMap(({ links }) => links)
     .filter((rule) => rule.from === from && rule.to === to && (rule.messages?.includes(type) ?? true));
   return together(rules);
 }
@@ -81,29 +70,8 @@ describe('faults at the same time', () => {
           active = active.filter((_, at) => at !== choice % active.length);
           const left = effects.filter((effect) => active.includes(effect));
           expect(composeLinks(active)).toEqual(composeLinks(left));
-          expect(composeDisks(active)).toEqual(composeDisks(left));
         }
         expect(composeLinks([])).toEqual([]);
-        expect(composeDisks([])).toEqual(new Map());
-      }),
-    );
-  });
-
-  it('slow a disk by the sum of them, and fail it if one does', () => {
-    fc.assert(
-      fc.property(faults, (effects) => {
-        const disks = composeDisks(effects);
-        for (const name of names) {
-          const rules = effects.flatMap((effect) =>
-            effect.type === 'disk' && effect.name === name ? [effect.rule] : [],
-          );
-          const expected = {
-            slowMs: rules.reduce((sum, { slowMs }) => sum + slowMs, 0),
-            error: rules.find(({ error }) => error !== null)?.error ?? null,
-            isFull: rules.some(({ isFull }) => isFull),
-          };
-          expect(disks.get(name)).toEqual(rules.length === 0 ? undefined : expected);
-        }
       }),
     );
   });

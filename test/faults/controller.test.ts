@@ -1,12 +1,14 @@
 import { describe, expect, it, vi } from 'vitest';
-import { err, ok, type Result } from '../../src/base/result.ts';
+import { err, ok } from '../../src/base/result.ts';
 import { AllLinks } from '../../src/faults/all-links.ts';
-import type { DiskRule } from '../../src/faults/command.ts';
 import { FaultController } from '../../src/faults/controller.ts';
-import type { Procedure } from '../../src/faults/effects.ts';
 import type { LinkBackend, LinkObservation, LinkRule } from '../../src/faults/link-backend.ts';
+import { memberClients } from '../../src/faults/member-clients.ts';
 import { parseFault } from '../../src/faults/parse.ts';
+import type { FaultPlan } from '../../src/faults/plan.ts';
 import type { FaultProcess, FaultProcesses } from '../../src/faults/processes.ts';
+import { kindOf } from '../../src/faults/table.ts';
+import { type DiskRule, type FaultTools, type Outcome, success } from '../../src/faults/tools.ts';
 import type { RunEvent } from '../../src/supervisor/observe/model.ts';
 import { until } from '../support/until.ts';
 
@@ -79,7 +81,7 @@ class FakeProcesses implements FaultProcesses {
     this.#change(name, { state: 'stopped', isWanted });
   }
 
-  async control(command: 'start' | 'stop' | 'restart', name: string): Promise<string | null> {
+  async control(command: 'start' | 'stop' | 'restart', name: string): Promise<Outcome> {
     this.calls.push(`${command} ${name}`);
     if (command === 'start') {
       for (const other of this.#needs(name)) if (this.of(other).state === 'stopped') await this.control('start', other);
@@ -91,15 +93,15 @@ class FakeProcesses implements FaultProcesses {
         ? { state: 'stopped', isWanted: false }
         : { state: 'running', starts: starts + 1, paused: false, isWanted: true },
     );
-    return null;
+    return success;
   }
 
-  startNewMember(name: string): Promise<string | null> {
+  startNewMember(name: string): Promise<Outcome> {
     return this.control('start', name);
   }
 
-  async rollingRestart(): Promise<string | null> {
-    return null;
+  async rollingRestart(): Promise<Outcome> {
+    return success;
   }
 
   pause(name: string): void {
@@ -130,14 +132,14 @@ class FakeLinks implements LinkBackend {
   readonly unsupportedNames = new Set<string>();
   #looks = 0;
 
-  unsupported(name: string): string | null {
-    return this.unsupportedNames.has(name) ? `${name} cannot be faulted: do this` : null;
+  supports(name: string): Outcome {
+    return this.unsupportedNames.has(name) ? err(`${name} cannot be faulted: do this`) : success;
   }
 
-  async setLinks(rules: readonly LinkRule[]): Promise<Result<void, string>> {
+  async setLinks(rules: readonly LinkRule[]): Promise<Outcome> {
     if (this.failure !== null && rules.length > 0) return err(this.failure);
     this.rules = rules;
-    return ok(undefined);
+    return success;
   }
 
   async observed(): Promise<readonly LinkObservation[]> {
@@ -146,31 +148,42 @@ class FakeLinks implements LinkBackend {
   }
 }
 
-/** `undo` ends a procedure: it resolves to null, or to why that has failed. */
-function setUp(undo: (procedure: Procedure) => Promise<string | null> = async () => null) {
+/** `undo` stands for undoing the steps of any fault. */
+function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success) {
   const names = ['a', 'b', 'c'];
   const processes = new FakeProcesses(names);
   const links = new FakeLinks();
   const disks = new Map<string, DiskRule>();
   const events: RunEvent[] = [];
-  let moved: Result<void, string> = ok(undefined);
-  let beginning = async (): Promise<string | null> => null;
-  const faults = new FaultController({
+  let moved: Outcome = success;
+  let beginning = async (): Promise<Outcome> => success;
+  const tools: FaultTools = {
+    ...memberClients,
     processes,
     links,
     members: {
       setDisk: async (name, rule) => {
         if (rule === null) disks.delete(name);
         else disks.set(name, rule);
-        return ok(undefined);
+        return success;
       },
-      setClock: async () => ok(undefined),
+      setClock: async () => success,
       losePower: async () => ok(7),
       rewriteOrders: () => {},
       syncsHit: async (name) => (disks.has(name) ? 5 : 0),
-      clockAheadMs: async () => 0,
+      status: async () => null,
     },
-    procedures: { begin: () => beginning(), end: undo, close: () => {}, disarm: async () => {} },
+    leaderOf: async () => 'a',
+    moveLeader: async () => moved,
+  };
+  // The steps of the faults that last need a real cluster.
+  const beginSteps = (plan: FaultPlan) => {
+    const kind = kindOf(plan.command);
+    return 'steps' in kind && !kind.lasts ? kind.steps(plan, tools).begin(new AbortController().signal) : beginning();
+  };
+  const faults = new FaultController({
+    ...tools,
+    procedures: { begin: beginSteps, end: undo, close: () => {} },
     views: async () =>
       processes.all().map(({ name, state, paused }) => ({
         name,
@@ -178,7 +191,6 @@ function setUp(undo: (procedure: Procedure) => Promise<string | null> = async ()
         paused,
         member: { cluster: 'c', leads: name === 'a' },
       })),
-    moveLeader: async () => moved,
     random: { below: () => 0 },
     now: () => Date.now(),
     onEvent: (event) => events.push(event),
@@ -204,7 +216,7 @@ async function text(faults: FaultController, line: string): Promise<string> {
 }
 
 describe('a fault', () => {
-  it('is told of when it is injected, when it is seen to bite, and when it is healed', async () => {
+  it('is told of when it is injected, when it takes effect, and when it is healed', async () => {
     const { faults, links, told, processes } = setUp();
     expect(await text(faults, 'partition --isolate leader')).toMatch(/^f1: a is cut off from b, c \(after \d+ ms\)$/);
     expect(links.rules.map(({ from, to, cut }) => `${from}>${to} ${cut}`)).toEqual([
@@ -214,6 +226,7 @@ describe('a fault', () => {
       'c>a true',
     ]);
     expect(faults.faults()).toMatchObject([{ id: 'f1', command: 'partition --isolate a', targets: ['a'] }]);
+    expect(faults.faults()[0]?.bitMs).toBe(faults.faults()[0]?.effectiveMs);
     expect(await text(faults, 'list')).toBe('f1: a is cut off from b, c');
     expect(await text(faults, 'heal f1')).toBe('f1 healed: a is cut off from b, c');
     expect([links.rules, faults.faults()]).toEqual([[], []]);
@@ -288,7 +301,7 @@ describe('a fault', () => {
     expect(processes.calls).toEqual(['SIGCONT b']);
   });
 
-  it('that nothing meets is said not to be seen yet, and told of when it bites', async () => {
+  it('that nothing meets is said not to be seen yet, and told of when it takes effect', async () => {
     const { faults, links, told } = setUp();
     links.hits = false;
     const said = text(faults, 'partition --link a>b');
@@ -375,7 +388,7 @@ describe('a fault', () => {
     expect(processes.of('a').state).toBe('running');
     begin(async () => {
       processes.end('a');
-      return 'no such process';
+      return err('no such process');
     });
     expect(await text(faults, 'limit a --memory 1M')).toBe('refused: no such process');
     expect(processes.of('a').state).toBe('running');
@@ -434,6 +447,17 @@ describe('several faults', () => {
     expect(await text(faults, 'heal f9')).toBe('refused: there is no fault f9 (active: f2, f3)');
     await text(faults, 'heal --all');
     expect([links.rules, disks.size, await text(faults, 'heal --all')]).toEqual([[], 0, 'no fault is active']);
+  });
+
+  it('fail and fill only the disks that they are about', async () => {
+    const { faults, disks } = setUp();
+    for (const line of ['a --fail EIO', 'a --fail EROFS', 'a --full', 'b --slow 1s'])
+      await text(faults, `disk ${line}`);
+    expect([...disks.values()]).toEqual([
+      { slowMs: 0, error: 'EIO', isFull: true },
+      { slowMs: 1_000, error: null, isFull: false },
+    ]);
+    await faults.close();
   });
 
   it('are healed once if a request names them twice', async () => {
@@ -495,9 +519,9 @@ describe('several faults', () => {
 
   it('that keep a member from opening connections are lifted before it is told of others', async () => {
     const order: string[] = [];
-    const { faults, links } = setUp(async ({ type }) => {
+    const { faults, links } = setUp(async ({ command: { type } }) => {
       order.push(`${type} with ${links.rules.length} rules`);
-      return null;
+      return success;
     });
     await text(faults, 'partition --link a>b');
     await text(faults, 'limit a --files');
@@ -511,7 +535,7 @@ describe('several faults', () => {
     const { faults, processes, told } = setUp(
       () =>
         new Promise((resolve) => {
-          disarmed = () => resolve(null);
+          disarmed = () => resolve(success);
         }),
     );
     await text(faults, 'alarm a --nospace');
@@ -527,8 +551,8 @@ describe('several faults', () => {
   });
 
   it('that cannot be undone when their time is over are healed as soon as they can', async () => {
-    const answers = ['no leader', 'no leader', null];
-    const { faults, processes } = setUp(async () => answers.shift() ?? null);
+    const answers = [err('no leader'), err('no leader'), success];
+    const { faults, processes } = setUp(async () => answers.shift() ?? success);
     vi.useFakeTimers();
     await text(faults, 'alarm a --nospace --for 1s');
     await vi.advanceTimersByTimeAsync(1_500);
@@ -546,8 +570,8 @@ describe('several faults', () => {
   });
 
   it('keep a member down whose data cannot be put back, until that succeeds', async () => {
-    const answers = ['EIO: i/o error', null];
-    const { faults, processes } = setUp(async () => answers.shift() ?? null);
+    const answers = [err('EIO: i/o error'), success];
+    const { faults, processes } = setUp(async () => answers.shift() ?? success);
     await text(faults, 'damage b --wal');
     await processes.kill('b');
     await text(faults, 'kill c');
@@ -616,6 +640,6 @@ describe('a run with members of both kinds', () => {
     const typed = { ...rule('real1', 'real2'), messages: ['MsgApp'] };
     expect(await all.setLinks([typed])).toMatchObject({ ok: false });
     fabric.unsupportedNames.add('real2');
-    expect([all.unsupported('a'), all.unsupported('real2')]).toEqual([null, 'real2 cannot be faulted: do this']);
+    expect([all.supports('a'), all.supports('real2')]).toEqual([success, err('real2 cannot be faulted: do this')]);
   });
 });

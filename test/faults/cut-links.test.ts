@@ -2,11 +2,12 @@
 import { describe, expect, it } from 'vitest';
 import { recordSchema } from '../../src/chaos/recording/format.ts';
 import { sidesOf } from '../../src/chaos/scenario/sides.ts';
-import { parseFault } from '../../src/faults/parse.ts';
 import { planFault } from '../../src/faults/plan.ts';
+import { isInjection } from '../../src/faults/table.ts';
 import type { FaultFacts } from '../../src/supervisor/observe/model.ts';
 import { RunEvents } from '../../src/supervisor/observe/run-events.ts';
 import { reachOf } from '../../src/ui/view-model/roles.ts';
+import { faultOf } from '../support/fault-words.ts';
 import { calm } from '../ui/observations.ts';
 
 /** Returns a fault that is injected at 1000 into three members, of which etcd1 leads. */
@@ -15,13 +16,12 @@ function inject(line: string): FaultFacts {
   const views = ['etcd1', 'etcd2', 'etcd3'].map(
     (name) => ({ name, state: 'running', paused: false, member: member(name) }) as const,
   );
-  const parsed = parseFault(line.split(' '));
-  const isOfLinks = parsed.ok && (parsed.value.type === 'loss' || parsed.value.type === 'partition');
-  const plan = isOfLinks ? planFault(parsed.value, views, { below: () => 0 }) : null;
-  if (plan?.ok !== true || plan.value.effect.type !== 'links') throw new Error(`${line} is no fault of links`);
-  const { type, command, delayMs, text, targets, effect } = plan.value;
-  const times = { injectedMs: 1_000, bitMs: null, healsMs: null };
-  return { id: 'f1', type, command, delayMs, text, targets, links: effect.rules, ...times };
+  const command = faultOf(line);
+  const plan = isInjection(command) ? planFault(command, views, { below: () => 0 }) : null;
+  if (plan?.ok !== true) throw new Error(`${line} cannot be planned`);
+  const { text, targets, links = [] } = plan.value;
+  const times = { delayMs: null, injectedMs: 1_000, effectiveMs: null, healsMs: null };
+  return { id: 'f1', type: command.type, command: line, text, targets, links, ...times };
 }
 
 /** Returns the time without a leader if etcd2 wins an election at 2000. */

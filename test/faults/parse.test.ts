@@ -1,14 +1,13 @@
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { faultVerbs } from '../../src/faults/command.ts';
-import { faultFlags, parseFault } from '../../src/faults/parse.ts';
+import { shellWords } from '../../src/base/shell-word.ts';
+import { checkFaultCommand } from '../../src/faults/check-command.ts';
+import { flagsOf, formatFault, parseFault } from '../../src/faults/parse.ts';
+import { verbs } from '../../src/faults/table.ts';
 import { formatMs } from '../../src/faults/words.ts';
+import { faultOf } from '../support/fault-words.ts';
 
 const words = (line: string) => line.split(' ').filter((word) => word !== '');
-const parsed = (line: string) => {
-  const command = parseFault(words(line));
-  if (!command.ok) throw new Error(command.error);
-  return command.value;
-};
 const refused = (line: string) => {
   const command = parseFault(words(line));
   return command.ok ? 'accepted' : command.error;
@@ -86,7 +85,7 @@ describe('the words of a fault', () => {
     ['heal --all', { type: 'heal', ids: 'all' }],
     ['heal all', { type: 'heal', ids: 'all' }],
     ['list', { type: 'list' }],
-  ])('%s', (line, command) => expect(parsed(line)).toEqual(command));
+  ])('%s', (line, command) => expect(faultOf(line)).toEqual(command));
 
   it.each([
     ['', /^fault needs a verb; there are kill, stop, restart, .*, heal, list$/],
@@ -145,9 +144,43 @@ describe('the words of a fault', () => {
     ['list all', /^fault list: it takes no words$/],
   ])('%s is refused in words', (line, error) => expect(refused(line)).toMatch(error));
 
-  it('has flags for every verb', () => expect(Object.keys(faultFlags)).toEqual([...faultVerbs]));
-
   it('writes times as they are typed', () => {
     expect([50, 1_500, 60_000, 0.5].map(formatMs)).toEqual(['50ms', '1.5s', '1m0s', '500µs']);
   });
 });
+
+/** Words for operands and for the values of flags. A flag that accepts none of them needs one more here. */
+const values = [
+  ...['a', 'leader', "it's", 'a,b', 'a>b', 'a=b,c<d', 'MsgApp,MsgVote', '0', '7', '2048K', '3G'],
+  ...['1.5ms', '250us', '100ms', '59.999s', '-1h', '5ms±1us', '0.0001%', '12.3457%', '-10%', '100%'],
+];
+
+it.each(verbs.map((verb) => [verb.type, verb] as const))(
+  'every %s is the same after it was written as words or JSON',
+  (type, verb) => {
+    const flags = Object.entries(flagsOf(verb)).map(([name, { takes, values: known }]) => {
+      const texts = takes === undefined ? [] : [...values, ...(Array.isArray(known) ? known : [])];
+      return [`--${name}`, ...texts.map((text) => `--${name}=${text}`)];
+    });
+    // Most words are no command, so each one grows from a valid one: operands and one flag at first, then more flags.
+    const operands = [[], ...values.flatMap((value) => [[value], ['a', value]])];
+    const starts = operands.flatMap((some) => [[type, ...some], ...flags.flat().map((flag) => [type, ...some, flag])]);
+    const valid = starts.filter((start) => parseFault(start).ok);
+    const more = fc.array(fc.constantFrom('', ...flags.flat()), { maxLength: 30, size: 'max' });
+    const unused = new Set(Object.keys(flagsOf(verb)));
+    fc.assert(
+      fc.property(fc.constantFrom(...valid), more, (start, added) => {
+        const grow = (all: string[], flag: string) =>
+          flag !== '' && parseFault([...all, flag]).ok ? [...all, flag] : all;
+        const given = added.reduce(grow, start);
+        const parsed = parseFault(given);
+        if (!parsed.ok) throw new Error(parsed.error);
+        for (const name of unused) if (given.some((word) => word.startsWith(`--${name}`))) unused.delete(name);
+        expect(parseFault(shellWords(formatFault(parsed.value)) ?? [])).toEqual(parsed);
+        expect(checkFaultCommand(JSON.parse(JSON.stringify(parsed.value)))).toEqual(parsed);
+      }),
+      { numRuns: 150 },
+    );
+    expect([...unused]).toEqual([]);
+  },
+);

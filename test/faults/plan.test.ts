@@ -1,8 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseFault } from '../../src/faults/parse.ts';
-import { type FaultPlan, planFault } from '../../src/faults/plan.ts';
+import { err } from '../../src/base/result.ts';
+import { formatFault } from '../../src/faults/parse.ts';
+import { planFault } from '../../src/faults/plan.ts';
+import { isInjection } from '../../src/faults/table.ts';
 import type { ProcessView } from '../../src/faults/view.ts';
+import { faultOf } from '../support/fault-words.ts';
 
 const lowest = { below: () => 0 };
 
@@ -19,21 +22,18 @@ const web: ProcessView = { name: 'web', state: 'running', paused: false, member:
 const three = [member('etcd1'), member('etcd2', { leads: true }), member('etcd3'), web];
 const five = ['a', 'b', 'c', 'd', 'e'].map((name) => member(name, { leads: name === 'c' }));
 
-function plan(line: string, processes: readonly ProcessView[] = three): FaultPlan | string {
-  const command = parseFault(line.split(' '));
-  if (!command.ok) return command.error;
-  const { value } = command;
-  if (value.type === 'heal' || value.type === 'list' || value.type === 'resume') return 'no plan';
-  const planned = planFault(value, processes, lowest);
-  return planned.ok ? planned.value : planned.error;
+/** Returns the plan with its command as words, or the refusal. */
+function plan(line: string, processes: readonly ProcessView[] = three) {
+  const command = faultOf(line);
+  const planned = isInjection(command) ? planFault(command, processes, lowest) : err('no plan');
+  return planned.ok ? { ...planned.value, command: formatFault(planned.value.command) } : planned.error;
 }
 
 /** Returns all links that are cut, as `from>to`. */
 function cuts(line: string, processes: readonly ProcessView[] = three): readonly string[] | string {
   const planned = plan(line, processes);
   if (typeof planned === 'string') return planned;
-  if (planned.effect.type !== 'links') return 'no links';
-  return planned.effect.rules.map(({ from, to }) => `${from}>${to}`).sort();
+  return planned.links?.map(({ from, to }) => `${from}>${to}`).sort() ?? 'no links';
 }
 
 describe('who is meant', () => {
@@ -52,7 +52,7 @@ describe('who is meant', () => {
 
   it('is a process called leader, if there is one', () => {
     const planned = plan('kill leader', [...three, { ...web, name: 'leader' }]);
-    expect(planned).toMatchObject({ command: 'kill leader', effect: { type: 'kill', name: 'leader' } });
+    expect(planned).toMatchObject({ command: 'kill leader', process: 'leader' });
   });
 
   it.each([
@@ -174,17 +174,10 @@ describe('what a partition cuts', () => {
     ];
     fc.assert(
       fc.property(fc.constantFrom(...shapes), fc.constantFrom('a', 'd', 'e'), (shape, next) => {
-        const first = plan(
-          `partition ${shape}`,
-          five.map((one) => (shape.includes('leader>a') && one.name === 'a' ? member('a') : one)),
-        );
+        const first = plan(`partition ${shape}`, five);
         if (typeof first === 'string') throw new Error(first);
         const later = five.map(({ name }) => member(name, { leads: name === next }));
-        const again = plan(first.command.replaceAll("'", ''), later);
-        if (typeof again === 'string') throw new Error(again);
-        const linksOf = ({ effect }: FaultPlan) =>
-          (effect.type === 'links' ? effect.rules : []).map(({ from, to }) => `${from}>${to}`).sort();
-        expect(linksOf(again)).toEqual(linksOf(first));
+        expect(cuts(first.command.replaceAll("'", ''), later)).toEqual(cuts(`partition ${shape}`, five));
       }),
     );
   });

@@ -5,7 +5,7 @@ import type { SupervisorProcess } from '../../src/library/supervisor-process.ts'
 import type { FaultFacts, RunEvent } from '../../src/supervisor/observe/model.ts';
 
 /** Returns a cluster with these active faults. `look` observes all members and returns the events of the run. */
-function clusterWith(faults: readonly Pick<FaultFacts, 'id' | 'bitMs'>[], look: () => readonly RunEvent[]) {
+function clusterWith(faults: readonly Pick<FaultFacts, 'id' | 'effectiveMs'>[], look: () => readonly RunEvent[]) {
   const supervisor = {
     ready: { members: [], tls: null },
     ask: async ({ command }: { readonly command: string }) =>
@@ -70,11 +70,11 @@ describe('a block during a fault that is still active', () => {
   const look = () => expect.fail('all members were asked');
 
   it('counts if the fault has had an effect', async () => {
-    expect(await clusterWith([{ id: 'f1', bitMs: 2 }], look).during(fault, () => 1)).toBe(1);
+    expect(await clusterWith([{ id: 'f1', effectiveMs: 2 }], look).during(fault, () => 1)).toBe(1);
   });
 
   it('has proved nothing if the fault has had no effect', async () => {
-    const during = clusterWith([{ id: 'f1', bitMs: null }], look).during(fault, () => {});
+    const during = clusterWith([{ id: 'f1', effectiveMs: null }], look).during(fault, () => {});
     await expect(during).rejects.toMatchObject({ code: 'inconclusive' });
   });
 });

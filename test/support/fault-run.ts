@@ -114,8 +114,8 @@ export class FaultRun implements AsyncDisposable {
   async inject(...words: readonly string[]): Promise<FaultFacts & { readonly tookMs: number }> {
     const { faults } = await this.do(...words);
     const [fault] = faults;
-    if (fault === undefined || fault.bitMs === null) throw new Error(`fault ${words.join(' ')} shows no effect`);
-    return { ...fault, tookMs: fault.bitMs - fault.injectedMs };
+    if (fault === undefined || fault.effectiveMs === null) throw new Error(`fault ${words.join(' ')} shows no effect`);
+    return { ...fault, tookMs: fault.effectiveMs - fault.injectedMs };
   }
 
   async refusal(...words: readonly string[]): Promise<string> {

@@ -179,7 +179,13 @@ it('shows all processes of a plain Procfile', () => {
 });
 
 it.each(sizes)('shows at %s who has crashed, and into whom somebody types', (size) => {
-  const crashed = facts(3, { name: 'worker', state: 'stopped', ended: 'exited with code 1', ready: false, pid: null });
+  const crashed = facts(3, {
+    name: 'worker',
+    state: 'stopped',
+    exit: { code: 1, signal: null },
+    ready: false,
+    pid: null,
+  });
   const processes = [facts(3, { tty: true }), { ...crashed, cpu: null, rssBytes: null }];
   const observation = { ...calm, processes, links: [], events: [] };
   expectGolden(`typing-${size}`, draw(observation, size, { selected: 'web', logsOf: 'web', typing: 'web' }));

@@ -52,6 +52,7 @@ export function facts(index: number, changes: Partial<ProcessFacts> = {}): Proce
     name: names[index] ?? 'web',
     colourIndex: index,
     state: 'running',
+    exit: null,
     ended: null,
     ready: true,
     tty: false,
@@ -106,7 +107,7 @@ const kill: FaultFacts = {
   targets: ['etcd1'],
   links: [],
   injectedMs: startMs + 45_000,
-  bitMs: startMs + 45_004,
+  effectiveMs: startMs + 45_004,
   healsMs: null,
 };
 
@@ -147,7 +148,14 @@ export const leaderKilled: Observation = {
   atMs: startMs + 55_000,
   startedMs: startMs,
   processes: [
-    facts(0, { state: 'stopped', ended: 'terminated by SIGKILL', ready: false, pid: null, cpu: null, rssBytes: null }),
+    facts(0, {
+      state: 'stopped',
+      exit: { code: null, signal: 'SIGKILL' },
+      ready: false,
+      pid: null,
+      cpu: null,
+      rssBytes: null,
+    }),
     facts(1, { member: member(1, { ...inTerm3, role: 'leader' }) }),
     facts(2, { member: member(2, inTerm3) }),
     facts(3),
@@ -168,7 +176,7 @@ const cut: FaultFacts = {
   targets: ['etcd2'],
   links: cutLinks('etcd2>etcd1', 'etcd1>etcd2', 'etcd2>etcd3', 'etcd3>etcd2'),
   injectedMs: startMs + 70_000,
-  bitMs: startMs + 70_009,
+  effectiveMs: startMs + 70_009,
   healsMs: null,
 };
 const isCut = (from: string, to: string) => from === 'etcd2' || to === 'etcd2';
@@ -227,7 +235,7 @@ export const healed: Observation = {
 };
 
 const pauses = ['etcd1', 'etcd2'].map((name, at): FaultFacts => {
-  const times = { injectedMs: startMs + 30_000 + at, bitMs: startMs + 30_000 + at, healsMs: null };
+  const times = { injectedMs: startMs + 30_000 + at, effectiveMs: startMs + 30_000 + at, healsMs: null };
   return {
     id: `f${1 + at}`,
     type: 'pause',

@@ -6,8 +6,8 @@
  * not know, so both can be added. Pure.
  */
 import * as z from 'zod';
-import { parseFault } from '../../faults/parse.ts';
-import type { FaultFacts, FaultLink, RunEvent } from '../../supervisor/observe/model.ts';
+import type { RunEvent } from '../../supervisor/observe/model.ts';
+import { upgradeFault } from '../../supervisor/observe/upgrade.ts';
 
 export const recordingVersion = 1;
 
@@ -28,7 +28,7 @@ const faultLink = z.object({
 const fault = z
   .object({
     id: text,
-    // Earlier recordings have these two, and what happens to the links, only in the words of the command.
+    // Earlier recordings lack what is optional, here and in the links.
     type: text.optional(),
     delayMs: number.nullable().optional(),
     command: text,
@@ -36,34 +36,11 @@ const fault = z
     targets: names,
     links: z.array(faultLink),
     injectedMs: number,
-    bitMs: number.nullable(),
+    effectiveMs: number.nullable().optional(),
+    bitMs: number.nullable().optional(),
     healsMs: number.nullable(),
   })
-  .transform(({ type, delayMs, links, ...facts }): FaultFacts => {
-    const words = facts.command.split(' ');
-    const rule = ruleIn(words);
-    return {
-      ...facts,
-      type: type ?? words[0] ?? '',
-      delayMs: delayMs === undefined ? rule.delayMs || null : delayMs,
-      links: links.map(({ from, to, cut, loss = 0, delayMs = 0, messages }) =>
-        cut === undefined ? { from, to, ...rule } : { from, to, cut, loss, delayMs, ...(messages && { messages }) },
-      ),
-    };
-  });
-
-/** Returns what a command does to its links. */
-function ruleIn(words: readonly string[]): Omit<FaultLink, 'from' | 'to'> {
-  const parsed = parseFault(words);
-  const command = parsed.ok ? parsed.value : null;
-  const messages = command !== null && 'messages' in command ? command.messages : null;
-  return {
-    cut: words[0] === 'partition',
-    loss: command?.type === 'loss' ? command.share : 0,
-    delayMs: command?.type === 'delay' ? command.delayMs : 0,
-    ...(messages !== null && { messages }),
-  };
-}
+  .transform(upgradeFault);
 
 const event = z.discriminatedUnion('type', [
   z.object({
@@ -108,6 +85,7 @@ const process = z.object({
   name: text,
   colourIndex: number.optional(),
   state: z.enum(['waiting', 'running', 'stopping', 'stopped', 'paused']).optional(),
+  exit: z.object({ code: number.nullable(), signal: text.nullable() }).nullable().optional(),
   ended: text.nullable().optional(),
   ready: z.boolean().optional(),
   tty: z.boolean().optional(),

@@ -10,6 +10,7 @@ import {
   type ProcessFacts,
 } from '../../supervisor/observe/model.ts';
 import { faultsAfter } from '../../supervisor/observe/run-events.ts';
+import { exitIn } from '../../supervisor/observe/upgrade.ts';
 import type { MemberRecord, MessageRecord, ProcessRecord, RecordingRecord } from './format.ts';
 import type { RecordedRun } from './read.ts';
 
@@ -30,7 +31,16 @@ const recordsPerFrame = 512;
 const lagSampleMs = 1_000;
 
 const noProcess: Omit<ProcessFacts, 'name'> = {
-  ...{ colourIndex: 0, state: 'waiting', ended: null, ready: false, pid: null, port: null, startedMs: null },
+  ...{
+    colourIndex: 0,
+    state: 'waiting',
+    exit: null,
+    ended: null,
+    ready: false,
+    pid: null,
+    port: null,
+    startedMs: null,
+  },
   ...{ restarts: 0, cpu: null, rssBytes: null, member: null, tty: false },
 };
 
@@ -140,7 +150,7 @@ function until<T extends RecordingRecord>(records: readonly T[], atMs: number): 
 }
 
 function withProcess(process: ProcessFacts, { type: _, at: __, ...facts }: ProcessRecord): ProcessFacts {
-  return { ...process, ...present(facts) };
+  return { ...process, ...(facts.ended !== undefined && { exit: exitIn(facts.ended) }), ...present(facts) };
 }
 
 /** Returns the fields that have a value. */

@@ -1,6 +1,7 @@
 /** Finds out whether the cluster and the application answer as expected, by asking them. */
 
 import { pause } from '../../base/pause.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { environmentUser } from '../../etcd/client/environment-user.ts';
 import { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { targetOf } from '../../etcd/client/member-socket.ts';
@@ -113,22 +114,22 @@ interface Deadlines {
 }
 
 /**
- * Asks until the answer is null, which means that the expectation is met. Resolves to null, or to the last other answer when the time is up.
+ * Asks until the expectation is met. Resolves to null, or to the last failure when the time is up.
  * An answer after `lastMs` does not count, because the end of a fault lets through what the fault has held up. A last try that was cut short
  * says less than the answer before it, which then stays.
  */
 async function untilMet(
-  ask: (leftMs: number) => Promise<string | null>,
+  ask: (leftMs: number) => Promise<Result<unknown, string>>,
   { endMs, lastMs = endMs, againMs, signal }: Deadlines,
 ): Promise<Problem> {
   let problem: Problem = { outcome: 'inconclusive', text: tooSoon };
   for (;;) {
     if (clockMs() >= endMs || signal.aborted) return problem;
     const answer = await ask(lastMs - clockMs());
-    if (answer === null && clockMs() < lastMs) return null;
+    if (answer.ok && clockMs() < lastMs) return null;
     const isCutShort = signal.aborted || lastMs - clockMs() < cutShortMs;
     if (problem.outcome === 'failed' && isCutShort) return problem;
-    problem = { outcome: 'failed', text: answer ?? 'not in time' };
+    problem = { outcome: 'failed', text: answer.ok ? 'not in time' : answer.error };
     await pause(againMs, signal);
   }
 }
@@ -141,17 +142,21 @@ async function untilRefused(
 ): Promise<Problem> {
   const leftMs = endMs - clockMs() - marginMs;
   if (leftMs < writeMsMin) return { outcome: 'inconclusive', text: tooSoon };
-  const refusal = await write(endpoint, Math.min(writeMs, leftMs), signal);
-  return refusal === null ? { outcome: 'failed', text: `${name} has acknowledged a write` } : null;
+  const written = await write(endpoint, Math.min(writeMs, leftMs), signal);
+  return written.ok ? { outcome: 'failed', text: `${name} has acknowledged a write` } : null;
 }
 
-/** Resolves to null if the member acknowledges a write, or to the reason why not. */
-async function write(endpoint: MemberEndpoint, timeoutMs: number, signal: AbortSignal): Promise<string | null> {
+/** Succeeds if the member acknowledges a write. */
+async function write(
+  endpoint: MemberEndpoint,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<Result<unknown, string>> {
   const client = new EtcdClient({ endpoints: [endpoint.url], tls: targetOf(endpoint).tls, user: environmentUser() });
   const request = { key: probeKey, value: Buffer.from(String(clockMs())) };
   const answer = await client.call('/etcdserverpb.KV/Put', request, { timeoutMs, signal });
   client.close();
-  return answer.ok ? null : answer.error.message;
+  return answer.ok ? answer : err(answer.error.message);
 }
 
 async function checkHttp(url: string, expected: number, context: Asked, endMs: number): Promise<CheckResult> {
@@ -160,9 +165,9 @@ async function checkHttp(url: string, expected: number, context: Asked, endMs: n
   const redirect = expected >= 300 && expected < 400 ? 'manual' : 'follow';
   const ask = async (leftMs: number) => {
     const answer = await statusOf(url, signal, { timeoutMs: Math.min(httpMs, leftMs), redirect });
-    if (answer === expected) return null;
+    if (answer === expected) return ok(answer);
     const said = typeof answer === 'number' ? `answers with ${answer}` : `does not answer: ${answer}`;
-    return `${said}, expected ${expected}`;
+    return err(`${said}, expected ${expected}`);
   };
   const problem = await untilMet(ask, { endMs, againMs, signal });
   return checkResult(`http ${url}`, problem?.outcome ?? 'passed', problem?.text ?? `answers with ${expected}`);
@@ -207,7 +212,7 @@ async function checkCommand(command: string, context: Asked, endMs: number, last
     const exit = await program.endedWithin(leftMs, signal);
     await context.end(program);
     said = `${exit === null ? 'not done in time' : describeExit(exit)}: ${lastWords(program)}`;
-    return exit?.code === 0 ? null : said;
+    return exit?.code === 0 ? ok(said) : err(said);
   };
   const problem = await untilMet(ask, { endMs, lastMs, againMs: commandAgainMs, signal });
   return checkResult(`command ${command}`, problem?.outcome ?? 'passed', problem?.text ?? said);

@@ -3,7 +3,7 @@ import type { RunEvent } from '../../supervisor/observe/model.ts';
 
 interface Watched {
   /** How long it took until the effect was seen, or null if it has not been. */
-  effectiveMs: number | null;
+  afterMs: number | null;
   readonly effective: Moment;
   readonly healed: Moment;
 }
@@ -22,7 +22,7 @@ export class FaultWatch {
     this.#leave = observer.follow((event) => {
       if (event.type === 'fault-effective') {
         const fault = this.#of(event.id);
-        fault.effectiveMs = event.afterMs;
+        fault.afterMs = event.afterMs;
         fault.effective.pass();
       }
       if (event.type === 'fault-healed') this.#of(event.id).healed.pass();
@@ -33,7 +33,7 @@ export class FaultWatch {
   async effect(id: string): Promise<number | null> {
     const fault = this.#of(id);
     await Promise.race([fault.effective.passed, fault.healed.passed]);
-    return fault.effectiveMs;
+    return fault.afterMs;
   }
 
   /** Resolves when the fault is over. */
@@ -50,7 +50,7 @@ export class FaultWatch {
   #of(id: string): Watched {
     const known = this.#faults.get(id);
     if (known !== undefined) return known;
-    const watched = { effectiveMs: null, effective: newMoment(), healed: newMoment() };
+    const watched = { afterMs: null, effective: newMoment(), healed: newMoment() };
     this.#faults.set(id, watched);
     return watched;
   }

@@ -108,11 +108,11 @@ class ScenarioRun {
     if (!(await this.#startLoad())) return;
     await this.#steps.carryOut(scheduleOf(scenario, seed, [...this.#context.members.keys()]));
     progress.begin('heal', 0);
-    const unhealed = await this.#steps.heal(interrupted);
+    const healed = await this.#steps.heal(interrupted);
     if (interrupted.aborted) return;
     if (this.#run.ending.aborted)
       return this.#check(checkResult('cluster', 'inconclusive', 'somebody else has stopped the cluster'));
-    if (unhealed !== null) this.#check(checkResult('heal', 'inconclusive', unhealed));
+    if (!healed.ok) this.#check(checkResult('heal', 'inconclusive', healed.error));
     await this.#judge();
     // It may also have crashed while the cluster recovered, when clients connect again.
     if (app?.exit == null || !app.hasLeft) return;
@@ -209,11 +209,11 @@ class ScenarioRun {
     const { scenario, folder, progress } = this.#request;
     const { expect } = scenario;
     progress.begin('wait until all members have caught up', 0);
-    const behind = await this.#context.until(recoveryMs, checkOf('caught-up'), this.#request.interrupted);
+    const recovered = await this.#context.until(recoveryMs, checkOf('caught-up'), this.#request.interrupted);
     this.#check(
-      behind === null
+      recovered.ok
         ? checkResult('recovery', 'passed', 'all members have caught up')
-        : checkResult('recovery', 'failed', `not within ${recoveryMs / 1_000} s: ${behind}`),
+        : checkResult('recovery', 'failed', `not within ${recoveryMs / 1_000} s: ${recovered.error}`),
     );
     if (!this.#context.interrupted.aborted) {
       const nowMs = clockMs();

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
-import { err, ok } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Run } from '../../run/run.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
@@ -58,12 +58,12 @@ export class StepContext {
     return this.run.observer.poll(pollTimeoutMs);
   }
 
-  /** Polls the cluster until `problemOf` finds no problem. Resolves to null, or to the last problem when the time is up. */
+  /** Polls the cluster until `problemOf` finds no problem. Fails with the last problem when the time is up. */
   async until(
     withinMs: number,
     problemOf: (observation: Observation) => string | null,
     signal = this.interrupted,
-  ): Promise<string | null> {
+  ): Promise<Result<void, string>> {
     const { observer } = this.run;
     let wake = () => {};
     // A poll costs every member some requests, so the next one comes early only if the news look good.
@@ -72,7 +72,7 @@ export class StepContext {
     });
     const poll = async () => {
       const problem = problemOf(await this.poll());
-      return problem === null ? ok(null) : err(problem);
+      return problem === null ? ok(undefined) : err(problem);
     };
     const untilNews = () =>
       new Promise<void>((resolve) => {
@@ -80,8 +80,7 @@ export class StepContext {
         void pause(pollMs, signal).then(resolve);
       });
     try {
-      const reached = await pollUntil(poll, { timeoutMs: withinMs, pause: untilNews, signal });
-      return reached.ok ? null : reached.error;
+      return await pollUntil(poll, { timeoutMs: withinMs, pause: untilNews, signal });
     } finally {
       leave();
     }

@@ -4,17 +4,19 @@ import { join } from 'node:path';
 import { unreachable } from '../../base/assert.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
+import { ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { parseFault } from '../../faults/parse.ts';
+import { needsLeader, retarget, targetsOf } from '../../faults/plan.ts';
+import { isInjection } from '../../faults/table.ts';
 import { programsFolder } from '../../run/programs.ts';
 import { endpointsValue } from '../../supervisor/etcd/endpoint.ts';
 import { followedLeaders, milestoneCheck } from '../../supervisor/observe/cluster-progress.ts';
-import type { Observation } from '../../supervisor/observe/model.ts';
+import type { FaultFacts, Observation } from '../../supervisor/observe/model.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import type { Outcome, StepResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { Milestone } from '../scenario/scenario.ts';
-import { castRandom, countRandom, type PlannedStep, type Task } from '../scenario/schedule.ts';
+import type { PlannedStep, Task } from '../scenario/schedule.ts';
 import { checkAnswers } from './answers.ts';
 import { lastWords } from './program.ts';
 import type { ProgressListener } from './progress.ts';
@@ -22,9 +24,7 @@ import type { StepContext } from './step-context.ts';
 
 const etcdctl = join(programsFolder, 'shims', 'etcdctl');
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
-/** Words of a fault that depends on who leads. `resume leader` means the member that was paused as the leader. */
-const leaderWord = /(?:^|\W)leader(?:$|\W)|^(?:move-leader|--?majority|--?minority)$/;
-/** How long such a fault waits until there is a leader. */
+/** How long a fault that depends on who leads waits until there is a leader. */
 const leaderWithinMs = 10_000;
 /** How long it may take until the effect of a fault is seen. A fault without an observed effect proves nothing. */
 const effectWithinMs = 30_000;
@@ -82,17 +82,17 @@ export class StepRunner {
   }
 
   /**
-   * Lets the faults last for the time that they were given, and heals all that are left then. Resolves to null, or to what could not be
-   * healed. When `stopped` aborts, it ends at once, because the run heals everything as it closes.
+   * Lets the faults last for the time that they were given, and heals all that are left then. Returns early if `stopped` aborts, because
+   * the run heals everything as it closes.
    */
-  async heal(stopped: AbortSignal): Promise<string | null> {
+  async heal(stopped: AbortSignal): Promise<Result<void, string>> {
     const { run, interrupted } = this.#context;
     // A fault whose time is over can still be active, because undoing it takes members that another fault keeps down.
     const isLasting = () => run.faults.faults().some(({ healsMs }) => healsMs !== null && healsMs > Date.now());
     while (!this.#hasStopped && isLasting() && !interrupted.aborted) {
       await Promise.race([run.changed(1_000), ...this.#lasting]);
     }
-    if (stopped.aborted) return null;
+    if (stopped.aborted) return ok(undefined);
     let stop = () => {};
     const calledOff = new Promise<null>((resolve) => {
       stop = () => resolve(null);
@@ -100,10 +100,10 @@ export class StepRunner {
     stopped.addEventListener('abort', stop);
     const healed = await Promise.race([run.faults.execute({ type: 'heal', ids: 'all' }), calledOff]);
     stopped.removeEventListener('abort', stop);
-    if (healed?.ok === false) return healed.error;
+    if (healed?.ok === false) return healed;
     // What could not be healed would never be over.
     if (healed !== null) await Promise.all(this.#lasting);
-    return null;
+    return ok(undefined);
   }
 
   async #single(step: PlannedStep, task: Single): Promise<void> {
@@ -179,41 +179,44 @@ export class StepRunner {
     }
   }
 
-  async #inject({ words, forMs, order }: Extract<Task, { type: 'fault' }>): Promise<Done> {
-    if (words[0] !== 'resume' && words.some((word) => leaderWord.test(word))) {
-      const problem = await this.#context.until(leaderWithinMs, checkOf('leader'));
-      if (problem !== null) return { outcome: 'inconclusive', detail: `nobody leads: ${problem}` };
+  async #inject({ command, order }: Extract<Task, { type: 'fault' }>): Promise<Done> {
+    if (needsLeader(command)) {
+      const led = await this.#context.until(leaderWithinMs, checkOf('leader'));
+      if (!led.ok) return { outcome: 'inconclusive', detail: `nobody leads: ${led.error}` };
     }
     const { run } = this.#context;
     const running = run.supervisor.processes.filter(({ state, paused }) => state.type === 'running' && !paused);
     const able = order.filter((name) => running.some(({ spec }) => spec.name === name));
     const names = [...able.filter((name) => !this.#chosen.has(name)), ...able.filter((name) => this.#chosen.has(name))];
-    const time = forMs === null ? [] : ['--for', `${forMs}ms`];
-    const command = parseFault([...castRandom(words, names), ...time]);
-    const healsMs = forMs === null ? {} : { healsMs: clockMs() + forMs };
-    const chosen = names.slice(0, countRandom(words));
+    const healsMs = command.forMs === undefined ? {} : { healsMs: clockMs() + command.forMs };
+    const chosen = names.slice(0, targetsOf(command).filter((target) => target === 'random').length);
     for (const name of chosen) this.#chosen.add(name);
-    const done = command.ok ? await run.faults.execute(command.value) : command;
+    // If too few members run, `random` stays, and the fault says what is wrong.
+    const done = await run.faults.execute(
+      retarget(command, (target) => (target === 'random' ? (names.shift() ?? target) : target)),
+    );
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
-    const said = done.value.text.replaceAll(/^f\d+: /gm, '');
     const [fault] = done.value.faults;
-    const isInjected = command.ok && command.value.type !== 'heal' && command.value.type !== 'resume';
-    if (fault === undefined || !isInjected) return { outcome: 'passed', detail: said };
-    if (fault.bitMs !== null) return { outcome: 'passed', detail: said, fault: fault.id, ...healsMs };
-    // Some faults show only with the next write.
-    const late = pause(effectWithinMs, this.#context.interrupted).then(() => null);
-    const afterMs = await Promise.race([this.#context.faults.effect(fault.id), late]);
+    if (fault === undefined || !isInjection(command)) return { outcome: 'passed', detail: done.value.text };
+    const afterMs = await this.#effectOf(fault);
     return afterMs === null
       ? { outcome: 'inconclusive', detail: `${fault.text}: no effect was observed` }
       : { outcome: 'passed', detail: `${fault.text} (after ${Math.round(afterMs)} ms)`, fault: fault.id, ...healsMs };
   }
 
+  /** Resolves to the milliseconds that a fault took to show its effect, or to null if it shows none. Some show only with the next write. */
+  async #effectOf({ id, injectedMs, effectiveMs }: FaultFacts): Promise<number | null> {
+    if (effectiveMs !== null) return effectiveMs - injectedMs;
+    const late = pause(effectWithinMs, this.#context.interrupted).then(() => null);
+    return Promise.race([this.#context.faults.effect(id), late]);
+  }
+
   async #wait(until: Milestone, withinMs: number): Promise<Done> {
     const startMs = clockMs();
-    const problem = await this.#context.until(withinMs, checkOf(until));
+    const waited = await this.#context.until(withinMs, checkOf(until));
     const tookMs = Math.round(clockMs() - startMs);
-    if (problem !== null) return { outcome: 'failed', detail: `not within ${withinMs} ms: ${problem}` };
+    if (!waited.ok) return { outcome: 'failed', detail: `not within ${withinMs} ms: ${waited.error}` };
     return {
       outcome: 'passed',
       detail: `after ${tookMs} ms${reached(until, this.#context.run.observer.observation())}`,

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import type { RunningLoad } from '../load/api.ts';
-import { lastWords, type Program } from './program.ts';
+import { lastWords } from './program.ts';
 import type { StepContext } from './step-context.ts';
 
 /** Names the file that gets the history. */
@@ -21,17 +21,11 @@ export function startUserLoad(
   const program = context.start(command, 'load', { [historyVariable]: resolve(history) });
   return {
     async finish() {
-      const failure = failureOf(program);
+      const { exit } = program;
       await context.end(program);
-      if (failure !== null) throw new Error(failure);
+      if (exit !== null && exit.code !== 0) throw new Error(`${command} ${describeExit(exit)}: ${lastWords(program)}`);
       if (!existsSync(history)) throw new Error(`${command} has not written the file in ${historyVariable}`);
     },
     close: () => context.end(program),
   };
-}
-
-function failureOf(program: Program): string | null {
-  const { exit, command } = program;
-  if (exit === null || exit.code === 0) return null;
-  return `${command} ${describeExit(exit)}: ${lastWords(program)}`;
 }

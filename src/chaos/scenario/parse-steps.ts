@@ -2,8 +2,9 @@
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
-import { shellWords } from '../../base/shell-word.ts';
-import { parseFault, takesTime } from '../../faults/parse.ts';
+import { shellWord, shellWords } from '../../base/shell-word.ts';
+import { parseFault } from '../../faults/parse.ts';
+import { verbOf } from '../../faults/table.ts';
 import {
   type Action,
   type Milestone,
@@ -122,11 +123,12 @@ class StepParser {
     if (!parsed.ok) return this.#complain(path, parsed.error);
     const { type, forMs } = parsed.value;
     if (type === 'list') return this.#complain(path, 'fault list changes nothing');
-    if (time !== undefined && !takesTime(type))
+    if (time !== undefined && !verbOf(parsed.value).lasts)
       return this.#complain([...path.slice(0, -1), 'for'], `fault ${type} does not last`, 'leave out for');
-    if (forMs === undefined) return { type: 'fault', words, time: time === undefined ? null : spanOf(time) };
+    const fault = { type: 'fault', command: parsed.value, text: words.map(shellWord).join(' ') } as const;
+    if (forMs === undefined) return { ...fault, time: time === undefined ? null : spanOf(time) };
     if (time !== undefined) return this.#complain(path, 'the time is given twice', 'leave out --for');
-    return { type: 'fault', words: withoutTime(words), time: { minMs: forMs, maxMs: forMs } };
+    return { ...fault, time: { minMs: forMs, maxMs: forMs } };
   }
 
   #complain(path: YamlPath, message: string, hint?: string): null {
@@ -138,11 +140,6 @@ class StepParser {
 
 function waitFor(until: Milestone, withinMs: number | null): Action {
   return { type: 'wait', until, withinMs: withinMs ?? milestoneWithinMs };
-}
-
-/** Leaves `--for 5s` out of the words of a fault. */
-function withoutTime(words: readonly string[]): readonly string[] {
-  return words.filter((word, at) => !/^--?for(?:=|$)/.test(word) && !/^--?for$/.test(words[at - 1] ?? ''));
 }
 
 function spanOf(text: string): TimeSpan {

@@ -1,22 +1,26 @@
 /** Writes a scenario from what has happened in a run, so that it can be repeated. Pure. */
 
-import { takesTime } from '../../faults/parse.ts';
+import { shellWords } from '../../base/shell-word.ts';
+import { formatFault, parseFault } from '../../faults/parse.ts';
+import { retarget, targetsOf } from '../../faults/plan.ts';
+import { type FaultCommand, faultKinds, verbOf } from '../../faults/table.ts';
 import { formatMs } from '../../faults/words.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
 
 /** Times are rounded to this, because people do not mean them more exactly. */
 const roundMs = 100;
 
-/** The types of faults that leave all processes alive. */
-const endsNobody: readonly string[] = ['partition', 'delay', 'loss', 'pause', 'move-leader', 'clock'];
+/** The types of the faults that explain why a process exits. */
+const causeExits: readonly string[] = faultKinds.flatMap((kind) =>
+  kind.causesExits || kind.keepsDown ? [kind.type] : [],
+);
 
-/** A fault of the run, or an exit without a fault, as the words that repeat it. */
+/** A fault of the run, or an exit without a fault, as the command that repeats it. */
 interface Deed {
   readonly startMs: number;
   /** Null if it was never undone, or over at once. */
   readonly endMs: number | null;
-  /** The words after `clusterctl fault`. */
-  readonly words: string;
+  readonly command: FaultCommand;
 }
 
 /** Returns the scenario as YAML, or null if nothing was done. `members` are the names of the etcds. */
@@ -34,18 +38,21 @@ export function recordedScenario(events: readonly RunEvent[], members: readonly 
   ].join('\n');
 }
 
-/** Returns the faults that the scenario lacks, because it runs only etcds. */
+/** Returns the faults that the scenario lacks, because it runs only etcds, or because only a later release knows them. */
 export function leftOut(events: readonly RunEvent[], members: readonly string[]): readonly string[] {
   return events.flatMap((event) =>
-    event.type === 'fault-injected' && !isOn(members, event.fault) ? [event.fault.command] : [],
+    event.type === 'fault-injected' && commandOn(members, event.fault) === null ? [event.fault.command] : [],
   );
 }
 
-function isOn(members: readonly string[], { targets }: FaultFacts): boolean {
-  return targets.every((name) => members.includes(name));
+/** Returns the command of a fault, if it hits only these members. */
+function commandOn(members: readonly string[], { command, targets }: FaultFacts): FaultCommand | null {
+  const parsed = parseFault(shellWords(command) ?? []);
+  return parsed.ok && targets.every((name) => members.includes(name)) ? parsed.value : null;
 }
 
-function stepText({ startMs, endMs, words }: Deed, originMs: number): string {
+function stepText({ startMs, endMs, command }: Deed, originMs: number): string {
+  const words = formatFault(command);
   const time = endMs === null ? '' : `, for: ${formatMs(Math.max(roundMs, rounded(endMs - startMs)))}`;
   const text = /^[\w ./%-]+$/.test(words) ? words : JSON.stringify(words);
   return `at: ${formatMs(rounded(startMs - originMs))}, fault: ${text}${time}`;
@@ -57,12 +64,15 @@ function rounded(ms: number): number {
 
 function faultsIn(events: readonly RunEvent[], members: readonly string[]): readonly Deed[] {
   return events.flatMap((event, at) => {
-    if (event.type !== 'fault-injected' || !isOn(members, event.fault)) return [];
+    if (event.type !== 'fault-injected') return [];
     const { fault } = event;
-    const leader = leaderAt(events, fault.injectedMs);
-    const words = roleWords(fault.command.replace(/ --for \S+$/, ''), leader, members);
-    const endMs = takesTime(words.split(' ', 1)[0]) ? healedMs(fault, events.slice(at)) : null;
-    return [{ startMs: fault.injectedMs, endMs, words }];
+    const timed = commandOn(members, fault);
+    if (timed === null) return [];
+    const { forMs: _, ...command } = timed;
+    const endMs = verbOf(command).lasts ? healedMs(fault, events.slice(at)) : null;
+    return [
+      { startMs: fault.injectedMs, endMs, command: byRole(command, leaderAt(events, fault.injectedMs), members) },
+    ];
   });
 }
 
@@ -76,23 +86,12 @@ function leaderAt(events: readonly RunEvent[], ms: number): string | null {
   return last?.type === 'leader-changed' ? last.to : null;
 }
 
-/**
- * Names a member by its role, because another one will lead the next time. Words that name several members get the names that these have in
- * the cluster of the scenario.
- */
-function roleWords(words: string, leader: string | null, members: readonly string[]): string {
-  if (words.startsWith('move-leader')) return 'move-leader';
-  const named = words.split(/[\s,<>=]+/).filter((word) => members.includes(word));
-  const hasRole = named.length === 1 && leader !== null;
-  const newName = (name: string) => {
-    if (hasRole) return name === leader ? 'leader' : 'follower';
-    return `etcd${members.indexOf(name) + 1}`;
-  };
-  // A name such as `a` may also occur within other words.
-  return words
-    .split(/([\s,<>=]+)/)
-    .map((word) => (members.includes(word) ? newName(word) : word))
-    .join('');
+/** Names a member by its role, because another one will lead the next time. Several members get their names in the scenario's cluster. */
+function byRole(command: FaultCommand, leader: string | null, members: readonly string[]): FaultCommand {
+  if (command.type === 'move-leader') return { ...command, to: null };
+  if (targetsOf(command).length === 1 && leader !== null)
+    return retarget(command, (name) => (name === leader ? 'leader' : 'follower'));
+  return retarget(command, (name) => `etcd${members.indexOf(name) + 1}`);
 }
 
 /** Returns the stops and restarts that no fault explains: those of `clusterctl run`. */
@@ -103,15 +102,14 @@ function stopsIn(events: readonly RunEvent[], members: readonly string[]): reado
     const isFault = events.some(
       (one, place) =>
         one.type === 'fault-injected' &&
-        !endsNobody.includes(one.fault.type) &&
+        causeExits.includes(one.fault.type) &&
         one.fault.targets.includes(name) &&
         one.fault.injectedMs <= atMs &&
         (healedMs(one.fault, events.slice(place)) ?? Number.POSITIVE_INFINITY) >= atMs,
     );
     if (isFault) return [];
     const back = events.slice(at).find((one) => one.type === 'member-started' && one.name === name);
-    return [
-      { startMs: atMs, endMs: back?.atMs ?? null, words: roleWords(`stop ${name}`, leaderAt(events, atMs), members) },
-    ];
+    const command = byRole({ type: 'stop', target: name }, leaderAt(events, atMs), members);
+    return [{ startMs: atMs, endMs: back?.atMs ?? null, command }];
   });
 }

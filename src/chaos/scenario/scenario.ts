@@ -1,4 +1,5 @@
 /** A chaos scenario: what to start, how to break it, and what must hold. Read from YAML by parse.ts, put in order by schedule.ts. */
+import type { FaultCommand } from '../../faults/table.ts';
 import type { LoadPlan } from '../load/api.ts';
 
 export interface Scenario {
@@ -53,8 +54,8 @@ export interface Step {
 }
 
 export type Action =
-  /** `words` are those after `clusterctl fault`. */
-  | { readonly type: 'fault'; readonly words: readonly string[]; readonly time: TimeSpan | null }
+  /** `text` is the command as its author has written it, by which reports name the step. */
+  | { readonly type: 'fault'; readonly command: FaultCommand; readonly text: string; readonly time: TimeSpan | null }
   | { readonly type: 'pause'; readonly time: TimeSpan }
   | { readonly type: 'wait'; readonly until: Milestone; readonly withinMs: number }
   /** Runs a line for the shell. It has to exit with 0. */

@@ -5,7 +5,8 @@
 import { unreachable } from '../../base/assert.ts';
 import type { Random } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
-import { shellWord } from '../../base/shell-word.ts';
+import { targetsOf } from '../../faults/plan.ts';
+import type { FaultCommand } from '../../faults/table.ts';
 import { formatMs } from '../../faults/words.ts';
 import type { Milestone, Scenario, Step, StepExpectations, TimeSpan } from './scenario.ts';
 
@@ -24,8 +25,7 @@ export interface PlannedStep {
 export type Task =
   | {
       readonly type: 'fault';
-      readonly words: readonly string[];
-      readonly forMs: number | null;
+      readonly command: FaultCommand;
       /** All members in the order in which `random` takes them. Those that do not run are passed over. Empty if nothing is random. */
       readonly order: readonly string[];
     }
@@ -37,9 +37,6 @@ export type Task =
   | { readonly type: 'parallel'; readonly steps: readonly PlannedStep[] };
 
 const nothingExpected: StepExpectations = { majority: null, minority: null, http: new Map(), commands: [] };
-
-/** Matches `random` where the words of a fault name a member. */
-const randomName = /(?<![^<>=,])random(?![^<>=,])/;
 
 /** Returns the steps as they are to be carried out. `members` are the names of the etcds. */
 export function scheduleOf(
@@ -61,12 +58,14 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
   });
   switch (action.type) {
     case 'fault': {
-      const forMs = action.time === null ? null : drawTime(action.time, random);
-      const order = action.words.some((word) => randomName.test(word)) ? shuffled(members, random) : [];
-      const text = ['fault', ...action.words.map(shellWord)].join(' ');
-      const task = { type: 'fault', words: action.words, forMs, order } as const;
-      if (forMs === null || action.time === null) return planned(text, task);
-      return planned(`${text} --for ${formatMs(forMs)}`, task, `${text} --for ${spanText(action.time)}`);
+      const { command, time } = action;
+      const forMs = time === null ? null : drawTime(time, random);
+      const order = targetsOf(command).includes('random') ? shuffled(members, random) : [];
+      const text = `fault ${action.text}`;
+      if (forMs === null || time === null || command.forMs !== undefined)
+        return planned(text, { type: 'fault', command, order });
+      const task = { type: 'fault', command: { ...command, forMs }, order } as const;
+      return planned(`${text} --for ${formatMs(forMs)}`, task, `${text} --for ${spanText(time)}`);
     }
     case 'pause': {
       const ms = drawTime(action.time, random);
@@ -111,19 +110,4 @@ function drawTime({ minMs, maxMs }: TimeSpan, random: Random): number {
 function shuffled(names: readonly string[], random: Random): readonly string[] {
   const rest = [...names];
   return names.flatMap(() => rest.splice(random.below(rest.length), 1));
-}
-
-/**
- * Puts members in the place of `random`, one after the other in the given order. If there are too few, the word stays, and the fault says
- * what is wrong.
- */
-export function castRandom(words: readonly string[], order: readonly string[]): readonly string[] {
-  const left = [...order];
-  const every = new RegExp(randomName, 'g');
-  return words.map((word) => word.replace(every, (name) => left.shift() ?? name));
-}
-
-/** Returns how many members the words leave to chance. */
-export function countRandom(words: readonly string[]): number {
-  return words.flatMap((word) => word.match(new RegExp(randomName, 'g')) ?? []).length;
 }

@@ -1,6 +1,6 @@
 /** `clusterctl fault VERB …` breaks the processes of a running supervisor, and heals them. */
-import { faultVerbs } from '../../faults/command.ts';
-import { faultFlags, parseFault } from '../../faults/parse.ts';
+import { flagsOf, parseFault } from '../../faults/parse.ts';
+import { faultVerbs, verbCalled, verbs } from '../../faults/table.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
@@ -15,22 +15,11 @@ import { printResult } from '../output.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
 
+const helpWidth = 80;
+
 const help = `Usage: clusterctl fault VERB … [--json]
 Breaks the running cluster, and waits until the effect shows. heal ends it.
-  kill, stop, restart, pause, resume NAME; rolling-restart
-  kill NAME --lose-unsynced, --tear-wal     As if the power had failed
-  throttle NAME 20%; limit NAME --files, --memory 100M
-  partition --isolate NAME, --halves [A,B], --bridge NAME, --ring, --majority,
-            --minority, --leader-outbound, --leader-inbound, --link 'A>B,C=D';
-            --mode hold (default: deliver late), drop, or reset
-  delay 50ms±20ms, loss 5%                  On --link, --member NAME, or all
-  disk NAME --slow 200ms, --fail EIO, --full
-  clock NAME --jump 1h, --strobe 1h, --drift 10%
-  damage NAME --wal, --database, --snapshot, --wipe
-  move-leader [NAME], elections --every 2s, replace NAME, remove NAME
-  outdate NAME           Down until it needs a snapshot to catch up
-  alarm NAME --nospace, --corrupt; compact; defrag NAME
-  heal f1 | --all        Heal this fault, or all; list shows the active ones
+${usageLines().join('\n')}
 NAME is a process, or leader, follower or random.
 --for 5s heals the fault after 5 s. --flap 2s makes a link fault come and go,
 and --messages MsgApp,MsgVote limits it to these Raft messages.
@@ -47,13 +36,24 @@ export const command = defineCommand({
   operands: [oneOf(...faultVerbs), { type: 'processes' }],
   flags: ownFlags,
   ownsFlag(name, [word]) {
-    const verb = faultVerbs.find((one) => one === word);
+    const verb = verbCalled(word);
     // A negative value, as in `--jump -1h`, looks like a flag.
-    return name === 'for' || /^\d/.test(name) || (verb !== undefined && Object.hasOwn(faultFlags[verb], name));
+    return name === 'for' || /^\d/.test(name) || (verb !== undefined && Object.hasOwn(flagsOf(verb), name));
   },
   complete: wantedOfFault,
   run: ({ words, flags }) => fault(words, flags),
 });
+
+/** Returns the usage of all verbs. They share lines where they can, so that the help fits a screen. */
+function usageLines(): readonly string[] {
+  const lines: string[] = [];
+  for (const { usage } of verbs) {
+    const joined = `${lines.at(-1)}; ${usage}`;
+    if (lines.length > 0 && joined.length <= helpWidth) lines[lines.length - 1] = joined;
+    else lines.push(`  ${usage.replaceAll('\n', '\n  ')}`);
+  }
+  return lines;
+}
 
 /** Carries out a fault command. `words` begin with the verb. */
 async function fault(words: readonly string[], flags: OwnValues): Promise<number> {
@@ -74,6 +74,6 @@ function linesOf({ text, faults }: FaultReply, isList: boolean): readonly string
   return tableLines([['ID', 'SINCE', 'SHOWN', 'FAULT'], ...faults.map(row)]);
 }
 
-function row({ id, text, injectedMs, bitMs }: FaultFacts): string[] {
-  return [id, momentText(injectedMs), bitMs === null ? 'not yet' : `after ${bitMs - injectedMs} ms`, text];
+function row({ id, text, injectedMs, effectiveMs }: FaultFacts): string[] {
+  return [id, momentText(injectedMs), effectiveMs === null ? 'not yet' : `after ${effectiveMs - injectedMs} ms`, text];
 }

@@ -1,6 +1,6 @@
 /** Writes the answer to a shell that asks for completions. Its first line says how to treat the others. Pure. */
 import { unreachable } from '../../base/assert.ts';
-import { roleTargets } from '../../faults/command.ts';
+import { roleTargets } from '../../faults/target-resolver.ts';
 import type { Candidate, Wanted } from './wanted.ts';
 
 /** Names that are found out only by looking at the machine. */

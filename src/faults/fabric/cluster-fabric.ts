@@ -57,11 +57,13 @@ export class ClusterFabric implements LinkBackend {
     return thread !== null && this.#members.has(memberName) ? proxyEnv(thread.proxyUrl(memberName)) : {};
   }
 
-  unsupported(name: string): string | null {
-    if (this.#members.has(name)) return null;
-    return this.#direct.has(name)
-      ? `${name} belongs to a cluster without a fault fabric, and its members remember each other's addresses: start a new one of real etcd with --etcd system --fabric socks and another --state-dir`
-      : `the command line of ${name} says where its peers are, so nothing can stand between them: let the cluster be generated from an entry without addresses, with -m etcd=3 --etcd system`;
+  supports(name: string): Result<void, string> {
+    if (this.#members.has(name)) return ok(undefined);
+    return err(
+      this.#direct.has(name)
+        ? `${name} belongs to a cluster without a fault fabric, and its members remember each other's addresses: start a new one of real etcd with --etcd system --fabric socks and another --state-dir`
+        : `the command line of ${name} says where its peers are, so nothing can stand between them: let the cluster be generated from an entry without addresses, with -m etcd=3 --etcd system`,
+    );
   }
 
   async setLinks(rules: readonly LinkRule[]): Promise<Result<void, string>> {

@@ -2,6 +2,7 @@
 import { createConnection, type Socket } from 'node:net';
 import { errnoCode } from '../../base/go/errno.ts';
 import type { RunEvent } from '../observe/model.ts';
+import { upgradeEvent, upgradeFault, upgradeObservation } from '../observe/upgrade.ts';
 import { newNonce, nonceOf, ProvenLines } from './proof.ts';
 import type {
   AnyRequest,
@@ -40,8 +41,19 @@ export function askSupervisor(address: ControlAddress, request: AnyRequest): Pro
       socket.end();
     });
     if (request.command === 'status') socket.setTimeout(statusTimeoutMs, () => socket.destroy());
-    socket.on('close', () => resolve(reply));
+    socket.on('close', () => resolve(reply?.ok === true ? upgraded(reply) : reply));
   });
+}
+
+/** Completes the reply of a supervisor of an earlier release. */
+function upgraded(reply: Extract<ControlReply, { readonly ok: true }>): ControlReply {
+  const { status, observation, fault } = reply;
+  return {
+    ...reply,
+    ...(status?.faults && { status: { ...status, faults: status.faults.map(upgradeFault) } }),
+    ...(observation && { observation: upgradeObservation(observation) }),
+    ...(fault && { fault: { ...fault, faults: fault.faults.map(upgradeFault) } }),
+  };
 }
 
 /**
@@ -58,7 +70,7 @@ export function followSupervisor(
     const { socket } = converse(address, { command: 'events', sinceMs }, (line) => {
       const heard = parseLine<ControlReply | EventLine>(line);
       if (heard === null) return;
-      if ('event' in heard) hear(heard.event);
+      if ('event' in heard) hear(upgradeEvent(heard.event));
       else refusal = heard.ok ? null : heard.error;
     });
     socket.on('close', () => resolve(refusal));

@@ -6,6 +6,7 @@
  */
 
 import type { AdminMessage } from '../../etcd/admin-protocol.ts';
+import type { Exit } from '../process/machine.ts';
 
 export type Role = 'leader' | 'follower' | 'candidate' | 'pre-candidate' | 'learner';
 
@@ -51,7 +52,9 @@ export interface ProcessFacts {
   readonly name: string;
   readonly colourIndex: number;
   readonly state: 'waiting' | 'running' | 'stopping' | 'stopped' | 'paused';
-  /** How the process last ended, as text ("exited with 1"). Null while it runs or before it ran. */
+  /** How the process last ended. Null while it runs or before it ran. */
+  readonly exit: Exit | null;
+  /** The same for people: "exited with code 1". */
   readonly ended: string | null;
   readonly ready: boolean;
   /** Whether it runs on a pseudo-terminal. */
@@ -106,9 +109,13 @@ export interface FaultFacts {
   readonly targets: readonly string[];
   /** The directions of links that the fault touches. */
   readonly links: readonly FaultLink[];
+  /** Present if the fault suspends and resumes its targets all the time. They are not shown as paused. */
+  readonly isSuspending?: true;
   readonly injectedMs: number;
   /** When the effect of the fault was first observed. Null if it has not been yet. */
-  readonly bitMs: number | null;
+  readonly effectiveMs: number | null;
+  /** The same moment under its name in 0.1.0. It is only written, for other programs. */
+  readonly bitMs?: number | null;
   /** When the supervisor heals the fault. Null if somebody has to. */
   readonly healsMs: number | null;
 }

@@ -48,11 +48,13 @@ export function observationOf(before: Observation, observed: Observed): Observat
 function processFacts(before: Observation, process: ObservedProcess, observed: Observed): ProcessFacts {
   const { name, state, ready, paused, tty, pid, port, startedAt, restarts, exit } = process.status(new Date());
   const usage = observed.usage.of(name, pid);
+  const lastExit = state === 'stopped' || state === 'waiting' ? exit : null;
   const facts: ProcessFacts = {
     name,
     colourIndex: observed.colourIndexOf(name),
     state: state === 'running' && (paused || usage?.paused === true) ? 'paused' : state,
-    ended: exit !== null && (state === 'stopped' || state === 'waiting') ? describeExit(exit) : null,
+    exit: lastExit,
+    ended: lastExit === null ? null : describeExit(lastExit),
     ready,
     tty,
     pid,

@@ -294,11 +294,11 @@ export class Observer {
   }
 
   #measure(): void {
-    const throttled = this.#events.faults.flatMap(({ type, targets }) => (type === 'throttle' ? targets : []));
+    const suspended = this.#events.faults.flatMap(({ isSuspending, targets }) => (isSuspending ? targets : []));
     const running = ({ spec: { name }, pid, state }: ObservedProcess) => ({
       name,
       pid: state.type === 'idle' ? 0 : pid,
-      isThrottled: throttled.includes(name),
+      isThrottled: suspended.includes(name),
     });
     if (this.#usage.measure(this.#processes().map(running))) this.changed();
   }

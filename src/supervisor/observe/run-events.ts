@@ -2,6 +2,7 @@
 import { type LeadershipInput, noLeadership, stepLeadership } from './leadership.ts';
 import { isCut, isSevered } from './links.ts';
 import { eventsMax, type FaultFacts, type RunEvent } from './model.ts';
+import { effectiveAt } from './upgrade.ts';
 
 export class RunEvents {
   readonly #onChanged: () => void;
@@ -88,7 +89,7 @@ export function faultsAfter(faults: readonly FaultFacts[], event: RunEvent): rea
       return [...faults, event.fault];
     case 'fault-effective':
       return faults.map((fault) =>
-        fault.id === event.id ? { ...fault, bitMs: fault.injectedMs + event.afterMs } : fault,
+        fault.id === event.id ? { ...fault, ...effectiveAt(fault.injectedMs + event.afterMs) } : fault,
       );
     case 'fault-healed':
       return faults.filter((fault) => fault.id !== event.id);

@@ -3,6 +3,7 @@ import { unreachable } from '../../base/assert.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { TourBinding } from '../input/bindings.ts';
 import type { DashboardAction } from '../source.ts';
+import { faultAction } from '../view-model/actions.ts';
 import { isolatedIn, isWhole, leaderIn, membersOf, strandedIn } from './cluster-view.ts';
 import { type Lesson, lessons } from './lessons.ts';
 import type { Values } from './texts.ts';
@@ -92,17 +93,18 @@ function preparation(lesson: Lesson, now: Observation, isLoadOn: boolean): TourE
   if (!isStranded && !isWhole(now)) {
     // A cut needs its time until the member notices that it is alone.
     if (lesson.begins === 'stranded' && now.faults.some(({ links }) => links.length > 0)) return 'time';
-    if (now.faults.length > 0) return act('fault', 'heal', '--all');
-    const stopped = membersOf(now).find(({ state, ended }) => state === 'stopped' && ended !== null);
-    return stopped === undefined ? 'time' : act('run', 'start', stopped.name);
+    if (now.faults.length > 0) return act(faultAction({ type: 'heal', ids: 'all' }));
+    const stopped = membersOf(now).find(({ state, exit }) => state === 'stopped' && exit !== null);
+    return stopped === undefined ? 'time' : act({ words: ['run', 'start', stopped.name] });
   }
   if (isLoadOn !== lesson.hasLoad) return { type: 'load' };
   if (lesson.begins === 'whole' || strandedIn(now) !== null) return 'nothing';
-  return isStranded ? 'time' : act('fault', 'partition', '--isolate', 'follower');
+  const partition = { type: 'isolate', target: 'follower' } as const;
+  return isStranded ? 'time' : act(faultAction({ type: 'partition', partition, mode: 'hold', messages: null }));
 }
 
-function act(...words: readonly string[]): TourEffect {
-  return { type: 'act', action: { words } };
+function act(action: DashboardAction): TourEffect {
+  return { type: 'act', action };
 }
 
 /** Adds what members have answered to the tour's reads. */

@@ -1,9 +1,12 @@
 /** What can be done to a run at this moment: the meaning of a key, and everything together for the palette. Pure. */
+import type { Offer } from '../../faults/kind.ts';
+import { faultWords } from '../../faults/parse.ts';
+import { type CommandOf, type FaultCommand, faultKinds } from '../../faults/table.ts';
+import { formatMs, formatShare } from '../../faults/words.ts';
 import type { FaultFacts, Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
 import type { Binding } from '../input/bindings.ts';
 import type { DashboardAction } from '../source.ts';
 import { printable } from './line.ts';
-import { clusterFaults, memberFaults } from './member-faults.ts';
 
 export interface Choice {
   readonly label: string;
@@ -36,9 +39,9 @@ export type ActionBinding = Extract<
   | 'restart'
 >;
 
-const delays = ['20ms', '100ms', '500ms', '2s'];
-const losses = ['5%', '20%', '50%'];
-const syncDelays = ['50ms', '500ms', '5s'];
+const delaysMs = [20, 100, 500, 2_000];
+const losses = [0.05, 0.2, 0.5];
+const syncDelaysMs = [50, 500, 5_000];
 
 /** Returns what the key of `binding` means while `process` is selected. */
 export function intentOf(binding: ActionBinding, process: ProcessFacts | null, observation: Observation): Intent {
@@ -46,12 +49,12 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
   const { name } = process;
   switch (binding) {
     case 'kill':
-      return process.pid === null ? notRunning(name) : at(choice(`Kill ${name}`, 'fault', 'kill', name));
+      return process.pid === null ? notRunning(name) : at(kill(`Kill ${name}`, name));
     case 'kill-leader':
-      return leaderOf(observation) === null ? noLeader : at(choice('Kill the leader', 'fault', 'kill', 'leader'));
+      return leaderOf(observation) === null ? noLeader : at(kill('Kill the leader', 'leader'));
     case 'pause':
-      if (process.state === 'paused') return at(choice(`Resume ${name}`, 'fault', 'resume', name));
-      return process.pid === null ? notRunning(name) : at(choice(`Pause ${name}`, 'fault', 'pause', name));
+      if (process.state === 'paused') return at(fault(`Resume ${name}`, { type: 'resume', target: name }));
+      return process.pid === null ? notRunning(name) : at(fault(`Pause ${name}`, { type: 'pause', target: name }));
     case 'partition':
       return ofMember(process, 'Partition', partitions(process, observation));
     case 'delay':
@@ -66,7 +69,7 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
       return { type: 'choose', title: 'Hand leadership to', choices };
     }
     case 'heal': {
-      const choices = heals(observation.faults);
+      const choices = observation.faults.map(heal);
       const [only] = choices;
       if (only === undefined) return noFaults;
       return choices.length === 1 ? at(only) : { type: 'choose', title: 'Heal', choices: [...choices, healAll] };
@@ -93,17 +96,12 @@ export function allChoices(observation: Observation): readonly Choice[] {
   const { processes, faults } = observation;
   const members = processes.filter((one) => one.member !== null);
   const ofAll = [
-    ...heals(faults),
+    ...faults.map(heal),
     ...(faults.length > 0 ? [healAll] : []),
-    ...(leaderOf(observation) === null
-      ? []
-      : [
-          choice('Kill the leader', 'fault', 'kill', 'leader'),
-          choice('Isolate the leader', 'fault', 'partition', '--isolate', 'leader'),
-        ]),
+    ...(leaderOf(observation) === null ? [] : [kill('Kill the leader', 'leader'), isolateLeader]),
     ...(members.length > 2 ? shapes(members[0]?.name ?? '') : []),
     ...moves(observation),
-    ...(members.length > 1 ? clusterFaults() : []),
+    ...(members.length > 1 ? faultKinds.flatMap((kind) => kind.clusterOffers ?? []).map(offered) : []),
   ];
   const ofEach = processes.flatMap((process) => {
     const { name, pid, state } = process;
@@ -113,10 +111,10 @@ export function allChoices(observation: Observation): readonly Choice[] {
         : [
             choice(`Stop ${name}`, 'run', 'stop', name),
             choice(`Restart ${name}`, 'run', 'restart', name),
-            ...(pid === null ? [] : [choice(`Kill ${name}`, 'fault', 'kill', name)]),
+            ...(pid === null ? [] : [kill(`Kill ${name}`, name)]),
             state === 'paused'
-              ? choice(`Resume ${name}`, 'fault', 'resume', name)
-              : choice(`Pause ${name}`, 'fault', 'pause', name),
+              ? fault(`Resume ${name}`, { type: 'resume', target: name })
+              : fault(`Pause ${name}`, { type: 'pause', target: name }),
           ];
     if (process.member === null) return life;
     return [
@@ -126,7 +124,7 @@ export function allChoices(observation: Observation): readonly Choice[] {
       ...delayChoices(name).map((one) => ({ ...one, label: `Delay messages of ${name}: ${one.label}` })),
       ...lossChoices(name).map((one) => ({ ...one, label: `Lose messages of ${name}: ${one.label}` })),
       ...diskChoices(name).map((one) => ({ ...one, label: `Disk of ${name}: ${one.label}` })),
-      ...memberFaults(name),
+      ...faultKinds.flatMap((kind) => kind.memberOffers?.(name) ?? []).map(offered),
     ];
   });
   return [...ofAll, ...ofEach, ...wholeRun(processes.length)];
@@ -134,7 +132,8 @@ export function allChoices(observation: Observation): readonly Choice[] {
 
 const noFaults: Intent = { type: 'nothing', reason: 'No fault is active.' };
 const noLeader: Intent = { type: 'nothing', reason: 'Nobody leads at the moment.' };
-const healAll = choice('Heal all faults', 'fault', 'heal', '--all');
+const healAll = fault('Heal all faults', { type: 'heal', ids: 'all' });
+const isolateLeader = partition('Isolate the leader', { type: 'isolate', target: 'leader' });
 
 function wholeRun(count: number): Choice[] {
   return [
@@ -148,22 +147,19 @@ function wholeRun(count: number): Choice[] {
 /** Returns cuts through the whole cluster. `name` is the member that a bridge goes through. */
 function shapes(name: string): Choice[] {
   return [
-    choice('The leader with a minority', 'fault', 'partition', '--minority'),
-    choice('The leader with the majority', 'fault', 'partition', '--majority'),
-    choice('Nobody hears the leader', 'fault', 'partition', '--leader-outbound'),
-    choice('The leader hears nobody', 'fault', 'partition', '--leader-inbound'),
-    choice('Two halves', 'fault', 'partition', '--halves'),
-    choice(`Two halves, joined by ${name}`, 'fault', 'partition', '--bridge', name),
-    choice('A ring: each hears two neighbours', 'fault', 'partition', '--ring'),
+    partition('The leader with a minority', { type: 'minority' }),
+    partition('The leader with the majority', { type: 'majority' }),
+    partition('Nobody hears the leader', { type: 'leader-outbound' }),
+    partition('The leader hears nobody', { type: 'leader-inbound' }),
+    partition('Two halves', { type: 'halves', group: null }),
+    partition(`Two halves, joined by ${name}`, { type: 'bridge', target: name }),
+    partition('A ring: each hears two neighbours', { type: 'ring' }),
   ];
 }
 
 function partitions(process: ProcessFacts, observation: Observation): Choice[] {
   const leader = leaderOf(observation);
-  const ofLeader =
-    leader === null || leader === process.name
-      ? []
-      : [choice('Isolate the leader', 'fault', 'partition', '--isolate', 'leader')];
+  const ofLeader = leader === null || leader === process.name ? [] : [isolateLeader];
   const peers = peersOf(process, observation);
   return [
     isolate(process.name),
@@ -174,30 +170,36 @@ function partitions(process: ProcessFacts, observation: Observation): Choice[] {
 }
 
 function isolate(name: string): Choice {
-  return choice(`Isolate ${name}`, 'fault', 'partition', '--isolate', name);
+  return partition(`Isolate ${name}`, { type: 'isolate', target: name });
 }
 
 function cut(from: string, to: string): Choice {
-  return choice(`Cut ${from} → ${to}`, 'fault', 'partition', '--link', `${from}>${to}`);
+  return partition(`Cut ${from} → ${to}`, { type: 'links', links: [{ from, to, bothWays: false }] });
 }
 
 function peersOf({ name }: ProcessFacts, { processes }: Observation): string[] {
   return processes.filter((one) => one.member !== null && one.name !== name).map((one) => one.name);
 }
 
-function delayChoices(name: string): Choice[] {
-  return delays.map((delay) => choice(delay, 'fault', 'delay', delay, '--member', name));
+function delayChoices(target: string): Choice[] {
+  const links = { type: 'member', target } as const;
+  return delaysMs.map((delayMs) =>
+    fault(formatMs(delayMs), { type: 'delay', links, delayMs, jitterMs: 0, messages: null }),
+  );
 }
 
-function lossChoices(name: string): Choice[] {
-  return losses.map((loss) => choice(loss, 'fault', 'loss', loss, '--member', name));
+function lossChoices(target: string): Choice[] {
+  const links = { type: 'member', target } as const;
+  return losses.map((share) => fault(formatShare(share), { type: 'loss', links, share, messages: null }));
 }
 
-function diskChoices(name: string): Choice[] {
+function diskChoices(target: string): Choice[] {
+  const disk = (label: string, rule: Partial<CommandOf<'disk'>['rule']>) =>
+    fault(label, { type: 'disk', target, rule: { slowMs: 0, error: null, isFull: false, ...rule } });
   return [
-    ...syncDelays.map((delay) => choice(`each sync takes ${delay} longer`, 'fault', 'disk', name, '--slow', delay)),
-    choice('syncs fail with EIO', 'fault', 'disk', name, '--fail', 'EIO'),
-    choice('it is full', 'fault', 'disk', name, '--full'),
+    ...syncDelaysMs.map((slowMs) => disk(`each sync takes ${formatMs(slowMs)} longer`, { slowMs })),
+    disk('syncs fail with EIO', { error: 'EIO' }),
+    disk('it is full', { isFull: true }),
   ];
 }
 
@@ -207,15 +209,11 @@ function moves(observation: Observation): Choice[] {
   );
   return observation.processes
     .filter(({ member, state }) => member?.role === 'follower' && state === 'running' && led.has(member.clusterId))
-    .map(({ name }) => choice(`Move leadership to ${name}`, 'fault', 'move-leader', name));
+    .map(({ name }) => fault(`Move leadership to ${name}`, { type: 'move-leader', to: name }));
 }
 
-function heals(faults: readonly FaultFacts[]): Choice[] {
-  return faults.map(heal);
-}
-
-function heal(fault: FaultFacts): Choice {
-  return choice(`Heal ${fault.id}: ${printable(fault.text)}`, 'fault', 'heal', fault.id);
+function heal({ id, text }: FaultFacts): Choice {
+  return fault(`Heal ${id}: ${printable(text)}`, { type: 'heal', ids: [id] });
 }
 
 /** Returns the name of the process that leads, in the first cluster that has a leader. */
@@ -258,4 +256,24 @@ function at(choice: Choice): Intent {
 
 function choice(label: string, ...words: readonly string[]): Choice {
   return { label, action: { words }, question: null };
+}
+
+export function faultAction(fault: FaultCommand): DashboardAction {
+  return { words: ['fault', ...faultWords(fault)], fault };
+}
+
+function fault(label: string, command: FaultCommand): Choice {
+  return offered([label, command]);
+}
+
+function offered([label, command, question]: Offer<FaultCommand>): Choice {
+  return { label, action: faultAction(command), question: question ?? null };
+}
+
+function kill(label: string, target: string): Choice {
+  return fault(label, { type: 'kill', target, losesUnsynced: false, tearsWal: false });
+}
+
+function partition(label: string, shape: CommandOf<'partition'>['partition']): Choice {
+  return fault(label, { type: 'partition', partition: shape, mode: 'hold', messages: null });
 }

@@ -105,9 +105,14 @@ function faultLines({ faults, atMs }: Observation, width: number, room: number):
   return shown.flatMap((fault): Line[] => {
     const id = span(`${fault.id} `, 'fault');
     const what = span(printable(fault.text));
-    const bites =
-      fault.bitMs === null ? 'not seen to bite yet' : `bit after ${latencyText(fault.bitMs - fault.injectedMs)}`;
-    const state = span(`${elapsedText(atMs - fault.injectedMs)}, ${bites}`, fault.bitMs === null ? 'warn' : 'dim');
+    const effect =
+      fault.effectiveMs === null
+        ? 'not effective yet'
+        : `effective after ${latencyText(fault.effectiveMs - fault.injectedMs)}`;
+    const state = span(
+      `${elapsedText(atMs - fault.injectedMs)}, ${effect}`,
+      fault.effectiveMs === null ? 'warn' : 'dim',
+    );
     const line = [id, what, span('  '), state];
     if (lineWidth(line) <= width || spare === 0) return [line];
     spare--;

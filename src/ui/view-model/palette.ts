@@ -56,7 +56,7 @@ function typedFault(query: string): PaletteItem | null {
   const fault = words.slice(first === 'clusterctl' ? 2 : first === 'fault' ? 1 : 0);
   const parsed = parseFault(fault);
   if (!parsed.ok || parsed.value.type === 'list') return null;
-  const action = { words: ['fault', ...fault] };
+  const action = { words: ['fault', ...fault], fault: parsed.value };
   const hint = commandText(action);
   return { type: 'choice', label: 'As typed', hint, choice: { label: 'As typed', action, question: null } };
 }

@@ -23,22 +23,18 @@ export function roleView(process: ProcessFacts, reach: Reach): RoleView {
     case 'stopping':
       return { badge: '▪', text: 'stopping', style: 'warn' };
     case 'stopped': {
-      if (process.ended === null) return { badge: '○', text: 'not started', style: 'dim' };
-      const text = endText(process.ended);
-      return text === 'exit 0'
-        ? { badge: '○', text: 'down, exit 0', style: 'dim' }
-        : { badge: failedBadge, text: `down, ${text}`, style: 'bad' };
+      const { exit } = process;
+      if (exit === null) return { badge: '○', text: 'not started', style: 'dim' };
+      const text = `down, ${printable(exit.signal ?? `exit ${exit.code}`)}`;
+      return exit.code === 0 && exit.signal === null
+        ? { badge: '○', text, style: 'dim' }
+        : { badge: failedBadge, text, style: 'bad' };
     }
     case 'paused':
       return { badge: '‖', text: 'paused', style: 'fault' };
     case 'running':
       return withReach(runningRole(process), reach);
   }
-}
-
-/** Shortens the sentence so that it fits into a column: `SIGKILL`, `exit 1`. */
-function endText(ended: string): string {
-  return printable(ended.replace(/^terminated by /, '').replace(/^exited with (?:code )?/, 'exit '));
 }
 
 function runningRole({ member, ready }: ProcessFacts): RoleView {

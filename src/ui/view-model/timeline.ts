@@ -259,7 +259,7 @@ export function eventSpans(event: RunEvent, nameOf: NameOf): Line {
     case 'fault-injected':
       return [sign, span(`${event.fault.id} `, 'fault'), span(printable(event.fault.text))];
     case 'fault-effective':
-      return [sign, span(`${event.id} `, 'fault'), span(`bites after ${latencyText(event.afterMs)}`)];
+      return [sign, span(`${event.id} `, 'fault'), span(`effective after ${latencyText(event.afterMs)}`)];
     case 'fault-healed':
       return [sign, span(`${event.id} `, 'fault'), span(`healed: ${printable(event.command)}`)];
     case 'member-started':

@@ -14,7 +14,17 @@ const file = join(folder, 'recording.jsonl');
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const web: ProcessFacts = {
-  ...{ name: 'web', colourIndex: 0, state: 'running', ended: null, ready: false, pid: 7, port: 5000, startedMs: 1 },
+  ...{
+    name: 'web',
+    colourIndex: 0,
+    state: 'running',
+    exit: null,
+    ended: null,
+    ready: false,
+    pid: 7,
+    port: 5000,
+    startedMs: 1,
+  },
   ...{ restarts: 0, cpu: null, rssBytes: null, member: null, tty: false },
 };
 const nothing: Observation = { atMs: 0, startedMs: 0, processes: [], links: [], faults: [], events: [], messages: [] };

@@ -34,7 +34,7 @@ const bridge: FaultFacts = {
   targets: ['etcd1', 'etcd2', 'etcd3'],
   links: cutLinks('etcd1>etcd3', 'etcd3>etcd1'),
   injectedMs: 0,
-  bitMs: 0,
+  effectiveMs: 0,
   healsMs: null,
 };
 
@@ -85,6 +85,18 @@ describe('what is expected during a fault', () => {
     refusing.close();
     expect(result).toMatchObject({ outcome: 'passed', detail: 'etcd1, etcd2 accept writes' });
     expect(clockMs()).toBeLessThan(endMs);
+  });
+
+  it('is undecided for a minority if a fault loses only some types of messages, and so cuts nobody off', async () => {
+    const lost = { cut: false, loss: 1, messages: ['MsgReadIndex'] };
+    const links = cutLinks('etcd1>etcd2', 'etcd1>etcd3', 'etcd2>etcd3').map((link) => ({ ...link, ...lost }));
+    const poll = async () => ({ ...calm, faults: [{ ...bridge, type: 'loss', links }] });
+    const results = await checkAnswers(
+      { ...nothing, minority: 'accepts' },
+      { ...stageWith(''), poll },
+      clockMs() + faultMs,
+    );
+    expect(results).toMatchObject([{ outcome: 'inconclusive', detail: 'no running member is in the minority' }]);
   });
 
   it('is not met by an answer of the application that comes after the heal', async () => {

@@ -7,9 +7,11 @@ import type { StepContext } from '../../../src/chaos/runner/step-context.ts';
 import { StepRunner } from '../../../src/chaos/runner/steps.ts';
 import type { PlannedStep } from '../../../src/chaos/scenario/schedule.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
-import type { FaultCommand } from '../../../src/faults/command.ts';
 import type { FaultOutcome } from '../../../src/faults/controller.ts';
+import { formatFault } from '../../../src/faults/parse.ts';
+import type { FaultCommand } from '../../../src/faults/table.ts';
 import type { FaultFacts } from '../../../src/supervisor/observe/model.ts';
+import { faultOf } from '../../support/fault-words.ts';
 
 const never = new AbortController().signal;
 
@@ -19,7 +21,7 @@ const alarm: PlannedStep = {
   name: 'fault alarm etcd1 --nospace --for 1ms',
   line: 1,
   atMs: null,
-  task: { type: 'fault', words: ['alarm', 'etcd1', '--nospace'], forMs: 1, order: [] },
+  task: { type: 'fault', command: faultOf('alarm etcd1 --nospace --for 1ms'), order: [] },
   expect: { majority: null, minority: null, http: new Map(), commands: [] },
 };
 const fault: FaultFacts = {
@@ -31,7 +33,7 @@ const fault: FaultFacts = {
   targets: ['etcd1'],
   links: [],
   injectedMs: 0,
-  bitMs: 0,
+  effectiveMs: 0,
   healsMs: 1,
 };
 
@@ -71,12 +73,12 @@ async function afterAlarm(healAll: () => Promise<Result<FaultOutcome, string>>):
 describe('a fault that cannot be undone when its time is over', () => {
   it('is healed together with those that keep the others down', async () => {
     const steps = await afterAlarm(async () => ok({ text: '', faults: [fault] }));
-    expect(await steps.heal(never)).toBeNull();
+    expect(await steps.heal(never)).toEqual(ok(undefined));
   });
 
   it('is reported if it cannot be healed at all', async () => {
     const steps = await afterAlarm(async () => err('no leader'));
-    expect(await steps.heal(never)).toBe('no leader');
+    expect(await steps.heal(never)).toEqual(err('no leader'));
   });
 
   it('holds up nobody who interrupts the run', async () => {
@@ -85,13 +87,13 @@ describe('a fault that cannot be undone when its time is over', () => {
       stopped.abort();
       return new Promise(() => {});
     });
-    expect(await steps.heal(stopped.signal)).toBeNull();
+    expect(await steps.heal(stopped.signal)).toEqual(ok(undefined));
   });
 });
 
 describe('a fault whose target is open', () => {
   const task = (words: readonly string[], order: readonly string[] = []) =>
-    ({ ...alarm, task: { type: 'fault', words, forMs: null, order } }) as const;
+    ({ ...alarm, task: { type: 'fault', command: faultOf(words.join(' ')), order } }) as const;
 
   /** Carries out the steps on two running members. Returns what happened, in order. */
   async function carriedOut(...steps: readonly PlannedStep[]): Promise<readonly string[]> {
@@ -100,7 +102,7 @@ describe('a fault whose target is open', () => {
       interrupted: never,
       until: async () => {
         done.push('leader');
-        return null;
+        return ok(undefined);
       },
       run: {
         supervisor: {
@@ -108,7 +110,7 @@ describe('a fault whose target is open', () => {
         },
         faults: {
           execute: async (command: FaultCommand) => {
-            done.push('target' in command ? `${command.type} ${command.target}` : command.type);
+            done.push(formatFault(command));
             return ok({ text: '', faults: [] });
           },
         },
@@ -126,10 +128,17 @@ describe('a fault whose target is open', () => {
     expect(await carriedOut(...both)).toEqual(['kill a', 'pause a']);
   });
 
+  it('gets members in the place of `random` only where that names one, and as long as there are any', async () => {
+    const steps = ['delay 5ms --link c>random,random>d,b=random', 'kill random-app'].map((line) =>
+      task([line], ['b', 'a']),
+    );
+    expect(await carriedOut(...steps)).toEqual(["delay 5ms --link 'c>b,a>d,b=random'", 'kill random-app']);
+  });
+
   it.each([['--majority'], ['--minority'], ['--isolate', 'leader']])(
     'waits for a leader if it needs one: partition %s',
     async (...words) => {
-      expect(await carriedOut(task(['partition', ...words]))).toEqual(['leader', 'partition']);
+      expect(await carriedOut(task(['partition', ...words]))).toEqual(['leader', `partition ${words.join(' ')}`]);
     },
   );
 

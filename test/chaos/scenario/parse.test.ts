@@ -49,7 +49,7 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
     expect(loop).toMatchObject({ line: 6, action: { type: 'repeat', times: 5, steps: [{ line: 8 }, { line: 9 }] } });
     expect(partition).toMatchObject({
       line: 10,
-      action: { type: 'fault', words: ['partition', '--isolate', 'leader'], time: { minMs: 5000, maxMs: 5000 } },
+      action: { type: 'fault', text: 'partition --isolate leader', time: { minMs: 5000, maxMs: 5000 } },
       expect: { majority: 'accepts', minority: 'refuses' },
     });
   });
@@ -58,7 +58,8 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
     const [step] = parsed(`steps: [{ fault: "partition --link 'leader>follower' --for 2s --mode drop" }]`).steps;
     expect(step?.action).toEqual({
       type: 'fault',
-      words: ['partition', '--link', 'leader>follower', '--mode', 'drop'],
+      command: expect.objectContaining({ type: 'partition', mode: 'drop', forMs: 2000 }),
+      text: expect.stringContaining("--link 'leader>follower'"),
       time: { minMs: 2000, maxMs: 2000 },
     });
   });

@@ -24,7 +24,7 @@ function injected(id: string, atMs: number, command: string, ...targets: readonl
     targets,
     links: [],
     injectedMs: atMs,
-    bitMs: null,
+    effectiveMs: null,
     healsMs: null,
   };
   return { type: 'fault-injected', atMs: atMs + 5, fault };
@@ -84,6 +84,16 @@ expect: { lostWrites: 0, linearizable: true }
     const text = recordedScenario(events, ['a', 'b', 'c']);
     expect(text?.match(/fault: .*/g)).toEqual(['fault: "partition --halves etcd1,etcd2" }', 'fault: stop etcd1 }']);
     expect(leftOut(events, ['a', 'b', 'c'])).toEqual(['kill web']);
+  });
+
+  it('has the stop of a member that a fault has only slowed down, and a limit of any size', () => {
+    const slowed = [injected('f1', 0, 'throttle a 5%', 'a'), exited(1000, 'a')];
+    const text = recordedScenario([...slowed, injected('f2', 2000, 'limit b --memory=1048576K', 'b')], ['a', 'b']);
+    expect(text?.match(/(?<=fault: ).*(?= })/g)).toEqual([
+      'throttle etcd1 5%',
+      'stop etcd1',
+      '"limit etcd2 --memory=1G"',
+    ]);
   });
 
   it('does not exist if nothing was done', () => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
-import { castRandom, type PlannedStep, scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
+import { type PlannedStep, scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
 import { sidesOf } from '../../../src/chaos/scenario/sides.ts';
 import { LeaderTimeline } from '../../../src/supervisor/observe/leader-timeline.ts';
 import { eventsMax, type Observation, type RunEvent } from '../../../src/supervisor/observe/model.ts';
@@ -74,18 +74,6 @@ describe('a schedule', () => {
     });
     expect(new Set(orders.map(([first]) => first))).toEqual(new Set(members));
     for (const order of orders) expect([...order].sort()).toEqual(members);
-  });
-
-  it('puts members in the place of `random` only where it names one', () => {
-    expect(castRandom(['kill', 'random'], ['b'])).toEqual(['kill', 'b']);
-    expect(castRandom(['partition', '--link', 'random>random', '--isolate=random'], ['a', 'b', 'c'])).toEqual([
-      'partition',
-      '--link',
-      'a>b',
-      '--isolate=c',
-    ]);
-    expect(castRandom(['kill', 'random-app'], ['b'])).toEqual(['kill', 'random-app']);
-    expect(castRandom(['kill', 'random'], [])).toEqual(['kill', 'random']);
   });
 });
 

@@ -40,7 +40,7 @@ describe('a leader', () => {
     const down = [{ leader: '0' }, { state: 'stopped' }] as const;
     const observation = run([[{ role: 'leader' }], [{}], down, down]);
     const removed = { id: 'f1', type: 'remove', delayMs: null, command: '', text: '', targets: ['web'], links: [] };
-    const times = { injectedMs: 2, bitMs: 2, healsMs: null };
+    const times = { injectedMs: 2, effectiveMs: 2, healsMs: null };
     expect(leaderProblem(observation)).toBe('no leader is followed by 3 of etcd1, etcd2, etcd3, web');
     expect(leaderProblem({ ...observation, faults: [{ ...removed, ...times }] })).toBeNull();
   });
@@ -77,7 +77,7 @@ describe('a leader', () => {
       targets: [],
       links: [],
       injectedMs: 2,
-      bitMs: null,
+      effectiveMs: null,
       healsMs: null,
     };
     const events: RunEvent[] = [led, { type: 'fault-injected', atMs: 2, fault }, { ...led, atMs: 3, term: 9 }];
@@ -96,7 +96,7 @@ describe('a leader', () => {
 
 it('a new leader is expected only of the cluster that the fault has hit', () => {
   const led = { type: 'leader-changed', atMs: 1, from: null, downtimeMs: null } as const;
-  const times = { delayMs: null, injectedMs: 2, bitMs: null, healsMs: null };
+  const times = { delayMs: null, injectedMs: 2, effectiveMs: null, healsMs: null };
   const fault = { ...times, id: 'f1', type: 'kill', command: '', text: '', links: [] } as const;
   const after = (term: number) =>
     run(

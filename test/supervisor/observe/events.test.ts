@@ -16,7 +16,7 @@ const fault: FaultFacts = {
   targets: ['etcd1'],
   links: cutLinks('etcd1>etcd2'),
   injectedMs: 5,
-  bitMs: null,
+  effectiveMs: null,
   healsMs: null,
 };
 const changed = (atMs: number, from: string | null, to: string, term: number, downtimeMs: number | null): RunEvent => ({

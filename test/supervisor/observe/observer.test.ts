@@ -196,7 +196,7 @@ describe('Observer', () => {
         targets: ['a'],
         links: cutLinks('a>b'),
         injectedMs: Date.now(),
-        bitMs: null,
+        effectiveMs: null,
         healsMs: null,
       },
     });
@@ -211,7 +211,7 @@ describe('Observer', () => {
     expect(links[0]).toEqual({ from: 'a', to: 'b', up: true, rttMs: null, faults: ['f1'] });
     expect(faults.map((fault) => fault.id)).toEqual(['f1']);
     observer.record({ type: 'fault-effective', atMs: Date.now(), id: 'f1', afterMs: 5 });
-    expect(observer.observation().faults[0]?.bitMs).not.toBeNull();
+    expect(observer.observation().faults[0]?.effectiveMs).not.toBeNull();
     observer.record({ type: 'fault-healed', atMs: Date.now(), id: 'f1', command: 'partition --link a=b' });
     expect(observer.observation().faults).toEqual([]);
     expect(observer.observation().links[0]?.faults).toEqual([]);
@@ -291,7 +291,7 @@ describe('Observer', () => {
       const injectedMs = Date.now() - 500;
       const [type = ''] = command.split(' ');
       const facts = { id: 'f1', type, delayMs: null, command, text: '', targets: ['a'], links: [] };
-      const fault = { ...facts, injectedMs, bitMs: null, healsMs: null };
+      const fault = { ...facts, injectedMs, effectiveMs: null, healsMs: null };
       observer.record({ type: 'fault-injected', atMs: injectedMs, fault });
       observer.tap('b')(logLine('2 became leader at term 3'));
       const last = observer.observation().events.at(-1);
@@ -311,7 +311,13 @@ describe('Observer', () => {
     child.kill('SIGSTOP');
     await until(() => readFileSync(`/proc/${child.pid}/stat`, 'latin1').includes(') T '));
     const facts = { id: 'f1', delayMs: null, command: '', text: '', targets: ['a'], links: [], healsMs: null };
-    const fault = { ...facts, type: 'throttle', injectedMs: Date.now(), bitMs: null };
+    const fault = {
+      ...facts,
+      type: 'throttle',
+      isSuspending: true as const,
+      injectedMs: Date.now(),
+      effectiveMs: null,
+    };
     observer.record({ type: 'fault-injected', atMs: Date.now(), fault });
     expect((await observer.poll()).processes[0]?.state).toBe('running');
     observer.record({ type: 'fault-healed', atMs: Date.now(), id: 'f1', command: '' });

@@ -29,7 +29,7 @@ export function changed(
 
 export function fault(command: string, target: string): FaultFacts {
   const links = command.startsWith('partition') ? cutLinks(`${target}>etcd3`) : [];
-  const times = { injectedMs: startMs, bitMs: startMs, healsMs: null };
+  const times = { injectedMs: startMs, effectiveMs: startMs, healsMs: null };
   const [type = ''] = command.split(' ');
   return { id: 'f1', type, delayMs: null, command, text: command, targets: [target], links, ...times };
 }

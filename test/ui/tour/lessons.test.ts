@@ -12,7 +12,7 @@ function lesson(name: Lesson['name']): Lesson {
 }
 
 const whole = led(0, 2);
-const down = { state: 'stopped', pid: null, ended: 'terminated by SIGKILL' } as const;
+const down = { state: 'stopped', pid: null, exit: { code: null, signal: 'SIGKILL' } } as const;
 /** Each with what is so before the action, what is so halfway, and what is so when it has shown its effect. */
 const moments: Readonly<Record<Lesson['name'], readonly [Observation, Observation, Observation]>> = {
   leader: [whole, changed(handedOver(led(1, 3), 1), 0, { role: 'leader', term: 2 }), handedOver(led(1, 3), 1)],

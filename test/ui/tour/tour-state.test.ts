@@ -64,10 +64,10 @@ describe('the tour', () => {
 describe('the tour gets the cluster ready', () => {
   const asked = (tour: TourState, now: Observation, isLoadOn = true): TourEffect | null =>
     watchMembers(tour, now, isLoadOn).effect;
-  const act = (...words: readonly string[]) => ({ type: 'act', action: { words } });
+  const act = (...words: readonly string[]) => ({ type: 'act', action: expect.objectContaining({ words }) });
 
   it('heals what the lesson before has broken, and starts what is down', () => {
-    const killed = changed(whole, 1, {}, { state: 'stopped', ended: 'terminated by SIGKILL' });
+    const killed = changed(whole, 1, {}, { state: 'stopped', exit: { code: null, signal: 'SIGKILL' } });
     expect(asked(taskOf('kill'), { ...killed, faults: [fault('kill', 'etcd2')] })).toEqual(
       act('fault', 'heal', '--all'),
     );

@@ -16,7 +16,7 @@ const fault: FaultFacts = {
   targets: [],
   links: [],
   injectedMs: 0,
-  bitMs: 0,
+  effectiveMs: 0,
   healsMs: null,
 };
 

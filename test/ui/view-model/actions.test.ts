@@ -46,7 +46,7 @@ describe('whatever can be done', () => {
   it('is a command line that the command understands', () => {
     for (const { action } of everything()) {
       const [verb, ...rest] = action.words;
-      if (verb === 'fault') expect({ words: rest, ...parseFault(rest) }).toMatchObject({ ok: true });
+      if (verb === 'fault') expect(parseFault(rest)).toEqual({ ok: true, value: action.fault });
       else {
         expect(verb).toBe('run');
         expect(remoteWords).toContain(rest[0]);

@@ -13,7 +13,7 @@ it('shows how long an answer takes while a fault delays it', () => {
     targets: ['etcd3'],
     links: [],
     injectedMs: calm.atMs,
-    bitMs: calm.atMs,
+    effectiveMs: calm.atMs,
     healsMs: null,
   };
   const late = links((from, to) => (from === 'etcd3' || to === 'etcd3' ? { faults: ['f1'] } : {}));

@@ -94,7 +94,7 @@ describe('the table of members', () => {
 
   it('always shows who has failed', () => {
     const processes = Array.from({ length: 50 }, (_, index) =>
-      facts(3, { name: `web.${index}`, ...(index === 30 && { state: 'stopped', ended: 'exited with code 3' }) }),
+      facts(3, { name: `web.${index}`, ...(index === 30 && { state: 'stopped', exit: { code: 3, signal: null } }) }),
     );
     const view = membersView({ ...calm, processes }, 'web.2', 80, 5);
     expect(view.rows.map((row) => text(row).trim().split(/ +/).slice(0, 2).join(' '))).toEqual([
@@ -143,10 +143,10 @@ describe('a role', () => {
     [{ state: 'paused' }, '‖ paused'],
     [{ state: 'waiting' }, '… waiting'],
     [{ state: 'stopping' }, '▪ stopping'],
-    [{ state: 'stopped', ended: null }, '○ not started'],
-    [{ state: 'stopped', ended: 'exited with code 0' }, '○ down, exit 0'],
-    [{ state: 'stopped', ended: 'exited with code 3' }, '✗ down, exit 3'],
-    [{ state: 'stopped', ended: 'terminated by SIGKILL' }, '✗ down, SIGKILL'],
+    [{ state: 'stopped', exit: null }, '○ not started'],
+    [{ state: 'stopped', exit: { code: 0, signal: null } }, '○ down, exit 0'],
+    [{ state: 'stopped', exit: { code: 3, signal: null } }, '✗ down, exit 3'],
+    [{ state: 'stopped', exit: { code: null, signal: 'SIGKILL' } }, '✗ down, SIGKILL'],
     [{ member: null, ready: false }, '● running, not ready'],
   ])('%#: %s', (changes, expected) => {
     expect(role(changes)).toBe(expected);
@@ -181,15 +181,15 @@ describe('links', () => {
     expect(lines[2]).toMatch(/^etcd2 +✗ down +· +● 1\.6ms/);
   });
 
-  it('show the fault upon each direction, and when it bit', () => {
+  it('show the fault upon each direction, and when it took effect', () => {
     const lines = linksView(leaderCutOff, size).lines.map(text);
     expect(lines[1]).toMatch(/≠ cut ≠f2/);
-    expect(lines[4]).toBe('f2 etcd2 is cut off from etcd1, etcd3  10s, bit after 9.0ms');
+    expect(lines[4]).toBe('f2 etcd2 is cut off from etcd1, etcd3  10s, effective after 9.0ms');
   });
 
   it('say all of a fault in two rows where one is too narrow for it', () => {
     const lines = linksView(leaderCutOff, { width: 50, height: 7 }).lines.map(text);
-    expect(lines.slice(4)).toEqual(['f2 etcd2 is cut off from etcd1, etcd3', '   10s, bit after 9.0ms']);
+    expect(lines.slice(4)).toEqual(['f2 etcd2 is cut off from etcd1, etcd3', '   10s, effective after 9.0ms']);
     expect(linksView(leaderCutOff, { width: 50, height: 5 }).lines).toHaveLength(5);
   });
 

@@ -140,7 +140,7 @@ it('tells each kind of event as a sentence', () => {
     '★ etcd2 leads in term 3, 58ms after etcd1',
     '↑ etcd1 started as process 4200',
     '! f2 etcd2 is cut off from etcd1, etcd3',
-    '· f2 bites after 9.0ms',
+    '· f2 effective after 9.0ms',
     '∘ etcd2 leads no more (term 3)',
     '▲ etcd3 campaigns in term 4',
     '★ etcd3 leads in term 4, 1.2s after etcd2',

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Observation } from '../../../src/supervisor/observe/model.ts';
 import type { InputEvent } from '../../../src/ui/input/event.ts';
 import { commandText } from '../../../src/ui/source.ts';
+import { faultAction } from '../../../src/ui/view-model/actions.ts';
 import { helpLines, keyBarView, statusLine } from '../../../src/ui/view-model/chrome.ts';
 import { dialogView } from '../../../src/ui/view-model/dialog.ts';
 import { layoutOf } from '../../../src/ui/view-model/layout.ts';
@@ -13,6 +14,7 @@ import {
   type UiState,
   update,
 } from '../../../src/ui/view-model/ui-state.ts';
+import { faultOf } from '../../support/fault-words.ts';
 import { keymap, keymapWith } from '../keymap.ts';
 import { calm, facts, leaderCutOff, leaderKilled, nothingRuns, startMs } from '../observations.ts';
 
@@ -62,7 +64,7 @@ describe('keys that do something to the run', () => {
     [['down', 'x', '2'], 'clusterctl fault partition --isolate leader'],
     [['l', 'down', 'enter'], 'clusterctl fault delay 100ms --member etcd1'],
     [['L', '1'], 'clusterctl fault loss 5% --member etcd1'],
-    [['d', '2'], 'clusterctl fault disk etcd1 --slow 500ms'],
+    [['d', '2'], 'clusterctl fault disk --slow 500ms etcd1'],
     [['m', '2'], 'clusterctl fault move-leader etcd3'],
     [['H'], 'clusterctl fault heal --all'],
     [['s'], 'clusterctl run stop etcd1'],
@@ -102,7 +104,7 @@ describe('keys that do something to the run', () => {
 
   it('leave the command for y to copy', () => {
     expect(press(calm, 'K', 'y').effects).toEqual([
-      { type: 'act', action: { words: ['fault', 'kill', 'leader'] } },
+      { type: 'act', action: faultAction(faultOf('kill leader')) },
       { type: 'copy', text: 'clusterctl fault kill leader' },
     ]);
   });
@@ -257,7 +259,7 @@ describe('the palette', () => {
     const { state } = press(leaderCutOff, ':', ...'heal');
     const enter = { type: 'key', key: 'enter', text: '' } as const;
     const [healed] = update(state, enter, aroundOf(state, { ...leaderCutOff, faults: [] })).effects;
-    expect(healed).toEqual({ type: 'act', action: { words: ['fault', 'heal', '--all'] } });
+    expect(healed).toEqual({ type: 'act', action: faultAction(faultOf('heal --all')) });
   });
 
   it('is about the present while the screen stands still', () => {
@@ -269,7 +271,7 @@ describe('the palette', () => {
       state = step.state;
       return step.effects;
     });
-    expect(effects).toEqual([{ type: 'act', action: { words: ['fault', 'heal', '--all'] } }]);
+    expect(effects).toEqual([{ type: 'act', action: faultAction(faultOf('heal --all')) }]);
   });
 });
 

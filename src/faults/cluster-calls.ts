@@ -1,0 +1,99 @@
+/** Asks a cluster for changes of its membership. A cluster that has just lost a member refuses them for a while, so calls are repeated. */
+
+import type { Result } from '../base/result.ts';
+import { isAboutRights } from '../etcd/client/call-failure.ts';
+import type { EtcdClient } from '../etcd/client/etcd-client.ts';
+import { rpcErrors } from '../etcd/grpc/status.ts';
+import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
+import { mayBeOneCluster } from '../supervisor/etcd/members.ts';
+import type { FaultProcess } from './processes.ts';
+import { type FaultTools, processCalled } from './tools.ts';
+import { isAwake } from './view.ts';
+
+const callTimeoutMs = 5_000;
+/** Servers refuse changes for 5 s after they have lost a connection, and for as long as there is no leader. */
+const waitMaxMs = 30_000;
+const pauseMs = 100;
+
+/**
+ * Returns the etcds of the run that may belong to the same cluster as this one, whether they run or not. It is among them itself, unless a
+ * reload has taken it out of the run.
+ */
+export function clusterOf(member: FaultProcess, { processes }: FaultTools): readonly FaultProcess[] {
+  return processes
+    .all()
+    .filter(
+      (one) =>
+        one.endpoint !== null &&
+        (one.generated === null) === (member.generated === null) &&
+        mayBeOneCluster(one.cluster(), member.cluster()),
+    );
+}
+
+/** Returns a client of the running members among these processes. */
+export async function clientOf(members: readonly FaultProcess[], tools: FaultTools): Promise<EtcdClient> {
+  const endpoints = endpointsOf(members);
+  if (endpoints.length === 0) throw new Error('no other member runs that could be asked');
+  return tools.connect(endpoints);
+}
+
+/** Returns a client of the other running members of this one's cluster. */
+export async function clientWithout(name: string, tools: FaultTools): Promise<EtcdClient> {
+  return clientOf(othersOf(name, tools), tools);
+}
+
+/** Returns the endpoints of the other running members of this one's cluster. */
+export function endpointsWithout(name: string, tools: FaultTools): readonly MemberEndpoint[] {
+  return endpointsOf(othersOf(name, tools));
+}
+
+/** Returns the other members of this one's cluster, whether they run or not. */
+export function othersOf(name: string, tools: FaultTools): readonly FaultProcess[] {
+  return clusterOf(processCalled(name, tools), tools).filter((one) => one.name !== name);
+}
+
+function endpointsOf(members: readonly FaultProcess[]): readonly MemberEndpoint[] {
+  return members.filter(isAwake).flatMap(({ endpoint }) => endpoint ?? []);
+}
+
+/**
+ * Throws if the cluster has authentication, and the run no user who may change its members. Must be called before anything is done to a member
+ * that only such a change can undo.
+ */
+export async function requireRoot(name: string, tools: FaultTools): Promise<void> {
+  const client = await clientWithout(name, tools);
+  // Only root may ask for this. If there is no answer, the change itself waits for a leader.
+  const users = await client.call('/etcdserverpb.Auth/UserList', {}, callOptions);
+  client.close();
+  if (users.ok || !isAboutRights(users.error)) return;
+  throw new Error(`${users.error.message} (only root may change the members: ${loginHint})`);
+}
+
+const loginHint = 'start the run with ETCDCTL_USER=root:PASSWORD';
+
+/** Returns the message of an error. If the cluster has authentication, and the run no user, says how to give it one. */
+export function explained({ message }: { readonly message: string }): string {
+  return message === rpcErrors.userEmpty.message ? `${message} (${loginHint})` : message;
+}
+
+/**
+ * Tries until the step succeeds. Returns its value, or throws the last error when the time is up, the fault is over, or this client lacks the
+ * rights.
+ */
+export async function insist<T>(
+  step: () => Promise<Result<T, { readonly message: string }>>,
+  over: AbortSignal,
+): Promise<T> {
+  const endMs = performance.now() + waitMaxMs;
+  for (;;) {
+    const done = await step();
+    if (done.ok) return done.value;
+    const isFinal = over.aborted || performance.now() > endMs || isAboutRights(done.error);
+    if (isFinal) throw new Error(explained(done.error));
+    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+  }
+}
+
+export const callOptions = { timeoutMs: callTimeoutMs } as const;
+/** Compacting or defragmenting some gigabytes takes a while. */
+export const maintenanceOptions = { timeoutMs: 5 * 60_000 } as const;

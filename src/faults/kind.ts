@@ -1,0 +1,149 @@
+/**
+ * What a file in `kinds` says about its fault: how people and programs write it, what it would do now, and how it is carried out. Everything
+ * here is pure, except for the functions that are given the tools of the run.
+ */
+import type { Fields } from '../base/json-check.ts';
+import { ok, type Result } from '../base/result.ts';
+import type { LinkRule } from './link-backend.ts';
+import type { FaultProcess } from './processes.ts';
+import type { Target, TargetResolver } from './target-resolver.ts';
+import type { FaultTools, Outcome, Steps } from './tools.ts';
+import type { Flags, Words } from './words.ts';
+
+export interface Timed {
+  /** The fault heals by itself after this time. */
+  readonly forMs?: number;
+  /** The fault comes and goes: it is there for this time, then absent for as long, and so on. */
+  readonly flapMs?: number;
+}
+
+export interface Command extends Timed {
+  /** The verb. */
+  readonly type: string;
+}
+
+/** The command of a fault that hits one process. */
+export interface CommandOn<Type extends string> {
+  readonly type: Type;
+  readonly target: Target;
+}
+
+/** A word after `clusterctl fault`, and what follows it. */
+export interface Verb<C extends Command> {
+  readonly type: C['type'];
+  /** Its entry in the help. */
+  readonly usage: string;
+  /** What completion offers after the verb: what a fault can hit, the ids of active faults, or the flags. Nothing if absent. */
+  readonly operands?: 'targets' | 'faults' | 'flags';
+  readonly flags?: Flags;
+  /** The fault stays until it is healed, and takes `--for`. Without this, it is over as soon as its steps are done. */
+  readonly lasts?: true;
+  /** The fault takes `--flap`. Only the rules of links can come and go. */
+  readonly flaps?: true;
+  /** The error is a sentence that says what is possible. */
+  parse(words: Words): Result<C, string>;
+  /** Returns the words after the verb that `parse` reads as this command. */
+  format(command: C): readonly string[];
+  /** The checks of the command as JSON. docs/reference/control-protocol.md describes its fields. */
+  readonly fields: Fields<Omit<C, keyof Command>>;
+  /** Checks what depends on several fields. */
+  checkTogether?(command: C): Outcome;
+  /** Replaces each target of the command. Needed only for targets that are not in the field `target`. */
+  retarget?(command: C, replace: (target: Target) => Target): C;
+  /** Whether the command can be planned only while a member leads, even if none of its targets is `leader`. */
+  needsLeader?(command: C): boolean;
+}
+
+export type FaultKind<C extends Command> = Verb<C> & Traits<C> & (Immediate<C> | Stepwise<C>);
+
+/** A fault that has been decided. Who `leader` is does not change any more. */
+export interface Plan<C extends Command = Command> {
+  /** The command that injects the same fault, whoever leads by then. */
+  readonly command: C;
+  /** What the fault does, for people. */
+  readonly text: string;
+  /** Names of processes. */
+  readonly targets: readonly string[];
+  /** The process that the fault is about. Absent if it is about several. */
+  readonly process?: string;
+  readonly links?: readonly LinkRule[];
+}
+
+/** An entry of the dashboard's palette. `question` is asked first, if the fault cannot be undone. */
+export type Offer<C extends Command> = readonly [label: string, command: C, question?: string];
+
+interface Traits<C extends Command> {
+  /** Decides what the fault does, given who runs and who leads now. The error says what is possible instead. */
+  plan(command: C, resolver: TargetResolver): Result<Plan<C>, string>;
+  /** Returns the palette's entries for one member. */
+  memberOffers?(target: string): readonly Offer<C>[];
+  /** The palette's entries for a cluster. */
+  readonly clusterOffers?: readonly Offer<C>[];
+  /** Refuses a fault that is impossible in this run, or beside the active ones. */
+  admit?(plan: Plan<C>, tools: FaultTools, active: readonly Plan[]): Outcome;
+  /** Whether the fault ends its process, at once or as soon as it writes. No other fault that is healed starts it meanwhile. */
+  keepsDown?(command: C): boolean;
+  /** Whether healing starts the process again if it is down. If absent: whether the fault keeps it down. */
+  bringsBack?(command: C, process: FaultProcess): boolean;
+  /** Whether somebody has undone the fault without healing it. `hasStarted`: the process was started since, or has left the run. */
+  isUndone?(hasStarted: boolean, process: FaultProcess | undefined): boolean;
+  /** Processes may exit because of the fault, although it does not keep them down. */
+  readonly causesExits?: true;
+  /** The fault suspends and resumes its process all the time, which must not be shown as paused. */
+  readonly isSuspending?: true;
+  /** The fault is healed before others, because its member cannot be told to lift them until then. */
+  readonly healsFirst?: true;
+  /** The members have to agree before the fault is undone. */
+  readonly needsQuorum?: true;
+  /** The fault has its effect until it is undone completely, not only until healing begins. */
+  readonly lastsUntilUndone?: true;
+  /** The cluster keeps the fault in its data, so it has to be undone before the members end. */
+  readonly outlastsRun?: true;
+  /** A new member takes the place of the old one. It has another id, which the rules of links must name. */
+  readonly bringsNewMember?: true;
+  /** The member carries out the fault itself, and could not lift it after becoming another kind of etcd. */
+  readonly isTiedToEtcd?: true;
+}
+
+/** A fault that is applied at once, and then polled until its effect shows. `active` are the faults that are to have an effect now. */
+export interface Immediate<C extends Command> {
+  /** Called before `apply`. Resolves to a function that tells whether the effect has shown since. */
+  watch(plan: Plan<C>, tools: FaultTools): Promise<() => boolean | Promise<boolean>>;
+  apply(plan: Plan<C>, tools: FaultTools, active: readonly Plan[]): Promise<Outcome>;
+  /** Called once for all faults of this kind on one process that are healed together, and once for all faults on links. */
+  lift?(plan: Plan<C>, tools: FaultTools, active: readonly Plan[]): Promise<Outcome>;
+  /** How long the command waits for the effect, if not 3 s. The supervisor keeps watching afterwards. */
+  readonly effectTimeoutMs?: number;
+  /** The likely reason if no effect has shown by then. */
+  readonly whyUnseen?: string;
+}
+
+/** A fault that takes several steps, while other faults come and go. It observes its effect itself, and has its own time limits. */
+interface Stepwise<C extends Command> {
+  steps(plan: Plan<C>, tools: FaultTools): Steps;
+  /** Names what the steps change. They begin only when no fault with the same subject is being undone. */
+  subject?(command: C): string;
+  /** Faults with the same subject make one change together, which the last of them undoes. */
+  readonly isShared?: true;
+}
+
+/** Returns the plan of a fault on the process `name`. `text` is a sentence about it. */
+export function planOn<C extends CommandOn<string>>(name: string, command: C, text: string): Plan<C> {
+  return { command: { ...command, target: name }, text, targets: [name], process: name };
+}
+
+/** Plans a fault on all members of the only cluster. */
+export function planOnCluster<C extends Command>(
+  resolver: TargetResolver,
+  command: C,
+  text: string,
+): Result<Plan<C>, string> {
+  const cluster = resolver.cluster();
+  return cluster.ok ? ok({ command, text, targets: cluster.value.map(({ name }) => name) }) : cluster;
+}
+
+/** Returns the commands of the faults that are of the same kind as this one, and about the same process. */
+export function alike<C extends Command>({ command, process }: Plan<C>, plans: readonly Plan[]): readonly C[] {
+  const isAlike = (one: Plan): one is Plan<C> => one.command.type === command.type && one.process === process;
+  return plans.filter(isAlike).map((one) => one.command);
+}

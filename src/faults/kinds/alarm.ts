@@ -1,0 +1,110 @@
+/** Raises an alarm of a member. All members of its cluster then refuse writes, until the alarm is disarmed. */
+import { oneOf } from '../../base/json-check.ts';
+import { err, ok } from '../../base/result.ts';
+import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
+import { removeAlarmNote, writeAlarmNote } from '../../supervisor/etcd/fault-notes.ts';
+import { callOptions, clientOf, clusterOf, insist } from '../cluster-calls.ts';
+import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import type { FaultProcess } from '../processes.ts';
+import { type FaultTools, processCalled, type Steps, success } from '../tools.ts';
+import { oneFlagOf, only, targetField } from '../words.ts';
+
+interface AlarmCommand extends CommandOn<'alarm'> {
+  readonly alarm: (typeof names)[number];
+}
+
+const names = ['nospace', 'corrupt'] as const;
+const actions = { get: 0, activate: 1, deactivate: 2 } as const;
+const alarms = { nospace: 1, corrupt: 2 } as const;
+const texts = { nospace: 'has no space left by its quota (NOSPACE)', corrupt: 'counts as corrupt (CORRUPT)' } as const;
+const disarmTimeoutMs = 3_000;
+
+export const alarm: FaultKind<AlarmCommand> = {
+  type: 'alarm',
+  usage: 'alarm NAME --nospace, --corrupt',
+  operands: 'targets',
+  flags: {
+    nospace: { summary: 'Raise NOSPACE: the cluster refuses writes' },
+    corrupt: { summary: 'Raise CORRUPT: the cluster refuses writes' },
+  },
+  lasts: true,
+  fields: { target: targetField, alarm: oneOf(names) },
+  parse(words) {
+    const target = only(words.operands, 'which member raises it, as in alarm --nospace leader');
+    if (!target.ok) return target;
+    const which = oneFlagOf(words, names, `say which alarm; ${words.possible}`);
+    return which.ok ? ok({ type: 'alarm', target: target.value, alarm: which.value }) : which;
+  },
+  format: ({ target, alarm }) => [target, `--${alarm}`],
+  memberOffers: (target) => [[`Alarm of ${target}: no space left`, { type: 'alarm', target, alarm: 'nospace' }]],
+  plan(command, resolver) {
+    const name = resolver.awakeMember(command.target);
+    if (!name.ok) return name;
+    return ok(planOn(name.value, command, `${name.value} ${texts[command.alarm]}, so that the cluster refuses writes`));
+  },
+  needsQuorum: true,
+  lastsUntilUndone: true,
+  outlastsRun: true,
+  // The cluster knows only one alarm of each kind for a member.
+  subject: ({ target, alarm }) => `alarm ${alarm} of ${target}`,
+  isShared: true,
+  steps: ({ command }, tools) => raising(command, tools),
+};
+
+function raising({ target, alarm }: AlarmCommand, tools: FaultTools): Steps {
+  /** Null until it is known who raises the alarm. */
+  let raised: { readonly memberId: bigint; readonly process: FaultProcess } | null = null;
+  return {
+    async begin(over) {
+      const process = processCalled(target, tools);
+      const { endpoint, generated } = process;
+      if (endpoint === null) return err(`${target} cannot be asked`);
+      const client = await tools.connect([endpoint]);
+      try {
+        const status = await insist(() => client.call('/etcdserverpb.Maintenance/Status', {}, callOptions), over);
+        const memberId = status.header?.memberId ?? 0n;
+        raised = { memberId, process };
+        if (generated !== null) writeAlarmNote(generated.dataDir, memberId);
+        await call(client, { action: actions.activate, memberId, alarm: alarms[alarm] }, over);
+        return success;
+      } finally {
+        client.close();
+      }
+    },
+    async end({ over }) {
+      if (raised === null) return success;
+      const { memberId, process } = raised;
+      const members = clusterOf(process, tools);
+      // A reload has taken the cluster out of the run. If it is a generated one, its next run disarms the alarm, because the note is left.
+      if (members.length === 0) return success;
+      const client = await clientOf(members, tools);
+      try {
+        await call(client, { action: actions.deactivate, memberId, alarm: alarms[alarm] }, over);
+        const left = await call(client, { action: actions.get }, over);
+        // The member may have raised the other alarm as well, by another fault.
+        if (process.generated !== null && !left.alarms.some((one) => one.memberId === memberId)) {
+          removeAlarmNote(process.generated.dataDir);
+        }
+        return success;
+      } finally {
+        client.close();
+      }
+    },
+  };
+}
+
+/** Disarms whatever alarms a member has raised, which runs as `name`. Rejects if no quorum is there for some seconds. */
+export async function disarmAll(name: string, memberId: bigint, tools: FaultTools): Promise<void> {
+  const client = await clientOf(clusterOf(processCalled(name, tools), tools), tools);
+  try {
+    for (const alarm of Object.values(alarms)) {
+      await call(client, { action: actions.deactivate, memberId, alarm }, AbortSignal.timeout(disarmTimeoutMs));
+    }
+  } finally {
+    client.close();
+  }
+}
+
+function call(client: EtcdClient, request: { action: number; memberId?: bigint; alarm?: number }, over: AbortSignal) {
+  return insist(() => client.call('/etcdserverpb.Maintenance/Alarm', request, callOptions), over);
+}

@@ -1,0 +1,29 @@
+/** Makes the cluster forget all revisions but the newest one. Observed when the space has been freed. */
+import { err, ok } from '../../base/result.ts';
+import { callOptions, clientOf, explained, insist, maintenanceOptions } from '../cluster-calls.ts';
+import { type FaultKind, planOnCluster } from '../kind.ts';
+import { type FaultTools, type Outcome, success } from '../tools.ts';
+
+export const compact: FaultKind<{ readonly type: 'compact' }> = {
+  type: 'compact',
+  usage: 'compact',
+  fields: {},
+  parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'compact' }) : err('it takes no names')),
+  format: () => [],
+  clusterOffers: [['Forget all earlier revisions', { type: 'compact' }, 'Forget all earlier revisions for good?']],
+  plan: (command, resolver) => planOnCluster(resolver, command, 'the cluster forgets all earlier revisions'),
+  steps: (_, tools) => ({ begin: (over) => compactAll(tools, over) }),
+};
+
+async function compactAll(tools: FaultTools, over: AbortSignal): Promise<Outcome> {
+  const client = await clientOf(tools.processes.all(), tools);
+  try {
+    const read = () => client.call('/etcdserverpb.KV/Range', { key: Buffer.from('\0') }, callOptions);
+    const revision = (await insist(read, over)).header?.revision ?? 0;
+    const done = await client.call('/etcdserverpb.KV/Compact', { revision, physical: true }, maintenanceOptions);
+    // Nothing has been written since the last compaction.
+    return done.ok || done.error.message.includes('has been compacted') ? success : err(explained(done.error));
+  } finally {
+    client.close();
+  }
+}

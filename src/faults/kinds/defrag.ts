@@ -1,0 +1,34 @@
+/** Makes a member defragment its database. */
+import { err, ok } from '../../base/result.ts';
+import { explained, maintenanceOptions } from '../cluster-calls.ts';
+import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { type FaultTools, type Outcome, processCalled, success } from '../tools.ts';
+import { targetField, whichMember, withTarget } from '../words.ts';
+
+export const defrag: FaultKind<CommandOn<'defrag'>> = {
+  type: 'defrag',
+  usage: 'defrag NAME',
+  operands: 'targets',
+  fields: { target: targetField },
+  parse: (words) => withTarget(words, whichMember, { type: 'defrag' }),
+  format: ({ target }) => [target],
+  memberOffers: (target) => [[`Defragment ${target}`, { type: 'defrag', target }]],
+  plan(command, resolver) {
+    const name = resolver.awakeMember(command.target);
+    if (!name.ok) return name;
+    return ok(planOn(name.value, command, `${name.value} defragments its database, and answers nobody meanwhile`));
+  },
+  steps: ({ command }, tools) => ({ begin: () => defragment(command.target, tools) }),
+};
+
+async function defragment(name: string, tools: FaultTools): Promise<Outcome> {
+  const { endpoint } = processCalled(name, tools);
+  if (endpoint === null) return err(`${name} cannot be asked`);
+  const client = await tools.connect([endpoint]);
+  try {
+    const done = await client.call('/etcdserverpb.Maintenance/Defragment', {}, maintenanceOptions);
+    return done.ok ? success : err(explained(done.error));
+  } finally {
+    client.close();
+  }
+}

@@ -1,0 +1,48 @@
+/** Makes the messages on links arrive late. */
+import { numberFrom } from '../../base/json-check.ts';
+import { err } from '../../base/result.ts';
+import type { FaultKind } from '../kind.ts';
+import { type LinkScope, retargetScope, scopeFields, scopeFlags, scopeWords, withScope } from '../link-words.ts';
+import { planInScope } from '../links.ts';
+import { onLinks } from '../on-links.ts';
+import { success } from '../tools.ts';
+import { delayMaxMs, formatMs, milliseconds, only } from '../words.ts';
+
+interface DelayCommand extends LinkScope {
+  readonly type: 'delay';
+  readonly delayMs: number;
+  readonly jitterMs: number;
+}
+
+export const delay: FaultKind<DelayCommand> = {
+  ...onLinks,
+  type: 'delay',
+  usage: 'delay 50ms±20ms',
+  flags: scopeFlags,
+  // Words cannot name less than a microsecond.
+  fields: { ...scopeFields, delayMs: numberFrom(0.001, delayMaxMs), jitterMs: numberFrom(0, delayMaxMs) },
+  checkTogether: ({ delayMs, jitterMs }) =>
+    jitterMs > delayMs ? err('fault.jitterMs: expected no more than delayMs') : success,
+  parse(words) {
+    const time = only(words.operands, 'how much, as in 50ms or 50ms±20ms');
+    if (!time.ok) return time;
+    const [, base = '', jitter] = /^(.+?)(?:(?:\u00b1|\+-|\+\/-)(.+))?$/.exec(time.value) ?? [];
+    const delayMs = milliseconds(base);
+    const jitterMs = jitter === undefined ? 0 : milliseconds(jitter);
+    if (delayMs === null || jitterMs === null || delayMs === 0) {
+      return err(`${time.value} is no delay such as 50ms or 50ms±20ms, of ${formatMs(delayMaxMs)} at most`);
+    }
+    if (jitterMs > delayMs) return err(`${time.value}: it cannot vary by more than the delay`);
+    return withScope(words, { type: 'delay', delayMs, jitterMs });
+  },
+  format: (command) => [amountOf(command), ...scopeWords(command)],
+  retarget: retargetScope,
+  plan(command, resolver) {
+    const { delayMs, jitterMs } = command;
+    return planInScope(command, resolver, { delayMs, jitterMs }, `late by ${amountOf(command)}`);
+  },
+};
+
+function amountOf({ delayMs, jitterMs }: DelayCommand): string {
+  return jitterMs === 0 ? formatMs(delayMs) : `${formatMs(delayMs)}±${formatMs(jitterMs)}`;
+}

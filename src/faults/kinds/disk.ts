@@ -1,0 +1,91 @@
+/** Makes the disk of a bundled member slow, failing or full. A member ends when it cannot write or sync. */
+import { flag, numberFrom, object, oneOf, orNull, where } from '../../base/json-check.ts';
+import { err, ok } from '../../base/result.ts';
+import { alike, type CommandOn, type FaultKind, type Plan, planOn } from '../kind.ts';
+import { type DiskRule, type FaultTools, findProcess, type Outcome } from '../tools.ts';
+import { delayMaxMs, flagValue, flagWords, formatMs, milliseconds, only, targetField } from '../words.ts';
+
+interface DiskCommand extends CommandOn<'disk'> {
+  readonly rule: DiskRule;
+}
+
+const errors = ['EIO', 'ENOSPC', 'EDQUOT', 'EROFS'];
+
+export const disk: FaultKind<DiskCommand> = {
+  type: 'disk',
+  usage: 'disk NAME --slow 200ms, --fail EIO, --full',
+  operands: 'targets',
+  flags: {
+    slow: { takes: 'value', summary: 'Each sync takes this much longer' },
+    fail: { takes: 'value', summary: 'Syncs fail with this error', values: errors },
+    full: { summary: 'Every write fails: no space' },
+  },
+  lasts: true,
+  fields: {
+    target: targetField,
+    rule: where(
+      object({ slowMs: numberFrom(0, delayMaxMs), error: orNull(oneOf(errors)), isFull: flag }),
+      (rule) => rule.slowMs > 0 || isFatal({ rule }),
+      'something that is wrong with the disk',
+    ),
+  },
+  parse(words) {
+    const target = only(words.operands, 'whose disk, as in disk --slow 200ms leader');
+    if (!target.ok) return target;
+    const [slow, error, isFull] = [flagValue(words, 'slow'), flagValue(words, 'fail'), words.flags.has('full')];
+    if (slow === null && error === null && !isFull) {
+      return err('say what is wrong with the disk: --slow 200ms, --fail EIO or --full');
+    }
+    const slowMs = slow === null ? 0 : milliseconds(slow);
+    if (slowMs === null || (slow !== null && slowMs === 0)) {
+      return err(`--slow ${slow}: expected a time such as 200ms, of ${formatMs(delayMaxMs)} at most`);
+    }
+    if (error !== null && !errors.includes(error))
+      return err(`--fail ${error}: syncs can fail with ${errors.join(', ')}`);
+    return ok({ type: 'disk', target: target.value, rule: { slowMs, error, isFull } });
+  },
+  format: ({ target, rule: { slowMs, error, isFull } }) => [
+    ...flagWords({ slow: slowMs > 0 && formatMs(slowMs), fail: error, full: isFull }),
+    target,
+  ],
+  plan(command, resolver) {
+    const found = resolver.member(command.target);
+    if (!found.ok) return found;
+    const { name } = found.value;
+    const { slowMs, error, isFull } = command.rule;
+    const slow = slowMs > 0 ? [`take ${formatMs(slowMs)} longer`] : [];
+    const syncs = [...slow, ...(error === null ? [] : [`fail with ${error}`])].join(' and ');
+    const full = isFull ? [`the disk of ${name} is full`] : [];
+    return ok(planOn(name, command, [...(syncs === '' ? [] : [`syncs of ${name} ${syncs}`]), ...full].join(', and ')));
+  },
+  keepsDown: isFatal,
+  // A member that somebody has stopped stays down.
+  bringsBack: (command, { isWanted, wasEndedByFault }) => isFatal(command) && (isWanted || wasEndedByFault),
+  isTiedToEtcd: true,
+  // The effect needs a write, which may never come.
+  effectTimeoutMs: 500,
+  whyUnseen: 'nothing was written since',
+  async watch({ command }, tools) {
+    const syncs = async () => (await tools.members.syncsHit(command.target)) ?? 0;
+    const before = await syncs();
+    return async () =>
+      (isFatal(command) && findProcess(command.target, tools)?.state !== 'running') || (await syncs()) > before;
+  },
+  apply: setDisk,
+  lift: setDisk,
+};
+
+function isFatal({ rule }: Pick<DiskCommand, 'rule'>): boolean {
+  return rule.error !== null || rule.isFull;
+}
+
+/** Combines the active faults of the disk. Delays add up, and the first error counts. */
+function setDisk(plan: Plan<DiskCommand>, { members }: FaultTools, active: readonly Plan[]): Promise<Outcome> {
+  const rules = alike(plan, active).map(({ rule }) => rule);
+  const together = (a: DiskRule, b: DiskRule) => ({
+    slowMs: a.slowMs + b.slowMs,
+    error: a.error ?? b.error,
+    isFull: a.isFull || b.isFull,
+  });
+  return members.setDisk(plan.command.target, rules.length === 0 ? null : rules.reduce(together));
+}

@@ -1,0 +1,75 @@
+/** An election storm: leadership moves to another member after each interval. Observed when it has moved for the first time. */
+import { numberFrom } from '../../base/json-check.ts';
+import { pause } from '../../base/pause.ts';
+import { err, ok } from '../../base/result.ts';
+import { type FaultKind, planOnCluster } from '../kind.ts';
+import { namesOf } from '../links.ts';
+import { type FaultTools, type Steps, success, until } from '../tools.ts';
+import { isAwake } from '../view.ts';
+import { delayMaxMs, flagValue, formatMs, milliseconds } from '../words.ts';
+
+/** Leaders that change more often never get to do anything. */
+const everyMinMs = 100;
+const timeoutMs = 10_000;
+
+export const elections: FaultKind<{ readonly type: 'elections'; readonly everyMs: number }> = {
+  type: 'elections',
+  usage: 'elections --every 2s',
+  flags: { every: { takes: 'value', summary: 'How often leadership moves' } },
+  lasts: true,
+  fields: { everyMs: numberFrom(everyMinMs, delayMaxMs) },
+  parse(words) {
+    if (words.operands.length > 0) return err('it takes no names');
+    const every = flagValue(words, 'every') ?? '1s';
+    const everyMs = milliseconds(every);
+    return everyMs === null || everyMs < everyMinMs
+      ? err(`--every ${every}: expected a time such as 2s, of ${everyMinMs} ms at least`)
+      : ok({ type: 'elections', everyMs });
+  },
+  format: ({ everyMs }) => ['--every', formatMs(everyMs)],
+  clusterOffers: [['A new leader every second', { type: 'elections', everyMs: 1_000 }]],
+  plan: (command, resolver) =>
+    planOnCluster(resolver, command, `the cluster gets another leader every ${formatMs(command.everyMs)}`),
+  steps: ({ command, targets }, tools) => storming(targets, command.everyMs, tools),
+};
+
+function storming(names: readonly string[], everyMs: number, tools: FaultTools): Steps {
+  /** The members that could not take over when they were last asked to. */
+  const failed = new Set<string>();
+  /** Hands over to the next member in the order that runs and can take over. Resolves to whether one has. */
+  const move = async (over: AbortSignal) => {
+    const leader = await tools.leaderOf(names);
+    if (leader === null) return false;
+    const at = names.indexOf(leader);
+    const awake = namesOf(tools.processes.all().filter(isAwake));
+    const heirs = [...names.slice(at + 1), ...names.slice(0, at)].filter((name) => awake.includes(name));
+    // A member that is cut off costs an election timeout, so it comes last from now on.
+    for (const heir of [...heirs.filter((one) => !failed.has(one)), ...heirs.filter((one) => failed.has(one))]) {
+      if (over.aborted) return false;
+      if ((await tools.moveLeader(leader, heir)).ok) {
+        failed.delete(heir);
+        return true;
+      }
+      failed.add(heir);
+    }
+    return false;
+  };
+  const goOn = async (over: AbortSignal) => {
+    while (!over.aborted) {
+      await pause(everyMs, over);
+      if (!over.aborted) await move(over);
+    }
+    return success;
+  };
+  let storm = Promise.resolve(success);
+  return {
+    async begin(over) {
+      const hasMoved = await until(() => move(over), over, timeoutMs);
+      storm = goOn(over);
+      return hasMoved || over.aborted
+        ? success
+        : err(`no other member has taken over leadership within ${timeoutMs / 1000} s`);
+    },
+    end: () => storm,
+  };
+}

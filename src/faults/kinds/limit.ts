@@ -1,0 +1,224 @@
+/**
+ * Limits what a process may still open or allocate, with prlimit(1), which needs no root for processes of the same user. Observed in what
+ * the kernel reports as its limits. A restart ends the limit.
+ */
+import { execFile } from 'node:child_process';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { numberFrom, object, oneOf, where } from '../../base/json-check.ts';
+import { pause } from '../../base/pause.ts';
+import { err, ok } from '../../base/result.ts';
+import { messageOf } from '../../base/thrown.ts';
+import { Turns } from '../../base/turns.ts';
+import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { type FaultTools, firstFailure, type Outcome, processCalled, type Steps, success } from '../tools.ts';
+import { bytesMax, flagValue, formatMemory, parseMemory, targetField } from '../words.ts';
+
+/** How much more a process may take than it has already. */
+interface ResourceLimit {
+  readonly resource: 'files' | 'memory';
+  /** A number of files, or of bytes. */
+  readonly more: number;
+}
+
+interface LimitCommand extends CommandOn<'limit'> {
+  readonly limit: ResourceLimit;
+}
+
+const filesMax = 999_999;
+const rows = { files: 'Max open files', memory: 'Max address space' } as const;
+/** The limit is set this many times, with a pause in between. */
+const rounds = 3;
+const settlingMs = 100;
+const flags = { files: '--nofile', memory: '--as' } as const;
+
+/** The soft limits of each run. */
+const limitsByRun = new WeakMap<FaultTools, SoftLimits>();
+
+export const limit: FaultKind<LimitCommand> = {
+  type: 'limit',
+  usage: 'limit NAME --files, --memory 100M',
+  operands: 'targets',
+  flags: {
+    files: { takes: 'optional', summary: 'No more files and connections, or only this many' },
+    memory: { takes: 'value', summary: 'Only this much more memory, such as 100M' },
+  },
+  lasts: true,
+  fields: {
+    target: targetField,
+    limit: where(
+      object<ResourceLimit>({ resource: oneOf(['files', 'memory']), more: numberFrom(0, bytesMax) }),
+      ({ resource, more }) => Number.isInteger(more) && (resource === 'memory' || more <= filesMax),
+      `a whole number, and ${filesMax} files at most`,
+    ),
+  },
+  parse(words) {
+    const [target, another] = words.operands;
+    if (target === undefined || another !== undefined) return err('say whom, as in limit leader --files');
+    const [files, memory] = [flagValue(words, 'files'), flagValue(words, 'memory')];
+    if (files !== null && memory !== null)
+      return err('--files and --memory are two faults: inject one after the other');
+    if (files !== null) {
+      return /^\d{0,6}$/.test(files)
+        ? ok({ type: 'limit', target, limit: { resource: 'files', more: Number(files) } })
+        : err(`--files ${files}: expected how many more it may open, such as 10, or nothing for none`);
+    }
+    if (memory === null) return err('say what is limited: --files, or --memory 100M');
+    const more = parseMemory(memory);
+    return more.ok
+      ? ok({ type: 'limit', target, limit: { resource: 'memory', more: more.value } })
+      : err(`--memory ${more.error}`);
+  },
+  format: ({ target, limit: { resource, more } }) => [
+    target,
+    `--${resource}=${resource === 'files' ? more : formatMemory(more)}`,
+  ],
+  memberOffers: (target) => [
+    [`Let ${target} open no more files`, { type: 'limit', target, limit: { resource: 'files', more: 0 } }],
+  ],
+  plan(command, resolver) {
+    const found = resolver.running(command.target);
+    if (!found.ok) return found;
+    const { name } = found.value;
+    const { resource, more } = command.limit;
+    const text =
+      resource === 'files'
+        ? `can open ${more === 0 ? 'no' : more} more files or connections`
+        : `gets ${more / 1024 ** 2} MiB more memory at most`;
+    return ok(planOn(name, command, `${name} ${text}`));
+  },
+  causesExits: true,
+  // A process that somebody has stopped stays down.
+  bringsBack: (_, { isWanted }) => isWanted,
+  isUndone: (hasStarted) => hasStarted,
+  // A member that can open nothing accepts no connection.
+  healsFirst: true,
+  steps({ command }, tools) {
+    const limits = limitsByRun.get(tools) ?? new SoftLimits();
+    limitsByRun.set(tools, limits);
+    return limiting(command, tools, limits);
+  },
+};
+
+/** The soft limits that faults have changed. Several faults can limit the same process, and the lowest limit applies. */
+export class SoftLimits {
+  /** Faults change `SoftLimits` and the limit in the kernel within one turn. Otherwise, the kernel could get an outdated limit last. */
+  readonly turns = new Turns();
+  readonly set: typeof setLimit;
+  readonly #limits = new Map<string, { readonly original: string; readonly wanted: Map<object, number> }>();
+
+  /** `set` tells the kernel the soft limit of a process. */
+  constructor(set = setLimit) {
+    this.set = set;
+  }
+
+  /** Adds or changes the limit that a fault wants. `now` is what the kernel reports. Returns the limit that has to apply. */
+  add(fault: object, pid: number, { resource }: ResourceLimit, limit: number, now: string): string {
+    const key = `${resource} ${pid}`;
+    const known = this.#limits.get(key) ?? { original: now, wanted: new Map<object, number>() };
+    this.#limits.set(key, known);
+    known.wanted.set(fault, limit);
+    return String(Math.min(...known.wanted.values()));
+  }
+
+  /** Forgets what a fault wants. Returns the limit until now and the one that has to apply then, or null if the fault has changed none. */
+  remove(
+    fault: object,
+    pid: number,
+    { resource }: ResourceLimit,
+  ): { readonly before: string; readonly after: string } | null {
+    const key = `${resource} ${pid}`;
+    const known = this.#limits.get(key);
+    if (known === undefined || !known.wanted.has(fault)) return null;
+    const before = String(Math.min(...known.wanted.values()));
+    known.wanted.delete(fault);
+    if (known.wanted.size > 0) return { before, after: String(Math.min(...known.wanted.values())) };
+    this.#limits.delete(key);
+    return { before, after: known.original };
+  }
+}
+
+/** Returns the steps of a limit. `limits` are shared by all faults of the run. */
+export function limiting(command: LimitCommand, tools: FaultTools, limits: SoftLimits): Steps {
+  const { target, limit } = command;
+  const living = () => processCalled(target, tools).pids();
+  const impose = async (pid: number) => {
+    const now = softLimit(pid, limit);
+    const wanted = limits.add(command, pid, limit, limitFor(pid, limit), now);
+    const set = now === wanted ? success : await limits.set(pid, limit, wanted);
+    if (!set.ok) return err(`cannot limit ${target}: ${set.error}`);
+    return softLimit(pid, limit) === wanted ? success : err(`${target} does not have the limit that was set`);
+  };
+  /** Gives each process the limit that `limitOf` returns, if any. */
+  const change = (pids: readonly number[], limitOf: (pid: number) => string | undefined) => {
+    const changeOne = async (pid: number) => {
+      const wanted = limitOf(pid);
+      if (wanted === undefined || !living().includes(pid)) return success;
+      const set = await limits.set(pid, limit, wanted);
+      return living().includes(pid) ? set : success;
+    };
+    return Promise.all(pids.map((pid) => limits.turns.take(() => changeOne(pid))));
+  };
+  let limited: readonly number[] = [];
+  return {
+    async begin(over) {
+      if (process.platform !== 'linux') return err('only Linux can limit a process that runs: use another fault');
+      limited = living();
+      for (let round = 0; round < rounds && !over.aborted; round++) {
+        for (const pid of limited) {
+          const imposed = await limits.turns.take(() => impose(pid));
+          if (!imposed.ok) return imposed;
+        }
+        // Connections of a moment, such as those of the supervisor, do not count.
+        if (limit.resource === 'files') await pause(settlingMs, over);
+      }
+      return success;
+    },
+    async end() {
+      /** The limits that are lifted, with those that apply instead. */
+      const lifted = new Map<string, string>();
+      const own = await change(limited, (pid) => {
+        const removed = limits.remove(command, pid, limit);
+        if (removed !== null) lifted.set(removed.before, removed.after);
+        return removed?.after;
+      });
+      // Processes that have been started since then have inherited the limit.
+      const heirs = living().filter((pid) => !limited.includes(pid));
+      return firstFailure([...own, ...(await change(heirs, (pid) => lifted.get(softLimit(pid, limit))))]);
+    },
+  };
+}
+
+/** Returns the limit that leaves a process this much more than it has. */
+function limitFor(pid: number, { resource, more }: ResourceLimit): number {
+  if (resource === 'files') return descriptorLimit(readdirSync(`/proc/${pid}/fd`).map(Number), more);
+  const [, kilobytes] = /^VmSize:\s+(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1')) ?? [];
+  return Number(kilobytes ?? 0) * 1024 + more;
+}
+
+/** The kernel limits the numbers of descriptors, not how many there are. A new one gets the lowest number that is free. */
+export function descriptorLimit(open: readonly number[], more: number): number {
+  const taken = new Set(open);
+  let limit = 0;
+  for (let free = 0; taken.has(limit) || free < more; limit++) if (!taken.has(limit)) free++;
+  return limit;
+}
+
+/** Returns the limit as the kernel reports it. A process that has ended has none. */
+function softLimit(pid: number, { resource }: ResourceLimit): string {
+  const file = `/proc/${pid}/limits`;
+  const limits = existsSync(file) ? readFileSync(file, 'latin1') : '';
+  const [, soft = 'unlimited'] = new RegExp(`^${rows[resource]}\\s+(\\S+)`, 'm').exec(limits) ?? [];
+  return soft;
+}
+
+/** Sets the soft limit only, because nobody but root could raise the other one again. */
+export function setLimit(pid: number, { resource }: ResourceLimit, soft: string): Promise<Outcome> {
+  return new Promise((resolve) => {
+    execFile('prlimit', ['--pid', String(pid), `${flags[resource]}=${soft}:`], (error) => {
+      const isMissing = error !== null && 'code' in error && error.code === 'ENOENT';
+      resolve(
+        error === null ? success : err(isMissing ? 'there is no prlimit: install util-linux' : messageOf(error).trim()),
+      );
+    });
+  });
+}

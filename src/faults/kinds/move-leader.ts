@@ -1,0 +1,37 @@
+/** Makes the leader hand over to another member. */
+import { orNull } from '../../base/json-check.ts';
+import { err, ok } from '../../base/result.ts';
+import type { FaultKind } from '../kind.ts';
+import type { Target } from '../target-resolver.ts';
+import { isAwake } from '../view.ts';
+import { targetField } from '../words.ts';
+
+/** If `to` is null, any other voter takes over. */
+export const moveLeader: FaultKind<{ readonly type: 'move-leader'; readonly to: Target | null }> = {
+  type: 'move-leader',
+  usage: 'move-leader [NAME]',
+  operands: 'targets',
+  fields: { to: orNull(targetField) },
+  parse: ({ operands }) =>
+    operands.length > 1 ? err('it takes one name at most') : ok({ type: 'move-leader', to: operands[0] ?? null }),
+  format: ({ to }) => (to === null ? [] : [to]),
+  retarget: (command, replace) => (command.to === null ? command : { ...command, to: replace(command.to) }),
+  needsLeader: () => true,
+  plan({ type, to }, resolver) {
+    const wanted = to === null ? null : resolver.member(to);
+    if (wanted !== null && !wanted.ok) return wanted;
+    const cluster = wanted === null ? resolver.cluster() : ok(resolver.clusterOf(wanted.value.name));
+    if (!cluster.ok) return cluster;
+    const running = cluster.value.filter(isAwake);
+    const leader = running.find(({ member }) => member?.leads === true);
+    if (leader === undefined) return err('no member leads now');
+    const others = running.filter((one) => one !== leader);
+    const heir = wanted?.value ?? others.find(({ name }) => leader.cutFrom?.has(name) !== true) ?? others[0];
+    if (heir === undefined) return err(`${leader.name} is the only member that runs`);
+    if (heir.name === leader.name) return err(`${leader.name} leads already`);
+    if (!running.includes(heir)) return err(`${heir.name} does not run`);
+    const text = `${leader.name} hands leadership to ${heir.name}`;
+    return ok({ command: { type, to: heir.name }, text, targets: [leader.name, heir.name] });
+  },
+  steps: ({ targets: [from = '', to = ''] }, tools) => ({ begin: () => tools.moveLeader(from, to) }),
+};

@@ -1,0 +1,268 @@
+/** Cuts links between members, in one of several shapes. */
+import { unreachable } from '../../base/assert.ts';
+import { listOf, oneOf, orNull, variants } from '../../base/json-check.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { type CutMode, cutModes } from '../../etcd/admin-protocol.ts';
+import type { FaultKind } from '../kind.ts';
+import {
+  formatLinks,
+  type LinkSpec,
+  linksField,
+  parseLinks,
+  parseMessages,
+  retargetLinks,
+  scopeFields,
+  scopeFlags,
+} from '../link-words.ts';
+import { between, endsOf, type Link, meshOf, namesOf, noLinks, othersThan, rulesOn, specifiedLinks } from '../links.ts';
+import { onLinks } from '../on-links.ts';
+import type { Target, TargetResolver } from '../target-resolver.ts';
+import { type Flags, flagValue, flagWords, targetField } from '../words.ts';
+
+type Shape =
+  | { readonly type: 'isolate' | 'bridge'; readonly target: Target }
+  /** Null takes the first half of the members and the rest, in their order. */
+  | { readonly type: 'halves'; readonly group: readonly Target[] | null }
+  | { readonly type: 'links'; readonly links: readonly LinkSpec[] }
+  | { readonly type: 'ring' | (typeof aroundLeader)[number] };
+
+const aroundLeader = ['leader-outbound', 'leader-inbound', 'majority', 'minority'] as const;
+
+interface PartitionCommand {
+  readonly type: 'partition';
+  readonly partition: Shape;
+  readonly mode: CutMode;
+  readonly messages: readonly string[] | null;
+}
+
+interface Cut {
+  readonly links: readonly Link[];
+  /** Cuts the same links, whoever leads by then. */
+  readonly shape: Shape;
+  readonly text: string;
+  readonly targets: readonly string[];
+}
+
+const shapeFlags: Flags = {
+  isolate: { takes: 'value', summary: 'Cut this member off from all others', values: 'targets' },
+  halves: { takes: 'optional', summary: 'Cut these members off from the rest' },
+  bridge: { takes: 'value', summary: 'Two halves, connected only through this member', values: 'targets' },
+  ring: { summary: 'Connect each member only to two neighbours' },
+  link: scopeFlags.link,
+  'leader-outbound': { summary: 'Nobody hears the leader' },
+  'leader-inbound': { summary: 'The leader hears nobody' },
+  majority: { summary: 'Two parts, with the leader in the larger one' },
+  minority: { summary: 'Two parts, with the leader in the smaller one' },
+};
+
+export const partition: FaultKind<PartitionCommand> = {
+  ...onLinks,
+  type: 'partition',
+  usage: `partition --isolate NAME, --halves [A,B], --bridge NAME, --ring, --majority,
+          --minority, --leader-outbound, --leader-inbound, --link 'A>B,C=D';
+          --mode hold (default: deliver late), drop, or reset`,
+  operands: 'flags',
+  flags: {
+    ...shapeFlags,
+    mode: { takes: 'value', summary: 'What happens to messages on a cut link', values: cutModes },
+    messages: scopeFlags.messages,
+  },
+  fields: {
+    partition: variants<Shape>({
+      isolate: { target: targetField },
+      halves: { group: orNull(listOf(targetField)) },
+      bridge: { target: targetField },
+      ring: {},
+      links: { links: linksField },
+      'leader-outbound': {},
+      'leader-inbound': {},
+      majority: {},
+      minority: {},
+    }),
+    mode: oneOf(cutModes),
+    messages: scopeFields.messages,
+  },
+  parse(words) {
+    const { operands, flags } = words;
+    if (operands.length > 0) return err(`${operands.join(' ')}: say how with a flag, as in --isolate ${operands[0]}`);
+    const [name, another] = [...flags.keys()].filter((one) => one in shapeFlags);
+    if (name === undefined) return err(`say how; ${words.possible}`);
+    if (another !== undefined) return err(`--${name} and --${another} are two partitions: inject one after the other`);
+    const shape = parseShape(name, flags.get(name) ?? []);
+    if (!shape.ok) return shape;
+    const word = flagValue(words, 'mode') ?? 'hold';
+    const mode = cutModes.find((one) => one === word);
+    if (mode === undefined) return err(`--mode is hold, drop or reset, not ${word}`);
+    const messages = parseMessages(words);
+    return messages.ok ? ok({ type: 'partition', partition: shape.value, mode, messages: messages.value }) : messages;
+  },
+  format: ({ partition, mode, messages }) =>
+    flagWords({ ...flagOf(partition), mode: mode !== 'hold' && mode, messages: messages?.join(',') ?? null }),
+  retarget: (command, replace) => ({ ...command, partition: retargetShape(command.partition, replace) }),
+  needsLeader: ({ partition }) => aroundLeader.some((type) => type === partition.type),
+  plan(command, resolver) {
+    const { mode, messages } = command;
+    const cut = cutOf(command.partition, resolver);
+    if (!cut.ok) return cut;
+    const { links, shape, text, targets } = cut.value;
+    if (links.length === 0) return err('that would cut no link');
+    return ok({
+      command: { ...command, partition: shape },
+      text: messages === null ? text : `${text} (${messages.join(', ')} only)`,
+      targets,
+      links: rulesOn(links, { cut: true, mode }, messages),
+    });
+  },
+};
+
+function parseShape(flag: string, values: readonly string[]): Result<Shape, string> {
+  if (flag === 'link') {
+    const links = parseLinks(values);
+    return links.ok ? ok({ type: 'links', links: links.value }) : links;
+  }
+  const [value = '', second] = values;
+  if (second !== undefined) return err(`--${flag} is given twice`);
+  if (flag === 'isolate' || flag === 'bridge') return ok({ type: flag, target: value });
+  if (flag !== 'halves') return ok({ type: aroundLeader.find((type) => type === flag) ?? 'ring' });
+  const group = value.split(',').filter((name) => name !== '');
+  return ok({ type: 'halves', group: group.length === 0 ? null : group });
+}
+
+function flagOf(shape: Shape): Readonly<Record<string, string | true>> {
+  if (shape.type === 'links') return { link: formatLinks(shape.links) };
+  if (shape.type === 'halves') return { halves: shape.group?.join(',') ?? true };
+  return { [shape.type]: 'target' in shape ? shape.target : true };
+}
+
+function retargetShape(shape: Shape, replace: (target: Target) => Target): Shape {
+  if (shape.type === 'links') return { ...shape, links: retargetLinks(shape.links, replace) };
+  if (shape.type === 'halves') return { ...shape, group: shape.group?.map(replace) ?? null };
+  return 'target' in shape ? { ...shape, target: replace(shape.target) } : shape;
+}
+
+function cutOf(partition: Shape, resolver: TargetResolver): Result<Cut, string> {
+  switch (partition.type) {
+    case 'isolate': {
+      const found = resolver.member(partition.target);
+      if (!found.ok) return found;
+      const { name } = found.value;
+      const others = othersThan([name], namesOf(resolver.clusterOf(name)));
+      if (others.length === 0) return noLinks;
+      return ok({
+        links: between([name], others),
+        shape: { type: 'isolate', target: name },
+        text: `${name} is cut off from ${others.join(', ')}`,
+        targets: [name],
+      });
+    }
+    case 'halves':
+      return cutHalves(partition.group, resolver);
+    case 'bridge':
+      return cutBridge(partition.target, resolver);
+    case 'ring':
+      return cutRing(resolver);
+    case 'links': {
+      const chosen = specifiedLinks(partition.links, resolver);
+      if (!chosen.ok) return chosen;
+      const { links, choice, where } = chosen.value;
+      return ok({ links, shape: choice, text: `cut: ${where}`, targets: endsOf(links) });
+    }
+    case 'leader-outbound':
+    case 'leader-inbound':
+      return cutLeader(partition.type, resolver);
+    case 'majority':
+    case 'minority':
+      return cutAround(partition.type, resolver);
+    default:
+      return unreachable(partition);
+  }
+}
+
+function cutHalves(group: readonly Target[] | null, resolver: TargetResolver): Result<Cut, string> {
+  if (group === null) {
+    const cluster = resolver.cluster();
+    if (!cluster.ok) return cluster;
+    const names = namesOf(cluster.value);
+    return halves(names.slice(0, Math.ceil(names.length / 2)), names);
+  }
+  const chosen: string[] = [];
+  for (const target of group) {
+    const found = resolver.member(target);
+    if (!found.ok) return found;
+    chosen.push(found.value.name);
+  }
+  const names = namesOf(resolver.clusterOf(chosen[0] ?? ''));
+  const stranger = chosen.find((name) => !names.includes(name));
+  if (stranger !== undefined) return err(`${chosen[0]} and ${stranger} are members of two clusters`);
+  return halves(
+    names.filter((name) => chosen.includes(name)),
+    names,
+  );
+}
+
+function halves(group: readonly string[], names: readonly string[]): Result<Cut, string> {
+  const rest = othersThan(group, names);
+  if (rest.length === 0 || group.length === 0) return err('both halves need a member');
+  return ok({
+    links: between(group, rest),
+    shape: { type: 'halves', group },
+    text: `{${group.join(', ')}} against {${rest.join(', ')}}`,
+    targets: names,
+  });
+}
+
+function cutBridge(target: Target, resolver: TargetResolver): Result<Cut, string> {
+  const found = resolver.member(target);
+  if (!found.ok) return found;
+  const { name } = found.value;
+  const names = namesOf(resolver.clusterOf(name));
+  const others = othersThan([name], names);
+  if (others.length < 2) return err('a bridge needs three members or more');
+  const left = others.slice(0, Math.ceil(others.length / 2));
+  const right = othersThan(left, others);
+  return ok({
+    links: between(left, right),
+    shape: { type: 'bridge', target: name },
+    text: `${left.join(', ')} and ${right.join(', ')} hear each other only through ${name}`,
+    targets: names,
+  });
+}
+
+function cutRing(resolver: TargetResolver): Result<Cut, string> {
+  const cluster = resolver.cluster();
+  if (!cluster.ok) return cluster;
+  const names = namesOf(cluster.value);
+  const size = names.length;
+  if (size < 4) return err('a ring needs four members or more: in a smaller one everybody is a neighbour');
+  const links = meshOf(names).filter(({ from, to }) => {
+    const distance = Math.abs(names.indexOf(from) - names.indexOf(to));
+    return distance !== 1 && distance !== size - 1;
+  });
+  return ok({ links, shape: { type: 'ring' }, text: `ring: ${[...names, names[0]].join(' – ')}`, targets: names });
+}
+
+function cutLeader(type: 'leader-outbound' | 'leader-inbound', resolver: TargetResolver): Result<Cut, string> {
+  const leader = resolver.process('leader');
+  if (!leader.ok) return leader;
+  const { name } = leader.value;
+  const others = othersThan([name], namesOf(resolver.clusterOf(name)));
+  if (others.length === 0) return noLinks;
+  const isOut = type === 'leader-outbound';
+  const links = others.map((other) => (isOut ? { from: name, to: other } : { from: other, to: name }));
+  const shape = { type: 'links', links: links.map((link) => ({ ...link, bothWays: false })) } as const;
+  const text = isOut ? `${name} is not heard by ${others.join(', ')}` : `${name} does not hear ${others.join(', ')}`;
+  return ok({ links, shape, text, targets: [name] });
+}
+
+/** Leaves the leader in the smallest majority, or in the minority beside one. The others are chosen in the order of the processes. */
+function cutAround(type: 'majority' | 'minority', resolver: TargetResolver): Result<Cut, string> {
+  const leader = resolver.process('leader');
+  if (!leader.ok) return leader;
+  const { name } = leader.value;
+  const names = namesOf(resolver.clusterOf(name));
+  if (names.length < 3) return err(`--${type} needs three members or more`);
+  const quorum = Math.floor(names.length / 2) + 1;
+  const company = othersThan([name], names).slice(0, (type === 'majority' ? quorum : names.length - quorum) - 1);
+  const group = names.filter((one) => one === name || company.includes(one));
+  return halves(group, names);
+}

@@ -1,0 +1,32 @@
+/** Suspends a process until it is resumed. */
+import { err, ok } from '../../base/result.ts';
+import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { findProcess, success } from '../tools.ts';
+import { targetField, whom, withTarget } from '../words.ts';
+
+export const pause: FaultKind<CommandOn<'pause'>> = {
+  type: 'pause',
+  usage: 'pause NAME',
+  operands: 'targets',
+  lasts: true,
+  fields: { target: targetField },
+  parse: (words) => withTarget(words, whom, { type: 'pause' }),
+  format: ({ target }) => [target],
+  plan(command, resolver) {
+    const found = resolver.running(command.target);
+    if (!found.ok) return found;
+    const { name, paused } = found.value;
+    return paused ? err(`${name} is paused already`) : ok(planOn(name, command, `${name} is paused (SIGSTOP)`));
+  },
+  healsFirst: true,
+  isUndone: (_, process) => process?.paused !== true,
+  watch: async (plan, tools) => () => findProcess(plan.process, tools)?.isSuspended() !== false,
+  async apply({ command }, { processes }) {
+    processes.pause(command.target);
+    return success;
+  },
+  async lift({ command }, { processes }) {
+    processes.resume(command.target);
+    return success;
+  },
+};

@@ -1,0 +1,101 @@
+/**
+ * Removes a member from its cluster, which goes on as a smaller one. Undoing it adds a new member at the same address: etcd never takes one
+ * back that it has removed.
+ */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { flag } from '../../base/json-check.ts';
+import { err, ok } from '../../base/result.ts';
+import { hasToBeReplaced, hasToJoin, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
+import { clientWithout, requireRoot } from '../cluster-calls.ts';
+import { type CommandOn, type FaultKind, type Plan, planOn } from '../kind.ts';
+import {
+  type Closing,
+  type FaultTools,
+  mayChangeData,
+  type Outcome,
+  ownMember,
+  processCalled,
+  success,
+} from '../tools.ts';
+import { flagWords, targetField, whichMember, withTarget } from '../words.ts';
+import { addMember, forceFlag, membershipOf, notReplaced, removeMember, startReplacement } from './replace.ts';
+
+export const remove: FaultKind<CommandOn<'remove'> & { readonly isForced: boolean }> = {
+  type: 'remove',
+  usage: 'remove NAME',
+  operands: 'targets',
+  flags: { force: forceFlag },
+  lasts: true,
+  fields: { target: targetField, isForced: flag },
+  parse: (words) => withTarget(words, whichMember, { type: 'remove', isForced: words.flags.has('force') }),
+  format: ({ target, isForced }) => [target, ...flagWords({ force: isForced })],
+  memberOffers: (target) => [
+    [
+      `Remove ${target} from the cluster`,
+      { type: 'remove', target, isForced: false },
+      `Remove ${target}? A new member can take its place.`,
+    ],
+  ],
+  plan(command, resolver) {
+    const name = resolver.removable(command.target, command.isForced);
+    return name.ok ? ok(planOn(name.value, command, `${name.value} is removed from its cluster`)) : name;
+  },
+  admit: admitUnlessRemoved,
+  keepsDown: () => true,
+  // A member that was removed is never ready.
+  isUndone: (hasStarted, process) => hasStarted && process?.ready !== false,
+  needsQuorum: true,
+  lastsUntilUndone: true,
+  bringsNewMember: true,
+  subject: membershipOf,
+  steps: ({ command: { target } }, tools) => ({
+    begin: (over) => takeOut(target, tools, over),
+    end: (closing) => putBack(target, tools, closing),
+  }),
+};
+
+/** Admits a fault that changes the data of a member, unless these are not ours or belong to a member that is removed. */
+export function admitUnlessRemoved(
+  { command: { target } }: Plan<CommandOn<string>>,
+  tools: FaultTools,
+  active: readonly Plan[],
+): Outcome {
+  return active.some(({ command, process }) => command.type === 'remove' && process === target)
+    ? err(`${target} is removed from its cluster already: heal that fault first`)
+    : mayChangeData(target, tools);
+}
+
+async function takeOut(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
+  const { dataDir, peerUrl } = ownMember(name, tools);
+  await requireRoot(name, tools);
+  const client = await clientWithout(name, tools);
+  try {
+    await tools.processes.kill(name);
+    writeFaultNote(dataDir, { type: 'removed' });
+    await removeMember(client, peerUrl, over);
+    return success;
+  } finally {
+    client.close();
+  }
+}
+
+async function putBack(name: string, tools: FaultTools, { begun, over }: Closing): Promise<Outcome> {
+  const { dataDir, peerUrl } = ownMember(name, tools);
+  if (hasToBeReplaced(dataDir)) {
+    const client = await clientWithout(name, tools);
+    try {
+      await removeMember(client, peerUrl, over);
+      await addMember(client, peerUrl, false, over);
+    } catch (error) {
+      return notReplaced(name, error);
+    } finally {
+      client.close();
+    }
+    await rm(join(dataDir, 'member'), { recursive: true, force: true });
+    writeFaultNote(dataDir, { type: 'joining' });
+  } else if (!hasToJoin(dataDir) || processCalled(name, tools).state === 'running') {
+    return success; // another fault has put a new member in its place
+  }
+  return begun.aborted ? success : startReplacement(name, tools, over);
+}

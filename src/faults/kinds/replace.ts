@@ -1,0 +1,166 @@
+/**
+ * Replaces a member as an operator does who has lost its machine: the others remove it, add a new one at the same address, and that starts
+ * with an empty folder. Observed when the new member runs, and votes.
+ */
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { flag } from '../../base/json-check.ts';
+import { err, ok } from '../../base/result.ts';
+import { messageOf } from '../../base/thrown.ts';
+import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
+import { dropFaultNote, hasToBeReplaced, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
+import { callOptions, clientWithout, endpointsWithout, insist, requireRoot } from '../cluster-calls.ts';
+import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { type FaultTools, mayChangeData, type Outcome, ownMember, processCalled, success, until } from '../tools.ts';
+import { type Flag, flagWords, targetField, whichMember, withTarget } from '../words.ts';
+
+interface ReplaceCommand extends CommandOn<'replace'> {
+  readonly isLearnerFirst: boolean;
+  readonly isForced: boolean;
+}
+
+const startTimeoutMs = 60_000;
+/** How long to wait for members that do not learn of the new one, because they are cut off, for example. */
+const newsTimeoutMs = 5_000;
+
+export const forceFlag: Flag = { summary: 'Even if no quorum is left' };
+
+export const replace: FaultKind<ReplaceCommand> = {
+  type: 'replace',
+  usage: 'replace NAME [--learner]',
+  operands: 'targets',
+  flags: { learner: { summary: 'The new member joins as a learner' }, force: forceFlag },
+  fields: { target: targetField, isLearnerFirst: flag, isForced: flag },
+  parse: (words) =>
+    withTarget(words, whichMember, {
+      type: 'replace',
+      isLearnerFirst: words.flags.has('learner'),
+      isForced: words.flags.has('force'),
+    }),
+  format: ({ target, isLearnerFirst, isForced }) => [
+    target,
+    ...flagWords({ learner: isLearnerFirst, force: isForced }),
+  ],
+  memberOffers: (target) => [
+    [
+      `Replace ${target} by a new member`,
+      { type: 'replace', target, isLearnerFirst: false, isForced: false },
+      `Delete the data of ${target} and replace it?`,
+    ],
+  ],
+  plan(command, resolver) {
+    const name = resolver.removable(command.target, command.isForced);
+    if (!name.ok) return name;
+    const learns = command.isLearnerFirst ? ', which learns before it votes' : '';
+    return ok(planOn(name.value, command, `${name.value} is replaced by a new member without data${learns}`));
+  },
+  admit: ({ command }, tools) => mayChangeData(command.target, tools),
+  causesExits: true,
+  bringsNewMember: true,
+  subject: membershipOf,
+  steps: ({ command }, tools) => ({ begin: (over) => replaceMember(command, tools, over) }),
+};
+
+/** Returns the subject of the faults that change whether a member belongs to its cluster. */
+export function membershipOf({ target }: CommandOn<string>): string {
+  return `membership of ${target}`;
+}
+
+async function replaceMember(
+  { target, isLearnerFirst }: ReplaceCommand,
+  tools: FaultTools,
+  over: AbortSignal,
+): Promise<Outcome> {
+  const { dataDir, peerUrl } = ownMember(target, tools);
+  await requireRoot(target, tools);
+  const client = await clientWithout(target, tools);
+  try {
+    // After a run that was killed, the member waits for its replacement. Killing it would end that wait, and seem to end the member.
+    const isWaiting = hasToBeReplaced(dataDir) && processCalled(target, tools).state === 'changing';
+    if (!isWaiting) await tools.processes.kill(target);
+    writeFaultNote(dataDir, { type: 'removed' });
+    await removeMember(client, peerUrl, over);
+    const id = await addMember(client, peerUrl, isLearnerFirst, over);
+    // The old data are useless from here on, because their member no longer exists.
+    await rm(join(dataDir, 'member'), { recursive: true, force: true });
+    writeFaultNote(dataDir, { type: 'joining' });
+    const started = await startNewMember(target, tools, over);
+    if (!started.ok) return started;
+    if (isLearnerFirst)
+      await insist(() => client.call('/etcdserverpb.Cluster/MemberPromote', { id }, callOptions), over);
+    return await becomesReady(target, tools, over);
+  } catch (error) {
+    return notReplaced(target, error);
+  } finally {
+    client.close();
+  }
+}
+
+/** Says what to do if the others do not accept a new member, because they have no quorum, for example. */
+export function notReplaced(name: string, error: unknown): Outcome {
+  const advice = `when the others have a leader, use clusterctl fault replace ${name}`;
+  return err(`${messageOf(error)}: ${name} is not replaced yet; ${advice}`);
+}
+
+/** Starts a new member that has been added and has no data yet. */
+export async function startReplacement(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
+  const started = await startNewMember(name, tools, over);
+  return started.ok ? becomesReady(name, tools, over) : started;
+}
+
+/**
+ * Starts the process once all others know the new member. A real etcd asks only one of them who belongs to the cluster, and exits if it is not
+ * on that list.
+ */
+async function startNewMember(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
+  const { peerUrl } = ownMember(name, tools);
+  await Promise.all(
+    endpointsWithout(name, tools).map(async (endpoint) => {
+      const client = await tools.connect([endpoint]);
+      const isKnown = async () => {
+        const found = await memberAt(client, peerUrl, false);
+        return found.ok && found.value?.name === '';
+      };
+      await until(isKnown, over, newsTimeoutMs);
+      client.close();
+    }),
+  );
+  return tools.processes.startNewMember(name);
+}
+
+async function becomesReady(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
+  const isReady = await until(() => processCalled(name, tools).ready, over, startTimeoutMs);
+  if (!isReady) return err(`the new ${name} is not ready after ${startTimeoutMs / 1000} s`);
+  dropFaultNote(ownMember(name, tools).dataDir);
+  return success;
+}
+
+/** Removes the member at this address, if it has ever started. */
+export async function removeMember(client: EtcdClient, peerUrl: string, over: AbortSignal): Promise<void> {
+  await insist(async () => {
+    const known = await memberAt(client, peerUrl);
+    if (!known.ok || known.value === undefined || known.value.name === '') return known;
+    const removed = await client.call('/etcdserverpb.Cluster/MemberRemove', { id: known.value.id }, callOptions);
+    return removed.ok ? { ok: true, value: undefined } : removed;
+  }, over);
+}
+
+/** Adds a member at this address, unless one is there that has not started yet. Resolves to its id. */
+export function addMember(client: EtcdClient, peerUrl: string, isLearner: boolean, over: AbortSignal): Promise<bigint> {
+  return insist(async () => {
+    const known = await memberAt(client, peerUrl);
+    if (!known.ok) return known;
+    // Members before 3.5 may still list the one that was removed.
+    if (known.value?.name === '') return { ok: true, value: known.value.id };
+    const peerUrls = [peerUrl];
+    const added = await client.call('/etcdserverpb.Cluster/MemberAdd', { peerUrls, isLearner }, callOptions);
+    if (!added.ok) return added;
+    return { ok: true, value: added.value.member?.id ?? 0n };
+  }, over);
+}
+
+async function memberAt(client: EtcdClient, peerUrl: string, linearizable = true) {
+  const list = await client.call('/etcdserverpb.Cluster/MemberList', { linearizable }, callOptions);
+  if (!list.ok) return list;
+  return { ok: true, value: list.value.members.find(({ peerUrls }) => peerUrls.includes(peerUrl)) } as const;
+}

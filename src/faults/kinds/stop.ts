@@ -1,0 +1,26 @@
+/** Stops a process with its stop signal. It stays down until the fault is healed. */
+import { ok } from '../../base/result.ts';
+import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { success, watchEnd } from '../tools.ts';
+import { targetField, whom, withTarget } from '../words.ts';
+
+export const stop: FaultKind<CommandOn<'stop'>> = {
+  type: 'stop',
+  usage: 'stop NAME',
+  operands: 'targets',
+  lasts: true,
+  fields: { target: targetField },
+  parse: (words) => withTarget(words, whom, { type: 'stop' }),
+  format: ({ target }) => [target],
+  plan(command, resolver) {
+    const found = resolver.running(command.target);
+    return found.ok ? ok(planOn(found.value.name, command, `${found.value.name} is stopped`)) : found;
+  },
+  keepsDown: () => true,
+  isUndone: (hasStarted) => hasStarted,
+  watch: async ({ command }, tools) => watchEnd(command.target, tools),
+  async apply({ command }, { processes }) {
+    void processes.control('stop', command.target);
+    return success;
+  },
+};

@@ -1,0 +1,79 @@
+/** Starves a process of CPU time: it is suspended and resumed many times a second. Observed when the kernel reports it as suspended. */
+import { where } from '../../base/json-check.ts';
+import { pause } from '../../base/pause.ts';
+import { err, ok } from '../../base/result.ts';
+import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { type FaultTools, findProcess, processCalled, type Steps, success, until } from '../tools.ts';
+import { formatShare, shareField, shareOf, targetField } from '../words.ts';
+
+interface ThrottleCommand extends CommandOn<'throttle'> {
+  /** The share of the time that the process gets, from 0 to 1. */
+  readonly share: number;
+}
+
+/** The time in which a process runs once and stands still once. */
+const periodMs = 50;
+/** How long a process may take to stand still. */
+const timeoutMs = 5000;
+
+export const throttle: FaultKind<ThrottleCommand> = {
+  type: 'throttle',
+  usage: 'throttle NAME 20%',
+  operands: 'targets',
+  lasts: true,
+  fields: { target: targetField, share: where(shareField, (share) => share < 1, 'less than 1') },
+  parse({ operands }) {
+    const target = operands.find((word) => shareOf(word) === null);
+    const share = operands.map(shareOf).find((one) => one !== null) ?? null;
+    return operands.length !== 2 || target === undefined || share === null || share === 1
+      ? err('say whom, and which share of the time is left, as in throttle leader 20%')
+      : ok({ type: 'throttle', target, share });
+  },
+  format: ({ target, share }) => [target, formatShare(share)],
+  memberOffers: (target) => [[`Throttle ${target} to 20 % of the time`, { type: 'throttle', target, share: 0.2 }]],
+  plan(command, resolver) {
+    const found = resolver.running(command.target);
+    if (!found.ok) return found;
+    const { name, paused } = found.value;
+    // The steps would resume it.
+    if (paused) return err(`${name} is paused: resume it first`);
+    return ok(planOn(name, command, `${name} runs for ${formatShare(command.share)} of the time`));
+  },
+  isSuspending: true,
+  steps: ({ command }, tools) => throttling(command, tools),
+};
+
+function throttling({ target, share }: ThrottleCommand, tools: FaultTools): Steps {
+  /**
+   * Sends a signal to the process as it is now, since a restart gives it another group. One that somebody has paused stays paused. One that
+   * has been told to end is not suspended again, but has to go on to hear of it.
+   */
+  const send = (signal: 'SIGSTOP' | 'SIGCONT') => {
+    const process = findProcess(target, tools);
+    if (process === undefined || process.paused || process.state === 'stopped') return;
+    if (process.state === 'running' || signal === 'SIGCONT') process.signal(signal);
+  };
+  const goOn = async (over: AbortSignal) => {
+    while (!over.aborted) {
+      send('SIGSTOP');
+      await pause(periodMs * (1 - share), over);
+      send('SIGCONT');
+      await pause(periodMs * share, over);
+    }
+    return success;
+  };
+  let cycle = Promise.resolve(success);
+  return {
+    async begin(over) {
+      const process = processCalled(target, tools);
+      process.signal('SIGSTOP');
+      // On a busy machine, a thread may have to wait for its turn before it takes the signal.
+      const isSuspended = await until(() => process.isSuspended() !== false, over, timeoutMs);
+      process.signal('SIGCONT');
+      if (!isSuspended) return err(`${target} was not suspended within ${timeoutMs / 1000} s`);
+      cycle = goOn(over);
+      return success;
+    },
+    end: () => cycle,
+  };
+}

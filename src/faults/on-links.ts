@@ -1,0 +1,50 @@
+/** What all faults on links share. Their plans have rules, which this file admits, applies, observes and lifts. */
+import { err } from '../base/result.ts';
+import { composeLinks } from './compose.ts';
+import type { Plan } from './kind.ts';
+import type { LinkRule } from './link-backend.ts';
+import { endsOf, namesOf } from './links.ts';
+import { type FaultTools, type Outcome, success } from './tools.ts';
+import { isAwake } from './view.ts';
+
+export const onLinks = {
+  lasts: true,
+  flaps: true,
+  whyUnseen: 'no message has passed there since',
+  admit,
+  watch,
+  apply: setLinks,
+  lift: setLinks,
+} as const;
+
+function admit({ links: rules = [] }: Plan, { links }: FaultTools): Outcome {
+  if (links.tellsMessages !== true && rules.some(({ messages }) => messages !== undefined)) {
+    return err('only bundled members tell types of messages apart: leave out --messages, or use --etcd bundled');
+  }
+  for (const { from, to } of rules) {
+    const supported = links.supports(from);
+    if (!supported.ok && !links.supports(to).ok) return supported;
+  }
+  return success;
+}
+
+function setLinks(_: Plan, { links }: FaultTools, active: readonly Plan[]): Promise<Outcome> {
+  return links.setLinks(composeLinks(active));
+}
+
+/** The effect shows when every link that can be probed has lost or delayed a message. One is enough if losses are rare or nothing can be sent. */
+async function watch({ links: rules = [] }: Plan, { processes, links }: FaultTools): Promise<() => Promise<boolean>> {
+  const hits = async () =>
+    new Map((await links.observed(new Set(endsOf(rules)))).map(({ from, to, hit }) => [`${from}>${to}`, hit]));
+  const before = await hits();
+  return async () => {
+    const awake = namesOf(processes.all().filter(isAwake));
+    const live = rules.filter(({ from, to }) => awake.includes(from) && awake.includes(to));
+    await links.probe?.(live);
+    const now = await hits();
+    const isHit = ({ from, to }: LinkRule) => (now.get(`${from}>${to}`) ?? 0) > (before.get(`${from}>${to}`) ?? 0);
+    const isRare = live.some(({ cut, delayMs }) => !cut && delayMs === 0);
+    const probed = links.probe === undefined ? [] : live.filter(({ from }) => links.probesFrom?.(from) ?? true);
+    return isRare || probed.length === 0 ? live.some(isHit) : probed.every(isHit);
+  };
+}

@@ -1,0 +1,85 @@
+/** Carries out the faults that take several steps, and undoes them. */
+import { err } from '../base/result.ts';
+import { messageOf } from '../base/thrown.ts';
+import type { FaultPlan } from './plan.ts';
+import { kindOf } from './table.ts';
+import { type FaultTools, type Outcome, type Steps, success } from './tools.ts';
+
+interface Running {
+  readonly steps: Steps;
+  readonly subject: string | undefined;
+  readonly isShared: boolean;
+  readonly over: AbortController;
+  readonly done: Promise<Outcome>;
+  /** Null unless it is being undone. */
+  ending: Promise<Outcome> | null;
+}
+
+/** How long a run that is closing waits for a cluster that has no quorum. */
+const closingMs = 3_000;
+
+export class Procedures {
+  readonly #tools: FaultTools;
+  readonly #running = new Map<FaultPlan, Running>();
+  readonly #closing = { begun: new AbortController(), over: new AbortController() };
+
+  constructor(tools: FaultTools) {
+    this.#tools = tools;
+  }
+
+  /** Must be called before the faults are healed because the run is ending. What is being undone then gives up soon. Safe to repeat. */
+  close(): void {
+    const { begun, over } = this.#closing;
+    if (begun.signal.aborted) return;
+    begun.abort();
+    setTimeout(() => over.abort(), closingMs).unref();
+  }
+
+  /** Succeeds when the effect has been observed. Never rejects. */
+  async begin(plan: FaultPlan): Promise<Outcome> {
+    const kind = kindOf(plan.command);
+    if (!('steps' in kind)) return success;
+    const over = new AbortController();
+    const steps = kind.steps(plan, this.#tools);
+    const subject = kind.subject?.(plan.command);
+    // What is being undone would undo this one as well.
+    const done = Promise.all(this.#about(subject).map(({ ending }) => ending))
+      .then(() => steps.begin(over.signal))
+      .catch(failure);
+    this.#running.set(plan, { steps, subject, isShared: kind.isShared === true, over, done, ending: null });
+    return done;
+  }
+
+  /** Undoes what must not stay, even if the run is ending. Others start processes that are down. Never rejects, and can be repeated. */
+  async end(plan: FaultPlan): Promise<Outcome> {
+    const running = this.#running.get(plan);
+    if (running === undefined) return success;
+    if (running.ending !== null) {
+      const undone = await running.ending;
+      // That try may have waited in vain for members that are back only now.
+      if (undone.ok || this.#closing.begun.signal.aborted) return undone;
+    }
+    running.ending ??= this.#undo(plan, running);
+    return running.ending;
+  }
+
+  async #undo(plan: FaultPlan, running: Running): Promise<Outcome> {
+    running.over.abort();
+    await running.done;
+    const isNeeded = running.isShared && this.#about(running.subject).some(({ ending }) => ending === null);
+    const { begun, over } = this.#closing;
+    const closing = { begun: begun.signal, over: over.signal };
+    const undone = isNeeded ? success : ((await running.steps.end?.(closing).catch(failure)) ?? success);
+    if (undone.ok) this.#running.delete(plan);
+    else running.ending = null;
+    return undone;
+  }
+
+  #about(subject: string | undefined): readonly Running[] {
+    return subject === undefined ? [] : [...this.#running.values()].filter((one) => one.subject === subject);
+  }
+}
+
+function failure(error: unknown): Outcome {
+  return err(messageOf(error));
+}

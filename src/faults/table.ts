@@ -1,0 +1,87 @@
+/** The table of all faults, from which their types, parser, help, completion and palette follow. */
+import { heal, list, resume } from './healing-verbs.ts';
+import type { FaultKind, Timed, Verb } from './kind.ts';
+import { alarm } from './kinds/alarm.ts';
+import { clock } from './kinds/clock.ts';
+import { compact } from './kinds/compact.ts';
+import { damage } from './kinds/damage.ts';
+import { defrag } from './kinds/defrag.ts';
+import { delay } from './kinds/delay.ts';
+import { disk } from './kinds/disk.ts';
+import { elections } from './kinds/elections.ts';
+import { kill } from './kinds/kill.ts';
+import { limit } from './kinds/limit.ts';
+import { loss } from './kinds/loss.ts';
+import { moveLeader } from './kinds/move-leader.ts';
+import { outdate } from './kinds/outdate.ts';
+import { partition } from './kinds/partition.ts';
+import { pause } from './kinds/pause.ts';
+import { remove } from './kinds/remove.ts';
+import { replace } from './kinds/replace.ts';
+import { restart } from './kinds/restart.ts';
+import { rollingRestart } from './kinds/rolling-restart.ts';
+import { stop } from './kinds/stop.ts';
+import { throttle } from './kinds/throttle.ts';
+
+/** In the order of the help. */
+const table = [
+  kill,
+  stop,
+  restart,
+  pause,
+  resume,
+  moveLeader,
+  partition,
+  delay,
+  loss,
+  disk,
+  clock,
+  damage,
+  replace,
+  outdate,
+  remove,
+  alarm,
+  compact,
+  defrag,
+  rollingRestart,
+  elections,
+  throttle,
+  limit,
+  heal,
+  list,
+] as const;
+
+type Entry = (typeof table)[number];
+type Parsed<E extends Entry> = Extract<ReturnType<E['parse']>, { readonly ok: true }>['value'];
+
+/** A command with which people break a run, or heal it. Which member `leader` means is decided when the fault is injected. */
+export type FaultCommand = Timed & Parsed<Entry>;
+export type CommandOf<Type extends FaultCommand['type']> = Extract<FaultCommand, { readonly type: Type }>;
+/** A command that injects a fault. */
+export type Injection = Timed & Parsed<Extract<Entry, { readonly plan: unknown }>>;
+
+export const verbs: readonly Verb<FaultCommand>[] = table;
+export const faultKinds: readonly FaultKind<Injection>[] = table.filter((entry) => 'plan' in entry);
+export const faultVerbs: readonly string[] = verbs.map(({ type }) => type);
+
+export function verbCalled(word: unknown): Verb<FaultCommand> | undefined {
+  return verbs.find(({ type }) => type === word);
+}
+
+export function verbOf(command: FaultCommand): Verb<FaultCommand> {
+  return entryOf(command, verbs);
+}
+
+export function kindOf(command: Injection): FaultKind<Injection> {
+  return entryOf(command, faultKinds);
+}
+
+export function isInjection(command: FaultCommand): command is Injection {
+  return 'plan' in verbOf(command);
+}
+
+function entryOf<E extends { readonly type: string }>({ type }: FaultCommand, entries: readonly E[]): E {
+  const entry = entries.find((one) => one.type === type);
+  if (entry === undefined) throw new Error(`the table of faults lacks ${type}`);
+  return entry;
+}

@@ -1,0 +1,126 @@
+/** What a fault can use while it is carried out. Names are those of processes. */
+import { pause } from '../base/pause.ts';
+import { err, ok, type Result } from '../base/result.ts';
+import type { AdminClockRule, AdminStatus } from '../etcd/admin-protocol.ts';
+import type { EtcdClient } from '../etcd/client/etcd-client.ts';
+import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
+import type { LinkBackend } from './link-backend.ts';
+import { type FaultProcess, type FaultProcesses, type GeneratedMember, notGenerated } from './processes.ts';
+
+/** The result of work that has no value. The error is a sentence for the user. */
+export type Outcome = Result<void, string>;
+
+export const success: Outcome = ok(undefined);
+
+/** Returns the first failure among these, or success. */
+export function firstFailure(outcomes: readonly Outcome[]): Outcome {
+  return outcomes.find((one) => !one.ok) ?? success;
+}
+
+export interface FaultTools {
+  readonly processes: FaultProcesses;
+  readonly links: LinkBackend;
+  readonly members: MemberBackend;
+  /** Returns a client of these members, which the caller has to close. */
+  connect(endpoints: readonly MemberEndpoint[]): Promise<EtcdClient>;
+  /** Returns the page of a member's metrics, which is empty if it does not answer. */
+  metricsOf(endpoint: MemberEndpoint): Promise<string>;
+  /** Returns who leads the cluster of these members, or null. */
+  leaderOf(names: readonly string[]): Promise<string | null>;
+  /** Resolves when the leadership has moved. */
+  moveLeader(from: string, to: string): Promise<Outcome>;
+}
+
+/** What is wrong with a disk. */
+export interface DiskRule {
+  readonly slowMs: number;
+  /** The error with which syncs fail, or null. */
+  readonly error: string | null;
+  readonly isFull: boolean;
+}
+
+/** Faults that a bundled member carries out within itself. */
+export interface MemberBackend {
+  /** Returns what a bundled member reports about itself. Null if it is another one, or does not answer. */
+  status(name: string): Promise<AdminStatus | null>;
+  /** Sets what is wrong with a member's disk. Null means that the disk is healthy. */
+  setDisk(name: string, rule: DiskRule | null): Promise<Outcome>;
+  /** Sets what is wrong with a member's clock. Null means that the clock is right. */
+  setClock(name: string, rule: AdminClockRule | null): Promise<Outcome>;
+  /** Writes again what members are to do from their next start on, after the files with it were lost. */
+  rewriteOrders(): void;
+  /** Makes a member lose what it has not synced. It has to be killed then. Resolves to the number of bytes. */
+  losePower(name: string): Promise<Result<number, string>>;
+  /** Resolves to the number of a member's syncs and writes that a rule has touched since the run began, or to null if it cannot be asked. */
+  syncsHit(name: string): Promise<number | null>;
+}
+
+/** The steps of one fault. An error that they throw counts as their failure. */
+export interface Steps {
+  /** Succeeds when the effect has been observed. Ends soon after `over` is aborted. */
+  begin(over: AbortSignal): Promise<Outcome>;
+  /**
+   * Undoes what must not stay. Called after `begin` has ended, and again if it has failed. Nothing may be started once the run is closing,
+   * but the next run of the cluster must find everything in order.
+   */
+  end?(closing: Closing): Promise<Outcome>;
+}
+
+/** Tells whether the run is closing. */
+export interface Closing {
+  /** Aborted when it begins, which can happen at any time. */
+  readonly begun: AbortSignal;
+  /** Aborted some seconds later. What is not undone by then is left to the next run. */
+  readonly over: AbortSignal;
+}
+
+const pollMs = 20;
+
+/** Resolves to true as soon as the condition holds, or to false when the time is up or the fault is over. */
+export async function until(
+  condition: () => boolean | Promise<boolean>,
+  over: AbortSignal,
+  timeoutMs: number,
+): Promise<boolean> {
+  const endMs = performance.now() + timeoutMs;
+  while (!(await condition())) {
+    if (over.aborted || performance.now() > endMs) return false;
+    await pause(pollMs, over);
+  }
+  return true;
+}
+
+/** Returns undefined if a reload has taken the process out of the run. */
+export function findProcess(
+  name: string | undefined,
+  { processes }: Pick<FaultTools, 'processes'>,
+): FaultProcess | undefined {
+  return processes.all().find((process) => process.name === name);
+}
+
+export function processCalled(name: string, tools: FaultTools): FaultProcess {
+  const found = findProcess(name, tools);
+  if (found === undefined) throw new Error(`there is no process ${name} any more`);
+  return found;
+}
+
+/** Returns a function that tells whether the process has ended since this call. */
+export function watchEnd(name: string, tools: FaultTools): () => boolean {
+  const starts = findProcess(name, tools)?.starts ?? 0;
+  return () => {
+    const process = findProcess(name, tools);
+    return process === undefined || process.state === 'stopped' || process.starts > starts;
+  };
+}
+
+/** Refuses to change the data of a process that is no member of a generated cluster. */
+export function mayChangeData(name: string, tools: FaultTools): Outcome {
+  return findProcess(name, tools)?.generated === null ? err(notGenerated(name)) : success;
+}
+
+/** Returns what is known of a member whose data may be changed. */
+export function ownMember(name: string, tools: FaultTools): GeneratedMember {
+  const { generated } = processCalled(name, tools);
+  if (generated === null) throw new Error(notGenerated(name));
+  return generated;
+}
