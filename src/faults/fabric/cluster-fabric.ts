@@ -39,8 +39,8 @@ export class ClusterFabric implements LinkBackend {
   async join(clusters: ReadonlyMap<string, GeneratedCluster>): Promise<Result<void, string>> {
     const members: FabricMember[] = [];
     for (const [name, cluster] of clusters) {
-      const problem = this.#problemOf(name, cluster);
-      if (problem !== null) return err(problem);
+      const checked = this.#check(name, cluster);
+      if (!checked.ok) return checked;
       const onFabric = cluster.peers.route === 'fabric';
       for (const member of cluster.members) {
         (onFabric ? this.#members : this.#direct).add(member.name);
@@ -82,14 +82,16 @@ export class ClusterFabric implements LinkBackend {
     await this.#thread?.close();
   }
 
-  #problemOf(name: string, { peers, members }: GeneratedCluster): string | null {
+  #check(name: string, { peers, members }: GeneratedCluster): Result<void, string> {
     const isFabric = peers.route === 'fabric';
     const other = 'choose another --state-dir';
     if (isFabric && this.#choice === 'off') {
-      return `--fabric off: the members of ${name} reach each other through the fabric since their first start: leave it on, or ${other}`;
+      return err(
+        `--fabric off: the members of ${name} reach each other through the fabric since their first start: leave it on, or ${other}`,
+      );
     }
-    if (this.#choice !== 'socks' || isFabric || members.length === 1) return null;
-    return `--fabric socks: the members of ${name} reach each other directly since their first start: ${other}`;
+    if (this.#choice !== 'socks' || isFabric || members.length === 1) return ok(undefined);
+    return err(`--fabric socks: the members of ${name} reach each other directly since their first start: ${other}`);
   }
 
   async #started(): Promise<FabricThread> {

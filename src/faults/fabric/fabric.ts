@@ -108,8 +108,8 @@ export class Fabric {
    */
   setLinks(rules: readonly LinkRule[]): Result<void, string> {
     for (const rule of rules) {
-      const wrong = this.#problemOf(rule);
-      if (wrong !== null) return err(wrong);
+      const checked = this.#check(rule);
+      if (!checked.ok) return checked;
     }
     this.#rules = new Map(rules.map((rule) => [linkKey(rule.from, rule.to), rule]));
     for (const connection of [...this.#connections]) connection.apply();
@@ -140,22 +140,28 @@ export class Fabric {
     return closed;
   }
 
-  #problemOf({ from, to, cut, mode, loss, messages }: LinkRule): string | null {
+  #check({ from, to, cut, mode, loss, messages }: LinkRule): Result<void, string> {
     const [source, target] = [this.#members.get(from), this.#members.get(to)];
     if (source === undefined || target === undefined) {
-      return `the fabric knows no member ${source === undefined ? from : to}`;
+      return err(`the fabric knows no member ${source === undefined ? from : to}`);
     }
-    if (from === to || source.cluster !== target.cluster) return `there is no link from ${from} to ${to}`;
+    if (from === to || source.cluster !== target.cluster) return err(`there is no link from ${from} to ${to}`);
     if (messages !== undefined) {
-      return `no fault on ${messages.join(', ')} alone from ${from} to ${to}: the fabric cannot tell their types apart; put the fault on all of them`;
+      return err(
+        `no fault on ${messages.join(', ')} alone from ${from} to ${to}: the fabric cannot tell their types apart; put the fault on all of them`,
+      );
     }
     if (cut && mode === 'drop') {
-      return `no cut that drops on the link from ${from} to ${to}: a fabric carries streams, whose bytes it can only hold or reset; leave out --mode drop, or lose 100%`;
+      return err(
+        `no cut that drops on the link from ${from} to ${to}: a fabric carries streams, whose bytes it can only hold or reset; leave out --mode drop, or lose 100%`,
+      );
     }
     if (loss > 0 && (source.tls || target.tls)) {
-      return `no loss on the link from ${from} to ${to}: it would have to be of whole Raft messages, which TLS hides; delay or cut the link, or use bundled members (--etcd bundled), which can, or peers without TLS`;
+      return err(
+        `no loss on the link from ${from} to ${to}: it would have to be of whole Raft messages, which TLS hides; delay or cut the link, or use bundled members (--etcd bundled), which can, or peers without TLS`,
+      );
     }
-    return null;
+    return ok(undefined);
   }
 
   #greet(socket: Socket): void {
