@@ -35,7 +35,7 @@ const late = {
   config: 'src/supervisor/config/parse.ts',
   settings: 'src/cli/settings-file.ts',
   chaos: 'src/cli/commands/chaos-table.ts',
-  replay: 'src/cli/commands/replay.ts',
+  recording: 'src/chaos/recording/read.ts',
   judge: 'src/chaos/runner/judge.ts',
   'go-yaml': 'src/base/files/go-yaml.ts',
   yaml: 'yaml',

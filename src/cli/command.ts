@@ -48,7 +48,10 @@ export interface Invocation<F extends Flags> {
   readonly commands: CommandTable;
 }
 
-/** Commands by name. Each is loaded only when it is needed. Help and completion leave out names that begin with `_`. */
+/**
+ * Commands by name. Each is loaded only when it is needed. The overview loads them all, so a command imports large packages in `run`. Help
+ * and completion leave out names that begin with `_`.
+ */
 export type CommandTable = Readonly<Record<string, () => Promise<{ readonly command: Command }>>>;
 
 /** Checks a command against its own flags, and returns it in the form that a table holds. */

@@ -3,14 +3,13 @@ import { basename } from 'node:path';
 import { plainText } from '../../base/plain-text.ts';
 import { err, ok } from '../../base/result.ts';
 import { chronicleOf } from '../../chaos/evidence/chronicle.ts';
-import { type RecordedRun, readRecording } from '../../chaos/recording/read.ts';
+import type { RecordedRun } from '../../chaos/recording/read.ts';
 import { Replay } from '../../chaos/recording/replay.ts';
 import { timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { type DashboardSettings, dashboardSettings } from '../dashboard-settings.ts';
 import { exitCode, signalCode } from '../exit-codes.ts';
-import { loadDashboard } from '../load-dashboard.ts';
 import { momentText } from '../observed-run.ts';
 import { type OutputValues, printResult } from '../output.ts';
 import { outputFlags, projectFlags, screenFlags } from '../shared-flags.ts';
@@ -26,6 +25,7 @@ export const command = defineCommand({
   async run({ words: [file, ...rest], flags }) {
     if (file === undefined || rest.length > 0)
       return misused('replay needs one recording: clusterctl replay recording.jsonl');
+    const { readRecording } = await import('../../chaos/recording/read.ts');
     const recorded = readRecording(file);
     if (!recorded.ok) return failed(recorded.error);
     if (recorded.value.cut !== null) complain(`${file}: ${recorded.value.cut}`);
@@ -50,7 +50,7 @@ function printStory(recorded: RecordedRun, run: Replay, flags: OutputValues): nu
 
 /** Resolves to the exit code when the user has quit, or a signal has. */
 async function show(run: Replay, title: string, { keymap, theme, isThemeGuessed }: DashboardSettings): Promise<number> {
-  const { openDashboard } = await loadDashboard();
+  const { openDashboard } = await (await import('../load-dashboard.ts')).loadDashboard();
   const whole = run.observationAt(run.toMs);
   return new Promise((resolve, reject) => {
     const end = (code: number) => {
