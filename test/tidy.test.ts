@@ -239,7 +239,6 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/run': [
     ...aboutMembers,
     'src/base/launch',
-    'src/server/restore/restore.ts',
     'src/base/certificates',
     'src/faults',
     'src/supervisor',
@@ -271,6 +270,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/library/host.ts': [
     'src/library/api.ts',
     'src/library/host-protocol.ts',
+    'src/server/restore/restore.ts',
     'src/run',
     'src/supervisor',
     'src/base',

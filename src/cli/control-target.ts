@@ -9,7 +9,7 @@ import { defaultOptions, defaultProcfile, procfileOf, sourceOf, stateDirOf } fro
 import { runVariable } from '../run/variables.ts';
 import { askSupervisor, type ControlAddress, mayListen } from '../supervisor/control/client.ts';
 import { controlFolder, type Source, socketPath, socketsIn, sourceText } from '../supervisor/control/path.ts';
-import type { RunStatus } from '../supervisor/control/protocol.ts';
+import type { ProcessStatus, RunStatus } from '../supervisor/control/protocol.ts';
 import { readToken } from '../supervisor/control/token.ts';
 import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
@@ -192,4 +192,9 @@ function isNamed(flags: RunName): boolean {
 export async function hasEnded(pid: number, timeoutMs = 2_000): Promise<boolean> {
   const poll = async () => (isAlive(pid) ? err(null) : ok(null));
   return (await pollUntil(poll, { timeoutMs, pause: () => sleep(10) })).ok;
+}
+
+/** Whether one of the names is that of the process, or of its entry. */
+export function isCalled({ name, entry }: ProcessStatus, names: readonly string[]): boolean {
+  return names.includes(name) || names.includes(entry);
 }

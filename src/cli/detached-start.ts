@@ -7,6 +7,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { closedDebuggerFlags, nodeFlags } from '../base/launch/debugger.ts';
 import { launch } from '../base/launch/handover.ts';
+import { err } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { sourceOf } from '../run/options.ts';
 import { readyTimeoutMs } from '../run/ready.ts';
@@ -120,14 +121,14 @@ class DetachedTask implements RunTask {
     const left = () => run.stop();
     process.once('disconnect', left);
     // If there is no control, the reason has been reported already.
-    const code = run.hasControl ? await becomeReady(run, this.#timeoutMs) : exitCode.failed;
+    const became = run.hasControl ? await becomeReady(run, this.#timeoutMs) : err(exitCode.failed);
     process.off('disconnect', left);
     const ready: Ready = { processes: run.supervisor.processes.length };
-    if (code === null && process.connected) {
+    if (became.ok && process.connected) {
       await new Promise<void>((resolve) => process.send?.(ready, undefined, undefined, () => resolve()));
       if (process.connected) process.disconnect();
     }
-    return code;
+    return became.ok ? null : became.error;
   }
 
   interrupt(): boolean {

@@ -2,7 +2,7 @@
 
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { distrustHere } from '../run/file-trust.ts';
+import { checkTrust } from '../run/file-trust.ts';
 import { sayProblems } from '../run/say.ts';
 import { complain } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
@@ -33,9 +33,9 @@ const beatenByMembers = ['procfile', 'formation'];
 export async function withSettingsFiles(given: Given): Promise<Result<Settled, number>> {
   const found: FileSetting[] = [];
   for (const file of settingsFiles) {
-    const distrust = distrustHere(file, valuesOf(projectFlags, given));
-    if (distrust !== null) {
-      complain(distrust);
+    const trust = checkTrust(file, valuesOf(projectFlags, given));
+    if (!trust.ok) {
+      complain(trust.error);
       return err(exitCode.failed);
     }
     const text = tryRead(file);

@@ -1,11 +1,12 @@
 /** The screen of a run. It shows lines on standard output, or the dashboard, which holds the lines back until it closes. */
 
+import { noOutput } from '../run/headless.ts';
 import type { Run } from '../run/run.ts';
 import { sourceText } from '../supervisor/control/path.ts';
 import { durationText } from '../supervisor/observe/event-text.ts';
 import type { Observation } from '../supervisor/observe/model.ts';
 import { standardOutput, terminalErrors } from '../supervisor/output/open-output.ts';
-import { Output } from '../supervisor/output/output.ts';
+import type { Output } from '../supervisor/output/output.ts';
 import type { Dashboard } from '../ui/dashboard.ts';
 import { commandText } from '../ui/source.ts';
 import type { Language } from '../ui/tour/languages.ts';
@@ -50,9 +51,7 @@ export function lineScreen(): RunScreen {
 
 /** Shows nothing, because standard output belongs to another program, or nobody reads it. */
 export function noScreen(): RunScreen {
-  const output = new Output((_, done) => done(null), null);
-  output.linesWanted = 0;
-  return { output, open: async () => {}, lent: () => null, close: () => {}, flush: async () => {} };
+  return { output: noOutput(), open: async () => {}, lent: () => null, close: () => {}, flush: async () => {} };
 }
 
 /** With a `tour`, the dashboard shows that in its language, and nothing of the run is left when it closes. */

@@ -1,5 +1,6 @@
 /** The purpose of a run that is started for another program: one that waits until the run is ready, or a command that needs it. */
 import { plainText } from '../base/plain-text.ts';
+import { err, type Result } from '../base/result.ts';
 import { untilReady } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
@@ -15,11 +16,12 @@ export interface RunTask {
   kill(): void;
 }
 
-/** Resolves to null when all processes are ready. If one has failed, says why, quotes its output, and resolves to the exit code. */
-export async function becomeReady(run: Run, timeoutMs: number): Promise<number | null> {
-  const problem = await untilReady(run, timeoutMs);
-  if (problem === null) return null;
-  complain(problem.reason);
-  if (problem.words !== '') process.stderr.write(plainText(`${problem.words.replace(/^/gm, '  ')}\n`));
-  return problem.type === 'late' ? exitCode.timedOut : exitCode.failed;
+/** Resolves when all processes are ready. If they cannot be, says why, quotes the one that has failed, and fails with the exit code. */
+export async function becomeReady(run: Run, timeoutMs: number): Promise<Result<void, number>> {
+  const ready = await untilReady(run, timeoutMs);
+  if (ready.ok) return ready;
+  const { type, reason, words } = ready.error;
+  complain(reason);
+  if (words !== '') process.stderr.write(plainText(`${words.replace(/^/gm, '  ')}\n`));
+  return err(type === 'late' ? exitCode.timedOut : exitCode.failed);
 }

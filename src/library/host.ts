@@ -3,20 +3,16 @@ import { resolve } from 'node:path';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { apartRun } from '../run/apart.ts';
-import { besideProject } from '../run/beside-project.ts';
 import { clientEnv, keptCertificates } from '../run/certificates.ts';
 import { firstCluster } from '../run/first-cluster.ts';
-import { defaultOptions } from '../run/options.ts';
-import { planRun } from '../run/plan.ts';
+import { closeQuickly, withHeadlessRun } from '../run/headless.ts';
 import { etcdOptionOf } from '../run/process-endpoint.ts';
 import { untilReady } from '../run/ready.ts';
-import { openRun, type Run } from '../run/run.ts';
-import { restoreCluster } from '../run/snapshot.ts';
+import type { Run } from '../run/run.ts';
 import { runVariables } from '../run/variables.ts';
+import type { RestoreProblem } from '../server/restore/restore.ts';
 import { controlFolder, socketPath } from '../supervisor/control/path.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
-import { Output } from '../supervisor/output/output.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ClusterErrorCode, Member } from './api.ts';
 import type { ClusterRequest, HostReady, HostReply, HostRequest } from './host-protocol.ts';
@@ -54,23 +50,12 @@ type HostEnd = Exclude<HostReply, HostReady> | { readonly type: 'over' };
 
 /** Runs a cluster until it ends, and resolves to the reason why it ended. */
 async function host(request: ClusterRequest): Promise<HostEnd> {
-  const apart = await apartRun(besideProject({ ...defaultOptions, ...request.cluster }));
-  try {
-    const reader = { say, checkKeys: () => [] };
-    const plan = await planRun(apart.options, reader);
-    if (!plan.ok) return { type: 'failed', code: 'not-ready' };
-    // The lines are not printed, but they are in the log history.
-    const output = new Output((_, done) => done(null), null);
-    output.linesWanted = 0;
-    const style = { colour: false, contained: false, timestamps: true };
-    const opened = await openRun(plan.value, { ...reader, output, style });
-    if (!opened.ok) return { type: 'failed', code: 'not-ready' };
-    const run = opened.value;
+  const ran = await withHeadlessRun(request.cluster, say, async (run, { folders, stateDir }): Promise<HostEnd> => {
     const stop = (signal: NodeJS.Signals) => run.stop(signal === 'SIGINT' ? signal : 'SIGTERM');
     for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, stop);
     try {
-      run.supervisor.ownFolders(apart.folders);
-      const ready = await Promise.race([becomeReady(run, request, apart.stateDir), programIsGone]);
+      run.supervisor.ownFolders(folders);
+      const ready = await Promise.race([becomeReady(run, request, stateDir), programIsGone]);
       if (ready === 'gone') return { type: 'over' };
       if (!ready.ok) return { type: 'failed', code: ready.error };
       const closing = nextRequest();
@@ -78,15 +63,11 @@ async function host(request: ClusterRequest): Promise<HostEnd> {
       const end = await Promise.race([closing, run.ended.then(() => 'ended' as const)]);
       return { type: end === 'gone' || end === 'ended' ? 'over' : 'closed' };
     } finally {
-      const closed = run.close();
-      // A real leader would try for 7 s to hand over to members that are being ended as well. What it has acknowledged is on disk.
-      for (const one of run.supervisor.processes) if (isRealEtcd(one.spec)) one.kill();
-      await closed;
+      await closeQuickly(run, isRealEtcd);
       for (const signal of ['SIGINT', 'SIGTERM']) process.off(signal, stop);
     }
-  } finally {
-    apart.removeFolders();
-  }
+  });
+  return ran.ok ? ran.value : { type: 'failed', code: 'not-ready' };
 }
 
 /** Whether the process is a member that is not bundled. A script that runs one does not count, because it may have something to clean up. */
@@ -110,10 +91,32 @@ async function becomeReady(
     return err('bad-snapshot');
   }
   await run.start();
-  const problem = await untilReady(run, readyWithinMs);
-  if (problem !== null) say(`${problem.reason}\n${problem.words}`);
+  const ready = await untilReady(run, readyWithinMs);
+  if (!ready.ok) say(`${ready.error.reason}\n${ready.error.words}`);
   else if (run.hasControl) return ok(await readyMessage(run, stateDir));
   return err('not-ready');
+}
+
+/** Gives a generated cluster the state of a file that `etcdctl snapshot save` has written, before it starts for the first time. */
+async function restoreCluster({ supervisor }: Run, snapshot: string): Promise<Result<void, RestoreProblem>> {
+  const { restoreMember } = await import('../server/restore/restore.ts');
+  const restored = await Promise.all(
+    supervisor.processes.map(({ spec: { env } }) => {
+      const told = (flag: string) => env[`ETCD_${flag}`] ?? '';
+      return restoreMember({
+        snapshot,
+        skipsHash: false,
+        dataDir: told('DATA_DIR'),
+        walDir: told('WAL_DIR'),
+        name: told('NAME'),
+        initialCluster: told('INITIAL_CLUSTER'),
+        initialClusterToken: told('INITIAL_CLUSTER_TOKEN'),
+        initialAdvertisePeerUrls: told('INITIAL_ADVERTISE_PEER_URLS'),
+        bump: 0,
+      });
+    }),
+  );
+  return restored.find((one) => !one.ok) ?? ok(undefined);
 }
 
 async function readyMessage(run: Run, stateDir: string): Promise<HostReady> {

@@ -1,6 +1,6 @@
 /**
  * Keeps a run reachable at the private socket of its source. Another run may have the socket first, and the system deletes its folder when
- * the user logs out. So the run looks now and then whether it has to listen again.
+ * the user logs out. So the run checks now and then whether it has to listen again.
  */
 import type { Handler } from '../supervisor/control/connection.ts';
 import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';

@@ -1,6 +1,6 @@
 /** Opens the remote control of a run on a private socket, and on a loopback port if that is asked for. */
 import { resolve } from 'node:path';
-import { ok, type Result } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import { checkFaultCommand } from '../faults/check-command.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { parseFault } from '../faults/parse.ts';
@@ -83,22 +83,20 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     return done.ok ? { ok: true, status: status(), fault: done.value } : { ok: false, error: done.error };
   };
   const called = (name: string) => supervisor.processes.filter(({ spec }) => spec.name === name || spec.entry === name);
-  /** Returns why nobody can type into this process, or null if they can. */
-  const terminalProblem = (name: string): string | null => {
+  /** Fails with the reason if nobody can type into this process. */
+  const checkTerminal = (name: string): Result<void, string> => {
     const [process, ...others] = called(name);
-    if (process === undefined) return `unknown proc: ${name}`;
+    if (process === undefined) return err(`unknown proc: ${name}`);
     if (others.length > 0)
-      return `${name} has ${others.length + 1} instances: name one of them, such as ${process.spec.name}`;
+      return err(`${name} has ${others.length + 1} instances: name one of them, such as ${process.spec.name}`);
     return process.terminal.isOpen
-      ? null
-      : `${name} has no terminal: clusterctl run restart --tty ${name} gives it one`;
+      ? ok(undefined)
+      : err(`${name} has no terminal: clusterctl run restart --tty ${name} gives it one`);
   };
+  const replyTo = (done: Result<unknown, string>): ControlReply => (done.ok ? { ok: true, status: status() } : done);
   return {
     answer: async (request) => {
-      if (request.command === 'terminal') {
-        const error = terminalProblem(request.name);
-        return error === null ? { ok: true, status: status() } : { ok: false, error };
-      }
+      if (request.command === 'terminal') return replyTo(checkTerminal(request.name));
       if (request.command === 'events' || request.command === 'lines') return { ok: true, status: status() };
       if (request.command === 'observation') {
         // The Raft messages are left out, because there can be many, and they are useful only as they come.
@@ -106,10 +104,8 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         return { ok: true, status: status(), observation };
       }
       if (request.command === 'fault') return executeFault(request);
-      const done = await (request.command === 'choose-etcd'
-        ? run.chooseEtcd(request.name, request.etcd)
-        : supervisor.execute(request));
-      return done.ok ? { ok: true, status: status() } : { ok: false, error: done.error };
+      if (request.command === 'choose-etcd') return replyTo(await run.chooseEtcd(request.name, request.etcd));
+      return replyTo(await supervisor.execute(request));
     },
     follow: (sinceMs, hear) => {
       const past = sinceMs === null ? [] : observer.observation().events.filter((event) => event.atMs >= sinceMs);

@@ -6,7 +6,7 @@ import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
 import { type GeneratedCluster, type PeerLinks, peerScheme } from '../supervisor/etcd/members.ts';
 import { countOf, type Formation } from '../supervisor/formation.ts';
 import { planMembers, planProcesses, programOf, type Spec } from '../supervisor/plan.ts';
-import { distrustHere } from './file-trust.ts';
+import { checkTrust } from './file-trust.ts';
 import { defaultBasePort, procfileOf, type RunOptions, stateDirOf } from './options.ts';
 import { readProcfile } from './read-procfile.ts';
 import { type Refusal, type Say, sayAll } from './say.ts';
@@ -48,9 +48,9 @@ export function planAll(
   const planned = options.members === null ? planFile(options, added, say) : planCluster(options, options.members, say);
   const hasCluster = planned.ok && planned.value.specs.some((spec) => spec.cluster !== null);
   if (!hasCluster || options.stateDir !== null) return planned;
-  const distrust = distrustHere(stateDirOf(options), options);
-  if (distrust === null) return planned;
-  say(`${distrust}, or choose a folder for the cluster with --state-dir`);
+  const trust = checkTrust(stateDirOf(options), options);
+  if (trust.ok) return planned;
+  say(`${trust.error}, or choose a folder for the cluster with --state-dir`);
   return err('failed');
 }
 

@@ -6,7 +6,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
 import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
-import { distrustHere } from './file-trust.ts';
+import { checkTrust } from './file-trust.ts';
 import { defaultProcfile, procfileOf, type RunOptions } from './options.ts';
 import { type Refusal, type Say, sayProblems } from './say.ts';
 
@@ -36,9 +36,9 @@ export async function readConfig(
 ): Promise<Result<Config, Refusal>> {
   const file = configFile(options);
   if (options.config === false || (options.config === null && !existsSync(file))) return ok(emptyConfig);
-  const distrust = options.config === null ? distrustHere(file, options) : null;
-  if (distrust !== null) {
-    say(`${distrust}, or name the file with --config`);
+  const trust = options.config === null ? checkTrust(file, options) : null;
+  if (trust?.ok === false) {
+    say(`${trust.error}, or name the file with --config`);
     return err('failed');
   }
   let text: string;

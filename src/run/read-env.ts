@@ -4,7 +4,7 @@ import { readTextFile } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
 import { type EnvFile, parseEnvFile } from '../supervisor/env-file/parse.ts';
-import { distrustHere } from './file-trust.ts';
+import { checkTrust } from './file-trust.ts';
 import type { RunOptions } from './options.ts';
 import { type Refusal, type Say, sayProblems } from './say.ts';
 
@@ -27,9 +27,9 @@ export function readEnvFiles(
 ): Result<readonly Variable[], Refusal> {
   const rules = options.envRules;
   const files: EnvFile[] = [];
-  const distrust = options.envFiles === null ? distrustHere(defaultFile, options) : null;
-  if (distrust !== null) {
-    say(`${distrust}, or name the file with --env`);
+  const trust = options.envFiles === null ? checkTrust(defaultFile, options) : null;
+  if (trust?.ok === false) {
+    say(`${trust.error}, or name the file with --env`);
     return err('failed');
   }
   for (const name of envFilesOf(options)) {

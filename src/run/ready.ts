@@ -1,4 +1,6 @@
 /** Waits until all processes of a run are ready, and says why if they cannot be. */
+import { err, ok, type Result } from '../base/result.ts';
+import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import { lastLines } from '../supervisor/output/last-lines.ts';
 import { standingOf } from '../supervisor/ready/standing.ts';
 import type { Run } from './run.ts';
@@ -19,8 +21,8 @@ const pollMs = 20;
 const lastWordsLines = 10;
 const lastWordsBytesMax = 16 * 1024;
 
-/** Resolves to null when all processes are ready, or to the reason why they are not. */
-export async function untilReady(run: Run, timeoutMs: number): Promise<NotReady | null> {
+/** Resolves when all processes are ready, or with the reason why they are not. */
+export async function untilReady(run: Run, timeoutMs: number): Promise<Result<void, NotReady>> {
   const said = new Map<string, Words>();
   const listening = new AbortController();
   const hear = (name: string, block: Buffer) => {
@@ -34,22 +36,21 @@ export async function untilReady(run: Run, timeoutMs: number): Promise<NotReady 
     });
   };
   run.listen(hear, listening.signal);
-  const endMs = performance.now() + timeoutMs;
+  /** Succeeds with the outcome once there is one. */
+  const poll = async (): Promise<Result<Result<void, NotReady>, string>> => {
+    const { processes, stopping } = run.supervisor;
+    const standing = standingOf(processes.map((one) => ({ status: one.status(new Date()), check: one.spec.ready })));
+    if (standing.type === 'ready') return ok(ok(undefined));
+    if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
+    if (standing.type !== 'failed') return err(standing.reason);
+    const reason = `${standing.reason}, so not everything can be ready`;
+    return ok(err({ type: 'failed', reason, words: textOf(said.get(standing.name)) }));
+  };
   try {
-    for (;;) {
-      const { processes, stopping } = run.supervisor;
-      const standing = standingOf(processes.map((one) => ({ status: one.status(new Date()), check: one.spec.ready })));
-      if (standing.type === 'ready') return null;
-      if (stopping) return { type: 'failed', reason: 'ended before everything was ready', words: '' };
-      if (standing.type === 'failed') {
-        const reason = `${standing.reason}, so not everything can be ready`;
-        return { type: 'failed', reason, words: textOf(said.get(standing.name)) };
-      }
-      if (performance.now() >= endMs) {
-        return { type: 'late', reason: `gave up after ${timeoutMs / 1000} s: ${standing.reason}`, words: '' };
-      }
-      await run.changed(pollMs);
-    }
+    const polled = await pollUntil(poll, { timeoutMs, pause: () => run.changed(pollMs) });
+    return polled.ok
+      ? polled.value
+      : err({ type: 'late', reason: `gave up after ${timeoutMs / 1000} s: ${polled.error}`, words: '' });
   } finally {
     listening.abort();
   }

@@ -33,7 +33,7 @@ import type { Reader } from './read-config.ts';
 import { type OpenResources, openResources } from './resources.ts';
 import type { Refusal, Say } from './say.ts';
 
-/** How often a run looks whether others can still reach it. */
+/** How often a run checks whether others can still reach it. */
 const pollMs = 1_000;
 
 export interface RunSurroundings extends Reader {
@@ -227,20 +227,22 @@ export class Run {
     const chosen = etcds.choose(name, etcd);
     if (!chosen.ok) return err(`${name}: ${chosen.error}`);
     const again = await this.#files.again(name);
-    const problem = again.ok ? this.#changeProblem(process.spec, again.value) : again.error;
-    if (again.ok && problem === null) process.adopt(again.value);
+    const next = again.ok ? this.#checkChange(process.spec, again.value) : again;
+    if (next.ok) process.adopt(next.value);
     else chosen.value();
-    return problem === null ? ok(null) : err(problem);
+    return next.ok ? ok(null) : next;
   }
 
-  /** Returns why a process cannot go on with the etcd that has been chosen for it, or null if it can. */
-  #changeProblem({ name, adminSocket }: ProcessSpec, next: ProcessSpec): string | null {
+  /** Returns `next`, or why the process cannot go on with the etcd that has been chosen for it. */
+  #checkChange({ name, adminSocket }: ProcessSpec, next: ProcessSpec): Result<ProcessSpec, string> {
     if (next.env['PATH'] !== this.#resources.etcds.of(name).path)
-      return `the settings of ${name} have a PATH, which decides which etcd it runs: remove it there`;
+      return err(`the settings of ${name} have a PATH, which decides which etcd it runs: remove it there`);
     const isOtherKind = (next.adminSocket === null) !== (adminSocket === null);
     const fault = isOtherKind ? this.faults.faultTiedTo(name) : null;
-    if (fault === null) return null;
-    return `${name} cannot change between bundled and real etcd under a fault: heal ${fault.id} first (${fault.text})`;
+    if (fault === null) return ok(next);
+    return err(
+      `${name} cannot change between bundled and real etcd under a fault: heal ${fault.id} first (${fault.text})`,
+    );
   }
 
   /** Passes what the processes print to `hear`, in blocks of whole lines, until `signal` aborts. */

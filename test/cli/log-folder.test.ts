@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { err, ok } from '../../src/base/result.ts';
 import { makeLogFolder } from '../../src/cli/log-folder.ts';
 
 let folder: string;
@@ -12,7 +13,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 describe('the folder for logs', () => {
   it.runIf(process.getuid?.() === 0)('belongs to the user whose jobs open their logs', () => {
-    expect(makeLogFolder(join(folder, 'a/logs'), 'nobody')).toBe(null);
+    expect(makeLogFolder(join(folder, 'a/logs'), 'nobody')).toEqual(ok(undefined));
     expect(statSync(join(folder, 'a/logs')).uid).not.toBe(0);
     expect(statSync(join(folder, 'a')).uid).toBe(0);
   });
@@ -20,16 +21,18 @@ describe('the folder for logs', () => {
   it('keeps its owner if it was there, and the user is told', () => {
     const logs = join(folder, 'logs');
     mkdirSync(logs, 0o755);
-    expect(makeLogFolder(logs, 'nobody')).toBe(`chown nobody ${logs}`);
-    expect(makeLogFolder(logs, userInfo().username)).toBe(null);
-    expect(makeLogFolder(logs, null)).toBe(null);
+    expect(makeLogFolder(logs, 'nobody')).toEqual(err(`chown nobody ${logs}`));
+    expect(makeLogFolder(logs, userInfo().username)).toEqual(ok(undefined));
+    expect(makeLogFolder(logs, null)).toEqual(ok(undefined));
   });
 
   it('is left to the user if it cannot be made, or if there is no such account here', () => {
     writeFileSync(join(folder, 'file'), '');
     const logs = join(folder, 'file/logs');
-    expect(makeLogFolder(logs, null)).toBe(`mkdir -p ${logs}`);
-    expect(makeLogFolder(logs, 'app')).toBe(`mkdir -p ${logs} && chown app ${logs}`);
-    expect(makeLogFolder(join(folder, 'new'), 'no-such-user')).toBe(`chown no-such-user ${join(folder, 'new')}`);
+    expect(makeLogFolder(logs, null)).toEqual(err(`mkdir -p ${logs}`));
+    expect(makeLogFolder(logs, 'app')).toEqual(err(`mkdir -p ${logs} && chown app ${logs}`));
+    expect(makeLogFolder(join(folder, 'new'), 'no-such-user')).toEqual(
+      err(`chown no-such-user ${join(folder, 'new')}`),
+    );
   });
 });

@@ -55,7 +55,7 @@ describe('a run', () => {
   it('goes beside another one of the same process, and each leaves nothing when its owner closes it', async () => {
     const runs = [await opened('a', 'web: exec sleep 60\n'), await opened('b', 'web: exec sleep 60\ntask: true\n')];
     await Promise.all(runs.map((run) => run.start()));
-    expect(await Promise.all(runs.map((run) => untilReady(run, timeoutMs)))).toEqual([null, null]);
+    expect(await Promise.all(runs.map((run) => untilReady(run, timeoutMs)))).toEqual([{ ok: true }, { ok: true }]);
     const [first = [], second = []] = runs.map(pidsOf);
     await runs[0]?.close();
     expect([...first, second[0] ?? 0].map(isAlive)).toEqual([false, true]);
@@ -140,7 +140,7 @@ describe('a run', () => {
     );
     const run = await opened('a', 'migrate: true\nweb: exec sleep 60\n');
     await run.start();
-    expect(await untilReady(run, timeoutMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toEqual({ ok: true });
     expect(run.supervisor.processes.map(({ starts }) => starts)).toEqual([1, 1]);
   });
 
@@ -151,7 +151,7 @@ describe('a run', () => {
     );
     const run = await opened('a', 'migrate: true\nweb: exec sleep 60\n');
     await run.start();
-    expect(await untilReady(run, timeoutMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toEqual({ ok: true });
     await run.supervisor.execute({ command: 'stop', names: ['web'] });
     expect(await run.supervisor.execute({ command: 'start', names: ['web'] })).toEqual({ ok: true, value: null });
     expect(run.supervisor.processes.map(({ spec, starts }) => [spec.name, starts])).toEqual([
@@ -170,7 +170,7 @@ describe('a run', () => {
     const db = `until test -s ${go}; do sleep 0.02; done; . ${go}`;
     const run = await opened('a', `web: exec sleep 60\nmigrate: true\ndb: ${db}\n`);
     await run.start();
-    expect(await untilReady(run, timeoutMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toEqual({ ok: true });
     const seen = () => run.supervisor.processes.map(({ starts, state }) => [starts, state.type]);
     const again = async () => {
       await run.supervisor.execute({ command: 'stop', names: ['web', 'db'] });
@@ -185,7 +185,7 @@ describe('a run', () => {
       [2, 'running'],
     ]);
     writeFileSync(go, 'echo up; exec sleep 60');
-    expect(await untilReady(run, timeoutMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toEqual({ ok: true });
 
     await again();
     writeFileSync(go, 'exit 1');
@@ -212,7 +212,7 @@ describe('a run', () => {
     const db = `until test -e ${go}; do sleep 0.02; done; echo up; exec sleep 60`;
     const run = await opened('a', `web: exec sleep 60\nprepare: true\nbuild: true\nmigrate: true\ndb: ${db}\n`);
     await run.start();
-    expect(await untilReady(run, timeoutMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toEqual({ ok: true });
     await run.supervisor.execute({ command: 'stop', names: ['web', 'db'] });
     rmSync(go);
     await run.supervisor.execute({ command: 'start', names: ['web'] });
@@ -232,13 +232,13 @@ describe('a run', () => {
     writeFileSync(go, '');
     const run = await opened('a', `web: exec sleep 60\nmigrate: until test -e ${go}; do sleep 0.02; done\n`);
     await run.start();
-    expect(await untilReady(run, timeoutMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toEqual({ ok: true });
     await run.supervisor.execute({ command: 'stop', names: ['web'] });
     rmSync(go);
     await run.supervisor.execute({ command: 'start', names: ['web', 'migrate'] });
     expect(run.supervisor.processes.map(({ state }) => state.type)).toEqual(['waiting', 'running']);
     writeFileSync(go, '');
-    expect(await untilReady(run, timeoutMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toEqual({ ok: true });
   });
 
   it.each(['restart', 'reload'] as const)(
@@ -257,7 +257,7 @@ describe('a run', () => {
       const procfile = `web: exec sleep 60\nmigrate: true\ncache: exec sleep 60\ndb: ${db}\n`;
       const run = await opened('a', procfile);
       await run.start();
-      expect(await untilReady(run, timeoutMs)).toBeNull();
+      expect(await untilReady(run, timeoutMs)).toEqual({ ok: true });
       await run.supervisor.execute({ command: 'stop', names: ['cache'] });
       rmSync(go);
       writeFileSync(join(folder, 'a'), procfile.replaceAll('60', '61'));
@@ -279,7 +279,7 @@ describe('a run', () => {
     const right = 'web: exec sleep 60\ndb: echo up; exec sleep 60\n';
     const run = await opened('a', right);
     await run.start();
-    expect(await untilReady(run, timeoutMs)).toBeNull();
+    expect(await untilReady(run, timeoutMs)).toEqual({ ok: true });
     const [web, db] = run.supervisor.processes;
     const change = async (procfile: string) => {
       writeFileSync(join(folder, 'a'), procfile);
@@ -481,9 +481,12 @@ describe('a run', () => {
     const run = await opened('a', 'web: echo no database; exit 3\n');
     await run.start();
     expect(await untilReady(run, timeoutMs)).toEqual({
-      type: 'failed',
-      reason: 'web exited with code 3, so not everything can be ready',
-      words: 'no database',
+      ok: false,
+      error: {
+        type: 'failed',
+        reason: 'web exited with code 3, so not everything can be ready',
+        words: 'no database',
+      },
     });
   });
 });

@@ -128,7 +128,8 @@ class ScenarioRun {
     try {
       if (!interrupted.aborted) await this.#run.start();
       if (interrupted.aborted) stop();
-      return await untilReady(this.#run, readyMs);
+      const ready = await untilReady(this.#run, readyMs);
+      return ready.ok ? null : ready.error;
     } finally {
       interrupted.removeEventListener('abort', stop);
     }

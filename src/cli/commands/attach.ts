@@ -4,10 +4,9 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { followLines, supervisorGone } from '../../supervisor/control/client.ts';
-import type { ProcessStatus } from '../../supervisor/control/protocol.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed } from '../complain.ts';
-import { type ControlTarget, findSupervisor, findSupervisorToShow, hasEnded } from '../control-target.ts';
+import { type ControlTarget, findSupervisor, findSupervisorToShow, hasEnded, isCalled } from '../control-target.ts';
 import { connectTerminal } from '../distant-terminal.ts';
 import { exitCode } from '../exit-codes.ts';
 import type { Values } from '../flags.ts';
@@ -68,10 +67,6 @@ async function attach(names: readonly string[], flags: OwnValues): Promise<numbe
 /** Whether a flag says how to print lines, so that the user cannot have meant the terminal of the process. */
 function wantsLines({ lines, since, grep, timestamps, output, json }: OwnValues): boolean {
   return json || [lines, since, grep, timestamps, output].some((value) => value !== null);
-}
-
-function isCalled({ name, entry }: ProcessStatus, names: readonly string[]): boolean {
-  return names.includes(name) || names.includes(entry);
 }
 
 /** Shows what is printed from now on, as the supervisor reports it, because there is no history. */

@@ -10,7 +10,7 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { delimiter, dirname, join, resolve } from 'node:path';
+import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { generatedEnv } from '../../run/certificates.ts';
@@ -21,7 +21,6 @@ import { endpointOf } from '../../run/process-endpoint.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { configFile, readConfig } from '../../run/read-config.ts';
 import { envFilesOf, readEnvFiles } from '../../run/read-env.ts';
-import { servicePath, systemPath } from '../../run/service-path.ts';
 import { type Config, dependenciesOf, restartPolicy } from '../../supervisor/config/settings.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
@@ -42,6 +41,7 @@ import {
 } from '../../supervisor/export/generate.ts';
 import { makeFolder } from '../../supervisor/make-folder.ts';
 import type { Spec } from '../../supervisor/plan.ts';
+import { isProgram } from '../../supervisor/process/direct-command.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { defineCommand, type Invocation } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
@@ -95,6 +95,8 @@ export const command = defineCommand({
 
 /** One of our own files has its signature within this many bytes. */
 const signatureWithin = 1024;
+/** The PATH that init systems give a service, at most. */
+const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** The location and `--log` are relative to the folder that the user is in, not to that of `--basedir`. */
 async function exportFiles({ words, flags, from }: Invocation<typeof ownFlags>): Promise<number> {
@@ -143,8 +145,9 @@ async function exportFiles({ words, flags, from }: Invocation<typeof ownFlags>):
     ]);
     const logs = neededLogFolder(known, app);
     // Only with upstart, the shell of a job opens its log, as the user of the job.
-    const missing = logs === null ? null : makeLogFolder(logs, known === 'upstart' ? app.user : null);
-    if (missing !== null) complain(`warning: before ${known} starts this, prepare the folder for its logs: ${missing}`);
+    const made = logs === null ? null : makeLogFolder(logs, known === 'upstart' ? app.user : null);
+    if (made?.ok === false)
+      complain(`warning: before ${known} starts this, prepare the folder for its logs: ${made.error}`);
     return exitCode.ok;
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
@@ -233,6 +236,19 @@ async function unitsOf(
       env: { ...unit.env, ...told({ endpoint: endpoints[at] ?? null, env: unit.env }) },
     })),
   );
+}
+
+/**
+ * Returns `ours` if the command mentions a program that is only there, such as one of nvm, rbenv or node_modules/.bin. Such a program may
+ * need others from there. Returns null if the PATH of the system is enough.
+ */
+function servicePath(command: string, ours: string): string | null {
+  const words = new Set(command.split(/[\s;&|()]+/).filter((word) => /^[\w.+-]+$/.test(word)));
+  return [...words].some((word) => isOn(ours, word) && !isOn(systemPath, word)) ? ours : null;
+}
+
+function isOn(path: string, program: string): boolean {
+  return path.split(delimiter).some((folder) => isAbsolute(folder) && isProgram(join(folder, program)));
 }
 
 function memberOf(

@@ -1,4 +1,6 @@
 /** `clusterctl test -- CMD…` starts everything, runs a command when it is ready, and stops everything. */
+
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { type ApartRun, apartRun } from '../../run/apart.ts';
@@ -13,7 +15,7 @@ import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { exitCode, signalCode } from '../exit-codes.ts';
 import { switchFlag, type Values, valuesOf } from '../flags.ts';
-import { type ForegroundCommand, runInForeground } from '../foreground.ts';
+import type { ForegroundCommand } from '../foreground.ts';
 import { runHere } from '../run-here.ts';
 import { runOptions } from '../run-options.ts';
 import { noScreen } from '../run-screen.ts';
@@ -63,9 +65,13 @@ async function test(words: readonly string[], flags: OwnValues): Promise<number>
   const options = runOptions(flags);
   if (procfileOf(options) === '-')
     return misused('test: standard input is for the command: name the file of the Procfile with -f');
+  const { runInForeground } = await import('../foreground.ts');
+  const [program = '', ...args] = words;
+  // A single word is a line for the shell, as with exec.
+  const [file, rest] = args.length === 0 ? ['/bin/sh', ['-c', program]] : [program, args];
   const run = await apartRun(options);
   const onBegun = removeOnSignal(run);
-  const task = new CommandTask(words, run, flags, onBegun);
+  const task = new CommandTask((env) => runInForeground(file, rest, env), run, flags, onBegun);
   try {
     const screenFor = async () => ok(noScreen());
     const code = await runHere({ options: run.options, flags: valuesOf(screenFlags, new Map()), task, screenFor });
@@ -78,8 +84,10 @@ async function test(words: readonly string[], flags: OwnValues): Promise<number>
   }
 }
 
+type StartCommand = (env: EnvironmentVariables) => ForegroundCommand;
+
 class CommandTask implements RunTask {
-  readonly #words: readonly string[];
+  readonly #start: StartCommand;
   readonly #run: ApartRun;
   readonly #flags: OwnValues;
   readonly #onBegun: () => void;
@@ -91,8 +99,8 @@ class CommandTask implements RunTask {
   #hasFailed = false;
 
   /** `onBegun` is called once the run handles signals itself. */
-  constructor(words: readonly string[], run: ApartRun, flags: OwnValues, onBegun: () => void) {
-    this.#words = words;
+  constructor(start: StartCommand, run: ApartRun, flags: OwnValues, onBegun: () => void) {
+    this.#start = start;
     this.#run = run;
     this.#flags = flags;
     this.#onBegun = onBegun;
@@ -110,8 +118,8 @@ class CommandTask implements RunTask {
   async begin(run: Run): Promise<number> {
     this.#onBegun();
     if (!this.#flags.keep) run.supervisor.ownFolders(this.#run.folders);
-    const notReady = await becomeReady(run, this.#flags.deadline ?? readyTimeoutMs);
-    const code = notReady ?? (await this.#runCommand(run));
+    const ready = await becomeReady(run, this.#flags.deadline ?? readyTimeoutMs);
+    const code = ready.ok ? await this.#runCommand(run) : ready.error;
     // A command that cleans up and exits with 0 after an interrupt has not done its work either.
     return this.#interruptedBy === null ? code : signalCode(this.#interruptedBy);
   }
@@ -119,10 +127,7 @@ class CommandTask implements RunTask {
   async #runCommand({ supervisor, ending }: Run): Promise<number> {
     const tag = supervisor.newTag();
     const outer = process.env[tagVariable] ?? '';
-    const [program = '', ...args] = this.#words;
-    // A single word is a line for the shell, as with exec.
-    const [file, rest] = args.length === 0 ? ['/bin/sh', ['-c', program]] : [program, args];
-    const child = runInForeground(file, rest, {
+    const child = this.#start({
       ...process.env,
       ...runVariables(supervisor.processes, this.#run.stateDir),
       [tagVariable]: outer === '' ? tag : `${outer}/${tag}`,

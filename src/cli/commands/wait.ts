@@ -15,7 +15,7 @@ import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/probes.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
-import { findSupervisor, mayRun } from '../control-target.ts';
+import { findSupervisor, isCalled, mayRun } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import { choiceFlag, type Values } from '../flags.ts';
 import { printResult } from '../output.ts';
@@ -85,8 +85,9 @@ async function notYet(names: readonly string[], flags: OwnValues, goal: Goal): P
     return mayBeAlive ? { type: 'later', reason: `the supervisor does not answer: ${target.error}` } : null;
   }
   const { status, address } = target.value;
-  const chosen = choose(status, names);
-  if (typeof chosen === 'string') return { type: 'never', reason: chosen };
+  const unknown = names.find((name) => !status.processes.some((one) => isCalled(one, [name])));
+  if (unknown !== undefined) return { type: 'never', reason: `unknown proc: ${unknown}` };
+  const chosen = status.processes.filter((one) => names.length === 0 || isCalled(one, names));
   switch (flags.for) {
     case 'exit': {
       if (!goal.isConnected) {
@@ -99,7 +100,7 @@ async function notYet(names: readonly string[], flags: OwnValues, goal: Goal): P
       return alive === undefined ? null : { type: 'later', reason: `${alive.name} is ${alive.state}` };
     }
     case 'ready':
-      return notReady(chosen, status.faults);
+      return whyDown(chosen, status.faults) ?? firstUnhealthy(chosen);
     case 'leader':
     case 'new-leader':
     case 'caught-up': {
@@ -112,27 +113,13 @@ async function notYet(names: readonly string[], flags: OwnValues, goal: Goal): P
       const isKnown = observation.processes.some(({ member }) => member?.leader !== null && member !== null);
       goal.problemOf ??= milestoneCheck(flags.for);
       // Members that are named must follow the leader themselves. Some etcds report nothing but their health.
-      const reason = names.length > 0 || !isKnown ? await firstUnhealthy(etcds) : goal.problemOf(observation);
+      if (names.length > 0 || !isKnown) return firstUnhealthy(etcds);
+      const reason = goal.problemOf(observation);
       return reason === null ? null : { type: 'later', reason };
     }
     default:
       return unreachable(flags.for);
   }
-}
-
-function choose({ processes }: RunStatus, names: readonly string[]): readonly ProcessStatus[] | string {
-  const unknown = names.find((name) => !processes.some((one) => one.name === name || one.entry === name));
-  if (unknown !== undefined) return `unknown proc: ${unknown}`;
-  return names.length === 0
-    ? processes
-    : processes.filter((one) => names.some((name) => [one.name, one.entry].includes(name)));
-}
-
-async function notReady(processes: readonly ProcessStatus[], faults: RunStatus['faults']): Promise<Missing> {
-  const down = whyDown(processes, faults);
-  if (down !== null) return down;
-  const reason = await firstUnhealthy(processes);
-  return reason === null ? null : { type: 'later', reason };
 }
 
 /** Returns why a process is not ready: one that has failed, because others may wait for it, or else the first. Null if none is down. */
@@ -162,11 +149,11 @@ function hasFailed(outcome: ProcessStatus['outcome'], { signal }: Exit): boolean
 }
 
 /** Returns why the first unhealthy etcd is not healthy, or null if all are. An etcd is healthy once it knows a leader. */
-async function firstUnhealthy(processes: readonly ProcessStatus[]): Promise<string | null> {
+async function firstUnhealthy(processes: readonly ProcessStatus[]): Promise<Missing> {
   const reasons = await Promise.all(
     processes.map(async ({ name, endpoint }) => {
       const reason = endpoint === null ? null : await etcdHealth(endpoint, healthTimeoutMs);
-      return reason === null ? null : `${name}: ${reason}`;
+      return reason === null ? null : ({ type: 'later', reason: `${name}: ${reason}` } as const);
     }),
   );
   return reasons.find((reason) => reason !== null) ?? null;

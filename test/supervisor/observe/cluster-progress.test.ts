@@ -3,6 +3,7 @@ import {
   behindProblem,
   committedIndexes,
   leaderProblem,
+  milestoneCheck,
   newLeaderProblem,
   termAtLastFault,
 } from '../../../src/supervisor/observe/cluster-progress.ts';
@@ -138,4 +139,10 @@ it('a cluster has caught up, however much another one in the same run has writte
     [{ clusterId: 'quiet', raftIndex: 4, appliedIndex: 4 }],
   ]);
   expect(behindProblem(observation, committedIndexes(observation))).toBeNull();
+});
+
+it('a cluster under load has caught up once it has applied what was committed at first', () => {
+  const at = (raftIndex: number, appliedIndex: number) => run([[{ role: 'leader', raftIndex, appliedIndex }]]);
+  const problemOf = milestoneCheck('caught-up');
+  expect([at(50, 40), at(60, 50)].map(problemOf)).toEqual(['etcd1 has applied 40 of 50 entries', null]);
 });

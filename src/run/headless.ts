@@ -1,0 +1,66 @@
+/** Runs processes for a program instead of a person: without a screen, and beside any other run in the same folder. */
+import { ok, type Result } from '../base/result.ts';
+import { Output } from '../supervisor/output/output.ts';
+import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import { type ApartRun, apartRun } from './apart.ts';
+import { checkTrust } from './file-trust.ts';
+import { defaultOptions, type RunOptions } from './options.ts';
+import { planRun } from './plan.ts';
+import { configFile } from './read-config.ts';
+import { readEnvFiles } from './read-env.ts';
+import { openRun, type Run } from './run.ts';
+import type { Refusal, Say } from './say.ts';
+
+/** Opens a run and passes it to `use`, which starts it. Afterwards the run is closed and its folders are removed, however `use` ends. */
+export async function withHeadlessRun<T>(
+  wanted: Partial<RunOptions>,
+  say: Say,
+  use: (run: Run, apart: ApartRun) => Promise<T>,
+): Promise<Result<T, Refusal>> {
+  const apart = await apartRun(besideProject({ ...defaultOptions, ...wanted }));
+  let run: Run | null = null;
+  try {
+    const reader = { say, checkKeys: () => [] };
+    const plan = await planRun(apart.options, reader);
+    if (!plan.ok) return plan;
+    const style = { colour: false, contained: false, timestamps: true };
+    const opened = await openRun(plan.value, { ...reader, output: noOutput(), style });
+    if (!opened.ok) return opened;
+    run = opened.value;
+    return ok(await use(run, apart));
+  } finally {
+    await Promise.resolve(run?.close()).finally(() => apart.removeFolders());
+  }
+}
+
+/**
+ * Closes a run, and kills the processes that `isKilled` chooses. A real leader would try for 7 s to hand over to members that are being ended
+ * as well. What it has acknowledged is on disk.
+ */
+export function closeQuickly(run: Run, isKilled: (spec: ProcessSpec) => boolean): Promise<void> {
+  const closed = run.close();
+  for (const process of run.supervisor.processes) if (isKilled(process.spec)) process.kill();
+  return closed;
+}
+
+/** Returns an output that prints nothing. The lines are still in the log history. */
+export function noOutput(): Output {
+  const output = new Output((_, done) => done(null), null);
+  output.linesWanted = 0;
+  return output;
+}
+
+/**
+ * Leaves out the files of the working folder that a cluster without a Procfile can do without. `.env` and `clusterctl.yaml` may have
+ * settings for its members, but they count only if they are trusted, and `.env` only if it can be read.
+ */
+function besideProject(options: RunOptions): RunOptions {
+  if (options.members === null) return options;
+  const isTrusted = checkTrust(configFile(options), options).ok;
+  const { ok: isReadable } = readEnvFiles(options, () => {});
+  return {
+    ...options,
+    envFiles: isReadable ? options.envFiles : [],
+    config: isTrusted ? options.config : false,
+  };
+}
