@@ -1,11 +1,13 @@
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
+import { integrationTests } from './test/support/integration.ts';
 import { QuietReporter } from './test/support/quiet-reporter.ts';
 import { isFull } from './test/support/sweep.ts';
 
-// unit: pure cores and in-process shells. e2e: the built binaries, only what this repository holds.
+// unit: deterministic tests. integration: those beside them that use real processes, sockets or clocks.
+// e2e: the built binaries, only what this repository holds.
 // interop: real etcd, etcdctl and friends; long: soaks and sweeps. Both run behind named scripts and in CI, bounded.
-/** All but the unit tests run dist/: it is built anew if a source is younger. */
+/** All but the unit and integration tests run dist/: it is built anew if a source is younger. */
 const globalSetup = ['test/support/built.ts'];
 /** Node parses these certificates at every start of a process, which takes longer than the rest of it. These tests need none of them. */
 const env = { NODE_EXTRA_CA_CERTS: '' };
@@ -56,23 +58,30 @@ const leftOut = isFull
   ? elsewhere
   : `${slow.length} slow end-to-end files and 7/8 of each sweep (TEST_SWEEPS=full); ${elsewhere}`;
 
+const onPrograms = ['test/e2e', 'test/interop', 'test/long'];
+const integration = integrationTests(onPrograms);
+const onSources = {
+  env,
+  isolate,
+  setupFiles: ['test/support/property-seed.ts'],
+  maxWorkers: unitWorkers,
+  sequence: { groupOrder: 0 },
+  testTimeout: 20_000,
+};
+
 export default defineConfig({
   test: {
     reporters: [new QuietReporter(process.env['npm_lifecycle_event'] === 'test' && !areFilesNamed ? leftOut : '')],
     projects: [
       {
         test: {
+          ...onSources,
           name: 'unit',
-          env,
-          isolate,
           include: ['test/**/*.test.ts'],
-          exclude: ['test/e2e/**', 'test/interop/**', 'test/long/**'],
-          setupFiles: ['test/support/property-seed.ts'],
-          maxWorkers: unitWorkers,
-          sequence: { groupOrder: 0 },
-          testTimeout: 20_000,
+          exclude: [...onPrograms.map((folder) => `${folder}/**`), ...integration],
         },
       },
+      { test: { ...onSources, name: 'integration', include: integration } },
       {
         test: {
           name: 'e2e',

@@ -14,23 +14,23 @@ function inBrief(message) {
 export default class ResultsReporter {
   onTestRunEnd(modules, unhandledErrors) {
     const results = [];
-    const add = (file, name, state, errors = []) =>
-      results.push(
-        JSON.stringify({ file, name, state, message: errors.map(({ message }) => inBrief(message)).join('\n') }),
-      );
+    const add = (module, name, state, errors = []) => {
+      const [file, project] = [module?.relativeModuleId ?? '', module?.project.name];
+      const message = errors.map((error) => inBrief(error.message)).join('\n');
+      results.push(JSON.stringify({ file, project, name, state, message }));
+    };
     for (const module of modules) {
-      const file = module.relativeModuleId;
       const suites = [module, ...module.children.allSuites()];
       for (const suite of suites) {
         const errors = suite.errors();
-        if (errors.length > 0) add(file, `${suite.fullName ?? ''} (load or hooks)`, 'failed', errors);
+        if (errors.length > 0) add(module, `${suite.fullName ?? ''} (load or hooks)`, 'failed', errors);
       }
       for (const test of module.children.allTests()) {
         const { state, errors } = test.result();
-        add(file, test.fullName, state === 'pending' ? 'failed' : state, errors);
+        add(module, test.fullName, state === 'pending' ? 'failed' : state, errors);
       }
     }
-    for (const error of unhandledErrors) add('', `unhandled: ${error.message.split('\n')[0]}`, 'failed', [error]);
+    for (const error of unhandledErrors) add(null, `unhandled: ${error.message.split('\n')[0]}`, 'failed', [error]);
     writeFileSync(process.env.CI_RESULTS, `${results.join('\n')}\n`);
   }
 }

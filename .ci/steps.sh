@@ -58,7 +58,8 @@ join() {
   failed_gates=$((failed_gates + failed))
 }
 
-# suite NAME COMMAND…: runs vitest. Files that failed run again, one at a time, up to twice, and the summary names them.
+# suite NAME COMMAND…: runs vitest. Files that failed run again, one at a time, up to twice, and the summary names them. Unit tests are
+# deterministic, so a failure of one counts at once.
 suite() {
   local name=$1 started=$SECONDS results=$reports/$1.results files try
   shift

@@ -1,5 +1,6 @@
 // tally.mjs FOLDER PASSED FAILED: adds the results that reporter.mjs wrote to the counts of the checks that are not vitest suites. Names
-// every test that failed, and every test that failed before its file ran again. `tally.mjs --failed FILE` lists the files to run again.
+// every test that failed, and every test that failed before its file ran again. `tally.mjs --failed FILE` lists the files to run again:
+// none if a unit test has failed.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 
 const read = (file) =>
@@ -12,7 +13,8 @@ const read = (file) =>
 const [folder, passedChecks, failedChecks] = process.argv.slice(2);
 if (folder === '--failed') {
   const failed = read(passedChecks).filter(({ state }) => state === 'failed');
-  console.log([...new Set(failed.map(({ file }) => file))].join('\n'));
+  if (failed.every(({ project }) => project !== 'unit'))
+    console.log([...new Set(failed.map(({ file }) => file))].join('\n'));
 } else {
   const count = { passed: Number(passedChecks), failed: Number(failedChecks), skipped: 0 };
   for (const name of readdirSync(folder).filter((name) => name.endsWith('.results'))) {
