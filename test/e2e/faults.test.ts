@@ -211,7 +211,7 @@ describe('clusterctl fault', () => {
       faults: [{ command: 'pause idle', targets: ['idle'], links: [] }],
     });
     const list = await cli('fault', 'list');
-    expect(list.stdout).toMatch(/^ID +SINCE +SHOWN +FAULT\nf\d+ +[\d:.]+ +after \d+ ms +etcd\d is cut off from /);
+    expect(list.stdout).toMatch(/^ID +SINCE +EFFECTIVE +FAULT\nf\d+ +[\d:.]+ +after \d+ ms +etcd\d is cut off from /);
     expect((await cli('run', 'status')).stdout).toMatch(
       /^\*etcd1\n\*etcd2\n\*etcd3\n\*idle \(paused\)\nfault f\d+: etcd/,
     );

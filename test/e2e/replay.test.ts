@@ -30,7 +30,7 @@ it('tells what happened in a recorded run, with who voted for whom and why', () 
     'etcd3 asked for votes, because the leader had closed its connections: etcd1 silent, etcd2 yes',
     'etcd2 asked whether it would get votes, because the leader had closed its connections: etcd3 no, etcd1 silent',
     'etcd3 leads in term 3 in place of etcd1, after 168 ms without a leader',
-    'fault f1 shows after 181 ms',
+    'fault f1 is effective after 181 ms',
   ]);
   expect(stdout).toMatch(/^LEADER +TERM +FROM .*\netcd1 +2 .*\netcd3 +3 .*\netcd1 +4 /m);
   expect(JSON.parse(replay(recording, '--json').stdout).leaders).toHaveLength(3);

@@ -71,7 +71,7 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
 
 function linesOf({ text, faults }: FaultReply, isList: boolean): readonly string[] {
   if (!isList || faults.length === 0) return [text];
-  return tableLines([['ID', 'SINCE', 'SHOWN', 'FAULT'], ...faults.map(row)]);
+  return tableLines([['ID', 'SINCE', 'EFFECTIVE', 'FAULT'], ...faults.map(row)]);
 }
 
 function row({ id, text, injectedMs, effectiveMs }: FaultFacts): string[] {

@@ -21,7 +21,7 @@ export function eventText(event: RunEvent): string {
     case 'fault-injected':
       return `fault ${event.fault.id}: ${event.fault.text}`;
     case 'fault-effective':
-      return `fault ${event.id} shows after ${durationText(event.afterMs)}`;
+      return `fault ${event.id} is effective after ${durationText(event.afterMs)}`;
     case 'fault-healed':
       return `fault ${event.id} is healed`;
     case 'member-started':

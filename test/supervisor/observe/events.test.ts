@@ -53,7 +53,7 @@ describe('eventText', () => {
       'etcd1 does not lead any more (term 2)',
       'etcd2 wants to lead in term 3',
       'fault f1: etcd1 is cut off from etcd2',
-      'fault f1 shows after 20 ms',
+      'fault f1 is effective after 20 ms',
       'fault f1 is healed',
       'etcd1 started as process 7',
       'etcd1 exited with code 1',
