@@ -39,14 +39,14 @@ export async function connectTerminal({ address }: ControlTarget, name: string):
   spawnSync('stty', ['-opost'], { stdio: ['inherit', 'ignore', 'ignore'] });
   stdin.on('data', onKeys);
   stdout.on('resize', onResize);
-  const refusal = await terminal.ended;
+  const ended = await terminal.ended;
   stdin.off('data', onKeys);
   stdin.setRawMode(false);
   stdin.pause();
   stdout.off('resize', onResize);
   stdout.write(`${modes.undo()}\n`);
-  if (refusal !== null) {
-    complain(refusal);
+  if (!ended.ok) {
+    complain(ended.error);
     return exitCode.failed;
   }
   complain(hasLeft ? `${name} goes on` : `${name} has ended`);

@@ -146,32 +146,32 @@ export class Orders {
     await Promise.all(restarted);
   }
 
-  #rollingRestart(processes: readonly SupervisedProcess[], waitMaxMs: number): Promise<Result<null, string>> {
+  #rollingRestart(processes: readonly SupervisedProcess[], stepTimeoutMs: number): Promise<Result<null, string>> {
     const rolling = processes.map((process) => ({
       name: process.spec.name,
-      health: process.spec.endpoint === null ? null : this.#healthAround(process, waitMaxMs),
+      health: process.spec.endpoint === null ? null : this.#healthAround(process, stepTimeoutMs),
       restart: () => this.#restart([process]),
       ready: async () => {
         const isOver = () => process.over || this.#run.isStopping();
-        const inTime = await process.until(() => process.ready || isOver(), waitMaxMs);
-        if (!inTime) return `${waitMaxMs / 1000} s have passed`;
+        const inTime = await process.until(() => process.ready || isOver(), stepTimeoutMs);
+        if (!inTime) return err(`${stepTimeoutMs / 1000} s have passed`);
         // Without a check, a process that cannot run looks ready until it ends, and again once its restart policy has started it.
         const hasEnded = () => isOver() || process.state.type === 'waiting';
         if (process.spec.ready.type === 'started') await process.until(hasEnded, steadyMs);
-        return process.ready || outcomeOf(process) === 'done' ? null : 'it has ended';
+        return process.ready || outcomeOf(process) === 'done' ? ok(undefined) : err('it has ended');
       },
     }));
     return rollingRestart(rolling);
   }
 
   /** Returns a function that waits until the cluster of an etcd is healthy. One that is down now is not waited for before its start. */
-  #healthAround(process: SupervisedProcess, waitMaxMs: number): () => Promise<string | null> {
+  #healthAround(process: SupervisedProcess, stepTimeoutMs: number): () => Promise<Result<void, string>> {
     const { starts } = process;
     const members = () => {
       const isDown = process.over && process.starts === starts;
       return this.#membersWith(process).filter(({ name }) => !isDown || name !== process.spec.name);
     };
-    return () => waitForHealth(members, waitMaxMs);
+    return () => waitForHealth(members, stepTimeoutMs);
   }
 
   /** Returns the etcds that may belong to the same cluster as this one, including itself. */

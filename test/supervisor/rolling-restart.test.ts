@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { err, ok } from '../../src/base/result.ts';
 import { rollingRestart } from '../../src/supervisor/rolling-restart.ts';
 
 /** Restarts two members and another process. `failing` names the steps that fail, and how. */
@@ -6,7 +7,7 @@ async function roll(failing: Readonly<Record<string, string>>) {
   const steps: string[] = [];
   const step = async (name: string) => {
     steps.push(name);
-    return failing[name] ?? null;
+    return failing[name] === undefined ? ok(undefined) : err(failing[name]);
   };
   let looks = 0;
   const health = () => step(`health ${++looks}`);

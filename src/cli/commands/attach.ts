@@ -78,7 +78,7 @@ async function attachLive(
   complain(`process ${status.pid} keeps no log history: earlier output is not shown`);
   const known = status.processes.map((one) => one.name);
   const wanted = wantedLines(0, flags);
-  const refusal = await followLines(address, names, (record) => {
+  const followed = await followLines(address, names, (record) => {
     const line = lineOf(record);
     if (line === null || !wanted(line)) return;
     if (wantsJson(flags)) {
@@ -88,7 +88,7 @@ async function attachLive(
     if (!known.includes(line.name)) known.push(line.name);
     printLines([line], known, styleOf(known, flags));
   });
-  if (refusal !== null) return failed(`process ${status.pid} keeps no log history to follow, and says: ${refusal}`);
+  if (!followed.ok) return failed(`process ${status.pid} keeps no log history to follow, and says: ${followed.error}`);
   return (await hasEnded(status.pid))
     ? exitCode.ok
     : failed('cut off: the lines came faster than they were printed; with a log history they would wait');

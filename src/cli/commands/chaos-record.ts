@@ -37,10 +37,11 @@ async function record({ words: [file, ...others], flags, from }: Invocation<type
     if (event.atMs >= startMs || event.type === 'leader-changed') events.push(event);
   });
   complain(`recording what is done to ${status.source} until Ctrl-C`);
-  const interrupted = new Promise<void>((done) => {
-    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => done());
+  const interrupted = new Promise<null>((done) => {
+    for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => done(null));
   });
-  await Promise.race([ended, interrupted]);
+  const followed = await Promise.race([ended, interrupted]);
+  if (followed?.ok === false) return failed(followed.error);
   for (const fault of leftOut(events, members))
     complain(`left out, because a recorded scenario runs only etcds: ${fault}`);
   const scenario = recordedScenario(events, members);

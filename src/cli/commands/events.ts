@@ -32,7 +32,7 @@ async function events(flags: OwnValues): Promise<number> {
   const sinceMs = flags.since === null ? null : askedMs - flags.since;
   let past = 0;
   let firstMs = 0;
-  const refusal = await followSupervisor(target.value.address, sinceMs, (event) => {
+  const followed = await followSupervisor(target.value.address, sinceMs, (event) => {
     const line = wantsJson(flags)
       ? runEventRecord(event, null)
       : `${momentText(event.atMs)}  ${plainText(eventText(event))}\n`;
@@ -40,6 +40,7 @@ async function events(flags: OwnValues): Promise<number> {
     if (past === 0) firstMs = event.atMs;
     if (event.atMs < askedMs && ++past === eventsMax) complain(eventsGone(firstMs));
   });
-  if (refusal === null && (await hasEnded(target.value.status.pid))) return exitCode.ok;
-  return failed(refusal ?? 'cut off: events came faster than they were printed; --since shows what is missing');
+  if (!followed.ok) return failed(followed.error);
+  if (await hasEnded(target.value.status.pid)) return exitCode.ok;
+  return failed('cut off: events came faster than they were printed; --since shows what is missing');
 }

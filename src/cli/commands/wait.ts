@@ -152,8 +152,8 @@ function hasFailed(outcome: ProcessStatus['outcome'], { signal }: Exit): boolean
 async function firstUnhealthy(processes: readonly ProcessStatus[]): Promise<Missing> {
   const reasons = await Promise.all(
     processes.map(async ({ name, endpoint }) => {
-      const reason = endpoint === null ? null : await etcdHealth(endpoint, healthTimeoutMs);
-      return reason === null ? null : ({ type: 'later', reason: `${name}: ${reason}` } as const);
+      const health = endpoint === null ? null : await etcdHealth(endpoint, healthTimeoutMs);
+      return health?.ok === false ? ({ type: 'later', reason: `${name}: ${health.error}` } as const) : null;
     }),
   );
   return reasons.find((reason) => reason !== null) ?? null;

@@ -43,22 +43,22 @@ export class MemberProbe {
   }
 
   /**
-   * Resolves to null if an etcd takes part in its cluster, else to the reason why not. Its /health page says so too, but logs two lines
+   * Succeeds if an etcd takes part in its cluster. Its /health page says so too, but logs two lines
    * each time that it does not. A program that waits for a leader asks often, and these lines would bury those about the election.
    */
-  async unhealthy(endpoint: MemberEndpoint, timeoutMs: number): Promise<string | null> {
+  async takesPart(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<void, string>> {
     const status = await this.status(endpoint, timeoutMs);
     if (!status.ok) {
       // With authentication, only root gets the status. The page answers everybody.
       const isRefused = /user name is empty|permission denied/.test(status.error);
       const asked = isRefused ? await this.#askedHealth(endpoint, timeoutMs) : status;
-      return asked.ok ? null : `${endpoint.url}: ${asked.error}`;
+      return asked.ok ? ok(undefined) : err(`${endpoint.url}: ${asked.error}`);
     }
     const { leader, errors } = status.value;
-    if (leader === '0') return `${endpoint.url} does not know a leader`;
-    if (errors.length > 0) return `${endpoint.url}: ${errors.join(', ').trim()}`;
+    if (leader === '0') return err(`${endpoint.url} does not know a leader`);
+    if (errors.length > 0) return err(`${endpoint.url}: ${errors.join(', ').trim()}`);
     const health = await this.health(endpoint, timeoutMs);
-    return health.ok ? null : `${endpoint.url}: ${health.error}`;
+    return health.ok ? ok(undefined) : err(`${endpoint.url}: ${health.error}`);
   }
 
   /** Measures the health where only users may read. The etcd then makes the read itself. */

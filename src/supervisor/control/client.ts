@@ -1,6 +1,8 @@
 /** Asks a supervisor through its socket. */
+
 import { createConnection, type Socket } from 'node:net';
 import { errnoCode } from '../../base/go/errno.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import type { RunEvent } from '../observe/model.ts';
 import { upgradeEvent, upgradeFault, upgradeObservation } from '../observe/upgrade.ts';
 import { newNonce, nonceOf, ProvenLines } from './proof.ts';
@@ -58,45 +60,45 @@ function upgraded(reply: Extract<ControlReply, { readonly ok: true }>): ControlR
 
 /**
  * Calls `hear` with the events of a run. If `sinceMs` (Unix time) is not null, the events since then come first. Resolves when the
- * supervisor closes its end: to null, or to the reason why it refuses.
+ * supervisor closes its end. The error says why it refuses.
  */
 export function followSupervisor(
   address: ControlAddress,
   sinceMs: number | null,
   hear: (event: RunEvent) => void,
-): Promise<string | null> {
+): Promise<Result<void, string>> {
   return new Promise((resolve) => {
-    let refusal: string | null = 'nobody answers';
+    let outcome: Result<void, string> = err('nobody answers');
     const { socket } = converse(address, { command: 'events', sinceMs }, (line) => {
       const heard = parseLine<ControlReply | EventLine>(line);
       if (heard === null) return;
       if ('event' in heard) hear(upgradeEvent(heard.event));
-      else refusal = heard.ok ? null : heard.error;
+      else outcome = heard.ok ? ok(undefined) : err(heard.error);
     });
-    socket.on('close', () => resolve(refusal));
+    socket.on('close', () => resolve(outcome));
   });
 }
 
 /**
  * Calls `hear` with what these processes print from now on, one NDJSON record at a time. Without names it is what all of them print.
- * Resolves when the supervisor closes its end: to null, or to the reason why it refuses.
+ * Resolves when the supervisor closes its end. The error says why it refuses.
  */
 export function followLines(
   address: ControlAddress,
   names: readonly string[],
   hear: (record: string) => void,
-): Promise<string | null> {
+): Promise<Result<void, string>> {
   return new Promise((resolve) => {
-    let refusal: string | null | undefined;
+    let outcome: Result<void, string> | undefined;
     const { socket } = converse(address, { command: 'lines', names }, (line) => {
-      if (refusal !== undefined) {
+      if (outcome !== undefined) {
         hear(line);
         return;
       }
       const reply = parseLine<ControlReply>(line);
-      refusal = reply?.ok === true ? null : (reply?.error ?? 'no answer');
+      outcome = reply?.ok === true ? ok(undefined) : err(reply?.error ?? 'no answer');
     });
-    socket.on('close', () => resolve(refusal === undefined ? 'nobody answers' : refusal));
+    socket.on('close', () => resolve(outcome ?? err('nobody answers')));
   });
 }
 
@@ -104,8 +106,8 @@ export function followLines(
 export interface DistantTerminal {
   send(input: TerminalInput): void;
   close(): void;
-  /** Resolves when the process has ended or the connection is closed: to null, or to the reason why the supervisor refuses. */
-  readonly ended: Promise<string | null>;
+  /** Resolves when the process has ended or the connection is closed. The error says why the supervisor refuses. */
+  readonly ended: Promise<Result<void, string>>;
 }
 
 /** Connects to the terminal of a process, and calls `hear` with what it shows. */
@@ -114,12 +116,12 @@ export function openTerminal(
   request: Omit<TerminalRequest, 'command'>,
   hear: (bytes: Buffer) => void,
 ): DistantTerminal {
-  let refusal: string | null = 'nobody answers';
+  let outcome: Result<void, string> = err('nobody answers');
   const conversation = converse(address, { command: 'terminal', ...request }, (line) => {
     const heard = parseLine<ControlReply | TerminalOutput>(line);
     if (heard === null) return;
     if ('output' in heard) hear(Buffer.from(heard.output, 'base64'));
-    else refusal = heard.ok ? null : heard.error;
+    else outcome = heard.ok ? ok(undefined) : err(heard.error);
   });
   return {
     send: (input) => conversation.send(JSON.stringify(input)),
@@ -127,7 +129,7 @@ export function openTerminal(
       conversation.socket.end();
       setTimeout(() => conversation.socket.destroy(), closeTimeoutMs).unref();
     },
-    ended: new Promise((resolve) => conversation.socket.on('close', () => resolve(refusal))),
+    ended: new Promise((resolve) => conversation.socket.on('close', () => resolve(outcome))),
   };
 }
 

@@ -1,4 +1,5 @@
 /** Waits until the etcds of a run report that they are one healthy cluster. */
+import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { etcdHealth } from '../ready/probes.ts';
 
@@ -15,23 +16,26 @@ const intervalMs = 50;
 const timeoutMs = 1_000;
 
 /**
- * Resolves to null once all members are healthy, which an etcd is only with a leader and a quorum. Otherwise it resolves to the reason:
+ * Succeeds once all members are healthy, which an etcd is only with a leader and a quorum. It fails
  * after `waitMaxMs`, or at once if a member is down for good, because the cluster could lose its quorum if another one ended. `members` is
  * called before every poll.
  */
-export async function waitForHealth(members: () => readonly EtcdProcess[], waitMaxMs: number): Promise<string | null> {
+export async function waitForHealth(
+  members: () => readonly EtcdProcess[],
+  waitMaxMs: number,
+): Promise<Result<void, string>> {
   const endMs = performance.now() + waitMaxMs;
   for (;;) {
     const now = members();
-    const reason = (await Promise.all(now.map(unhealthy))).find((one) => one !== null) ?? null;
+    const health = (await Promise.all(now.map(healthOf))).find((one) => !one.ok) ?? ok(undefined);
     const isHopeless = now.some((member) => member.state === 'over');
-    if (reason === null || isHopeless || performance.now() >= endMs) return reason;
+    if (health.ok || isHopeless || performance.now() >= endMs) return health;
     await new Promise((resolve) => setTimeout(resolve, intervalMs));
   }
 }
 
-async function unhealthy({ name, endpoint, state }: EtcdProcess): Promise<string | null> {
-  if (state !== 'running') return `${name} does not run`;
-  const reason = await etcdHealth(endpoint, timeoutMs);
-  return reason === null ? null : `${name} is not healthy: ${reason}`;
+async function healthOf({ name, endpoint, state }: EtcdProcess): Promise<Result<void, string>> {
+  if (state !== 'running') return err(`${name} does not run`);
+  const health = await etcdHealth(endpoint, timeoutMs);
+  return health.ok ? health : err(`${name} is not healthy: ${health.error}`);
 }

@@ -1,7 +1,9 @@
 /** Looks at a process from outside, once. Does it listen, does it answer, or does a command succeed? */
+
 import { createConnection, type Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { unreachable } from '../../base/assert.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import { messageOf as thrownMessageOf } from '../../base/thrown.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
@@ -15,22 +17,22 @@ export type PolledCheck = Exclude<ReadyCheck, { type: 'started' | 'finished' | '
 const answerBytesMax = 16 * 1024;
 const restMs = 1_000;
 
-/** Resolves to null if the attempt succeeds, else to the reason. Never rejects. Ends after `timeoutMs`, or at once when `signal` aborts. */
+/** Makes one attempt. Never rejects. Ends after `timeoutMs`, or at once when `signal` aborts. */
 export async function probe(
   check: PolledCheck,
   environment: CheckEnvironment,
   signal: AbortSignal,
-): Promise<string | null> {
+): Promise<Result<void, string>> {
   // AbortSignal.any would leave something behind on `signal`, which outlives many polls.
   const limit = new AbortController();
   const abort = () => limit.abort();
   const timer = setTimeout(abort, check.timeoutMs);
   signal.addEventListener('abort', abort);
   if (signal.aborted) abort();
-  const reason = await start(check, environment, limit.signal, signal).catch(messageOf);
+  const result = await start(check, environment, limit.signal, signal).catch((error) => err(messageOf(error)));
   clearTimeout(timer);
   signal.removeEventListener('abort', abort);
-  return reason === null || !limit.signal.aborted ? reason : `no answer within ${check.timeoutMs / 1000} s`;
+  return result.ok || !limit.signal.aborted ? result : err(`no answer within ${check.timeoutMs / 1000} s`);
 }
 
 function start(
@@ -38,7 +40,7 @@ function start(
   environment: CheckEnvironment,
   signal: AbortSignal,
   calledOff: AbortSignal,
-): Promise<string | null> {
+): Promise<Result<void, string>> {
   switch (check.type) {
     case 'port':
       return connects(check.port, signal);
@@ -53,27 +55,27 @@ function start(
   }
 }
 
-/** Resolves to null if the etcd is healthy, else to the reason. An etcd is healthy only while it knows a leader. */
-export function etcdHealth(endpoint: MemberEndpoint, timeoutMs: number): Promise<string | null> {
+/** Succeeds if the etcd is healthy, which it is only while it knows a leader. */
+export function etcdHealth(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<void, string>> {
   const check: PolledCheck = { type: 'etcd', endpoint, timeoutMs, intervalMs: 0 };
   return probe(check, { cwd: '/', env: {} }, new AbortController().signal);
 }
 
-function connects(port: number, signal: AbortSignal): Promise<string | null> {
+function connects(port: number, signal: AbortSignal): Promise<Result<void, string>> {
   return new Promise((resolve) => {
     const socket = createConnection({ port, host: 'localhost', signal });
     socket.once('connect', () => {
-      resolve(null);
+      resolve(ok(undefined));
       socket.destroy();
     });
-    socket.once('error', (error) => resolve(messageOf(error)));
+    socket.once('error', (error) => resolve(err(messageOf(error))));
   });
 }
 
 async function answers(
   { url, otherUrl, status }: Extract<PolledCheck, { type: 'http' }>,
   signal: AbortSignal,
-): Promise<string | null> {
+): Promise<Result<void, string>> {
   let asked = url;
   let answer = await get(url, signal);
   if (otherUrl !== undefined && answer !== status) {
@@ -83,17 +85,21 @@ async function answers(
       [asked, answer] = [otherUrl, other];
     }
   }
-  if (typeof answer === 'string') return answer;
-  return answer === status ? null : `${shownUrl(asked)} answers ${answer}`;
+  if (typeof answer === 'string') return err(answer);
+  return answer === status ? ok(undefined) : err(`${shownUrl(asked)} answers ${answer}`);
 }
 
-async function takesPart(endpoint: MemberEndpoint, timeoutMs: number, signal: AbortSignal): Promise<string | null> {
+async function takesPart(
+  endpoint: MemberEndpoint,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<Result<void, string>> {
   const { MemberProbe } = await import('../../etcd/client/member-probe.ts');
   const member = new MemberProbe();
   const close = () => member.close();
   signal.addEventListener('abort', close);
   try {
-    return await member.unhealthy(endpoint, timeoutMs);
+    return await member.takesPart(endpoint, timeoutMs);
   } finally {
     signal.removeEventListener('abort', close);
     close();

@@ -61,12 +61,12 @@ export class ReadyWatch {
     /** Null if no such line is expected, or if the attempt that follows it has been taken. */
     let served = check.type === 'etcd' ? this.#untilServed(watched) : null;
     while (!signal.aborted) {
-      const reason = await probe(check, watched, signal);
-      if (reason === null) {
+      const result = await probe(check, watched, signal);
+      if (result.ok) {
         this.#ready();
         break;
       }
-      this.#reason = reason;
+      this.#reason = result.error;
       const isServed = await Promise.race([pause(check.intervalMs), ...(served === null ? [] : [served])]);
       if (isServed) served = null;
     }
@@ -80,11 +80,11 @@ export class ReadyWatch {
     for (;;) {
       await pause(failures > 0 ? check.intervalMs : Math.max(check.intervalMs, livenessIntervalMs));
       if (signal.aborted) return;
-      const reason = await probe(check, environment, signal);
+      const result = await probe(check, environment, signal);
       if (signal.aborted) return;
-      if (reason === null && failures >= failuresUntilLost) this.#events.onRegained();
-      failures = reason === null ? 0 : failures + 1;
-      if (reason !== null && failures === failuresUntilLost) this.#events.onLost(reason);
+      if (result.ok && failures >= failuresUntilLost) this.#events.onRegained();
+      failures = result.ok ? 0 : failures + 1;
+      if (!result.ok && failures === failuresUntilLost) this.#events.onLost(result.error);
     }
   }
 

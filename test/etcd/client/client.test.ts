@@ -186,10 +186,10 @@ describe('MemberProbe', () => {
     const probe = new MemberProbe();
     closers.push(() => probe.close());
     const healthy = await guardedEtcd(code, `etcdserver: ${refusal}`, '200 OK');
-    expect(await probe.unhealthy(plainEndpoint(healthy.url), 5_000)).toBeNull();
+    expect(await probe.takesPart(plainEndpoint(healthy.url), 5_000)).toEqual({ ok: true });
     expect(healthy.paths).toEqual(['/health']);
     const { url } = await guardedEtcd(code, `etcdserver: ${refusal}`, '503 Service Unavailable');
-    expect(await probe.unhealthy(plainEndpoint(url), 5_000)).toBe(`${url}: /health answers 503`);
+    expect(await probe.takesPart(plainEndpoint(url), 5_000)).toMatchObject({ error: `${url}: /health answers 503` });
   });
 
   it('takes one that may not read the key for healthy', async () => {

@@ -73,7 +73,7 @@ describe('the events of a control socket', () => {
     await followersAre(1);
     for (const hear of followers) hear(healed('now'));
     await server.close();
-    expect(await over).toBeNull();
+    expect(await over).toEqual({ ok: true });
     expect([heard, asked]).toEqual([['past', 'now'], [7]]);
   });
 
@@ -118,7 +118,9 @@ describe('the events of a control socket', () => {
   });
 
   it('are refused with the words of the supervisor, or for want of one', async () => {
-    expect(await followSupervisor(join(folder, 'nobody.sock'), null, () => {})).toBe('nobody answers');
+    expect(await followSupervisor(join(folder, 'nobody.sock'), null, () => {})).toMatchObject({
+      error: 'nobody answers',
+    });
     const guarded = await ControlServer.listenTcp('127.0.0.1', 0, 'secret', {
       answer: async () => ({ ok: true, status }),
       follow: () => () => {},
@@ -126,7 +128,9 @@ describe('the events of a control socket', () => {
       lines: () => () => {},
     });
     const address = { host: '127.0.0.1', port: guarded.port, token: 'guess' };
-    expect(await followSupervisor(address, null, () => {})).toContain('the token is wrong or missing');
+    expect(await followSupervisor(address, null, () => {})).toMatchObject({
+      error: expect.stringContaining('the token is wrong or missing'),
+    });
     await guarded.close();
   });
 });

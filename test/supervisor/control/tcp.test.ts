@@ -92,7 +92,7 @@ describe('control over TCP', () => {
       ok: false,
     });
     const heard: string[] = [];
-    expect(await followLines(address, [], (line) => heard.push(line))).toBeNull();
+    expect(await followLines(address, [], (line) => heard.push(line))).toEqual({ ok: true });
     expect([heard, asked]).toEqual([
       ['{"line":"1"}', '{"line":"2"}'],
       ['status', 'lines'],
@@ -104,7 +104,7 @@ describe('control over TCP', () => {
     const shown: string[] = [];
     const terminal = openTerminal(address, { name: 'web', columns: 80, rows: 24 }, (bytes) => shown.push(`${bytes}`));
     terminal.send({ text: 'é' });
-    expect(await terminal.ended).toBeNull();
+    expect(await terminal.ended).toEqual({ ok: true });
     expect(shown).toEqual(['web> ', '{"columns":80,"rows":24}', '{"text":"é"}']);
   });
 
@@ -116,7 +116,7 @@ describe('control over TCP', () => {
     const terminal = openTerminal({ host: '127.0.0.1', port, token }, { name: 'web', columns: 80, rows: 24 }, () => {});
     await once(suspended, 'connection');
     terminal.close();
-    expect(await terminal.ended).toBe('nobody answers');
+    expect(await terminal.ended).toMatchObject({ error: 'nobody answers' });
     suspended.close();
   });
 

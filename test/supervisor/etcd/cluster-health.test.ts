@@ -21,20 +21,20 @@ describe('the health of a cluster', () => {
       if (++looks === 3) served.member.leader = served.member.memberId;
       return [member('etcd1', 'running')];
     };
-    expect(await waitForHealth(members, 10_000)).toBeNull();
+    expect(await waitForHealth(members, 10_000)).toEqual({ ok: true });
     expect(looks).toBe(3);
   });
 
   it('is waited for while a member is coming up', async () => {
     let asked = 0;
     const members = () => [member('etcd1', 'running'), member('etcd2', ++asked < 3 ? 'coming' : 'running')];
-    expect(await waitForHealth(members, 10_000)).toBeNull();
+    expect(await waitForHealth(members, 10_000)).toEqual({ ok: true });
   });
 
   it('is given up at once when a member is down, and when the time is over', async () => {
     const down = [member('etcd1', 'running'), member('etcd2', 'over')];
-    expect(await waitForHealth(() => down, 60_000)).toBe('etcd2 does not run');
-    expect(await waitForHealth(() => [member('etcd1', 'coming')], 0)).toBe('etcd1 does not run');
-    expect(await waitForHealth(() => [], 0)).toBeNull();
+    expect(await waitForHealth(() => down, 60_000)).toMatchObject({ error: 'etcd2 does not run' });
+    expect(await waitForHealth(() => [member('etcd1', 'coming')], 0)).toMatchObject({ error: 'etcd1 does not run' });
+    expect(await waitForHealth(() => [], 0)).toEqual({ ok: true });
   });
 });

@@ -25,8 +25,10 @@ async function listen(server: Server, host = '127.0.0.1', port = 0): Promise<num
 
 const timing = { intervalMs: 10, timeoutMs: 1_000 };
 
-function attempt(what: PolledCheck, signal = new AbortController().signal): Promise<string | null> {
-  return probe(what, { cwd: '/', env: { PATH: process.env['PATH'], X: '7' } }, signal);
+/** Resolves to the error, or to null. */
+async function attempt(what: PolledCheck, signal = new AbortController().signal): Promise<string | null> {
+  const result = await probe(what, { cwd: '/', env: { PATH: process.env['PATH'], X: '7' } }, signal);
+  return result.ok ? null : result.error;
 }
 
 describe('an attempt', () => {
@@ -147,17 +149,19 @@ describe('an attempt', () => {
     const url = `http://${address}`;
     try {
       member.leader = 0n;
-      expect(await etcdHealth(plainEndpoint(url), 5_000)).toBe(`${url} does not know a leader`);
+      expect(await etcdHealth(plainEndpoint(url), 5_000)).toMatchObject({ error: `${url} does not know a leader` });
       member.leader = member.memberId;
-      expect(await etcdHealth(plainEndpoint(url), 5_000)).toBeNull();
+      expect(await etcdHealth(plainEndpoint(url), 5_000)).toEqual({ ok: true });
       // A learner does not take reads through the leader, but it is healthy nevertheless.
       member.learner = true;
-      expect(await etcdHealth(plainEndpoint(url), 5_000)).toBeNull();
+      expect(await etcdHealth(plainEndpoint(url), 5_000)).toEqual({ ok: true });
       // An alarm does not mean that there is no leader.
       member.learner = false;
       member.databaseBytes = 2 ** 40;
       await new Promise<void>((done) => void member.refuseForSpace(1, () => done()));
-      expect(await etcdHealth(plainEndpoint(url), 5_000)).toMatch(/^http:\S+: memberID:\d+ alarm:NOSPACE$/);
+      expect(await etcdHealth(plainEndpoint(url), 5_000)).toMatchObject({
+        error: expect.stringMatching(/^http:\S+: memberID:\d+ alarm:NOSPACE$/),
+      });
     } finally {
       await close();
     }
