@@ -72,7 +72,6 @@ export const hashResponse = message('HashResponse', { header: headerField, hash:
 export type HashResponse = MessageOf<typeof hashResponse>;
 
 export const hashKvRequest = message('HashKVRequest', { revision: single(1, 'revision', int53) });
-export type HashKvRequest = MessageOf<typeof hashKvRequest>;
 
 export const hashKvResponse = message('HashKVResponse', {
   header: headerField,

@@ -5,7 +5,7 @@
  */
 import { Reader } from './codec.ts';
 import { unexpectedField } from './go-rules.ts';
-import type { AnyMessageCodec, Field, MessageCodec } from './table.ts';
+import type { AnyMessageCodec, Field } from './table.ts';
 
 /** How a string is quoted. */
 export type Quote = (text: string) => string;
@@ -93,12 +93,7 @@ function isList(field: Field<unknown> | null): boolean {
   return field !== null && (field.cardinality === 'repeated' || field.cardinality === 'packed');
 }
 
-/** Returns the whole text of a message. */
-export function printJson<M>(message: MessageCodec<M>, value: Readonly<M>): string {
-  return printEncoded(message, message.encode(value));
-}
-
-/** Does the same for a message that is encoded already. */
+/** Returns the whole text of an encoded message. */
 export function printEncoded(table: AnyMessageCodec, bytes: Uint8Array, quote?: Quote): string {
   const printer = new JsonPrinter(table, bytes, quote);
   let text = '';

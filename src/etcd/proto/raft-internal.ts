@@ -95,11 +95,6 @@ export function encodeInternalRequest(id: bigint, field: number, rawRequest: Uin
   return writer.bytes;
 }
 
-/** Returns the size of the result of `encodeInternalRequest` without a requester. etcd's size limit applies to this. */
-export function sizeInternalRequest(id: bigint, field: number, rawLength: number): number {
-  return 3 + 1 + sizeVarint64(id) + sizeVarint(field * 8 + 2) + sizeDelimited(rawLength);
-}
-
 /** Decodes the data of a normal entry, exactly like Go. Throws ProtoError where Go's decoder fails; the data is then a bare v2 Request. */
 export function decodeInternalRequest(data: Uint8Array): InternalRaftRequest {
   const reader = new Reader(data);

@@ -35,12 +35,6 @@ export class Metadata {
   *entries(): Generator<readonly [name: string, value: string]> {
     for (let i = 0; i < this.#fields.length; i += 2) yield [this.#fields[i] as string, this.#fields[i + 1] as string];
   }
-
-  /** Returns the decoded first value of a binary field, whose name ends in `-bin`. */
-  getBytes(name: string): Uint8Array | undefined {
-    const value = this.get(name);
-    return value === undefined ? undefined : Buffer.from(value, 'base64');
-  }
 }
 
 /** Returns whether the value of a binary field is base64, with or without padding. */

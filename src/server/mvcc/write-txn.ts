@@ -56,10 +56,6 @@ export class WriteTxn {
     this.#deletes = 0;
   }
 
-  get hasChanges(): boolean {
-    return this.#changeCount > 0;
-  }
-
   /** The revision that its reads see. It is the next one as soon as anything was changed. */
   get revision(): number {
     return this.#changeCount > 0 ? this.#beginRevision + 1 : this.#beginRevision;

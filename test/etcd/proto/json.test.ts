@@ -6,7 +6,7 @@ import { finish } from '../../../src/base/work.ts';
 import { authUserGetRequest } from '../../../src/etcd/proto/etcdserverpb-auth.ts';
 import { putRequest, type TxnRequestMessage, txnRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { messageDepthMax, readJson } from '../../../src/etcd/proto/json.ts';
-import { JsonPrinter, printEncoded, printJson, quoteForHtml } from '../../../src/etcd/proto/json-printer.ts';
+import { JsonPrinter, printEncoded, quoteForHtml } from '../../../src/etcd/proto/json-printer.ts';
 import { type JsonText, JsonValues } from '../../../src/etcd/proto/json-values.ts';
 import { methods } from '../../../src/etcd/proto/methods.ts';
 import type { AnyMessageCodec } from '../../../src/etcd/proto/table.ts';
@@ -79,7 +79,7 @@ describe('every message', () => {
     for (const table of tables.values())
       fc.assert(
         fc.property(arbitraryMessage(table), (value) => {
-          const read = finish(readJson(table, only(printJson(table, value))));
+          const read = finish(readJson(table, only(printEncoded(table, table.encode(value)))));
           expect(read.ok && read.value.toString('hex')).toBe(table.encode(value).toString('hex'));
         }),
         { numRuns: 10 },

@@ -15,7 +15,6 @@ import {
   encodeInternalRequest,
   internalField,
   requestIdOf,
-  sizeInternalRequest,
 } from '../../../src/etcd/proto/raft-internal.ts';
 import { plain, putRequest, schemaFields } from './kv-arbitrary.ts';
 import { schemas } from './schema.ts';
@@ -67,15 +66,6 @@ describe('InternalRaftRequest', () => {
     });
     expect(bytes.toString('hex')).toBe(
       theirs({ put: { key: Buffer.from('a') }, header: { ID: '7', username: 'root', auth_revision: '300' } }),
-    );
-  });
-
-  it('its size is known before it is made, as the request limit needs', () => {
-    fc.assert(
-      fc.property(id, fc.constantFrom(...Object.values(internalField)), fc.nat(400), (requestId, field, length) => {
-        const bytes = encodeInternalRequest(requestId, field, Buffer.alloc(length));
-        expect(sizeInternalRequest(requestId, field, length)).toBe(bytes.length);
-      }),
     );
   });
 

@@ -96,7 +96,7 @@ describe('unary calls of grpc-js', () => {
     const answer = call(connect(port), '/t.T/Hold', Buffer.alloc(0), 60_000, metadata);
     await until(() => held.length === 1);
     expect(held[0]?.metadata.get('token')).toBe('secret');
-    expect(held[0]?.metadata.getBytes('some-bin')).toEqual(Buffer.from([1, 2, 255]));
+    expect(held[0]?.metadata.get('some-bin')).toBe('AQL/');
     expect(held[0]?.method).toBe('/t.T/Hold');
     expect(held[0]?.deadlineMs).toBeGreaterThan(50_000);
     expect(held[0]?.deadlineMs).toBeLessThanOrEqual(60_000);

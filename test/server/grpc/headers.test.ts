@@ -61,10 +61,9 @@ describe('headers', () => {
   });
 
   it('give metadata by name', () => {
-    const metadata = new Metadata(['token', 'a', 'x', '1', 'x', '2', 'key-bin', 'AQI']);
+    const metadata = new Metadata(['token', 'a', 'x', '1', 'x', '2']);
     expect(metadata.get('token')).toBe('a');
     expect(metadata.get('none')).toBeUndefined();
     expect(metadata.getAll('x')).toEqual(['1', '2']);
-    expect(metadata.getBytes('key-bin')).toEqual(Buffer.from([1, 2]));
   });
 });

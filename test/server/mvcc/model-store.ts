@@ -6,8 +6,6 @@ import { crc32c } from '../../../src/base/crc32c.ts';
 import { err, ok, type Result } from '../../../src/base/result.ts';
 import { encodeKeyValue, type KeyValue } from '../../../src/etcd/proto/mvccpb.ts';
 
-export type ModelKeyValue = KeyValue & { readonly text: string };
-
 interface Entry {
   readonly main: number;
   readonly sub: number;
