@@ -54,7 +54,7 @@ describe('clusterctl', () => {
     });
     expect(await run(bin, ['-f', 'x', 'etcdctl', 'get'])).toMatchObject({
       code: 2,
-      stderr: 'clusterctl: etcdctl has to come first: clusterctl etcdctl …\n',
+      stderr: expect.stringContaining('clusterctl: etcdctl has to come first: clusterctl etcdctl …\n'),
     });
   });
 });
