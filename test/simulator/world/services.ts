@@ -16,7 +16,7 @@ import type { Life } from './life.ts';
 
 /** As in serve-clients.ts: the time that calls and streams get when the member stops. */
 const drainMs = 300;
-/** The time between two looks at the calls in progress. */
+/** The time between two polls of the calls in progress. */
 const pollMs = 10;
 /** A member that stops applies up to this many further changes until its clients have answered its GOAWAY. */
 const lastChangesMax = 3;
@@ -110,6 +110,8 @@ export class Services {
       if (this.#calls.has(listener)) listener.message(bytes);
     };
     const ended = (error: RpcError | null): void => {
+      // A real member crashes when it puts anything else into trailers.
+      if (error !== null && typeof error.message !== 'string') throw new Error(`${path} fails with ${String(error)}`);
       if (this.#calls.delete(listener)) listener.ended(error);
     };
     const held: (() => Uint8Array)[] = [];

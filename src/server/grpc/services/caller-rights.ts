@@ -102,9 +102,9 @@ export class CallerRights {
     return token !== null && this.#member.tokens.indexOf(token) > this.#member.appliedIndex();
   }
 
-  /** Calls back once, even if the login is not applied in time. */
-  whenKnown(call: CallContext, done: () => void): void {
-    this.#member.whenApplied(this.#member.tokens.indexOf(tokenOf(call) ?? ''), done);
+  /** Calls back once and without an error, even if the login is not applied in time. The token is then refused as usual. */
+  whenKnown(call: CallContext, done: (error: null) => void): void {
+    this.#member.whenApplied(this.#member.tokens.indexOf(tokenOf(call) ?? ''), () => done(null));
   }
 
   /** Calls back when this member knows of every change of users and roles that any member has confirmed, or with an error. */

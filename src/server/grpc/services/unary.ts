@@ -35,7 +35,7 @@ export function unary<Request>(admission: Admission, method: UnaryMethod<Request
   };
   const answerLater =
     (call: UnaryCall, raw: Uint8Array) =>
-    (error: RpcError | null = null): void => {
+    (error: RpcError | null): void => {
       if (error === null) answer(decode(raw), call, raw);
       else call.fail(error);
     };
