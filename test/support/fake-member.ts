@@ -192,6 +192,10 @@ export class FakeMember implements MemberApi {
     return this.#index;
   }
 
+  entriesFrom(): readonly never[] {
+    return [];
+  }
+
   whenApplied(_index: number, done: () => void): void {
     setImmediate(done);
   }

@@ -1,8 +1,13 @@
 /** The leases of a member for which the test moves the clock, Raft and the leader. Proposals wait until the test applies them. */
 import { err, ok, type Result } from '../../src/base/result.ts';
 import { type RpcError, rpcErrors } from '../../src/etcd/grpc/status.ts';
-import type { LeaseCheckpointRequest } from '../../src/etcd/proto/etcdserverpb-lease.ts';
-import { decodeInternalRequest, encodeInternalRequest } from '../../src/etcd/proto/raft-internal.ts';
+import {
+  type LeaseCheckpointRequest,
+  leaseGrantRequest,
+  leaseRevokeRequest,
+} from '../../src/etcd/proto/etcdserverpb-lease.ts';
+import { decodeInternalRequest, encodeInternalRequest, internalField } from '../../src/etcd/proto/raft-internal.ts';
+import { type Entry, entryType } from '../../src/etcd/proto/raftpb.ts';
 import type { ApplyResponse } from '../../src/server/apply/response.ts';
 import { Lessor } from '../../src/server/lease/lessor.ts';
 import { checkpointIntervalMs } from '../../src/server/lease/primary.ts';
@@ -47,6 +52,7 @@ export class LeaseBench {
   readonly leases: Leases;
   term = 0;
   #ticking = true;
+  readonly #log: Entry[] = [];
 
   constructor(settings: { readonly checkpoints?: boolean } = {}) {
     const members: ClusterMember[] = [self, 2n, 3n].map((id) => ({
@@ -75,6 +81,7 @@ export class LeaseBench {
           requestIds: { nextId: () => -1n },
           leaderId: () => this.leader,
           committedIndex: () => this.committed,
+          entriesFrom: (index) => this.#log.slice(index - 1),
           linearizableRead: (done) => this.#askQuorum(done),
         },
         state: { appliedIndex: () => this.appliedIndex },
@@ -112,6 +119,13 @@ export class LeaseBench {
       apply();
       done(ok({ type: 'empty' }));
     }
+  }
+
+  /** Appends a client's request to the log. It is not applied. */
+  append(type: 'leaseGrant' | 'leaseRevoke', id: bigint): void {
+    const raw = type === 'leaseGrant' ? leaseGrantRequest.encode({ id, ttl: 60 }) : leaseRevokeRequest.encode({ id });
+    const data = encodeInternalRequest(1n, internalField[type], raw);
+    this.#log.push({ type: entryType.normal, term: this.term, index: this.#log.length + 1, data });
   }
 
   /** Fails all proposals with a time-out, so that nobody knows whether they will be applied. */

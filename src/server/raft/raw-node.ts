@@ -239,6 +239,12 @@ export class RawNode {
     return this.#raft.log.lastIndex();
   }
 
+  /** Returns the entries from `index` to the end of the log, whether or not they are durable. None if a snapshot has replaced that entry. */
+  entriesFrom(index: number): readonly Entry[] {
+    const entries = this.#raft.log.entriesFrom(index, Number.POSITIVE_INFINITY);
+    return entries.ok ? entries.value : [];
+  }
+
   /** Replaces the random election timeout, in ticks, until the next change of state. For tests and simulations. */
   setRandomizedElectionTimeout(ticks: number): void {
     this.#raft.randomizedElectionTimeout = ticks;

@@ -61,6 +61,8 @@ export interface ConsensusApi {
   leaderId(): bigint;
   raftTerm(): number;
   committedIndex(): number;
+  /** Returns the entries from `index` to the end of the log, whether or not they are durable. */
+  entriesFrom(index: number): readonly Entry[];
   /** Calls back with null once this member has applied an index that a quorum confirmed to be current after this call. */
   linearizableRead(done: (error: RpcError | null) => void): void;
   /** Tells Raft of a committed membership change. Returns the new configuration. */

@@ -274,6 +274,10 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     return this.driver.node.basicStatus().commit;
   }
 
+  entriesFrom(index: number): readonly Entry[] {
+    return this.driver.node.entriesFrom(index);
+  }
+
   /** Returns the voters as Raft counts them. */
   voters(): readonly bigint[] {
     return this.driver.node.voters();

@@ -13,6 +13,7 @@ import type { PrimaryLessor } from '../../lease/primary.ts';
 import type { Leadership } from '../consensus/leadership.ts';
 import type { Environment } from '../ports.ts';
 import type { ClientRequests } from './client-requests.ts';
+import type { ReplacedLeases } from './replaced-leases.ts';
 
 /** The most leases in one entry, and the most such entries in a round. */
 const checkpointsPerEntry = 1_000;
@@ -21,6 +22,7 @@ const entriesPerRound = 500;
 export interface LeaseCheckpointsPorts {
   readonly leadership: Leadership;
   readonly requests: Pick<ClientRequests, 'proposeAsLeader'>;
+  readonly replaced: ReplacedLeases;
   /** Called when checkpoints were due, but this member does not lead. */
   ignored(): void;
 }
@@ -91,7 +93,8 @@ export class LeaseCheckpoints {
   }
 
   #propose(entriesLeft: number): void {
-    const checkpoints = entriesLeft === 0 ? [] : this.#primary.takeCheckpoints(this.#now(), checkpointsPerEntry);
+    const due = entriesLeft === 0 ? [] : this.#primary.takeCheckpoints(this.#now(), checkpointsPerEntry);
+    const checkpoints = due.filter(({ id }) => !this.#ports.replaced.has(id));
     if (checkpoints.length === 0) {
       this.#isMaking = false;
       return;

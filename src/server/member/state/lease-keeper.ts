@@ -24,6 +24,7 @@ import type { Environment } from '../ports.ts';
 import type { AppliedWait } from './applied-wait.ts';
 import type { ClientRequests } from './client-requests.ts';
 import { LeaseCheckpoints } from './lease-checkpoints.ts';
+import type { ReplacedLeases } from './replaced-leases.ts';
 import type { Slices } from './slices.ts';
 
 /** The interval between two searches for expired leases and due checkpoints. */
@@ -53,6 +54,7 @@ export interface LeaseKeeperPorts {
   readonly appliedWait: AppliedWait;
   readonly requests: Pick<ClientRequests, 'proposeAsLeader'>;
   readonly slices: Pick<Slices, 'run'>;
+  readonly replaced: ReplacedLeases;
 }
 
 export interface LeaseKeeperSettings {
@@ -99,6 +101,7 @@ export class LeaseKeeper {
     this.#checkpoints = new LeaseCheckpoints(environment, checkpointIntervalMs, this.#primary, {
       leadership: ports.leadership,
       requests: ports.requests,
+      replaced: ports.replaced,
       ignored: () => this.#warnNotLeader('Ignore the checkpoint request because'),
     });
     this.#lessor = lessor;
@@ -142,6 +145,7 @@ export class LeaseKeeper {
     this.#round = null;
     this.#primary.demote();
     this.#expired = [];
+    this.#ports.replaced.forget();
     this.#checkpoints.demoted();
     this.#releasePromotion();
     for (const id of [...this.#waitingForEnd.keys()]) this.#releaseWaiting(id);
@@ -294,7 +298,7 @@ export class LeaseKeeper {
     while (this.#revocationsInFlight < revocationsInFlightMax) {
       const id = this.#expired.shift();
       if (id === undefined) break;
-      if (this.#primary.isExpired(id, this.#now())) this.#revoke(id);
+      if (this.#primary.isExpired(id, this.#now()) && !this.#ports.replaced.has(id)) this.#revoke(id);
     }
     this.#isRevoking = false;
   }

@@ -20,6 +20,7 @@ import type { Environment, RareIntervals } from '../ports.ts';
 import { AppliedWait, type AppliedWaitPorts } from './applied-wait.ts';
 import type { ClientRequests } from './client-requests.ts';
 import { type LeaseAnswer, LeaseKeeper, type LeaseKeeperSettings, notPrimary } from './lease-keeper.ts';
+import { ReplacedLeases } from './replaced-leases.ts';
 import type { Slices } from './slices.ts';
 
 /** The pause between two attempts, and between two checks for a leader. */
@@ -47,7 +48,7 @@ export function leaseSettings(config: EtcdConfig, requestTimeoutMs: number, inte
 
 export interface LeasePorts extends AppliedWaitPorts {
   readonly consensus: ConfirmedConsensus &
-    Pick<ConsensusApi, 'committedIndex'> & { readonly requestIds: Pick<RequestIds, 'nextId'> };
+    Pick<ConsensusApi, 'committedIndex' | 'entriesFrom'> & { readonly requestIds: Pick<RequestIds, 'nextId'> };
   readonly requests: Pick<ClientRequests, 'proposeAsLeader'>;
   readonly membership: { members(): readonly ClusterMember[] };
   readonly atLeader: LeaderLeases;
@@ -82,7 +83,8 @@ export class Leases implements LeaseApi {
     const leadership = this.#leadership;
     const appliedWait = this.#appliedWait;
     const { memberId } = consensus;
-    const keeperPorts = { memberId, leadership, appliedWait, requests, slices };
+    const replaced = new ReplacedLeases(ports);
+    const keeperPorts = { memberId, leadership, appliedWait, requests, slices, replaced };
     this.keeper = new LeaseKeeper(environment, settings, lessor, keeperPorts);
   }
 

@@ -467,3 +467,30 @@ describe('checkpoints', () => {
 it('ids for leases are positive, whatever the member’s own id is', () => {
   expect(new LeaseBench().leases.newId()).toBe((1n << 63n) - 1n);
 });
+
+describe('a lease that the end of the log revokes and grants again', () => {
+  it.each([
+    ['revocation', 2, 'revoke 2'],
+    ['checkpoint', 3_600, 'checkpoint 2:3300'],
+  ])('gets no %s that was meant for the old one', async (_, ttl, proposed) => {
+    const bench = new LeaseBench({ checkpoints: true });
+    for (const id of [1n, 2n]) bench.lessor.grant(id, ttl);
+    bench.append('leaseRevoke', 1n);
+    bench.append('leaseGrant', 1n);
+    // This grant is going to fail, because the lease exists.
+    bench.append('leaseGrant', 2n);
+    await bench.clock.advance(Math.min(ttl, 300) * 1_000 + 500);
+    expect(bench.proposed).toEqual([proposed]);
+  });
+
+  it('still expires if these requests fail', async () => {
+    const bench = new LeaseBench();
+    bench.lessor.grant(1n, 2);
+    bench.append('leaseRevoke', 1n);
+    bench.append('leaseGrant', 1n);
+    await bench.clock.advance(2_500);
+    bench.appliedIndex = 2;
+    await bench.clock.advance(7_000);
+    expect(bench.proposed).toEqual(['revoke 1']);
+  });
+});
