@@ -105,7 +105,8 @@ export default defineConfig({
           include: ['test/interop/**/*.test.ts'],
           testTimeout: 180_000,
           hookTimeout: 180_000,
-          maxWorkers: 2,
+          // These mostly wait for elections and leases.
+          maxWorkers: 3,
           sequence: { groupOrder: 2 },
         },
       },
