@@ -18,7 +18,8 @@ import type { Output } from '../supervisor/output/output.ts';
 import { programWord } from '../supervisor/plan.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
-import type { Signal } from '../supervisor/process/machine.ts';
+import type { Exit, Signal } from '../supervisor/process/machine.ts';
+import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { endLeftBehind } from '../supervisor/run-record.ts';
 import { type RunResult, Supervisor } from '../supervisor/supervisor.ts';
@@ -106,6 +107,7 @@ export class Run {
   readonly #ending = new AbortController();
   /** Functions that the next change calls. */
   readonly #waiting = new Set<() => void>();
+  readonly #exitListeners: ((process: SupervisedProcess, exit: Exit) => void)[] = [];
   #opening: Promise<RunControl> | null = null;
   /** Null until it is open. */
   #control: RunControl | null = null;
@@ -148,7 +150,7 @@ export class Run {
       this.#files,
       {
         started: (spec, pid) => this.observer.started(spec, pid),
-        exited: (spec, exit) => this.observer.exited(spec, exit),
+        exited: (spec, exit) => this.#exited(spec, exit),
         changed: () => this.#changed(),
         ending: () => healBeforeEnd(this.faults),
       },
@@ -250,6 +252,11 @@ export class Run {
     for (const [name, channel] of this.#channels) channel.listen((block) => hear(name, block), signal);
   }
 
+  /** Calls `listener` whenever a process exits. Its state is then still `running`, unless it had been told to end. */
+  onExit(listener: (process: SupervisedProcess, exit: Exit) => void): void {
+    this.#exitListeners.push(listener);
+  }
+
   /** Returns what processes have printed without a line end. */
   unfinished(): readonly UnfinishedLine[] {
     return this.#mux.unfinished();
@@ -280,6 +287,12 @@ export class Run {
     await this.#history.close();
     await this.#resources.close();
     process.off('exit', this.#killNow);
+  }
+
+  #exited(spec: ProcessSpec, exit: Exit): void {
+    this.observer.exited(spec, exit);
+    const process = this.supervisor.processes.find((one) => one.spec === spec);
+    if (process !== undefined) for (const listener of this.#exitListeners) listener(process, exit);
   }
 
   #changed(): void {

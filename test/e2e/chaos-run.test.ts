@@ -95,6 +95,26 @@ expect:
     rmSync(join(temporary, kept), { recursive: true });
   });
 
+  it('exits 1 if a process of the Procfile crashes, and counts those that come back', async () => {
+    mkdirSync(join(folder, 'crashing'));
+    write(
+      'crashing/Procfile',
+      `etcd: etcd
+task: true
+flaky: test -e crashing/once || { touch crashing/once; exit 3; }; exec sleep 1000
+worker: until test -e crashing/now; do sleep 0.1; done; echo no space; exit 1`,
+    );
+    write('crashing/clusterctl.yaml', 'processes: { flaky: { restart: on-failure } }');
+    const text = 'cluster: { procfile: Procfile }\nload: false\nsteps: [{ run: touch now }, { wait: 1h }]';
+    const run = chaos('run', write('crashing/s.yaml', text), '--report', 'crashed');
+    expect((await run.ended).code, run.stdout.toString() + run.stderr).toBe(1);
+    expect(resultIn('crashed').checks.map(({ name, outcome, detail }) => [name, outcome, detail])).toEqual([
+      ['recovery', 'passed', 'all members have caught up'],
+      ['process flaky', 'passed', 'flaky was restarted once, last after it exited with code 3'],
+      ['process worker', 'failed', 'worker exited with code 1 before the end: no space'],
+    ]);
+  });
+
   it('exits 1 if the application ends after the last step', async () => {
     // The load is told to end when the cluster has recovered. It then lets the application crash.
     write(

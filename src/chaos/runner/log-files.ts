@@ -2,15 +2,18 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Run } from '../../run/run.ts';
+import { lastWords } from './program.ts';
 
 export class LogFiles {
+  readonly #folder: string;
   readonly #files = new Map<string, number>();
   readonly #listening = new AbortController();
 
   /** `folder` exists. A log that cannot be written ends there, because the scenario is worth more. */
   constructor(run: Pick<Run, 'listen'>, folder: string) {
+    this.#folder = folder;
     const write = (name: string, block: Buffer) => {
-      const file = this.#files.get(name) ?? openSync(join(folder, `${encodeURIComponent(name)}.log`), 'a');
+      const file = this.#files.get(name) ?? openSync(this.#pathOf(name), 'a');
       this.#files.set(name, file);
       writeSync(file, block);
     };
@@ -21,6 +24,15 @@ export class LogFiles {
         this.#listening.abort();
       }
     }, this.#listening.signal);
+  }
+
+  /** Returns the last lines of a process, as one. Empty if it has printed nothing. */
+  lastWords(name: string): string {
+    return this.#files.has(name) ? lastWords({ log: this.#pathOf(name) }) : '';
+  }
+
+  #pathOf(name: string): string {
+    return join(this.#folder, `${encodeURIComponent(name)}.log`);
   }
 
   close(): void {

@@ -18,7 +18,9 @@ import { clockMs, openRecording } from '../recording/recorder.ts';
 import type { AppPlan } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import { checkAnswers, statusOf } from './answers.ts';
+import { Crashes } from './crashes.ts';
 import { checkResult, judge } from './judge.ts';
+import type { LogFiles } from './log-files.ts';
 import { lastWords, type Program } from './program.ts';
 import type { ProgressListener } from './progress.ts';
 import type { ScenarioRequest } from './request.ts';
@@ -37,7 +39,12 @@ const commandMs = 10 * 60_000;
 const pollMs = 50;
 
 /** Resolves to the result, or to null if the user has interrupted it. */
-export async function perform(run: Run, stateDir: string, request: ScenarioRequest): Promise<ScenarioResult | null> {
+export async function perform(
+  run: Run,
+  stateDir: string,
+  logs: LogFiles,
+  request: ScenarioRequest,
+): Promise<ScenarioResult | null> {
   const { folder, program, interrupted } = request;
   const startMs = clockMs();
   const recording = await openRecording({ file: join(folder, 'recording.jsonl'), observer: run.observer, program });
@@ -52,7 +59,7 @@ export async function perform(run: Run, stateDir: string, request: ScenarioReque
     },
     check: (result) => request.progress.check(result),
   };
-  const performance = new ScenarioRun(run, stateDir, { ...request, progress }, startMs);
+  const performance = new ScenarioRun(run, stateDir, logs, { ...request, progress }, startMs);
   try {
     await performance.perform();
     return interrupted.aborted ? null : performance.result();
@@ -68,6 +75,7 @@ class ScenarioRun {
   readonly #startMs: number;
   readonly #context: StepContext;
   readonly #steps: StepRunner;
+  readonly #crashes: Crashes;
   readonly #checks: CheckResult[] = [];
   readonly #leaders = new LeaderTimeline();
   /** Ends the listening to events of the cluster. */
@@ -77,10 +85,11 @@ class ScenarioRun {
   /** A load of the user has no tally. */
   #load: (Pick<RunningLoad, 'finish' | 'close'> & Partial<Pick<RunningLoad, 'tally'>>) | null = null;
 
-  constructor(run: Run, stateDir: string, request: ScenarioRequest, startMs: number) {
+  constructor(run: Run, stateDir: string, logs: LogFiles, request: ScenarioRequest, startMs: number) {
     this.#run = run;
     this.#request = request;
     this.#startMs = startMs;
+    this.#crashes = new Crashes(run, logs);
     const tls = keptCertificates(stateDir)?.client ?? null;
     this.#context = new StepContext({
       run,
@@ -91,7 +100,7 @@ class ScenarioRun {
       }),
       cwd: resolve(dirname(request.file)),
       logs: join(request.folder, 'logs'),
-      interrupted: AbortSignal.any([request.interrupted, run.ending, this.#isPointless.signal]),
+      interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal, this.#isPointless.signal]),
     });
     this.#steps = new StepRunner(this.#context, request.progress);
     this.#leave = run.observer.follow((event) => this.#leaders.hear(event));
@@ -114,6 +123,7 @@ class ScenarioRun {
       return this.#check(checkResult('cluster', 'inconclusive', 'somebody else has stopped the cluster'));
     if (!healed.ok) this.#check(checkResult('heal', 'inconclusive', healed.error));
     await this.#judge();
+    for (const check of await this.#crashes.checks()) this.#check(check);
     // It may also have crashed while the cluster recovered, when clients connect again.
     if (app?.exit == null || !app.hasLeft) return;
     const said = `${app.command} ${describeExit(app.exit)} before the end: ${lastWords(app)}`;

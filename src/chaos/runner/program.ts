@@ -93,6 +93,6 @@ export class Program {
 const lastWordsLines = 3;
 
 /** Returns the last lines that a program has written, as one. */
-export function lastWords({ log }: Program): string {
+export function lastWords({ log }: Pick<Program, 'log'>): string {
   return lastLines(readFileSync(log), lastWordsLines).toString().trim().replaceAll('\n', ' / ');
 }

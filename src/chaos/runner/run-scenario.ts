@@ -24,7 +24,7 @@ export async function runScenario(request: ScenarioRequest): Promise<Result<Scen
   };
   const ran = await withHeadlessRun(wanted, request.say, async (run, { folders, stateDir }) => {
     run.supervisor.ownFolders(request.isTemporary ? [...folders, request.folder] : folders);
-    const result = await withLogs(run, request, () => perform(run, stateDir, request));
+    const result = await withLogs(run, request, (logs) => perform(run, stateDir, logs, request));
     if (result === null) return err('interrupted' as const);
     if (result.outcome !== 'passed') keepData(stateDir, request);
     return ok(result);
@@ -49,12 +49,12 @@ function keepData(stateDir: string, { folder, say }: ScenarioRequest): void {
 }
 
 /** Closes the run when `use` is done, however that ends. */
-async function withLogs<T>(run: Run, { folder }: ScenarioRequest, use: () => Promise<T>): Promise<T> {
+async function withLogs<T>(run: Run, { folder }: ScenarioRequest, use: (logs: LogFiles) => Promise<T>): Promise<T> {
   const logs = join(folder, 'logs');
   mkdirSync(logs, { recursive: true });
   const files = new LogFiles(run, logs);
   try {
-    return await use();
+    return await use(files);
   } finally {
     await closeQuickly(run, ({ endpoint }) => endpoint !== null);
     files.close();

@@ -64,7 +64,8 @@ export function isWanted({ spec, state, exit }: Pick<Described, 'spec' | 'state'
   }
 }
 
-function isDone({ ready }: ProcessSpec, exit: Exit | null): boolean {
+/** Whether this exit means that a task has succeeded. */
+export function isDone({ ready }: ProcessSpec, exit: Exit | null): boolean {
   const isTask = ready.type === 'started' || ready.type === 'finished';
   return isTask && exit?.code === 0;
 }

@@ -1,0 +1,110 @@
+/** Notices the processes that end although no step or fault has asked for it, and judges them. */
+import type { FaultCommand } from '../../faults/table.ts';
+import type { Run } from '../../run/run.ts';
+import type { RunEvent } from '../../supervisor/observe/model.ts';
+import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
+import type { SupervisedProcess } from '../../supervisor/process/process.ts';
+import { isDone } from '../../supervisor/process/process-status.ts';
+import type { CheckResult } from '../evidence/result.ts';
+import { checkResult } from './judge.ts';
+import type { LogFiles } from './log-files.ts';
+
+/** An exit of a process that the supervisor had not told to end. */
+export interface Crash {
+  readonly name: string;
+  readonly isMember: boolean;
+  readonly exit: Exit;
+  /** Unix time in milliseconds. */
+  readonly atMs: number;
+  /** Whether its restart policy starts it again. */
+  readonly restarts: boolean;
+  /** Its last lines of output. */
+  readonly words: string;
+}
+
+type FaultTypes = readonly string[];
+
+/** While these faults last, their process may exit by itself. With all others, it runs on or the supervisor ends it. */
+const endsAnyProcess: FaultTypes = ['limit'] satisfies FaultCommand['type'][];
+/** A member also exits when its disk fails, and when it loses power. */
+const endsMembers: FaultTypes = ['limit', 'disk', 'kill'] satisfies FaultCommand['type'][];
+/** After these faults, a member may need several starts until it is back in its cluster. */
+const changesData: FaultTypes = ['damage', 'outdate', 'remove', 'replace'] satisfies FaultCommand['type'][];
+
+export class Crashes {
+  readonly #run: Run;
+  readonly #logs: LogFiles;
+  /** Each resolves when the output of its process has been read. */
+  readonly #crashes: Promise<Crash>[] = [];
+  readonly #fatal = new AbortController();
+
+  constructor(run: Run, logs: LogFiles) {
+    this.#run = run;
+    this.#logs = logs;
+    run.onExit((process, exit) => {
+      const isMember = process.spec.endpoint !== null;
+      // A member exits with 0 when a step removes it from the cluster.
+      const isOrderly = isDone(process.spec, exit) || (isMember && exit.code === 0);
+      if (process.state.type === 'running' && !isOrderly) this.#crashes.push(this.#crashOf(process, exit));
+    });
+  }
+
+  /** Aborted when a process other than a member has crashed for good, so that the remaining steps could not test it. */
+  get fatal(): AbortSignal {
+    return this.#fatal.signal;
+  }
+
+  /** Resolves to a check for each process that has crashed so far. */
+  async checks(): Promise<readonly CheckResult[]> {
+    const crashes = await Promise.all(this.#crashes);
+    const { events } = this.#run.observer.observation();
+    return crashChecks(crashes.filter((crash) => !isCausedByFault(crash, events)));
+  }
+
+  async #crashOf(process: SupervisedProcess, exit: Exit): Promise<Crash> {
+    const { spec, starts } = process;
+    const atMs = Date.now();
+    let restarts = false;
+    await process.until(() => {
+      restarts = process.state.type === 'waiting' && process.state.for === 'delay';
+      return restarts || process.over || process.starts > starts;
+    });
+    const { name, endpoint } = spec;
+    const crash = { name, isMember: endpoint !== null, exit, atMs, restarts, words: this.#logs.lastWords(name) };
+    if (!restarts && !crash.isMember && !isCausedByFault(crash, this.#run.observer.observation().events))
+      this.#fatal.abort();
+    return crash;
+  }
+}
+
+/** Whether a fault explains the crash. */
+export function isCausedByFault({ name, isMember, atMs }: Crash, events: readonly RunEvent[]): boolean {
+  const healedBefore = events.flatMap((event) =>
+    event.type === 'fault-healed' && event.atMs < atMs ? [event.id] : [],
+  );
+  return events.some((event) => {
+    if (event.type !== 'fault-injected') return false;
+    const { id, type, targets, injectedMs } = event.fault;
+    if (!targets.includes(name) || injectedMs > atMs) return false;
+    if (isMember && changesData.includes(type)) return true;
+    return !healedBefore.includes(id) && (isMember ? endsMembers : endsAnyProcess).includes(type);
+  });
+}
+
+/** Returns a check for each process. It fails unless the restart policy has brought the process back every time. */
+export function crashChecks(crashes: readonly Crash[]): readonly CheckResult[] {
+  const lastOfEach = new Map(crashes.map((crash) => [crash.name, crash]));
+  return [...lastOfEach].map(([name, last]) => {
+    const own = crashes.filter((crash) => crash.name === name);
+    const fatal = own.find(({ restarts }) => !restarts);
+    const count = own.filter(({ restarts }) => restarts).length;
+    const restarted = `was restarted ${count === 1 ? 'once' : `${count} times`}`;
+    const { exit, words } = fatal ?? last;
+    const said =
+      fatal === undefined
+        ? `${restarted}, last after it ${describeExit(exit)}`
+        : `${count === 0 ? '' : `${restarted}, and then `}${describeExit(exit)} before the end`;
+    const detail = `${name} ${said}${words === '' ? '' : `: ${words}`}`;
+    return checkResult(`process ${name}`, fatal === undefined ? 'passed' : 'failed', detail);
+  });
+}

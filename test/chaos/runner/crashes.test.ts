@@ -1,0 +1,47 @@
+/** Which exits fail a scenario, and what its report says about them. */
+import { describe, expect, it } from 'vitest';
+import { type Crash, crashChecks, isCausedByFault } from '../../../src/chaos/runner/crashes.ts';
+import type { RunEvent } from '../../../src/supervisor/observe/model.ts';
+
+const exit = { code: 1, signal: null };
+const crash: Crash = { name: 'worker', isMember: false, exit, atMs: 50, restarts: false, words: 'no space' };
+const restarted = { ...crash, restarts: true };
+
+function fault(type: string, target: string, injectedMs: number, healedMs: number): readonly RunEvent[] {
+  const facts = { id: 'f1', type, command: type, text: '', delayMs: null, targets: [target], links: [] };
+  return [
+    { type: 'fault-injected', atMs: injectedMs, fault: { ...facts, injectedMs, effectiveMs: null, healsMs: null } },
+    { type: 'fault-healed', atMs: healedMs, id: 'f1', command: type },
+  ];
+}
+
+describe('a process that ends by itself', () => {
+  it.each([
+    [[crash], 'failed', 'worker exited with code 1 before the end: no space'],
+    [[restarted, restarted], 'passed', 'worker was restarted 2 times, last after it exited with code 1: no space'],
+    [[restarted, crash], 'failed', 'worker was restarted once, and then exited with code 1 before the end: no space'],
+    [[crash, restarted], 'failed', expect.any(String)],
+  ])('fails the run unless its policy restarts it every time: %#', (crashes, outcome, detail) => {
+    expect(crashChecks(crashes)).toEqual([{ name: 'process worker', outcome, detail, witness: [] }]);
+  });
+
+  it('is excused only by a fault that can end it, while that lasts', () => {
+    expect(isCausedByFault(crash, fault('limit', 'worker', 10, 90))).toBe(true);
+    expect(isCausedByFault(crash, fault('limit', 'worker', 10, 20))).toBe(false);
+    expect(isCausedByFault(crash, fault('limit', 'worker', 60, 90))).toBe(false);
+    expect(isCausedByFault(crash, fault('limit', 'web', 10, 90))).toBe(false);
+    expect(isCausedByFault(crash, fault('pause', 'worker', 10, 90))).toBe(false);
+  });
+
+  it('is not excused by the restart that it has not survived', () => {
+    expect(isCausedByFault(crash, fault('restart', 'worker', 10, 90))).toBe(false);
+    expect(isCausedByFault(crash, fault('kill', 'worker', 10, 90))).toBe(false);
+  });
+
+  it('is excused by an earlier fault too if it is a member, which may need several starts to rejoin', () => {
+    const member = { ...crash, name: 'etcd1', isMember: true };
+    expect(isCausedByFault(member, fault('replace', 'etcd1', 10, 20))).toBe(true);
+    expect(isCausedByFault(member, fault('kill', 'etcd1', 10, 90))).toBe(true);
+    expect(isCausedByFault(member, fault('kill', 'etcd1', 10, 20))).toBe(false);
+  });
+});
