@@ -21,6 +21,8 @@ export function runOptions(some: Partial<Values<typeof runFlags>>, names: readon
     procfile: flags.procfile ?? (ofFile === defaultProcfile ? null : ofFile),
     members: flags.members,
     etcdFlags: flags['etcd-flags'] ?? '',
+    procfileCluster: null,
+    application: null,
     formation: flags.formation,
     config: flags.config,
     envFiles: flags.env?.split(',').filter((name) => name !== '') ?? null,

@@ -9,6 +9,7 @@ import type { ScenarioResult } from '../chaos/evidence/result.ts';
 import { writeEvidence } from '../chaos/evidence/write.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
 import { checkResult } from '../chaos/runner/judge.ts';
+import type { ClusterFlags } from '../chaos/runner/run-options.ts';
 import { runScenario } from '../chaos/runner/run-scenario.ts';
 import type { ChaosScreen } from './chaos-screen.ts';
 import type { ScenarioFile } from './commands/chaos-lint.ts';
@@ -18,8 +19,7 @@ const program = `clusterctl ${process.env['CLUSTERCTL_VERSION'] ?? 'unbundled'}`
 
 export interface PlayOptions {
   readonly seed: number;
-  /** Which etcd to run, if not the one that the scenario names. */
-  readonly etcd: string | null;
+  readonly flags: ClusterFlags;
   /** The folder that gets the evidence. Without it, only scenarios that do not pass leave some, in a temporary folder. */
   readonly keptIn: string | null;
   readonly screen: ChaosScreen;
@@ -52,8 +52,8 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     }
     writeFileSync(join(folder, 'scenario.yaml'), file.text);
     screen.open(file.file, options.seed);
-    const { seed, etcd } = options;
-    const request = { scenario: file.scenario, file: file.file, seed, etcd, folder, isTemporary: keptIn === null };
+    const { seed, flags } = options;
+    const request = { scenario: file.scenario, file: file.file, seed, flags, folder, isTemporary: keptIn === null };
     const run = await runScenario({ ...request, program, interrupted, progress: screen, say });
     if (!run.ok && run.error === 'interrupted') said.push('interrupted');
     const result = run.ok ? run.value : withoutVerdict(file, options, startMs, said);
@@ -84,14 +84,14 @@ function evidenceIsMissing(error: unknown): void {
 /** Returns the result of a scenario that could not run, or not to its end, for these reasons. */
 function withoutVerdict(
   { file, scenario }: ScenarioFile,
-  { seed, etcd }: PlayOptions,
+  { seed, flags }: PlayOptions,
   startMs: number,
   reasons: readonly string[],
 ): ScenarioResult {
   return {
     ...{ version: 1, name: scenario.name, file, seed, outcome: 'inconclusive', members: [], steps: [] },
     ...{ startedAt: new Date(startMs).toISOString(), startMs, durationMs: clockMs() - startMs },
-    etcd: { program: etcd ?? scenario.cluster.etcd ?? 'bundled', version: 'unknown' },
+    etcd: { program: flags.etcd ?? scenario.cluster.etcd ?? 'bundled', version: 'unknown' },
     checks: [checkResult('run', 'inconclusive', reasons.join('; '))],
   };
 }

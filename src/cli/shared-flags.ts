@@ -62,6 +62,14 @@ export const processFlags = {
   ),
 };
 
+/** What wins over the `cluster` of a chaos scenario. */
+export const scenarioFlags = {
+  etcd: processFlags.etcd,
+  members: projectFlags.members,
+  procfile: { ...projectFlags.procfile, summary: 'Run the processes of this Procfile' },
+  formation: formationFlags.formation,
+};
+
 /** The options of a run. `run-options.ts` turns their values into `RunOptions`. */
 export const runFlags = {
   ...processFlags,

@@ -7,7 +7,7 @@ import { isAwake, type ProcessView } from './view.ts';
 /** The name of a process, or one of the `roleTargets`. */
 export type Target = string;
 
-/** Words that stand for a member. A process with such a name has priority. */
+/** Words that stand for a member. Without an etcd, `random` is any process. A process with such a name has priority. */
 export const roleTargets = ['leader', 'follower', 'random'] as const;
 
 export class TargetResolver {
@@ -85,6 +85,11 @@ export class TargetResolver {
     return this.#processes.filter(({ member }) => member !== null);
   }
 
+  /** Returns the processes that run and are not paused, whatever they are. */
+  awake(): readonly ProcessView[] {
+    return this.#processes.filter(isAwake);
+  }
+
   /** Returns all members of the cluster that this one belongs to, in the order of the processes. */
   clusterOf(name: string): readonly ProcessView[] {
     const known = new Set(this.members().flatMap(({ member }) => (member?.cluster == null ? [] : [member.cluster])));
@@ -103,6 +108,7 @@ export class TargetResolver {
   }
 
   #byRole(role: (typeof roleTargets)[number]): Result<ProcessView, string> {
+    if (role === 'random' && this.members().length === 0) return this.#anyOf(this.awake(), 'no process runs');
     const cluster = this.cluster();
     if (!cluster.ok) return cluster;
     const running = cluster.value.filter(isAwake);
@@ -115,12 +121,15 @@ export class TargetResolver {
         const follower = running.find(({ member }) => member?.leads === false);
         return follower === undefined ? err('no follower runs') : ok(follower);
       }
-      case 'random': {
-        const chosen = running[running.length === 0 ? 0 : this.#random.below(running.length)];
-        return chosen === undefined ? err('no member runs') : ok(chosen);
-      }
+      case 'random':
+        return this.#anyOf(running, 'no member runs');
       default:
         return unreachable(role);
     }
+  }
+
+  #anyOf(processes: readonly ProcessView[], ifNone: string): Result<ProcessView, string> {
+    const chosen = processes.length === 0 ? undefined : processes[this.#random.below(processes.length)];
+    return chosen === undefined ? err(ifNone) : ok(chosen);
   }
 }

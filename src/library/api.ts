@@ -9,7 +9,10 @@ export type Target = string;
 export interface ClusterOptions {
   /** The number of etcd members. The default is 3, unless `procfile` or a list in `etcd` is given. */
   readonly members?: number;
-  /** Runs the processes of this Procfile instead, with or without etcd among them. */
+  /**
+   * Runs the processes of this Procfile, with or without etcd among them. `members`, `flags` and `tls` apply to its entry `etcd: etcd`, which
+   * `members` adds if there is no etcd.
+   */
   readonly procfile?: string;
   /**
    * Which etcd to run: `bundled` (the default), `system` for the one on the PATH, or the path of a program. A list has one for each member, so

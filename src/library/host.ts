@@ -3,13 +3,13 @@ import { resolve } from 'node:path';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { clientEnv, keptCertificates } from '../run/certificates.ts';
+import { keptCertificates } from '../run/certificates.ts';
 import { firstCluster } from '../run/first-cluster.ts';
 import { closeQuickly, withHeadlessRun } from '../run/headless.ts';
 import { etcdOptionOf } from '../run/process-endpoint.ts';
 import { untilReady } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
-import { runVariables } from '../run/variables.ts';
+import { besideRunEnv } from '../run/variables.ts';
 import type { RestoreProblem } from '../server/restore/restore.ts';
 import { controlFolder, socketPath } from '../supervisor/control/path.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
@@ -121,16 +121,16 @@ async function restoreCluster({ supervisor }: Run, snapshot: string): Promise<Re
 
 async function readyMessage(run: Run, stateDir: string): Promise<HostReady> {
   const folder = controlFolder();
-  const { processes } = run.supervisor;
+  const specs = run.supervisor.processes.map(({ spec }) => spec);
   const tls = keptCertificates(stateDir)?.client ?? null;
   return {
     type: 'ready',
     stateDir,
     control: folder.ok ? socketPath(folder.value, run.source) : '',
-    members: await membersOf(processes.map(({ spec }) => spec)),
+    members: await membersOf(specs),
     load: await firstCluster(run),
     tls,
-    variables: { ...runVariables(processes, stateDir), ...(tls !== null && clientEnv(tls)) },
+    variables: besideRunEnv(specs, stateDir),
   };
 }
 

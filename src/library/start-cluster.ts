@@ -32,9 +32,8 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     stateDir,
     readyWithin = readyMs,
   } = options;
-  const clash = (['members', 'flags', 'tls', 'snapshot'] as const).find((option) => options[option] !== undefined);
-  if (procfile !== undefined && clash !== undefined)
-    throw new TypeError(`startCluster: a Procfile says itself what runs: leave out ${clash}`);
+  if (procfile !== undefined && snapshot !== undefined)
+    throw new TypeError('startCluster: a Procfile says itself what runs: leave out snapshot');
   if (!Number.isInteger(members) || members < 1 || members > membersMax)
     throw new TypeError(`members: expected a number from 1 to ${membersMax}, not ${members}`);
   if (programs.length > 0 && procfile !== undefined)
@@ -46,7 +45,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
       `members: ${members} do not fit the ${programs.length} programs in etcd: leave out members, or name one program for each`,
     );
   const cluster = {
-    members: procfile === undefined ? members : null,
+    members: procfile === undefined ? members : (options.members ?? null),
     procfile: procfile ?? null,
     etcd: typeof wanted === 'string' ? etcdProgram(wanted, 'etcd') : null,
     memberEtcds: programs,

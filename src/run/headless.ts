@@ -17,7 +17,7 @@ export async function withHeadlessRun<T>(
   say: Say,
   use: (run: Run, apart: ApartRun) => Promise<T>,
 ): Promise<Result<T, Refusal>> {
-  const apart = await apartRun(besideProject({ ...defaultOptions, ...wanted }));
+  const apart = await apartRun(headlessOptions(wanted));
   let run: Run | null = null;
   try {
     const reader = { say, checkKeys: () => [] };
@@ -31,6 +31,15 @@ export async function withHeadlessRun<T>(
   } finally {
     await Promise.resolve(run?.close()).finally(() => apart.removeFolders());
   }
+}
+
+/** Completes the options. Unlike on the command line, `members`, `etcdFlags` and `tls` may come with a Procfile. */
+export function headlessOptions(wanted: Partial<RunOptions>): RunOptions {
+  const options = { ...defaultOptions, ...wanted, isIsolated: true };
+  const { procfile, members, etcdFlags: flags, tls } = options;
+  if (procfile === null) return besideProject(options);
+  const hasCluster = members !== null || flags !== '' || tls;
+  return hasCluster ? { ...options, members: null, procfileCluster: { members, flags } } : options;
 }
 
 /**
@@ -55,7 +64,6 @@ export function noOutput(): Output {
  * settings for its members, but they count only if they are trusted, and `.env` only if it can be read.
  */
 function besideProject(options: RunOptions): RunOptions {
-  if (options.members === null) return options;
   const isTrusted = checkTrust(configFile(options), options).ok;
   const { ok: isReadable } = readEnvFiles(options, () => {});
   return {

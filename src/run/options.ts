@@ -18,6 +18,10 @@ export interface RunOptions {
   readonly members: number | null;
   /** More flags for the members of that cluster, as words for a shell. */
   readonly etcdFlags: string;
+  /** The generated cluster that runs with the Procfile. Null leaves its etcds as they are written. */
+  readonly procfileCluster: ProcfileCluster | null;
+  /** One more process, after all others. */
+  readonly application: Application | null;
   /** How many instances of each entry run. */
   readonly formation: Formation | null;
   /** The file with the settings of the processes. The default is `clusterctl.yaml` beside the Procfile, if there is one. False means none. */
@@ -67,6 +71,25 @@ export interface RunOptions {
   readonly isIsolated: boolean;
 }
 
+export interface ProcfileCluster {
+  /** How many members the first entry has that runs an etcd without addresses. It is added if there is no etcd. Null changes nothing. */
+  readonly members: number | null;
+  /** More flags for the members, as words for a shell. */
+  readonly flags: string;
+}
+
+/** The process `app`. `$PORT` and `$CLUSTERCTL_…` are replaced in `env` and `ready`. */
+export interface Application {
+  readonly command: string;
+  /** An absolute path. */
+  readonly cwd: string;
+  readonly env: Readonly<Record<string, string>>;
+  /** Whether it gets a free PORT, if `env` has none. */
+  readonly hasPort: boolean;
+  /** It is ready when this address answers with 200. Null means as soon as it runs. */
+  readonly ready: string | null;
+}
+
 /** How other programs reach the run. */
 export interface ControlOptions {
   /** Listens on a private socket. */
@@ -88,6 +111,8 @@ export const defaultOptions: RunOptions = {
   procfile: null,
   members: null,
   etcdFlags: '',
+  procfileCluster: null,
+  application: null,
   formation: null,
   config: null,
   envFiles: null,

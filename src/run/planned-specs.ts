@@ -5,7 +5,18 @@ import { loadOrCreateCluster, type PortOptions, renewCluster } from '../supervis
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
 import { type GeneratedCluster, type PeerLinks, peerScheme } from '../supervisor/etcd/members.ts';
 import { countOf, type Formation } from '../supervisor/formation.ts';
-import { planMembers, planProcesses, programOf, type Spec } from '../supervisor/plan.ts';
+import {
+  isGenerable,
+  type PlanOptions,
+  planMembers,
+  planProcesses,
+  portStep,
+  programOf,
+  programWord,
+  type Spec,
+} from '../supervisor/plan.ts';
+import type { Entry } from '../supervisor/procfile/parse.ts';
+import { planApplication } from './application.ts';
 import { checkTrust } from './file-trust.ts';
 import { defaultBasePort, procfileOf, type RunOptions, stateDirOf } from './options.ts';
 import { readProcfile } from './read-procfile.ts';
@@ -37,6 +48,8 @@ export interface Planned {
   readonly all: readonly Spec[];
   /** The names in the Procfile. A generated cluster has none. */
   readonly entries: readonly string[];
+  /** The application of the options, which is also the last of `specs` and `all`. */
+  readonly application?: Spec;
 }
 
 /** Returns what to run. `added` are the variables that env files set. */
@@ -45,13 +58,22 @@ export function planAll(
   added: Readonly<Record<string, string>>,
   say: Say,
 ): Result<Planned, Refusal> {
-  const planned = options.members === null ? planFile(options, added, say) : planCluster(options, options.members, say);
+  const others = options.members === null ? planFile(options, added, say) : planCluster(options, options.members, say);
+  const planned = others.ok ? ok(withApplication(others.value, options)) : others;
   const hasCluster = planned.ok && planned.value.specs.some((spec) => spec.cluster !== null);
   if (!hasCluster || options.stateDir !== null) return planned;
   const trust = checkTrust(stateDirOf(options), options);
   if (trust.ok) return planned;
   say(`${trust.error}, or choose a folder for the cluster with --state-dir`);
   return err('failed');
+}
+
+function withApplication(planned: Planned, { application, basePort }: RunOptions): Planned {
+  if (application === null) return planned;
+  const { specs, all } = planned;
+  const ports = all.flatMap(({ port }) => port ?? []);
+  const spec = planApplication(application, all, Math.max(basePort ?? defaultBasePort, ...ports) + portStep);
+  return { ...planned, specs: [...specs, spec], all: [...all, spec], application: spec };
 }
 
 function planCluster(options: RunOptions, members: number, say: Say): Result<Planned, Refusal> {
@@ -68,10 +90,15 @@ function planCluster(options: RunOptions, members: number, say: Say): Result<Pla
 function planFile(options: RunOptions, added: Readonly<Record<string, string>>, say: Say): Result<Planned, Refusal> {
   const procfile = readProcfile(procfileOf(options), say);
   if (!procfile.ok) return procfile;
-  const { entries } = procfile.value;
+  const combined = withCluster(procfile.value.entries, options);
+  if (!combined.ok) {
+    say(`${procfile.value.file}: ${combined.error}`);
+    return err('usage');
+  }
+  const { entries, ...cluster } = combined.value;
   const { names, formation, setPorts, isIsolated } = options;
   const basePort = options.basePort ?? basePortIn(options, added) ?? defaultBasePort;
-  const choice = { formation, basePort, setPorts, isIsolated };
+  const choice = { formation, basePort, setPorts, isIsolated, ...cluster };
   const planned = planProcesses(entries, { ...choice, only: names });
   if (planned.ok) {
     const all = names.length === 0 ? planned : planProcesses(entries, { ...choice, only: [] });
@@ -83,6 +110,38 @@ function planFile(options: RunOptions, added: Readonly<Record<string, string>>, 
   }
   sayAll(planned.error, say);
   return err('failed');
+}
+
+/** Returns the entries of a Procfile with the generated cluster that the options ask for, and which of them has how many members. */
+function withCluster(
+  written: readonly Entry[],
+  { procfileCluster, formation }: RunOptions,
+): Result<{ readonly entries: readonly Entry[] } & Pick<PlanOptions, 'members'>, string> {
+  if (procfileCluster === null) return ok({ entries: written });
+  const { members: count, flags } = procfileCluster;
+  const etcd = written.find(({ name, command }) => programOf(command) === 'etcd' || name === 'etcd');
+  const added = { name: 'etcd', command: 'exec etcd', index: (written.at(-1)?.index ?? 0) + 1, line: 0 };
+  const all = etcd === undefined && count !== null ? [...written, added] : written;
+  const first = all.find(({ command }) => isGenerable(command));
+  if (first === undefined) {
+    return err(
+      etcd === undefined
+        ? 'tls and flags need an etcd, and there is none: add members'
+        : `members, tls and flags need an etcd without addresses of its own: write \`${etcd.name}: etcd\``,
+    );
+  }
+  const entries = all.map((entry) => (isGenerable(entry.command) ? withFlags(entry, flags) : entry));
+  if (count === null) return ok({ entries });
+  const formed = formation?.counts.get(first.name) ?? count;
+  if (formed !== count) return err(`-m ${first.name}=${formed} contradicts ${count} members: use --members ${formed}`);
+  return ok({ entries, members: { entry: first.name, count } });
+}
+
+/** Puts the flags right after the program, because the line may go on with a pipe or a redirection. */
+function withFlags(entry: Entry, flags: string): Entry {
+  const words = entry.command.split(/(\s+)/);
+  const at = words.indexOf(programWord(entry.command));
+  return flags === '' ? entry : { ...entry, command: words.toSpliced(at + 1, 0, ` ${flags}`).join('') };
 }
 
 function chosenMembers(members: readonly Spec[], names: readonly string[], say: Say): Result<readonly Spec[], Refusal> {

@@ -16,6 +16,7 @@ import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ReadyCheck } from '../supervisor/ready/check.ts';
 import { keepPorts } from '../supervisor/reload-plan.ts';
 import { dataApart, portStartApart } from './apart.ts';
+import { applicationProcess } from './application.ts';
 import { generatedEnv, makeCertificates } from './certificates.ts';
 import type { Etcds } from './etcds.ts';
 import { type RunOptions, stateDirOf } from './options.ts';
@@ -23,6 +24,7 @@ import type { RunPlan } from './plan.ts';
 import { clustersOf, portOptions } from './planned-specs.ts';
 import { readyCheckOf } from './process-ready.ts';
 import { processSettings } from './process-settings.ts';
+import { certificateVariables } from './variables.ts';
 
 /** A spec, and what is needed to spawn it. */
 export interface Prepared {
@@ -56,7 +58,11 @@ export async function prepare(
   if (!clusters.ok) return clusters;
   const prepared: Prepared[] = [];
   for (const spec of specs) {
-    const process = await processSpec(spec, plan, { ...resources, clusters: clusters.value, stateDir, specs });
+    const others = prepared.map((one) => one.process);
+    const process =
+      options.application !== null && spec.name === planned.application?.name
+        ? applicationProcess(options.application, spec, others, stateDir)
+        : await processSpec(spec, plan, { ...resources, clusters: clusters.value, stateDir, specs });
     if (!process.ok) return err(`${spec.name}.${process.error}`);
     prepared.push({ spec, process: process.value });
   }
@@ -134,6 +140,7 @@ async function processSpec(
     ...environment,
     ...(isOneOfSeveral && withoutThoseOfOneEtcd),
     ...(cluster !== undefined && meant),
+    ...(options.tls && !isEtcd && certificateVariables(stateDir)),
     PATH: etcd.path,
     ...spec.env,
     ...settings.env,

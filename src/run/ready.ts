@@ -2,7 +2,8 @@
 import { err, ok, type Result } from '../base/result.ts';
 import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import { lastLines } from '../supervisor/output/last-lines.ts';
-import { standingOf } from '../supervisor/ready/standing.ts';
+import type { SupervisedProcess } from '../supervisor/process/process.ts';
+import { type Standing, standingOf } from '../supervisor/ready/standing.ts';
 import type { Run } from './run.ts';
 
 export interface NotReady {
@@ -21,8 +22,12 @@ const pollMs = 20;
 const lastWordsLines = 10;
 const lastWordsBytesMax = 16 * 1024;
 
-/** Resolves when all processes are ready, or with the reason why they are not. */
-export async function untilReady(run: Run, timeoutMs: number): Promise<Result<void, NotReady>> {
+/** Resolves when the processes are ready, by default all, or with the reason why they are not. */
+export async function untilReady(
+  run: Run,
+  timeoutMs: number,
+  only?: readonly SupervisedProcess[],
+): Promise<Result<void, NotReady>> {
   const said = new Map<string, Words>();
   const listening = new AbortController();
   const hear = (name: string, block: Buffer) => {
@@ -39,7 +44,7 @@ export async function untilReady(run: Run, timeoutMs: number): Promise<Result<vo
   /** Succeeds with the outcome once there is one. */
   const poll = async (): Promise<Result<Result<void, NotReady>, string>> => {
     const { processes, stopping } = run.supervisor;
-    const standing = standingOf(processes.map((one) => ({ status: one.status(new Date()), check: one.spec.ready })));
+    const standing = standingNow(only ?? processes);
     if (standing.type === 'ready') return ok(ok(undefined));
     if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
     if (standing.type !== 'failed') return err(standing.reason);
@@ -54,6 +59,11 @@ export async function untilReady(run: Run, timeoutMs: number): Promise<Result<vo
   } finally {
     listening.abort();
   }
+}
+
+/** Returns how far these processes are from being ready. */
+export function standingNow(processes: readonly SupervisedProcess[]): Standing {
+  return standingOf(processes.map((one) => ({ status: one.status(new Date()), check: one.spec.ready })));
 }
 
 /**

@@ -192,13 +192,18 @@ export class Run {
     return this.supervisor.ended;
   }
 
-  /** Lets other programs reach the run, and starts the processes. Does nothing once the run is being closed. */
-  async start(): Promise<void> {
+  /** The process of the application that the options add, if any. */
+  get application(): SupervisedProcess | undefined {
+    return this.supervisor.processes.find(({ spec }) => spec.name === this.#plan.planned.application?.name);
+  }
+
+  /** Lets other programs reach the run, and starts these processes with those they wait for. Does nothing once the run is being closed. */
+  async start(processes = this.supervisor.processes): Promise<void> {
     if (this.#closing !== null) return;
     this.#opening = openControl(this, this.#mux, this.#plan.options.control, this.#say);
     this.#control = await this.#opening;
     this.#reconciling = setInterval(() => this.#reconcile(), pollMs).unref();
-    this.supervisor.run();
+    this.supervisor.run(processes);
     void this.faults.settle();
     launch().warmedUp();
   }

@@ -1,20 +1,57 @@
 /** The environment variables that tell programs beside a run about it. */
 import { endpointsValue, endpointsVariable } from '../supervisor/etcd/endpoint.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
+import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import { clientEnv, keptCertificates } from './certificates.ts';
+
+type Variables = Readonly<Record<string, string>>;
 
 /** Holds the state folder of the run that a program belongs to. Commands mean that run unless flags name another. */
 export const runVariable = 'CLUSTERCTL_RUN';
 
-/** Returns CLUSTERCTL_ENDPOINTS, CLUSTERCTL_PORT_WEB for `web` and its first instance, and the folder by which commands find the run. */
-export function runVariables(processes: readonly SupervisedProcess[], stateDir: string): Record<string, string> {
-  const variables: Record<string, string> = { [runVariable]: stateDir };
-  const urls = processes.flatMap(({ spec }) => spec.endpoint?.url ?? []);
-  if (urls.length > 0) variables[endpointsVariable] = endpointsValue(urls);
-  for (const { spec } of processes) {
-    if (spec.port === null) continue;
-    for (const name of [spec.name, spec.entry]) {
-      variables[`CLUSTERCTL_PORT_${name.toUpperCase().replace(/[^A-Z0-9]/g, '_')}`] ??= String(spec.port);
-    }
+/** Matches `$PORT` and `$CLUSTERCTL_…`, with or without braces. */
+const mention = /\$(?:(PORT|CLUSTERCTL_\w+)\b|\{(PORT|CLUSTERCTL_\w+)\})/g;
+
+/** Returns CLUSTERCTL_ENDPOINTS, the ports of the processes, and the folder by which commands find the run. */
+export function runVariables(processes: readonly SupervisedProcess[], stateDir: string): Variables {
+  return variablesOf(
+    processes.map(({ spec }) => spec),
+    stateDir,
+  );
+}
+
+/** Returns the same variables, and those that name the certificates for clients if the run has any. */
+export function besideRunEnv(specs: readonly ProcessSpec[], stateDir: string): Variables {
+  return { ...variablesOf(specs, stateDir), ...certificateVariables(stateDir) };
+}
+
+/** Returns the variables that name the certificates for clients. There are none without TLS. */
+export function certificateVariables(stateDir: string): Variables {
+  const certificates = keptCertificates(stateDir);
+  return certificates === null ? {} : clientEnv(certificates.client);
+}
+
+function variablesOf(specs: readonly ProcessSpec[], stateDir: string): Variables {
+  const urls = specs.flatMap(({ endpoint }) => endpoint?.url ?? []);
+  return {
+    [runVariable]: stateDir,
+    ...(urls.length > 0 && { [endpointsVariable]: endpointsValue(urls) }),
+    ...portVariables(specs),
+  };
+}
+
+/** Returns CLUSTERCTL_PORT_WEB for `web` and its first instance, and so on. */
+export function portVariables(specs: readonly Pick<ProcessSpec, 'name' | 'entry' | 'port'>[]): Variables {
+  const variables: Record<string, string> = {};
+  for (const { name, entry, port } of specs) {
+    if (port === null) continue;
+    for (const one of [name, entry])
+      variables[`CLUSTERCTL_PORT_${one.toUpperCase().replace(/[^A-Z0-9]/g, '_')}`] ??= String(port);
   }
   return variables;
+}
+
+/** Replaces `$PORT` and `$CLUSTERCTL_…` in a text. Those without a value stay, as does everything else that begins with `$`. */
+export function withVariables(text: string, variables: Variables): string {
+  return text.replace(mention, (whole, bare, braced) => variables[bare ?? braced] ?? whole);
 }

@@ -33,10 +33,12 @@ export interface PlanOptions {
   readonly setPorts: boolean;
   /** True gives an etcd without addresses a cluster of its own even without a formation, instead of the one on etcd's default ports. */
   readonly isIsolated?: boolean;
+  /** Makes one entry a cluster of so many members, and leaves the names of the others alone. It must be one that `isGenerable`. */
+  readonly members?: { readonly entry: string; readonly count: number };
 }
 
 /** The distance between the ports of two entries, as in goreman and foreman. Instances of one entry are 1 apart. */
-const portStep = 100;
+export const portStep = 100;
 const portMax = 65_535;
 
 /** Returns the specs in file order, or every reason why there are none. */
@@ -68,16 +70,17 @@ export function planProcesses(entries: readonly Entry[], options: PlanOptions): 
 
 function instancesOf(entry: Entry, options: PlanOptions, errors: string[]): Spec[] {
   const { formation } = options;
-  const count = countOf(formation, entry.name);
+  const size = options.members?.entry === entry.name ? options.members.count : null;
+  const count = size ?? countOf(formation, entry.name);
   const conflict = conflictingEtcdFlag(entry.command);
-  const generated =
-    (formation !== null || options.isIsolated === true) && programOf(entry.command) === 'etcd' && conflict === null;
+  const isNumbered = formation !== null || size !== null;
+  const generated = (isNumbered || options.isIsolated === true) && isGenerable(entry.command);
   if (conflict !== null && count > 1) {
     errors.push(
       `formation: ${entry.name} sets ${conflict} itself, so its instances would be one member: remove the flag`,
     );
   }
-  const members = !generated ? [] : formation === null ? [entry.name] : memberNames(entry.name, count);
+  const members = !generated ? [] : isNumbered ? memberNames(entry.name, count) : [entry.name];
   return Array.from({ length: count }, (_, at) => {
     const instance = at + 1;
     const port = options.setPorts ? options.basePort + portStep * entry.index + at : null;
@@ -93,6 +96,11 @@ function instancesOf(entry: Entry, options: PlanOptions, errors: string[]): Spec
       clusterMembers: members,
     };
   });
+}
+
+/** Whether the command runs an etcd that leaves its name, data and addresses to the supervisor. */
+export function isGenerable(command: string): boolean {
+  return programOf(command) === 'etcd' && conflictingEtcdFlag(command) === null;
 }
 
 function namesOf(entries: readonly Entry[]): string {

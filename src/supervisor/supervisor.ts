@@ -157,11 +157,11 @@ export class Supervisor {
     return created;
   }
 
-  /** Starts all processes, unless the run has already been told to end. */
-  run(): void {
+  /** Starts these processes with those that they wait for, unless the run has already been told to end. */
+  run(processes = this.processes): void {
     if (this.#stopping) return;
     this.#vigil = setInterval(() => {}, keepAliveMs);
-    this.#processes.start(this.processes);
+    this.#processes.start(this.#processes.withNeeded(processes));
     this.#running = true;
     this.#changed();
   }

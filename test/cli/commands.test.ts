@@ -34,7 +34,7 @@ const effective: Readonly<Record<string, string>> = {
   attach: lines,
   wait: `${target} ${json} for deadline`,
   'fault list': `${target} ${json} for`,
-  'chaos run': `${json} seed repeat until-fail etcd report junit color`,
+  'chaos run': `${json} seed repeat until-fail etcd members procfile formation report junit color`,
   'chaos init': `${json} from`,
   'chaos lint': json,
   'chaos record': `${target} ${json}`,

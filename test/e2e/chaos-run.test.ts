@@ -77,6 +77,65 @@ expect:
     expect(readdirSync(temporary)).toEqual([]);
   });
 
+  it('runs the application as a process beside a Procfile and generated members, after the setup', async () => {
+    write(
+      'server.mjs',
+      `import { createServer } from 'node:http';
+process.stdin.on('end', () => process.exit(3)).resume();
+console.log(process.env.HOSTS === process.env.CLUSTERCTL_ENDPOINTS, process.env.VERSION);
+createServer(({ url }, response) => response.writeHead(url === '/' ? 302 : 200, { location: '/in' }).end()).listen(process.env.PORT);`,
+    );
+    write(
+      'Procfile.beside',
+      'worker: test -e set-up && etcdctl get config --endpoints $CLUSTERCTL_ENDPOINTS && exec sleep 1000',
+    );
+    const text = `cluster: { members: 3, flags: { snapshot-count: 77 } }
+setup: [{ etcdctl: put config v1 }, { run: touch set-up }]
+run:
+  command: exec node server.mjs
+  env: { HOSTS: $CLUSTERCTL_ENDPOINTS, VERSION: 1.10 }
+  ready: http://localhost:$PORT/
+load: false
+steps: [{ fault: restart app }, { fault: pause worker.1 }]
+expect: { http: { http://localhost:$CLUSTERCTL_PORT_APP/: 200, http://localhost:$PORT/in: 200 } }`;
+    const flags = ['--members', '1', '-f', 'Procfile.beside', '-m', 'all=1', '--report', 'beside'];
+    const run = chaos('run', write('beside.yaml', text), ...flags);
+    expect([(await run.ended).code, run.stderr], run.stdout.toString()).toEqual([0, '']);
+    expect(resultIn('beside').members).toEqual(['etcd1']);
+    const log = (name: string) => readFileSync(join(folder, 'beside/logs', `${name}.log`), 'utf8');
+    expect([log('app'), log('worker.1')]).toEqual(['true 1.10\ntrue 1.10\n', 'config\nv1\n']);
+    expect(log('etcd1')).toContain('"snapshot-count":77');
+  });
+
+  it('breaks the processes of a Procfile without any etcd', async () => {
+    write('Procfile.plain', 'web: exec sleep 1000');
+    const steps =
+      'steps: [{ fault: kill random }, { fault: heal --all }, { wait: caught-up }, { fault: rolling-restart }]';
+    const run = chaos(
+      'run',
+      write('plain.yaml', `cluster: { procfile: Procfile.plain }\n${steps}`),
+      '--report',
+      'plain',
+    );
+    expect((await run.ended).code, run.stdout.toString() + run.stderr).toBe(0);
+    expect(resultIn('plain').checks).toMatchObject([{ name: 'recovery', detail: 'all processes are ready' }]);
+  });
+
+  it('names the limit when the application is not ready in time', async () => {
+    const app = 'run: { command: sleep 1000, ready: "http://localhost:$PORT/", readyWithin: 100ms }';
+    const run = chaos(
+      'run',
+      write('unready.yaml', `${app}\nsteps: [{ wait: 1h }]`),
+      '--members',
+      '1',
+      '--report',
+      'unready',
+    );
+    expect((await run.ended).code, run.stderr).toBe(3);
+    const detail = expect.stringMatching(/^gave up after 0\.1 s: .*localhost:\d+.*run\.readyWithin/);
+    expect(resultIn('unready').checks).toMatchObject([{ name: 'application', detail }]);
+  });
+
   it('exits 1 if the application ends early, and keeps the evidence', async () => {
     const file = write(
       'crash.yaml',

@@ -311,6 +311,17 @@ describe('a cluster of several programs', () => {
   });
 });
 
+describe('a Procfile', () => {
+  it('runs beside generated members, and its processes get their addresses and certificates', async () => {
+    const procfile = join(mkdtempSync(join(scratch, 'beside-')), 'Procfile');
+    writeFileSync(procfile, 'web: echo "$CLUSTERCTL_ENDPOINTS $ETCDCTL_CACERT" > "$SEEN"; exec sleep 60\n');
+    const env = { SEEN: `${procfile}.seen` };
+    const cluster = await started(startCluster({ procfile, members: 1, tls: true, env }));
+    expect(cluster.members).toMatchObject([{ name: 'etcd1', endpoint: expect.stringMatching(/^https:/) }]);
+    expect(readFileSync(env.SEEN, 'utf8')).toBe(`${cluster.endpoints[0]} ${cluster.tls?.cacert}\n`);
+  });
+});
+
 describe('what cannot be', () => {
   it('is said with the words of the one at fault', async () => {
     const failing = startCluster({ members: 1, flags: { nonsense: true } });
@@ -325,7 +336,7 @@ describe('what cannot be', () => {
       ),
     });
     await expect(startCluster({ members: 10 })).rejects.toThrow('members: expected a number from 1 to 9, not 10');
-    await expect(startCluster({ procfile: 'Procfile', tls: true })).rejects.toThrow('leave out tls');
+    await expect(startCluster({ procfile: 'Procfile', snapshot: 'a.db' })).rejects.toThrow('leave out snapshot');
     await expect(startCluster({ readyWithin: 'soon' })).rejects.toThrow(
       "readyWithin: expected milliseconds or a time such as '500ms' or '5s', not soon",
     );

@@ -72,7 +72,11 @@ describe('who is meant', () => {
     expect(plan('kill etcd1', down)).toBe('etcd1 does not run');
     expect(plan('move-leader etcd1', down)).toBe('etcd1 does not run');
     expect(plan('move-leader', down)).toBe('etcd2 is the only member that runs');
-    expect(plan('kill random', [web])).toBe('no process is an etcd');
+    expect(plan('kill leader', [web])).toBe('no process is an etcd');
+    for (const line of ['kill random', 'rolling-restart']) {
+      expect(plan(line, [{ ...web, name: 'task', state: 'stopped' }, web])).toMatchObject({ targets: ['web'] });
+      expect(plan(line, [{ ...web, state: 'stopped' }])).toBe('no process runs');
+    }
     // A member that is paused or starting cannot say to which cluster it belongs.
     const silent = three.map((one) => (one.name === 'etcd3' ? member('etcd3', { paused: true, cluster: null }) : one));
     expect(cuts('partition --isolate etcd3', silent)).toHaveLength(4);

@@ -30,7 +30,7 @@ const cutShortMs = 20;
 const commandAgainMs = 500;
 const tooSoon = 'the fault is over too soon to tell';
 
-type Asked = Pick<StepContext, 'interrupted' | 'members' | 'poll' | 'start' | 'end'>;
+type Asked = Pick<StepContext, 'interrupted' | 'members' | 'expand' | 'poll' | 'start' | 'end'>;
 
 /**
  * Resolves to the result of each expectation. All must be met by `endMs`, when a fault may be over. A command that began before may take
@@ -164,7 +164,7 @@ async function checkHttp(url: string, expected: number, context: Asked, endMs: n
   // Who expects a redirect asks for the address itself. Any other status is that of the page where a browser would end up.
   const redirect = expected >= 300 && expected < 400 ? 'manual' : 'follow';
   const ask = async (leftMs: number) => {
-    const answer = await statusOf(url, signal, { timeoutMs: Math.min(httpMs, leftMs), redirect });
+    const answer = await statusOf(context.expand(url), signal, { timeoutMs: Math.min(httpMs, leftMs), redirect });
     if (answer === expected) return ok(answer);
     const said = typeof answer === 'number' ? `answers with ${answer}` : `does not answer: ${answer}`;
     return err(`${said}, expected ${expected}`);

@@ -13,6 +13,8 @@ import type { LogFiles } from './log-files.ts';
 export interface Crash {
   readonly name: string;
   readonly isMember: boolean;
+  /** The command, if the process is the application of `run:`. */
+  readonly application?: string;
   readonly exit: Exit;
   /** Unix time in milliseconds. */
   readonly atMs: number;
@@ -43,8 +45,8 @@ export class Crashes {
     this.#logs = logs;
     run.onExit((process, exit) => {
       const isMember = process.spec.endpoint !== null;
-      // A member exits with 0 when a step removes it from the cluster.
-      const isOrderly = isDone(process.spec, exit) || (isMember && exit.code === 0);
+      // A member exits with 0 when a step removes it from the cluster. The application is never a task.
+      const isOrderly = isMember ? exit.code === 0 : process !== run.application && isDone(process.spec, exit);
       if (process.state.type === 'running' && !isOrderly) this.#crashes.push(this.#crashOf(process, exit));
     });
   }
@@ -70,7 +72,15 @@ export class Crashes {
       return restarts || process.over || process.starts > starts;
     });
     const { name, endpoint } = spec;
-    const crash = { name, isMember: endpoint !== null, exit, atMs, restarts, words: this.#logs.lastWords(name) };
+    const crash = {
+      name,
+      isMember: endpoint !== null,
+      exit,
+      atMs,
+      restarts,
+      words: this.#logs.lastWords(name),
+      ...(process === this.#run.application && { application: spec.command }),
+    };
     if (!restarts && !crash.isMember && !isCausedByFault(crash, this.#run.observer.observation().events))
       this.#fatal.abort();
     return crash;
@@ -99,12 +109,13 @@ export function crashChecks(crashes: readonly Crash[]): readonly CheckResult[] {
     const fatal = own.find(({ restarts }) => !restarts);
     const count = own.filter(({ restarts }) => restarts).length;
     const restarted = `was restarted ${count === 1 ? 'once' : `${count} times`}`;
-    const { exit, words } = fatal ?? last;
+    const { application, exit, words } = fatal ?? last;
     const said =
       fatal === undefined
         ? `${restarted}, last after it ${describeExit(exit)}`
         : `${count === 0 ? '' : `${restarted}, and then `}${describeExit(exit)} before the end`;
-    const detail = `${name} ${said}${words === '' ? '' : `: ${words}`}`;
-    return checkResult(`process ${name}`, fatal === undefined ? 'passed' : 'failed', detail);
+    const detail = `${application ?? name} ${said}${words === '' ? '' : `: ${words}`}`;
+    const title = application === undefined ? `process ${name}` : 'application';
+    return checkResult(title, fatal === undefined ? 'passed' : 'failed', detail);
   });
 }

@@ -1,42 +1,37 @@
 /** Performs a scenario on a run that is open: starts everything, carries out the steps, heals, and judges. */
 import { dirname, join, resolve } from 'node:path';
-import { pause } from '../../base/pause.ts';
+import { err, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { clientEnv, keptCertificates } from '../../run/certificates.ts';
 import { firstCluster } from '../../run/first-cluster.ts';
 import { programsFolder } from '../../run/programs.ts';
-import { type NotReady, untilReady } from '../../run/ready.ts';
+import { standingNow, untilReady } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
-import { runVariables } from '../../run/variables.ts';
 import { LeaderTimeline } from '../../supervisor/observe/leader-timeline.ts';
-import { describeExit } from '../../supervisor/process/machine.ts';
+import type { Observation } from '../../supervisor/observe/model.ts';
+import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { runClock } from '../clock.ts';
 import { type CheckResult, onClock, type ScenarioResult, severest } from '../evidence/result.ts';
 import type { RunningLoad } from '../load/api.ts';
 import { startLoad } from '../load/start-load.ts';
 import { clockMs, openRecording } from '../recording/recorder.ts';
-import type { AppPlan } from '../scenario/scenario.ts';
+import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
-import { checkAnswers, statusOf } from './answers.ts';
+import { checkAnswers } from './answers.ts';
 import { Crashes } from './crashes.ts';
 import { checkResult, judge } from './judge.ts';
 import type { LogFiles } from './log-files.ts';
-import { lastWords, type Program } from './program.ts';
 import type { ProgressListener } from './progress.ts';
 import type { ScenarioRequest } from './request.ts';
 import { StepContext } from './step-context.ts';
 import { checkOf, StepRunner } from './steps.ts';
 import { startUserLoad } from './user-load.ts';
 
-/** How long everything may take to be ready. */
-const readyMs = 60_000;
 /** How long the cluster may take to be whole again after the last fault. */
 const recoveryMs = 30_000;
 /** How long the application may take until it answers as expected in the end. */
 const answerMs = 10_000;
 /** How long a command that checks the end may take. It may compare much data, but one that hangs must not hold up a CI system. */
 const commandMs = 10 * 60_000;
-const pollMs = 50;
 
 /** Resolves to the result, or to null if the user has interrupted it. */
 export async function perform(
@@ -80,8 +75,6 @@ class ScenarioRun {
   readonly #leaders = new LeaderTimeline();
   /** Ends the listening to events of the cluster. */
   readonly #leave: () => void;
-  /** Aborted when the application has exited, because the remaining steps could not test it any more. */
-  readonly #isPointless = new AbortController();
   /** A load of the user has no tally. */
   #load: (Pick<RunningLoad, 'finish' | 'close'> & Partial<Pick<RunningLoad, 'tally'>>) | null = null;
 
@@ -90,32 +83,21 @@ class ScenarioRun {
     this.#request = request;
     this.#startMs = startMs;
     this.#crashes = new Crashes(run, logs);
-    const tls = keptCertificates(stateDir)?.client ?? null;
     this.#context = new StepContext({
       run,
-      env: () => ({
-        ...process.env,
-        ...runVariables(run.supervisor.processes, stateDir),
-        ...(tls !== null && clientEnv(tls)),
-      }),
+      stateDir,
       cwd: resolve(dirname(request.file)),
       logs: join(request.folder, 'logs'),
-      interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal, this.#isPointless.signal]),
+      interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal]),
     });
     this.#steps = new StepRunner(this.#context, request.progress);
     this.#leave = run.observer.follow((event) => this.#leaders.hear(event));
   }
 
   async perform(): Promise<void> {
-    const { scenario, seed, progress, interrupted } = this.#request;
-    progress.begin('start the cluster', 0);
-    const problem = await this.#startCluster();
-    if (interrupted.aborted) return;
-    if (problem !== null)
-      return this.#check(checkResult('start', 'inconclusive', `${problem.reason} ${problem.words}`));
-    const app = scenario.app === null ? null : await this.#startApp(scenario.app);
-    if (!(await this.#startLoad())) return;
-    await this.#steps.carryOut(scheduleOf(scenario, seed, [...this.#context.members.keys()]));
+    const { scenario, progress, interrupted } = this.#request;
+    if (!(await this.#start()) || !(await this.#startLoad())) return;
+    await this.#carryOut(scenario.steps);
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
     if (interrupted.aborted) return;
@@ -123,30 +105,86 @@ class ScenarioRun {
       return this.#check(checkResult('cluster', 'inconclusive', 'somebody else has stopped the cluster'));
     if (!healed.ok) this.#check(checkResult('heal', 'inconclusive', healed.error));
     await this.#judge();
-    for (const check of await this.#crashes.checks()) this.#check(check);
-    // It may also have crashed while the cluster recovered, when clients connect again.
-    if (app?.exit == null || !app.hasLeft) return;
-    const said = `${app.command} ${describeExit(app.exit)} before the end: ${lastWords(app)}`;
-    this.#check(checkResult('application', 'failed', said));
+    // This comes last, because a process may also crash while the cluster recovers, when clients connect again.
+    await this.#checkCrashes();
   }
 
-  /** Resolves to the reason why the processes cannot be ready, or to null when they are. Who interrupts it need not wait for them. */
-  async #startCluster(): Promise<NotReady | null> {
+  /** Starts everything. Returns false if the steps cannot begin, after saying why. */
+  async #start(): Promise<boolean> {
     const { interrupted } = this.#request;
+    // Stopping the run ends every wait for its processes.
     const stop = () => this.#run.stop();
     interrupted.addEventListener('abort', stop);
     try {
-      if (!interrupted.aborted) await this.#run.start();
-      if (interrupted.aborted) stop();
-      const ready = await untilReady(this.#run, readyMs);
-      return ready.ok ? null : ready.error;
+      if (interrupted.aborted) return false;
+      const started = await this.#startCluster();
+      if (interrupted.aborted) return false;
+      if (!started.ok) this.#check(checkResult('start', 'inconclusive', started.error));
+      return started.ok && !this.#steps.hasStopped && (await this.#startApplication());
     } finally {
       interrupted.removeEventListener('abort', stop);
     }
   }
 
+  /** Starts all processes but the application. If there is a setup, only the etcds and what they wait for start before it. */
+  async #startCluster(): Promise<Result<void, string>> {
+    const { scenario, progress } = this.#request;
+    const { supervisor, application } = this.#run;
+    const all = supervisor.processes.filter((one) => one !== application);
+    progress.begin('start the cluster', 0);
+    if (scenario.setup.length === 0) {
+      await this.#run.start(all);
+      return this.#untilReady(all);
+    }
+    const etcds = all.filter(({ spec }) => spec.endpoint !== null);
+    await this.#run.start(etcds);
+    const ready = await this.#untilReady(all.filter((one) => one.starts > 0 || !one.over || etcds.includes(one)));
+    if (!ready.ok) return ready;
+    await this.#carryOut(scenario.setup);
+    if (this.#steps.hasStopped) return ready;
+    const others = all.filter((one) => one.starts === 0);
+    const started = await supervisor.execute({ command: 'start', names: others.map(({ spec }) => spec.name) });
+    return started.ok ? this.#untilReady(others) : started;
+  }
+
+  async #untilReady(processes: readonly SupervisedProcess[]): Promise<Result<void, string>> {
+    const ready = await untilReady(this.#run, this.#request.scenario.cluster.readyWithinMs, processes);
+    if (ready.ok) return ready;
+    const { type, reason, words } = ready.error;
+    return err(`${reason} ${type === 'late' ? '(cluster.readyWithin sets the limit)' : words}`);
+  }
+
+  /** Returns false if the application does not become ready, after saying why. */
+  async #startApplication(): Promise<boolean> {
+    const { scenario, progress, interrupted } = this.#request;
+    const { application } = this.#run;
+    if (application === undefined || scenario.app === null) return true;
+    const { ready: url, readyWithinMs } = scenario.app;
+    progress.begin(url === null ? 'start the application' : `wait until ${url} answers`, 0);
+    const started = await this.#run.supervisor.execute({ command: 'start', names: [application.spec.name] });
+    if (started.ok && url === null) return true;
+    const ready = await untilReady(this.#run, readyWithinMs, [application]);
+    if (ready.ok || interrupted.aborted) return ready.ok;
+    const { type, reason } = ready.error;
+    await this.#checkCrashes();
+    const said = type === 'late' ? `${reason} (run.readyWithin sets the limit)` : reason;
+    if (!this.#checks.some(({ name }) => name === 'application'))
+      this.#check(checkResult('application', 'inconclusive', said));
+    return false;
+  }
+
+  #carryOut(steps: readonly Step[]): Promise<void> {
+    const { members } = this.#context;
+    const names = members.size > 0 ? [...members.keys()] : this.#run.supervisor.processes.map(({ spec }) => spec.name);
+    return this.#steps.carryOut(scheduleOf({ steps }, this.#request.seed, names));
+  }
+
+  async #checkCrashes(): Promise<void> {
+    for (const check of await this.#crashes.checks()) this.#check(check);
+  }
+
   result(): ScenarioResult {
-    const { scenario, file, seed, etcd } = this.#request;
+    const { scenario, file, seed, flags } = this.#request;
     const { results: steps } = this.#steps;
     const { processes } = this.#run.observer.observation();
     const version = processes.find(({ member }) => member?.version != null)?.member?.version ?? 'unknown';
@@ -159,18 +197,19 @@ class ScenarioRun {
       startedAt: new Date(this.#startMs).toISOString(),
       startMs: this.#startMs,
       durationMs: clockMs() - this.#startMs,
-      etcd: { program: etcd ?? scenario.cluster.etcd ?? 'bundled', version },
+      etcd: { program: flags.etcd ?? scenario.cluster.etcd ?? 'bundled', version },
       members: [...this.#context.members.keys()],
       steps,
       checks: this.#checks,
     };
   }
 
-  /** Stops the clients and applications that still run. */
+  /** Stops the clients, the commands and the application, which may need the cluster to end in good order. */
   async close(): Promise<void> {
     this.#leave();
     await this.#load?.close();
-    await this.#context.close();
+    const names = this.#run.application === undefined ? [] : [this.#run.application.spec.name];
+    await Promise.all([this.#context.close(), this.#run.supervisor.execute({ command: 'stop', names })]);
   }
 
   #check(result: CheckResult): void {
@@ -178,29 +217,12 @@ class ScenarioRun {
     this.#request.progress.check(result);
   }
 
-  async #startApp({ command, env, ready }: AppPlan): Promise<Program> {
-    const app = this.#context.start(command, 'app', env);
-    void app.ended.then(() => {
-      if (app.hasLeft) this.#isPointless.abort();
-    });
-    const { interrupted } = this.#context;
-    const endMs = clockMs() + readyMs;
-    while (ready !== null && !interrupted.aborted && (await statusOf(ready, interrupted)) !== 200) {
-      if (clockMs() < endMs) await pause(pollMs, interrupted);
-      else {
-        this.#check(checkResult('application', 'inconclusive', `${ready} has not answered with 200 in time`));
-        this.#isPointless.abort();
-      }
-    }
-    return app;
-  }
-
-  /** Returns false if there is none, after saying why. */
+  /** Returns false if the load cannot start, after saying why. The usual load is left out if there is no etcd. */
   async #startLoad(): Promise<boolean> {
     const { scenario, seed, folder } = this.#request;
     const { load } = scenario;
     const history = join(folder, 'history.jsonl');
-    if (load.type === 'none') return true;
+    if (load.type === 'none' || (load.type === 'plan' && this.#context.members.size === 0)) return true;
     if (load.type === 'command') {
       this.#load = startUserLoad(load.command, history, this.#context);
       return true;
@@ -219,13 +241,7 @@ class ScenarioRun {
   async #judge(): Promise<void> {
     const { scenario, folder, progress } = this.#request;
     const { expect } = scenario;
-    progress.begin('wait until all members have caught up', 0);
-    const recovered = await this.#context.until(recoveryMs, checkOf('caught-up'), this.#request.interrupted);
-    this.#check(
-      recovered.ok
-        ? checkResult('recovery', 'passed', 'all members have caught up')
-        : checkResult('recovery', 'failed', `not within ${recoveryMs / 1_000} s: ${recovered.error}`),
-    );
+    this.#check(await this.#recovery());
     if (!this.#context.interrupted.aborted) {
       const nowMs = clockMs();
       const answers = await checkAnswers(expect, this.#context, nowMs + answerMs, nowMs + commandMs);
@@ -246,6 +262,29 @@ class ScenarioRun {
     }
     const toRun = runClock(this.#startMs);
     for (const found of judge(join(folder, 'history.jsonl'), expect)) this.#check(onClock(found, toRun));
+  }
+
+  /** Waits until all members have caught up and all other processes are ready, except those that have ended. */
+  async #recovery(): Promise<CheckResult> {
+    const { progress, interrupted } = this.#request;
+    const hasEtcd = this.#context.members.size > 0;
+    const goal = hasEtcd ? 'all members have caught up' : 'all processes are ready';
+    const clusterProblem = checkOf('caught-up');
+    const problemOf = (now: Observation) => {
+      const standing = standingNow(
+        this.#run.supervisor.processes.filter((one) => one.spec.endpoint === null && !one.over),
+      );
+      return (hasEtcd ? clusterProblem(now) : null) ?? (standing.type === 'ready' ? null : standing.reason);
+    };
+    progress.begin(`wait until ${goal}`, 0);
+    const recovered = await this.#context.until(recoveryMs, problemOf, interrupted);
+    return recovered.ok
+      ? checkResult(
+          'recovery',
+          'passed',
+          hasEtcd || !this.#crashes.fatal.aborted ? goal : 'the processes that still run are ready',
+        )
+      : checkResult('recovery', 'failed', `not within ${recoveryMs / 1_000} s: ${recovered.error}`);
   }
 
   #leaderless(limitMs: number): CheckResult {

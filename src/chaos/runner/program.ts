@@ -1,4 +1,4 @@
-/** A command of the user beside the cluster: the application under test, a load of their own, or a check. */
+/** A command of the user beside the cluster: a step, a check, or a load of their own. */
 
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
@@ -30,7 +30,6 @@ export class Program {
   readonly #tag: string;
   readonly #pid: number | null;
   #exit: Exit | null = null;
-  #isTold = false;
 
   /** Starts the program in a process group of its own, so that a Ctrl-C in the terminal leaves it to `end`. */
   constructor({ command, cwd, env, log, tag }: ProgramOptions) {
@@ -70,14 +69,8 @@ export class Program {
     return this.#exit;
   }
 
-  /** True if the program ended by itself. */
-  get hasLeft(): boolean {
-    return this.#exit !== null && !this.#isTold;
-  }
-
   /** Asks the program to end. Resolves when nothing of it is alive, after the grace period at the latest. */
   async end(graceMs: number): Promise<void> {
-    this.#isTold ||= this.#exit === null;
     if (this.#exit === null && this.#pid !== null) trySignal(-this.#pid, 'SIGTERM');
     const hurry = new AbortController();
     const timer = setTimeout(() => {

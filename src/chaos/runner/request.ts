@@ -3,14 +3,14 @@
 import type { Say } from '../../run/say.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { ProgressListener } from './progress.ts';
+import type { ClusterFlags } from './run-options.ts';
 
 export interface ScenarioRequest {
   readonly scenario: Scenario;
   /** The path of the scenario, as it was given. Commands run in its folder. */
   readonly file: string;
   readonly seed: number;
-  /** Which etcd to run, if not the one that the scenario names. */
-  readonly etcd: string | null;
+  readonly flags: ClusterFlags;
   /** The existing folder that gets the evidence. */
   readonly folder: string;
   /** Whether the evidence is removed with everything else if this process is killed. */

@@ -1,6 +1,6 @@
 /** Runs a scenario from the start of its cluster to the verdict. Nothing of it is left afterwards but the folder with the evidence. */
 import { cpSync, mkdirSync, rmSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { closeQuickly, withHeadlessRun } from '../../run/headless.ts';
@@ -11,17 +11,11 @@ import type { ScenarioResult } from '../evidence/result.ts';
 import { LogFiles } from './log-files.ts';
 import { perform } from './perform.ts';
 import type { ScenarioRequest } from './request.ts';
+import { runOptionsOf } from './run-options.ts';
 
 /** Resolves to the result of the scenario. The user has already been told the error, unless it is `interrupted`. */
 export async function runScenario(request: ScenarioRequest): Promise<Result<ScenarioResult, Refusal | 'interrupted'>> {
-  const { members, procfile, flags, tls, etcd } = request.scenario.cluster;
-  const wanted = {
-    members,
-    procfile: procfile === null ? null : resolve(dirname(request.file), procfile),
-    etcdFlags: flags,
-    tls,
-    etcd: request.etcd ?? etcd,
-  };
+  const wanted = runOptionsOf(request.scenario, request.file, request.flags);
   const ran = await withHeadlessRun(wanted, request.say, async (run, { folders, stateDir }) => {
     run.supervisor.ownFolders(request.isTemporary ? [...folders, request.folder] : folders);
     const result = await withLogs(run, request, (logs) => perform(run, stateDir, logs, request));

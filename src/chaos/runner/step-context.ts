@@ -6,6 +6,7 @@ import { pause } from '../../base/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Run } from '../../run/run.ts';
+import { besideRunEnv, withVariables } from '../../run/variables.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import { pollUntil } from '../../supervisor/observe/poll-until.ts';
 import { FaultWatch } from './fault-watch.ts';
@@ -20,9 +21,9 @@ const graceMs = 5_000;
 
 export interface StepContextOptions {
   readonly run: Run;
-  /** Variables for programs of the user. */
-  env(): EnvironmentVariables;
-  /** The folder in which they run: that of the scenario. */
+  /** The folder of the run's clusters. */
+  readonly stateDir: string;
+  /** The folder in which programs of the user run: that of the scenario. */
   readonly cwd: string;
   /** The folder for their output. */
   readonly logs: string;
@@ -52,6 +53,17 @@ export class StepContext {
     return new Map(
       all.flatMap(({ spec: { name, endpoint } }) => (endpoint === null ? [] : [[name, endpoint] as const])),
     );
+  }
+
+  /** Replaces `$CLUSTERCTL_…` in an address, and `$PORT` with that of the application. */
+  expand(url: string): string {
+    const port = this.run.application?.spec.port ?? null;
+    return withVariables(url, { ...this.#variables(), ...(port !== null && { PORT: String(port) }) });
+  }
+
+  #variables(): Readonly<Record<string, string>> {
+    const specs = this.run.supervisor.processes.map(({ spec }) => spec);
+    return besideRunEnv(specs, this.#options.stateDir);
   }
 
   poll(): Promise<Observation> {
@@ -94,7 +106,7 @@ export class StepContext {
     const program = new Program({
       command,
       cwd,
-      env: { ...this.#options.env(), ...env },
+      env: { ...process.env, ...this.#variables(), ...env },
       log: join(logs, `${name}${number === 1 ? '' : `-${number}`}.log`),
       tag: run.supervisor.newTag(),
     });

@@ -63,6 +63,11 @@ export class StepRunner {
     return this.#results;
   }
 
+  /** True once a step has not passed. */
+  get hasStopped(): boolean {
+    return this.#hasStopped;
+  }
+
   /** Carries out the steps one after the other. After one that fails, no other begins. */
   async carryOut(steps: readonly PlannedStep[]): Promise<void> {
     const { interrupted } = this.#context;
@@ -237,16 +242,28 @@ export class StepRunner {
 export function checkOf(until: Milestone): (now: Observation) => string | null {
   if (until === 'healed') return ({ faults: [fault] }) => (fault === undefined ? null : `${fault.text} still`);
   const problemOf = milestoneCheck(until);
-  return until === 'caught-up' ? (now) => absentProblem(now) ?? problemOf(now) : problemOf;
+  if (until !== 'caught-up') return problemOf;
+  return (now) => absentProblem(now) ?? (hasEtcd(now) ? problemOf(now) : null);
 }
 
-/** Returns which member is not back yet, or null. Members that a fault keeps down for good are not waited for. */
-function absentProblem({ processes, faults }: Observation): string | null {
+function hasEtcd({ processes }: Observation): boolean {
+  return processes.some(({ member }) => member !== null);
+}
+
+/**
+ * Returns which member is not back yet, or null. Without an etcd, all processes count that have not finished. Those that a fault keeps down
+ * for good are not waited for.
+ */
+function absentProblem(now: Observation): string | null {
+  const { processes, faults } = now;
   const timed = faults.find(({ healsMs }) => healsMs !== null);
   if (timed !== undefined) return `${timed.text} still`;
-  const away = processes.find(
-    ({ name, state, ready, member }) =>
-      member !== null && !(state === 'running' && ready) && !faults.some(({ targets }) => targets.includes(name)),
+  const awaited = processes.filter(({ member, state, exit }) =>
+    hasEtcd(now) ? member !== null : state !== 'stopped' || (exit !== null && exit.code !== 0),
+  );
+  const away = awaited.find(
+    ({ name, state, ready }) =>
+      !(state === 'running' && ready) && !faults.some(({ targets }) => targets.includes(name)),
   );
   return away === undefined ? null : `${away.name} is not back yet`;
 }

@@ -28,10 +28,10 @@ export interface ParsedSteps {
   readonly complaints: readonly Complaint[];
 }
 
-/** Parses the steps at the top of a scenario. */
-export function parseSteps(raw: readonly RawStep[], lineOf: LineOf): ParsedSteps {
+/** Parses the list of steps below this key at the top of a scenario. */
+export function parseSteps(key: 'setup' | 'steps', raw: readonly RawStep[], lineOf: LineOf): ParsedSteps {
   const complaints: Complaint[] = [];
-  const path = ['steps'];
+  const path = [key];
   const steps = new StepParser(lineOf, complaints).list(raw, path);
   if (complaints.length === 0 && countOf(steps) > stepsMax) {
     const message = `more than ${stepsMax} steps with all repetitions`;

@@ -3,6 +3,7 @@ import { toJSONSchema } from 'zod';
 import { type Complaint, readYaml } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
+import type { ReadScalar } from '../../base/files/yaml-values.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { LoadPlan } from '../load/api.ts';
@@ -18,22 +19,30 @@ import {
 } from './scenario.ts';
 import { knownKeys, type RawScenario, scenarioSchema, timeMs } from './schema.ts';
 
-const membersDefault = 3;
+const readyWithinDefault = '1m';
 
 /** Parses the text of a file. Never throws on user input. */
 export function parseScenario(file: string, text: string): Result<Scenario, readonly Problem[]> {
-  const read = readYaml(file, text, { schema: scenarioSchema, keysAt, nameOf });
+  const read = readYaml(file, text, { schema: scenarioSchema, keysAt, nameOf, readScalar });
   if (!read.ok) return read;
   const { data } = read.value;
-  const { steps, complaints } = parseSteps(data.steps, read.value.lineOf);
-  const all = [...clusterComplaints(data), ...loadComplaints(data), ...complaints, ...endComplaints(data)];
+  const setup = parseSteps('setup', data.setup ?? [], read.value.lineOf);
+  const { steps, complaints } = parseSteps('steps', data.steps, read.value.lineOf);
+  const all = [
+    ...appComplaints(data),
+    ...loadComplaints(data),
+    ...setup.complaints,
+    ...complaints,
+    ...endComplaints(data),
+  ];
   if (all.length > 0) return err(read.value.problemsOf(all));
   return ok({
     name: data.name ?? nameOfFile(file),
     seed: data.seed ?? null,
     cluster: clusterOf(data.cluster ?? {}),
-    app: appOf(data.run),
+    app: appOf(data),
     load: loadOf(data.load),
+    setup: setup.steps,
     steps,
     expect: expectationsOf(data.expect ?? {}),
   });
@@ -47,6 +56,10 @@ export function scenarioJsonSchema(): object {
 function nameOfFile(file: string): string {
   return file.replace(/^.*\//, '').replace(/\.ya?ml$/, '');
 }
+
+/** Reads variables as the text in the file: VERSION: 1.10 must not become 1.1. */
+const readScalar: ReadScalar = ({ value, source }, path) =>
+  path.length === 3 && path[0] === 'run' && path[1] === 'env' && value !== null ? (source ?? value) : value;
 
 function keysAt(path: YamlPath): readonly string[] {
   const last = path.at(-1);
@@ -66,11 +79,10 @@ function nameOf(path: YamlPath): string {
     .join('.');
 }
 
-function* clusterComplaints({ cluster = {} }: RawScenario): Generator<Complaint> {
-  const clash = (['members', 'flags', 'tls'] as const).find((key) => cluster[key] !== undefined);
-  if (cluster.procfile === undefined || clash === undefined) return;
-  const message = `cluster.${clash}: the Procfile says what runs`;
-  yield { path: ['cluster', clash], target: 'key', message, hint: `leave out ${clash} or procfile` };
+function* appComplaints({ run }: RawScenario): Generator<Complaint> {
+  if (typeof run !== 'object' || run.readyWithin === undefined || run.ready !== undefined) return;
+  const message = 'run.readyWithin: there is nothing to wait for';
+  yield { path: ['run', 'readyWithin'], target: 'key', message, hint: 'add ready: http://localhost:$PORT/' };
 }
 
 const operations = ['puts', 'gets', 'deletes', 'swaps', 'txns', 'leases', 'locks', 'watchers'] as const;
@@ -102,23 +114,40 @@ function* endComplaints({ expect = {} }: RawScenario): Generator<Complaint> {
   yield { path: ['expect', 'minority'], target: 'key', message, hint: 'expect this in a step, while a fault lasts' };
 }
 
-function clusterOf({ members, etcd, flags = {}, tls, procfile }: NonNullable<RawScenario['cluster']>): ClusterPlan {
+function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
+  const { members, etcd, flags = {}, tls, procfile, readyWithin = readyWithinDefault } = raw;
   return {
-    members: procfile === undefined ? (members ?? membersDefault) : null,
+    members: members ?? null,
     procfile: procfile ?? null,
     etcd: etcd ?? null,
     flags: Object.entries(flags)
       .map(([name, value]) => shellWord(`--${name}=${value}`))
       .join(' '),
     tls: tls ?? false,
+    readyWithinMs: timeMs(readyWithin),
   };
 }
 
-function appOf(run: RawScenario['run']): AppPlan | null {
+function appOf({ run, steps, expect }: RawScenario): AppPlan | null {
   if (run === undefined) return null;
-  const { command, env = {}, ready } = typeof run === 'string' ? { command: run } : run;
+  const { command, env = {}, ready, readyWithin } = typeof run === 'string' ? { command: run } : run;
   const variables = Object.entries(env).map(([name, value]) => [name, String(value)]);
-  return { command, env: Object.fromEntries(variables), ready: ready ?? null };
+  return {
+    command,
+    env: Object.fromEntries(variables),
+    hasPort: !hasFixedPort(JSON.stringify([env, ready, steps, expect])),
+    ready: ready ?? null,
+    readyWithinMs: timeMs(readyWithin ?? readyWithinDefault),
+  };
+}
+
+/**
+ * Whether a scenario asks a fixed port of this machine, and never the PORT of its application. That port is then likely to be the default of
+ * the application, which a PORT would override.
+ */
+function hasFixedPort(text: string): boolean {
+  const isFixed = /(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\]):\d/.test(text);
+  return isFixed && !/\$\{?(?:PORT|CLUSTERCTL_PORT_APP)\b/.test(text);
 }
 
 function loadOf(load: RawScenario['load']): LoadChoice {

@@ -10,12 +10,14 @@ export interface Scenario {
   /** The application under test, or null if there is none. */
   readonly app: AppPlan | null;
   readonly load: LoadChoice;
+  /** These steps run when the etcds are ready, before any other process starts. */
+  readonly setup: readonly Step[];
   readonly steps: readonly Step[];
   readonly expect: Expectations;
 }
 
 export interface ClusterPlan {
-  /** Null if a Procfile says what runs. */
+  /** Null leaves it to the Procfile, or to the default. */
   readonly members: number | null;
   readonly procfile: string | null;
   /** `bundled`, `system` or a path, or null for whatever the command line says. */
@@ -23,13 +25,18 @@ export interface ClusterPlan {
   /** Flags for all members, as words for a shell. */
   readonly flags: string;
   readonly tls: boolean;
+  /** How long the members and the processes of the Procfile may take to be ready. */
+  readonly readyWithinMs: number;
 }
 
 export interface AppPlan {
   readonly command: string;
   readonly env: Readonly<Record<string, string>>;
+  /** Whether it gets a free PORT, if `env` has none. */
+  readonly hasPort: boolean;
   /** The steps begin when this address answers with 200. Null if they do not wait. */
   readonly ready: string | null;
+  readonly readyWithinMs: number;
 }
 
 export type LoadChoice =

@@ -38,7 +38,7 @@ export type Task =
 
 const nothingExpected: StepExpectations = { majority: null, minority: null, http: new Map(), commands: [] };
 
-/** Returns the steps as they are to be carried out. `members` are the names of the etcds. */
+/** Returns the steps as they are to be carried out. `members` are the names among which the target `random` chooses. */
 export function scheduleOf(
   { steps }: Pick<Scenario, 'steps'>,
   seed: number,

@@ -77,7 +77,7 @@ const stepExpectations = {
   http: z
     .record(z.string().regex(/^https?:\/\/[^/\s]+\S*$/, { error: httpError }), whole(100, 599), { error: httpError })
     .optional()
-    .describe('Addresses that have to answer with this status'),
+    .describe('Addresses that have to answer with this status. $PORT and $CLUSTERCTL_… are replaced'),
   command: z
     .union([text(commandError), z.array(text(commandError))], { error: commandError })
     .optional()
@@ -196,7 +196,9 @@ const flagsError = 'expected flags of etcd, as in { snapshot-count: 100 }';
 
 const clusterSchema = z.strictObject(
   {
-    members: whole(1, membersMax).optional().describe('How many etcds run (default 3)'),
+    members: whole(1, membersMax)
+      .optional()
+      .describe('How many etcds run (default 3, or as the Procfile says); --members wins'),
     etcd: words(
       'bundled, system, or the path of an etcd; --etcd wins',
       'expected bundled, system or a path',
@@ -212,7 +214,8 @@ const clusterSchema = z.strictObject(
       .optional()
       .describe('Flags of etcd for all members, without dashes'),
     tls: z.boolean({ error: flagError }).optional().describe('Makes certificates for members and clients'),
-    procfile: words('Runs the processes of this Procfile instead', 'expected the path of a Procfile').optional(),
+    procfile: words('Runs the processes of this Procfile; -f wins', 'expected the path of a Procfile').optional(),
+    readyWithin: time('How long these processes may take to be ready (default 1m)').optional(),
   },
   { error: 'expected a cluster, as in { members: 3 }' },
 );
@@ -225,12 +228,13 @@ const appSchema = z.union(
       env: z
         .record(z.string(), z.union([z.string(), z.number(), z.boolean()]), { error: 'expected variables' })
         .optional()
-        .describe('Variables for the application'),
+        .describe('Variables for the application. $PORT and $CLUSTERCTL_… are replaced'),
       ready: z
         .string()
         .regex(/^https?:\/\/[^/\s]+\S*$/, { error: 'expected an address such as http://localhost:3000/health' })
         .optional()
-        .describe('The steps begin when this address answers with 200'),
+        .describe('The steps begin when this address answers with 200. $PORT and $CLUSTERCTL_… are replaced'),
+      readyWithin: time('How long that may take (default 1m)').optional(),
     }),
   ],
   { error: 'expected a command, or { command: …, ready: http://localhost:3000/health }' },
@@ -242,7 +246,10 @@ export const scenarioSchema = z
       name: words('What reports call the scenario (default: the name of the file)', 'expected a name').optional(),
       seed: whole(0, Number.MAX_SAFE_INTEGER).optional().describe('Decides whatever is left to chance; --seed wins'),
       cluster: clusterSchema.optional().describe('What to start (default: three members)'),
-      run: appSchema.optional().describe('The application under test. It gets CLUSTERCTL_ENDPOINTS'),
+      setup: stepList().optional().describe('Steps that run when the etcds are ready, before any other process starts'),
+      run: appSchema
+        .optional()
+        .describe('The application under test: the process app. It gets PORT and CLUSTERCTL_ENDPOINTS'),
       load: z
         .union([z.literal(false), loadSchema], { error: 'expected operations, as in { puts: 50/s }, or false' })
         .optional()
@@ -268,7 +275,7 @@ export const knownKeys = {
   file: Object.keys(scenarioSchema.shape),
   cluster: Object.keys(clusterSchema.shape),
   load: Object.keys(loadSchema.shape),
-  run: ['command', 'env', 'ready'],
+  run: ['command', 'env', 'ready', 'readyWithin'],
   step: Object.keys(stepSchema.shape),
   stepExpect: Object.keys(stepExpectations),
   expect: Object.keys(finalExpectations),

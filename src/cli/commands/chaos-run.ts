@@ -15,7 +15,7 @@ import { exitCode, signalCode } from '../exit-codes.ts';
 import { numberFlag, switchFlag, textFlag, type Values } from '../flags.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { type Played, play } from '../scenario-play.ts';
-import { outputFlags, processFlags, styleFlags } from '../shared-flags.ts';
+import { outputFlags, scenarioFlags, styleFlags } from '../shared-flags.ts';
 import { listenForSignals } from '../signals.ts';
 import { readScenarios } from './chaos-lint.ts';
 
@@ -32,7 +32,7 @@ const ownFlags = {
   seed: numberFlag('Make the random choices of an earlier run', 0, 10 ** 15 - 1, 'a number of 15 digits at most'),
   repeat: numberFlag('Run so often, each time with the next seed', 1, 999_999, 'how often'),
   'until-fail': switchFlag('Repeat until a round does not pass'),
-  etcd: processFlags.etcd,
+  ...scenarioFlags,
   report: textFlag('Keep all evidence in this folder', { type: 'folders' }),
   junit: textFlag('Write results for CI systems', { type: 'files' }),
   ...outputFlags,
@@ -53,7 +53,7 @@ export const command = defineCommand({
 async function runScenarios(files: readonly string[], flags: OwnValues): Promise<number> {
   const read = readScenarios(files);
   if (!read.ok) return exitCode.usage;
-  const { junit, report, etcd } = flags;
+  const { junit, report } = flags;
   const rounds = flags.repeat ?? (flags['until-fail'] ? Number.POSITIVE_INFINITY : 1);
   const isSingle = read.value.length === 1 && rounds === 1;
   if (!makeFolders(junit, report, isSingle)) return exitCode.usage;
@@ -79,7 +79,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
       const seed = firstSeed + round;
       const keptIn =
         report === null || isSingle ? report : newFolder(join(report, folderName(file.scenario.name, seed)), folders);
-      const last = await play(file, { seed, etcd, keptIn, screen, interrupted: interrupted.signal });
+      const last = await play(file, { seed, flags, keptIn, screen, interrupted: interrupted.signal });
       played.push(last);
       if (interrupted.signal.aborted) break;
       if (last.type !== 'begun') plays.delete(one); // it could not begin the next time either

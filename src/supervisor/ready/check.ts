@@ -18,6 +18,8 @@ export type ReadyCheck =
       readonly status: number;
       /** The address that is asked if `url` does not answer with the status. Default: none. */
       readonly otherUrl?: string;
+      /** The status is that of the page where a browser would end up. */
+      readonly followsRedirects?: true;
     } & Timing)
   /** A line of its output, on either stream, matches the regular expression. */
   | { readonly type: 'log'; readonly pattern: string }

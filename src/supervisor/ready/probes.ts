@@ -73,11 +73,16 @@ function connects(port: number, signal: AbortSignal): Promise<Result<void, strin
 }
 
 async function answers(
-  { url, otherUrl, status }: Extract<PolledCheck, { type: 'http' }>,
+  { url, otherUrl, status, followsRedirects }: Extract<PolledCheck, { type: 'http' }>,
   signal: AbortSignal,
 ): Promise<Result<void, string>> {
   let asked = url;
   let answer = await get(url, signal);
+  if (followsRedirects && typeof answer === 'number' && answer >= 300 && answer < 400) {
+    const response = await fetch(url, { signal });
+    await response.body?.cancel();
+    answer = response.status;
+  }
   if (otherUrl !== undefined && answer !== status) {
     const other = await get(otherUrl, signal);
     // A wrong status at both is reported for the first.

@@ -48,6 +48,7 @@ function stageWith(url: string, interrupted = never): Parameters<typeof checkAns
   return {
     interrupted,
     members: new Map([['etcd1', plainEndpoint(url)]]),
+    expand: (address) => address,
     poll: async () => ({ ...calm, processes: [facts(0)] }),
     start: (command) =>
       new Program({ command, cwd: folder, env: process.env, log: join(folder, 'log'), tag: 'answers-test' }),

@@ -54,6 +54,20 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
     });
   });
 
+  it('passes variables to the application as they were typed', () => {
+    const { app } = parsed('run: { command: a, env: { V: 1.10, M: 0755, B: True } }\nsteps: [{ wait: 1s }]');
+    expect(app?.env).toEqual({ V: '1.10', M: '0755', B: 'True' });
+  });
+
+  it.each([
+    ['{}', true],
+    ['{ http: { http://localhost:3000/: 200 } }', false],
+    ['{ command: curl 127.0.0.1:3000 }', false],
+    ['{ http: { http://localhost:9090/: 200, http://localhost:$PORT/: 200 } }', true],
+  ])('gives the application a PORT, unless it is expected at its default port: %s', (expected, hasPort) => {
+    expect(parsed(`run: a\nsteps: [{ wait: 1s }]\nexpect: ${expected}`).app?.hasPort).toBe(hasPort);
+  });
+
   it('takes faults as they were typed in a terminal', () => {
     const [step] = parsed(`steps: [{ fault: "partition --link 'leader>follower' --for 2s --mode drop" }]`).steps;
     expect(step?.action).toEqual({
@@ -86,9 +100,10 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
       'a.yaml:1:23: expect.leaderless: expected a limit such as < 3s',
     ],
     [
-      'cluster: { procfile: Procfile, tls: true }\nsteps: [{ wait: 1s }]',
-      /^a\.yaml:1:32: cluster\.tls: the Procfile says/,
+      'run: { command: a, readyWithin: 1s }\nsteps: [{ wait: 1s }]',
+      /^a\.yaml:1:20: run\.readyWithin: there is nothing/,
     ],
+    ['setup: [{ fault: kill }]\nsteps: [{ wait: 1s }]', /^a\.yaml:1:18: fault kill: say whom/],
     [
       'load: false\nsteps: [{ wait: 1s }]\nexpect: { watches: false, lostWrites: 0 }',
       'a.yaml:3:27: expect.lostWrites: only a load can test this (leave out lostWrites, or load: false)',

@@ -1,0 +1,32 @@
+/** Works out what a scenario asks its run to do. */
+import { dirname, resolve } from 'node:path';
+import type { RunOptions } from '../../run/options.ts';
+import type { Formation } from '../../supervisor/formation.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+
+const membersDefault = 3;
+
+/** The flags of the command line. They win over the scenario unless they are null. */
+export interface ClusterFlags {
+  readonly etcd: string | null;
+  readonly members: number | null;
+  /** Relative to the working folder. */
+  readonly procfile: string | null;
+  readonly formation: Formation | null;
+}
+
+/** `file` is the path of the scenario. */
+export function runOptionsOf({ cluster, app }: Scenario, file: string, flags: ClusterFlags): Partial<RunOptions> {
+  const cwd = resolve(dirname(file));
+  const own = cluster.procfile === null ? null : resolve(cwd, cluster.procfile);
+  const procfile = flags.procfile === null ? own : resolve(flags.procfile);
+  return {
+    procfile,
+    members: flags.members ?? cluster.members ?? (procfile === null ? membersDefault : null),
+    formation: flags.formation,
+    etcd: flags.etcd ?? cluster.etcd,
+    etcdFlags: cluster.flags,
+    tls: cluster.tls,
+    application: app === null ? null : { ...app, cwd },
+  };
+}

@@ -1,0 +1,74 @@
+/** The application that a program adds to a run: a process that is neither in the Procfile nor in `clusterctl.yaml`. */
+import { ok, type Result } from '../base/result.ts';
+import { resolveReady } from '../supervisor/config/settings.ts';
+import type { Spec } from '../supervisor/plan.ts';
+import { defaultRestart } from '../supervisor/process/restart-policy.ts';
+import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import type { ReadyCheck } from '../supervisor/ready/check.ts';
+import type { Application } from './options.ts';
+import { portIn } from './process-settings.ts';
+import { besideRunEnv, portVariables, withVariables } from './variables.ts';
+
+/** How long the application may take to end before it is killed. */
+const graceMs = 5_000;
+/** How long it may take to answer one request of its ready check. */
+const answerMs = 2_000;
+
+/** Returns the spec of an application that follows the processes in `others`. `freePort` is its PORT, unless it has one of its own. */
+export function planApplication(
+  { command, env, hasPort }: Application,
+  others: readonly Spec[],
+  freePort: number,
+): Spec {
+  const name = others.some((spec) => spec.name === 'app' || spec.entry === 'app') ? 'app-2' : 'app';
+  const port = portIn(env) ?? (hasPort ? freePort : null);
+  return {
+    name,
+    entry: name,
+    instance: 1,
+    command,
+    colourIndex: others.length,
+    port,
+    env: port === null ? {} : { PORT: String(port) },
+    cluster: null,
+    clusterMembers: [],
+  };
+}
+
+/** Returns what is needed to start the application beside the `others`. The error says what is wrong with its ready check. */
+export function applicationProcess(
+  application: Application,
+  spec: Spec,
+  others: readonly ProcessSpec[],
+  stateDir: string,
+): Result<ProcessSpec, string> {
+  const { name, entry, command, port } = spec;
+  const variables = { ...besideRunEnv(others, stateDir), ...portVariables([spec]), ...spec.env };
+  const own = Object.entries(application.env).map(([key, value]) => [key, withVariables(value, variables)]);
+  const ready = checkOf(application.ready === null ? null : withVariables(application.ready, variables));
+  if (!ready.ok) return ready;
+  return ok({
+    name,
+    entry,
+    command,
+    port,
+    cwd: application.cwd,
+    env: { ...process.env, ...variables, ...Object.fromEntries(own) },
+    ready: ready.value,
+    graceMs,
+    greeting: [`Starting ${name}`],
+    endpoint: null,
+    adminSocket: null,
+    generated: null,
+    dependsOn: [],
+    restart: defaultRestart,
+    tty: false,
+    stopSignal: null,
+  });
+}
+
+function checkOf(url: string | null): Result<ReadyCheck, string> {
+  if (url === null) return ok({ type: 'started' });
+  const check = resolveReady({ type: 'http', url, status: 200, timeoutMs: answerMs }, null);
+  return check.ok && check.value.type === 'http' ? ok({ ...check.value, followsRedirects: true }) : check;
+}
