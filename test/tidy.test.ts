@@ -249,6 +249,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   // Carries out scenarios, each on a run of its own.
   'src/chaos/runner': [
     ...aboutMembers,
+    'src/server/config/flags.ts',
     'src/run',
     'src/chaos',
     'src/faults',
@@ -368,7 +369,7 @@ const pureFolders = [
   ...['api', 'choice', 'keys', 'outcome', 'pace', 'parts', 'plan', 'values', 'write-facts'].map(
     (file) => `src/chaos/load/${file}.ts`,
   ),
-  ...['record', 'scenario', 'schedule', 'sides'].map((file) => `src/chaos/scenario/${file}.ts`),
+  ...['record', 'references', 'scenario', 'schedule', 'sides', 'slips'].map((file) => `src/chaos/scenario/${file}.ts`),
   ...[
     'check-command',
     'compose',

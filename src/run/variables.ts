@@ -51,6 +51,11 @@ export function portVariables(specs: readonly Pick<ProcessSpec, 'name' | 'entry'
   return variables;
 }
 
+/** Returns the names of the variables that `withVariables` looks for in a text. */
+export function variablesIn(text: string): readonly string[] {
+  return [...text.matchAll(mention)].map(([, bare, braced]) => bare ?? braced ?? '');
+}
+
 /** Replaces `$PORT` and `$CLUSTERCTL_…` in a text. Those without a value stay, as does everything else that begins with `$`. */
 export function withVariables(text: string, variables: Variables): string {
   return text.replace(mention, (whole, bare, braced) => variables[bare ?? braced] ?? whole);

@@ -36,7 +36,7 @@ const effective: Readonly<Record<string, string>> = {
   'fault list': `${target} ${json} for`,
   'chaos run': `${json} seed repeat until-fail etcd members procfile formation report junit color`,
   'chaos init': `${json} from`,
-  'chaos lint': json,
+  'chaos lint': `${json} etcd members procfile formation`,
   'chaos record': `${target} ${json}`,
   'chaos check': `${json} write-gap`,
   replay: `${json} basedir color tui`,

@@ -209,8 +209,9 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
   });
 
   it('has the results of all scenarios, even if one cannot begin', async () => {
+    write('Gone', 'etcd: etcd');
     const files = [
-      write('fails.yaml', 'cluster: { members: 1 }\nload: false\nsteps: [{ run: exit 5 }]'),
+      write('fails.yaml', 'cluster: { members: 1 }\nload: false\nsteps: [{ run: rm Gone; exit 5 }]'),
       write('gone.yaml', 'cluster: { procfile: Gone }\nsteps: [{ wait: 1s }]'),
       write('passes.yaml', 'cluster: { members: 1 }\nload: false\nsteps: [{ run: "true" }]'),
     ];
@@ -275,6 +276,12 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
     const run = chaos('run', write('later.yaml', `load: false\n${steps}`), '--report', 'later');
     expect((await run.ended).code, run.stdout.toString()).toBe(0);
     expect(resultIn('later').steps.at(-1)?.detail).toMatch(/etcd\d refuses writes$/);
+  });
+
+  it('exits 2 before anything runs if a scenario names a process that it does not have', async () => {
+    const run = chaos('run', write('typo.yaml', 'steps: [{ fault: kill leeder }]'));
+    expect([(await run.ended).code, run.stdout.toString()]).toEqual([2, '']);
+    expect(run.stderr).toMatch(/^clusterctl: typo\.yaml:1:18: there is no process leeder /);
   });
 
   it('exits 3 if a fault cannot take effect', async () => {

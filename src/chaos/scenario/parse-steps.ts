@@ -89,6 +89,7 @@ class StepParser {
     if (action === null) return null;
     return {
       line,
+      path,
       atMs: raw.at === undefined ? null : timeMs(raw.at),
       action,
       expect: stepExpectationsOf(raw.expect ?? {}),
@@ -119,6 +120,14 @@ class StepParser {
   #fault(text: string, time: string | undefined, path: YamlPath): Action | null {
     const words = shellWords(text);
     if (words === null) return this.#complain(path, 'a quote has no end');
+    // Word processors and web pages turn two hyphens into one of these.
+    const dashed = words.find((word) => /^[–—]/.test(word));
+    if (dashed !== undefined)
+      return this.#complain(
+        path,
+        `${dashed} begins with a typographic dash`,
+        `type --${dashed.replace(/^[–—-]+/, '')}`,
+      );
     const parsed = parseFault(words);
     if (!parsed.ok) return this.#complain(path, parsed.error);
     const { type, forMs } = parsed.value;

@@ -18,13 +18,14 @@ import {
   type Scenario,
 } from './scenario.ts';
 import { knownKeys, type RawScenario, scenarioSchema, timeMs } from './schema.ts';
+import { explainSlips } from './slips.ts';
 
 const readyWithinDefault = '1m';
 
 /** Parses the text of a file. Never throws on user input. */
 export function parseScenario(file: string, text: string): Result<Scenario, readonly Problem[]> {
   const read = readYaml(file, text, { schema: scenarioSchema, keysAt, nameOf, readScalar });
-  if (!read.ok) return read;
+  if (!read.ok) return err(explainSlips(read.error, text));
   const { data } = read.value;
   const setup = parseSteps('setup', data.setup ?? [], read.value.lineOf);
   const { steps, complaints } = parseSteps('steps', data.steps, read.value.lineOf);
@@ -45,6 +46,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     setup: setup.steps,
     steps,
     expect: expectationsOf(data.expect ?? {}),
+    problemsOf: read.value.problemsOf,
   });
 }
 
@@ -153,7 +155,7 @@ function hasFixedPort(text: string): boolean {
 function loadOf(load: RawScenario['load']): LoadChoice {
   if (load === false) return { type: 'none' };
   if (load?.command !== undefined) return { type: 'command', command: load.command };
-  return { type: 'plan', plan: load === undefined ? loadPlan(usualLoad) : planOf(load) };
+  return { type: 'plan', plan: load === undefined ? loadPlan(usualLoad) : planOf(load), isDefault: load === undefined };
 }
 
 function planOf(load: Exclude<NonNullable<RawScenario['load']>, false>): LoadPlan {

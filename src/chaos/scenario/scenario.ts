@@ -1,4 +1,7 @@
 /** A chaos scenario: what to start, how to break it, and what must hold. Read from YAML by parse.ts, put in order by schedule.ts. */
+import type { Complaint } from '../../base/files/checked-yaml.ts';
+import type { Problem } from '../../base/files/problem.ts';
+import type { YamlPath } from '../../base/files/yaml.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import type { LoadPlan } from '../load/api.ts';
 
@@ -14,6 +17,8 @@ export interface Scenario {
   readonly setup: readonly Step[];
   readonly steps: readonly Step[];
   readonly expect: Expectations;
+  /** Returns complaints with the places in the file that they point at. */
+  problemsOf(complaints: readonly Complaint[]): readonly Problem[];
 }
 
 export interface ClusterPlan {
@@ -41,7 +46,8 @@ export interface AppPlan {
 
 export type LoadChoice =
   | { readonly type: 'none' }
-  | { readonly type: 'plan'; readonly plan: LoadPlan }
+  /** `isDefault`: the scenario says nothing about its load. */
+  | { readonly type: 'plan'; readonly plan: LoadPlan; readonly isDefault: boolean }
   /** A program of the user, which writes its own history. */
   | { readonly type: 'command'; readonly command: string };
 
@@ -54,6 +60,8 @@ export interface TimeSpan {
 export interface Step {
   /** Its line in the file. */
   readonly line: number;
+  /** The keys that lead to it in the file. */
+  readonly path: YamlPath;
   /** When to begin, counted from the beginning of the list that the step is in. Null: when the step before is done. */
   readonly atMs: number | null;
   readonly action: Action;

@@ -205,7 +205,12 @@ const clusterSchema = z.strictObject(
     ).optional(),
     flags: z
       .record(
-        z.string().regex(/^[a-z][a-z0-9-]*$/, { error: flagsError }),
+        z.string().regex(/^[a-z][a-z0-9-]*$/, {
+          error: ({ input }) =>
+            String(input).startsWith('-')
+              ? `leave out the dashes before ${String(input).replace(/^-+/, '')}`
+              : flagsError,
+        }),
         z.union([z.string(), z.number(), z.boolean()]),
         {
           error: flagsError,

@@ -4,6 +4,8 @@ import { formatProblem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { errnoText } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { lintScenario } from '../../chaos/runner/lint.ts';
+import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import type { Scenario } from '../../chaos/scenario/scenario.ts';
 import { sayAll } from '../../run/say.ts';
@@ -11,7 +13,7 @@ import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { printResult } from '../output.ts';
-import { outputFlags } from '../shared-flags.ts';
+import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 
 export interface ScenarioFile {
   readonly file: string;
@@ -24,9 +26,9 @@ export const command = defineCommand({
   usage: 'FILE…',
   example: 'clusterctl chaos lint leader-loss.yaml',
   operands: [{ type: 'files' }],
-  flags: outputFlags,
-  run({ words, flags }) {
-    const read = readScenarios(words);
+  flags: { ...scenarioFlags, ...outputFlags },
+  async run({ words, flags }) {
+    const read = await readScenarios(words, flags);
     const files = words.map((file, at) => ({ file, problems: read.ok ? [] : read.error[at] }));
     printResult(flags, { version: 1, valid: read.ok, files }, read.ok ? words.map((file) => `${file}: ok`) : []);
     return read.ok ? exitCode.ok : exitCode.usage;
@@ -34,15 +36,22 @@ export const command = defineCommand({
 });
 
 /** Reads all scenarios, or says what is wrong with them. The error has the problems of each file. */
-export function readScenarios(
+export async function readScenarios(
   files: readonly string[],
-): Result<readonly ScenarioFile[], readonly (readonly string[])[]> {
+  flags: ClusterFlags,
+): Promise<Result<readonly ScenarioFile[], readonly (readonly string[])[]>> {
   if (files.length === 0) complain('name the files of scenarios; clusterctl chaos init writes one');
-  const read = files.map(readScenario);
+  const read = await Promise.all(files.map((file) => checkScenario(file, flags)));
   const problems = read.map((one) => (one.ok ? [] : one.error));
   for (const ofFile of problems) sayAll(ofFile, complain);
   const good = read.flatMap((one) => (one.ok ? [one.value] : []));
   return good.length < Math.max(1, files.length) ? err(problems) : ok(good);
+}
+
+async function checkScenario(file: string, flags: ClusterFlags): Promise<Result<ScenarioFile, readonly string[]>> {
+  const read = readScenario(file);
+  const mistakes = read.ok ? await lintScenario(read.value.scenario, file, flags) : [];
+  return mistakes.length === 0 ? read : err(mistakes);
 }
 
 function readScenario(file: string): Result<ScenarioFile, readonly string[]> {

@@ -51,7 +51,7 @@ export const command = defineCommand({
 });
 
 async function runScenarios(files: readonly string[], flags: OwnValues): Promise<number> {
-  const read = readScenarios(files);
+  const read = await readScenarios(files, flags);
   if (!read.ok) return exitCode.usage;
   const { junit, report } = flags;
   const rounds = flags.repeat ?? (flags['until-fail'] ? Number.POSITIVE_INFINITY : 1);

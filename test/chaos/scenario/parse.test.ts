@@ -113,6 +113,21 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
       'a.yaml:2:30: expect.minority: in the end, all faults are healed (expect this in a step, while a fault lasts)',
     ],
     ['load: false\nsteps: [{ wait: 1s }]\nexpect: { writeGap: < 3s }', /expect\.writeGap: only a load can test/],
+    [
+      'steps: [{ fault: partition --halves a,b, for: 3s }]',
+      /^a\.yaml:1:39: unknown key b .*put quotes around words with a comma/,
+    ],
+    ['steps: [{ wait: 1s,fro: 3s }]', /^a\.yaml:1:20: unknown key fro \(known are /],
+    ['steps:\n  - fault: kill leader\n      for: 3s', /^a\.yaml:3:7: this line is indented too far/],
+    ['steps: [{ wait: 1s }]\nexpect:\n  leaderless: > 3s', 'a.yaml:3:15: a limit is the longest time (write < 3s)'],
+    [
+      'cluster: { flags: { --debug: true } }\nsteps: [{ wait: 1s }]',
+      'a.yaml:1:21: cluster.flags: leave out the dashes before debug',
+    ],
+    [
+      'steps: [{ fault: partition —isolate a }]',
+      'a.yaml:1:18: —isolate begins with a typographic dash (type --isolate)',
+    ],
     ['steps: [{ repeat: 9999, do: [{ repeat: 9999, do: [{ wait: 1s }] }] }]', /more than 10000 steps/],
   ])('points at the mistake in %j', (text, expected) => {
     expect(problems(text)).toEqual([typeof expected === 'string' ? expected : expect.stringMatching(expected)]);

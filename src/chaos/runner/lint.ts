@@ -1,0 +1,102 @@
+/** Finds the mistakes in a scenario that show only beside the run that it would start: files, names, variables and flags. Starts nothing. */
+import { existsSync } from 'node:fs';
+import type { Complaint } from '../../base/files/checked-yaml.ts';
+import { formatProblem } from '../../base/files/problem.ts';
+import type { YamlPath } from '../../base/files/yaml.ts';
+import { parseFlags } from '../../base/go/flags.ts';
+import { shellWords } from '../../base/shell-word.ts';
+import { etcdFor } from '../../run/etcd-choice.ts';
+import { headlessOptions } from '../../run/headless.ts';
+import type { RunOptions } from '../../run/options.ts';
+import { planRun, type RunPlan } from '../../run/plan.ts';
+import { processSettings } from '../../run/process-settings.ts';
+import { portVariables, runVariable, variablesIn } from '../../run/variables.ts';
+import { allFlags } from '../../server/config/flags.ts';
+import { findOnPath } from '../../supervisor/etcd/binary.ts';
+import { endpointsVariable, isMember } from '../../supervisor/etcd/endpoint.ts';
+import { isGenerable } from '../../supervisor/plan.ts';
+import { referenceComplaints, type Surroundings } from '../scenario/references.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+import { type ClusterFlags, runOptionsOf } from './run-options.ts';
+
+/** Resolves to a line for each mistake. `file` is the path of the scenario. */
+export async function lintScenario(scenario: Scenario, file: string, flags: ClusterFlags): Promise<readonly string[]> {
+  const options = headlessOptions(runOptionsOf(scenario, file, flags));
+  /** A mistake in a flag has no place in the file. */
+  const ofKey = (key: 'procfile' | 'etcd', message: string) =>
+    flags[key] === null ? linesOf([about(['cluster', key], message)]) : [`${file}: --${key}: ${message}`];
+  const linesOf = (complaints: readonly Complaint[]) => scenario.problemsOf(complaints).map(formatProblem);
+  if (options.procfile === null && options.formation !== null)
+    return [`${file}: -m needs a Procfile: name one with -f or cluster.procfile, or use --members`];
+  if (options.procfile !== null && !existsSync(options.procfile))
+    return ofKey('procfile', `there is no ${options.procfile}`);
+  const said: string[] = [];
+  // The state folder of the run will be a new one, so that of the project does not have to be trusted.
+  const plan = await planRun(
+    { ...options, stateDir: '' },
+    { say: (message) => said.push(message), checkKeys: () => [] },
+  );
+  if (!plan.ok) return said.flatMap((message) => linesOf([{ path: ['cluster'], target: 'key', message }]));
+  const etcd = etcdProblem(plan.value);
+  return [
+    ...(etcd === null ? [] : ofKey('etcd', etcd)),
+    ...linesOf([...flagComplaints(scenario, options), ...referenceComplaints(scenario, surroundingsOf(plan.value))]),
+  ];
+}
+
+function about(path: YamlPath, message: string): Complaint {
+  return { path, target: 'value', message: `${path.join('.')}: ${message}` };
+}
+
+/** Returns why the chosen etcd cannot be run, or null. */
+function etcdProblem({ options, environment, planned }: RunPlan): string | null {
+  if (options.etcd === null) return null;
+  const path = environment['PATH'] ?? '';
+  const isNeeded = planned.specs.some(({ cluster }) => cluster !== null);
+  if (options.etcd === 'system' && isNeeded && findOnPath('etcd', path) === null) return 'there is no etcd on the PATH';
+  const chosen = etcdFor(options, path, true);
+  if (!chosen.ok) return chosen.error.replace(/^--etcd: /, '');
+  chosen.value.close();
+  return null;
+}
+
+/** Only the flags of the bundled member are known. Other releases of etcd have others. */
+function* flagComplaints({ cluster }: Scenario, { etcd }: RunOptions): Generator<Complaint> {
+  for (const word of shellWords(cluster.flags) ?? []) {
+    const name = word.slice('--'.length, word.indexOf('='));
+    const path = ['cluster', 'flags', name];
+    const parsed = parseFlags(allFlags, [word]);
+    // With a config file, etcd ignores the variables that the other flags of this kind would contradict.
+    if (name !== 'config-file' && !isGenerable(`etcd --${name}`))
+      yield {
+        path,
+        target: 'key',
+        message: `cluster.flags: clusterctl sets ${name} for each member`,
+        hint: 'leave it out',
+      };
+    else if (parsed.ok || (etcd ?? 'bundled') !== 'bundled') continue;
+    else if (parsed.error.type === 'usage' && Object.hasOwn(allFlags, name))
+      yield { path, target: 'value', message: `cluster.flags: ${parsed.error.message}` };
+    else
+      yield { path, target: 'key', message: `cluster.flags: etcd has no flag ${name}`, hint: 'etcd --help lists them' };
+  }
+}
+
+function surroundingsOf({ planned, config, options }: RunPlan): Surroundings {
+  const others = planned.specs.filter((spec) => spec !== planned.application);
+  const settled = others.map((spec) => ({ spec, ...processSettings(spec, config, options) }));
+  const hasEtcd = settled.some(({ spec, all }) => isMember(spec.command) || all.etcd.endpoint !== null);
+  const application = planned.application === undefined ? [] : [planned.application];
+  const ports = portVariables([...settled.map(({ spec, port }) => ({ ...spec, port })), ...application]);
+  return {
+    names: planned.specs.map(({ name }) => name),
+    hasEtcd,
+    variables: [
+      ...(application.some(({ port }) => port !== null) ? ['PORT'] : []),
+      ...Object.keys(ports),
+      ...(hasEtcd ? [endpointsVariable] : []),
+      runVariable,
+    ],
+    variablesIn,
+  };
+}

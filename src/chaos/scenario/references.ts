@@ -1,0 +1,98 @@
+/** Finds where a scenario refers to something that its run will not have: a process, a variable, an etcd, or a kind of load. Pure. */
+import type { Complaint } from '../../base/files/checked-yaml.ts';
+import type { YamlPath } from '../../base/files/yaml.ts';
+import { targetsOf } from '../../faults/plan.ts';
+import { roleTargets } from '../../faults/target-resolver.ts';
+import type { LoadPlan } from '../load/api.ts';
+import type { PromiseName, Scenario, Step, StepExpectations } from './scenario.ts';
+
+/** What the run of a scenario will have. */
+export interface Surroundings {
+  /** The names of its processes. */
+  readonly names: readonly string[];
+  readonly hasEtcd: boolean;
+  /** The names of the variables that have a value. */
+  readonly variables: readonly string[];
+  /** Returns the names of the variables that are to be replaced in a text. */
+  variablesIn(text: string): readonly string[];
+}
+
+const writes = ['puts', 'deletes', 'swaps', 'txns', 'leases', 'locks'] as const;
+
+/** A check sees nothing unless the load has one of these operations. */
+const operationsOf: Readonly<Partial<Record<PromiseName | 'writeGap', readonly (keyof LoadPlan)[]>>> = {
+  lostWrites: writes,
+  writeGap: writes,
+  watches: ['watchers'],
+  leases: ['leases', 'locks'],
+  locks: ['locks'],
+};
+
+/** Returns a complaint for each such place. */
+export function referenceComplaints(scenario: Scenario, around: Surroundings): readonly Complaint[] {
+  const { app, setup, steps, expect } = scenario;
+  return [
+    ...Object.entries(app?.env ?? {}).flatMap(([name, value]) => unknownVariables(value, ['run', 'env', name], around)),
+    ...unknownVariables(app?.ready ?? '', ['run', 'ready'], around),
+    ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, around)]),
+    ...expectComplaints(expect, ['expect'], around),
+    ...(around.hasEtcd ? untestedChecks(scenario) : checksOfEtcd(scenario)),
+  ];
+}
+
+function* stepComplaints({ action, expect, path }: Step, around: Surroundings): Generator<Complaint> {
+  if ('steps' in action) for (const step of action.steps) yield* stepComplaints(step, around);
+  if (action.type === 'fault') {
+    const roles = around.hasEtcd ? roleTargets : ['random'];
+    const known = [...around.names, ...roles];
+    for (const target of new Set(targetsOf(action.command).filter((one) => !known.includes(one)))) {
+      const hint = `there are ${known.join(', ')}`;
+      yield { path: [...path, 'fault'], target: 'value', message: `there is no process ${target}`, hint };
+    }
+  }
+  const isLeaderWait = action.type === 'wait' && (action.until === 'leader' || action.until === 'new-leader');
+  if (isLeaderWait && !around.hasEtcd) yield needsEtcd([...path, 'wait']);
+  yield* expectComplaints(expect, [...path, 'expect'], around);
+}
+
+function* expectComplaints(expect: StepExpectations, path: YamlPath, around: Surroundings): Generator<Complaint> {
+  for (const url of expect.http.keys()) yield* unknownVariables(url, [...path, 'http', url], around);
+  for (const side of ['majority', 'minority'] as const)
+    if (expect[side] !== null && !around.hasEtcd) yield needsEtcd([...path, side]);
+}
+
+function unknownVariables(text: string, path: YamlPath, { variables, variablesIn }: Surroundings): Complaint[] {
+  const hint = `there are ${variables.map((name) => `$${name}`).join(', ')}`;
+  return variablesIn(text)
+    .filter((name) => !variables.includes(name))
+    .map((name) => ({ path, target: 'key', message: `$${name} has no value in this scenario`, hint }));
+}
+
+/** Returns the names of the checks that the scenario expects of its load. */
+function loadChecks({ expect }: Scenario): readonly (PromiseName | 'writeGap')[] {
+  const promised = [...expect.promises].flatMap(([name, isWanted]) => (isWanted ? [name] : []));
+  return expect.writeGapMs === null ? promised : [...promised, 'writeGap'];
+}
+
+function* untestedChecks(scenario: Scenario): Generator<Complaint> {
+  const { load } = scenario;
+  if (load.type !== 'plan') return;
+  for (const name of loadChecks(scenario)) {
+    const operations = operationsOf[name];
+    if (operations === undefined || operations.some((operation) => load.plan[operation] > 0)) continue;
+    const message = `expect.${name}: the load does nothing that tests this`;
+    yield { path: ['expect', name], target: 'key', message, hint: `add ${operations[0]} to load` };
+  }
+}
+
+function* checksOfEtcd(scenario: Scenario): Generator<Complaint> {
+  const { load, expect } = scenario;
+  if (load.type === 'plan' && !load.isDefault) yield needsEtcd(['load']);
+  if (load.type === 'plan') for (const name of loadChecks(scenario)) yield needsEtcd(['expect', name]);
+  if (expect.leaderlessMs !== null) yield needsEtcd(['expect', 'leaderless']);
+}
+
+function needsEtcd(path: YamlPath): Complaint {
+  const message = `${String(path.at(-1))}: no process is an etcd`;
+  return { path, target: 'key', message, hint: 'leave this out, or add cluster.members' };
+}

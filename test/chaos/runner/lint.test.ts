@@ -1,0 +1,68 @@
+/** The mistakes in a scenario that can be known before anything starts. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, it } from 'vitest';
+import { lintScenario } from '../../../src/chaos/runner/lint.ts';
+import type { ClusterFlags } from '../../../src/chaos/runner/run-options.ts';
+import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+writeFileSync(join(folder, 'Procfile'), 'web: serve\n');
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const wait = 'steps: [{ wait: 1s }]';
+const plain = 'cluster: { procfile: Procfile }';
+const twoOfEach = { others: 2, counts: new Map() };
+
+async function lint(text: string, flags: Partial<ClusterFlags> = {}): Promise<readonly string[]> {
+  const file = join(folder, 'a.yaml');
+  const scenario = parseScenario(file, text);
+  if (!scenario.ok) throw new Error(scenario.error[0]?.message);
+  const all = { etcd: null, members: null, procfile: null, formation: null, ...flags };
+  return (await lintScenario(scenario.value, file, all)).map((line) => line.replaceAll(`${folder}/`, ''));
+}
+
+it.each([
+  [`cluster: { procfile: Procfle }\n${wait}`, 'a.yaml:1:22: cluster.procfile: there is no Procfle'],
+  [`cluster: { etcd: /no/etcd }\n${wait}`, 'a.yaml:1:18: cluster.etcd: there is no /no/etcd'],
+  [`cluster: { flags: { snapshot-cuont: 1 } }\n${wait}`, 'a.yaml:1:21: cluster.flags: etcd has no flag snapshot-cuont'],
+  [`cluster: { flags: { snapshot-count: many } }\n${wait}`, 'a.yaml:1:37: cluster.flags: invalid value "many"'],
+  [`cluster: { flags: { data-dir: here } }\n${wait}`, 'a.yaml:1:21: cluster.flags: clusterctl sets data-dir'],
+  [`cluster: { procfile: Procfile, tls: true }\n${wait}`, 'a.yaml:1:1: Procfile: tls and flags need an etcd'],
+  [
+    'steps:\n  - do: [{ fault: kill leeder }]',
+    'a.yaml:2:19: there is no process leeder (there are etcd1, etcd2, etcd3, leader,',
+  ],
+  [`setup: [{ fault: partition --link etcd1=etcd4 }]\n${wait}`, 'a.yaml:1:18: there is no process etcd4'],
+  [
+    `${wait}\nexpect: { locks: true }`,
+    'a.yaml:2:11: expect.locks: the load does nothing that tests this (add locks to load)',
+  ],
+  [`load: { puts: 1 }\n${wait}\nexpect: { watches: true }`, 'a.yaml:3:11: expect.watches: the load does nothing'],
+  [`${wait}\nexpect: { http: { http://localhost:$PORT/: 200 } }`, 'a.yaml:2:19: $PORT has no value'],
+  [`run: { command: a, env: { A: $CLUSTERCTL_ENDPOINT } }\n${wait}`, 'a.yaml:1:27: $CLUSTERCTL_ENDPOINT has no value'],
+  [`${plain}\nsteps: [{ fault: kill leader }]`, 'a.yaml:2:18: there is no process leader (there are web, random)'],
+  [`${plain}\nsteps: [{ wait: leader }]`, 'a.yaml:2:11: wait: no process is an etcd'],
+  [`${plain}\nload: { puts: 1 }\n${wait}`, 'a.yaml:2:1: load: no process is an etcd'],
+  [`${plain}\n${wait}\nexpect: { lostWrites: 0 }`, 'a.yaml:3:11: lostWrites: no process is an etcd'],
+])('finds the mistake in %j', async (text, beginning) => {
+  expect((await lint(text)).map((line) => line.slice(0, beginning.length))).toEqual([beginning]);
+});
+
+it('knows the application, the processes of the Procfile, and their ports', async () => {
+  const http = '{ http://localhost:$PORT/: 200, http://localhost:$CLUSTERCTL_PORT_WEB/: 200 }';
+  const steps = 'steps: [{ fault: kill app }, { fault: kill web }, { fault: kill random }]';
+  expect(await lint(`${plain}\nrun: a\n${steps}\nexpect: { http: ${http} }`)).toEqual([]);
+});
+
+it('judges by the flags of the command line', async () => {
+  const steps = 'steps: [{ fault: kill etcd5 }, { fault: kill web.2 }]';
+  expect(await lint(steps, { members: 5, procfile: join(folder, 'Procfile'), formation: twoOfEach })).toEqual([]);
+  expect(await lint(wait, { formation: twoOfEach })).toEqual([expect.stringContaining('-m needs a Procfile')]);
+  expect(await lint(wait, { procfile: '/no/Procfile' })).toEqual(['a.yaml: --procfile: there is no /no/Procfile']);
+});
+
+it('leaves the flags of another etcd to that etcd', async () => {
+  expect(await lint(`cluster: { flags: { of-the-future: 1 } }\n${wait}`, { etcd: process.execPath })).toEqual([]);
+});
