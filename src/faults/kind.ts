@@ -89,6 +89,8 @@ interface Traits<C extends Command> {
   isUndone?(hasStarted: boolean, process: FaultProcess | undefined): boolean;
   /** Processes may exit because of the fault, although it does not keep them down. */
   readonly causesExits?: true;
+  /** Whether the fault explains that its process has exited without being told to. If absent, such an exit is a crash. */
+  explainsExit?(exit: { readonly isMember: boolean; readonly isHealed: boolean }): boolean;
   /** The fault suspends and resumes its process all the time, which must not be shown as paused. */
   readonly isSuspending?: true;
   /** The fault is healed before others, because its member cannot be told to lift them until then. */

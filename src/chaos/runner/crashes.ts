@@ -1,5 +1,5 @@
 /** Notices the processes that end although no step or fault has asked for it, and judges them. */
-import type { FaultCommand } from '../../faults/table.ts';
+import { faultKinds } from '../../faults/table.ts';
 import type { Run } from '../../run/run.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
@@ -23,15 +23,6 @@ export interface Crash {
   /** Its last lines of output. */
   readonly words: string;
 }
-
-type FaultTypes = readonly string[];
-
-/** While these faults last, their process may exit by itself. With all others, it runs on or the supervisor ends it. */
-const endsAnyProcess: FaultTypes = ['limit'] satisfies FaultCommand['type'][];
-/** A member also exits when its disk fails, and when it loses power. */
-const endsMembers: FaultTypes = ['limit', 'disk', 'kill'] satisfies FaultCommand['type'][];
-/** After these faults, a member may need several starts until it is back in its cluster. */
-const changesData: FaultTypes = ['damage', 'outdate', 'remove', 'replace'] satisfies FaultCommand['type'][];
 
 export class Crashes {
   readonly #run: Run;
@@ -96,8 +87,8 @@ export function isCausedByFault({ name, isMember, atMs }: Crash, events: readonl
     if (event.type !== 'fault-injected') return false;
     const { id, type, targets, injectedMs } = event.fault;
     if (!targets.includes(name) || injectedMs > atMs) return false;
-    if (isMember && changesData.includes(type)) return true;
-    return !healedBefore.includes(id) && (isMember ? endsMembers : endsAnyProcess).includes(type);
+    const kind = faultKinds.find((one) => one.type === type);
+    return kind?.explainsExit?.({ isMember, isHealed: healedBefore.includes(id) }) === true;
   });
 }
 

@@ -63,6 +63,8 @@ export const damage: FaultKind<DamageCommand> = {
       ? err(`the data of ${plan.process} are damaged already: heal that fault first`)
       : admitUnlessRemoved(plan, tools, active),
   keepsDown: () => true,
+  // A member may need several starts until it is back in its cluster.
+  explainsExit: ({ isMember }) => isMember,
   lastsUntilUndone: true,
   isUndone: (_, process) => process === undefined,
   steps: ({ command }, tools) => damaging(command, tools),

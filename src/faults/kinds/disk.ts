@@ -59,6 +59,7 @@ export const disk: FaultKind<DiskCommand> = {
     return ok(planOn(name, command, [...(syncs === '' ? [] : [`syncs of ${name} ${syncs}`]), ...full].join(', and ')));
   },
   keepsDown: isFatal,
+  explainsExit: ({ isMember, isHealed }) => isMember && !isHealed,
   // A member that somebody has stopped stays down.
   bringsBack: (command, { isWanted, wasEndedByFault }) => isFatal(command) && (isWanted || wasEndedByFault),
   isTiedToEtcd: true,

@@ -53,6 +53,8 @@ export const kill: FaultKind<KillCommand> = {
     return ok(planOn(name, command, `${name} is killed (SIGKILL) and stays down${loses}${tears}`));
   },
   keepsDown: () => true,
+  // A member may exit by itself when it loses power.
+  explainsExit: ({ isMember, isHealed }) => isMember && !isHealed,
   isUndone: (hasStarted) => hasStarted,
   watch: async ({ command }, tools) => watchEnd(command.target, tools),
   async apply({ command: { target, losesUnsynced, tearsWal } }, tools) {

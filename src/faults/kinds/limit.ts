@@ -87,6 +87,7 @@ export const limit: FaultKind<LimitCommand> = {
     return ok(planOn(name, command, `${name} ${text}`));
   },
   causesExits: true,
+  explainsExit: ({ isHealed }) => !isHealed,
   // A process that somebody has stopped stays down.
   bringsBack: (_, { isWanted }) => isWanted,
   isUndone: (hasStarted) => hasStarted,

@@ -40,6 +40,8 @@ export const outdate: FaultKind<CommandOn<'outdate'>> = {
       : name;
   },
   keepsDown: () => true,
+  // A member may need several starts until it is back in its cluster.
+  explainsExit: ({ isMember }) => isMember,
   isUndone: (hasStarted) => hasStarted,
   steps: ({ command }, tools) => ({ begin: (over) => leaveBehind(command.target, tools, over) }),
 };

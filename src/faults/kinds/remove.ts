@@ -43,6 +43,8 @@ export const remove: FaultKind<CommandOn<'remove'> & { readonly isForced: boolea
   },
   admit: admitUnlessRemoved,
   keepsDown: () => true,
+  // A member may need several starts until it is back in its cluster.
+  explainsExit: ({ isMember }) => isMember,
   // A member that was removed is never ready.
   isUndone: (hasStarted, process) => hasStarted && process?.ready !== false,
   needsQuorum: true,

@@ -56,6 +56,8 @@ export const replace: FaultKind<ReplaceCommand> = {
   },
   admit: ({ command }, tools) => mayChangeData(command.target, tools),
   causesExits: true,
+  // A member may need several starts until it is back in its cluster.
+  explainsExit: ({ isMember }) => isMember,
   bringsNewMember: true,
   subject: membershipOf,
   steps: ({ command }, tools) => ({ begin: (over) => replaceMember(command, tools, over) }),
