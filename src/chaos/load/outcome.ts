@@ -4,13 +4,16 @@ import { rpcErrors, statusCode } from '../../etcd/grpc/status.ts';
 
 export type OperationOutcome = 'ok' | 'failed' | 'unknown';
 
-/** The codes with which etcd refuses what it has not carried out. It uses all others also when a request may still be on its way. */
+/**
+ * The codes with which etcd refuses a request that it has not executed. After any other code, the request may have taken effect, or still may.
+ * That includes RESOURCE_EXHAUSTED: a member that passes its quota applies the write and answers "database space exceeded" (etcd
+ * server/etcdserver/apply, quotaApplierV3), and gRPC uses the code for an answer that is too large to send.
+ */
 const refusals: ReadonlySet<number> = new Set([
   statusCode.invalidArgument,
   statusCode.notFound,
   statusCode.alreadyExists,
   statusCode.permissionDenied,
-  statusCode.resourceExhausted,
   statusCode.failedPrecondition,
   statusCode.outOfRange,
   statusCode.unimplemented,

@@ -1,6 +1,9 @@
 /**
  * Watches keys for as long as the load runs: one watch after the other, each through any member that answers. Most continue where the last
  * one ended. Others go back, and have to catch up while the cluster works.
+ *
+ * The client never closes a watch that is behind. A fault may be the reason for its silence, so the watch stays open until it has caught up.
+ * If it is still silent after the load, when the cluster is healed, a `waited` line says so.
  */
 import type { Random, Timer } from '../../base/ports.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
@@ -39,6 +42,8 @@ interface RunningWatch {
   readonly watch: Watch;
   /** It has had all events up to this revision. */
   revision: number;
+  /** The client closes it when it reaches this revision. Infinity until its time is up. */
+  endRevision: number;
   /** Fires when it has been silent for too long. Null while the load goes on. */
   silence: Timer | null;
 }
@@ -53,6 +58,8 @@ export class WatchClient {
   #running: RunningWatch | null = null;
   /** The last revision of the load. Null while it goes on. */
   #lastRevision: number | null = null;
+  /** Whether a watch has reached the last revision, or has waited for it in vain. */
+  #isDone = false;
 
   constructor(etcd: EtcdClient, number: number, setting: WatchSetting) {
     this.#etcd = etcd;
@@ -61,18 +68,16 @@ export class WatchClient {
     this.#seenRevision = setting.firstRevision - 1;
   }
 
-  /** Watches until `finish` is called, or the pause ends. */
+  /** Watches until the last revision that `finish` names, or until the pause ends. */
   async run(pause: Pause): Promise<void> {
-    while (!pause.isOver && this.#lastRevision === null) await this.#watchOnce(pause);
+    while (!pause.isOver && !this.#isDone) await this.#watchOnce(pause);
   }
 
   /** Ends the watch once it has had all events up to the last revision of the load. If they do not come, the history says so. */
   finish(lastRevision: number): void {
     this.#lastRevision = lastRevision;
-    if (this.#setting.asksForProgress) {
-      this.#running?.watch.requestProgress();
-      this.#awaitRest();
-    } else this.#running?.watch.close(); // nothing would tell whether more is to come
+    if (this.#setting.asksForProgress) this.#running?.watch.requestProgress();
+    this.#closeIfCaughtUp();
   }
 
   async #watchOnce(pause: Pause): Promise<void> {
@@ -88,14 +93,22 @@ export class WatchClient {
     );
     const name = `${this.#number}.${++this.#watches}`;
     journal.write({ type: 'watch', watch: name, client: name, at: journal.now(), ...range, startRevision, prevKv });
-    const running: RunningWatch = { name, watch, revision: startRevision - 1, silence: null };
+    const running: RunningWatch = {
+      name,
+      watch,
+      revision: startRevision - 1,
+      endRevision: Number.POSITIVE_INFINITY,
+      silence: null,
+    };
     this.#running = running;
     const { clock } = this.#etcd;
     if (asksForProgress) watch.requestProgress();
     const progress = asksForProgress ? clock.every(progressMs, () => watch.requestProgress()) : null;
     const end = clock.after(watchMsMin + random.below(watchMsMax - watchMsMin), () => {
-      if (this.#lastRevision === null) watch.close();
+      running.endRevision = journal.revision;
+      if (this.#lastRevision === null) this.#closeIfCaughtUp();
     });
+    this.#closeIfCaughtUp();
     for await (const update of watch) this.#take(running, update);
     this.#running = null;
     progress?.cancel();
@@ -108,16 +121,20 @@ export class WatchClient {
     if (watch.failure !== null) await pause.take(restartMs);
   }
 
-  #awaitRest(): void {
+  /** Closes the watch if it has reached its end. After the load, this also restarts the timer for its silence. */
+  #closeIfCaughtUp(): void {
     const [running, lastRevision] = [this.#running, this.#lastRevision];
-    if (running === null || lastRevision === null) return;
-    const { name, watch, revision } = running;
+    if (running === null) return;
+    const { name, watch, revision, endRevision } = running;
     running.silence?.cancel();
-    if (revision >= lastRevision) watch.close();
-    else
+    if (revision >= (lastRevision ?? endRevision)) {
+      if (lastRevision !== null) this.#isDone = true;
+      watch.close();
+    } else if (lastRevision !== null)
       running.silence = this.#etcd.clock.after(silentMs, () => {
         const { journal } = this.#setting;
         journal.write({ type: 'waited', watch: name, at: journal.now(), revision: lastRevision });
+        this.#isDone = true;
         watch.close();
       });
   }
@@ -142,6 +159,6 @@ export class WatchClient {
     this.#seenRevision = Math.max(this.#seenRevision, seen);
     if (seen <= running.revision) return;
     running.revision = seen;
-    this.#awaitRest();
+    this.#closeIfCaughtUp();
   }
 }
