@@ -26,9 +26,9 @@ export interface CheckLimits {
   readonly writeGapMs: number | null;
 }
 
-/** Returns the findings of all checkers that have something to check in the history. */
+/** Returns the findings of all checkers that have something to check. A history that shows nothing gets an undecided finding of its own. */
 export function checkHistory(history: History, { writeGapMs }: CheckLimits): readonly Finding[] {
-  const order = new RevisionOrder(history.operations);
+  const order = new RevisionOrder(history);
   const ledger = replay(history, order);
   const verdicts: Readonly<Record<string, Verdict | null>> = {
     ...checkOrder(history, order, ledger),
@@ -39,16 +39,24 @@ export function checkHistory(history: History, { writeGapMs }: CheckLimits): rea
     hashes: checkHashes(history),
     'write gap': checkWriteGap(history, writeGapMs),
   };
-  return Object.entries(verdicts).flatMap(([check, verdict]) => (verdict === null ? [] : [{ check, verdict }]));
+  const findings = Object.entries(verdicts).flatMap(([check, verdict]) =>
+    verdict === null ? [] : [{ check, verdict }],
+  );
+  const hasAnswers = history.outcomes.ok > 0;
+  // Events and hashes can be checked without any answer to an operation.
+  if (hasAnswers ? findings.length > 0 : history.events.count > 0 || verdicts['hashes'] !== null) return findings;
+  const text = hasAnswers ? 'no operation shows anything that can be checked' : 'no operation has succeeded';
+  return [{ check: 'history', verdict: { type: 'undecided', text } }, ...findings];
 }
 
 /** If the answers have revisions, their order is verified. Otherwise this searches for a possible order, one key at a time. */
 function checkOrder(history: History, order: RevisionOrder, ledger: Ledger): Readonly<Record<string, Verdict | null>> {
   const { count, unordered } = countKeyOperations(history);
-  if (count === 0) return {};
   const guided = checkSerializability(history, order, ledger);
-  if (unordered === 0 || guided.type === 'failed') return { serializability: guided };
-  return { linearizability: checkLinearizability(history) };
+  // Watches, leases and locks can contradict the order, even if no operation on a key has an answer.
+  if (guided.type === 'failed') return { serializability: guided };
+  if (count === 0) return {};
+  return unordered === 0 ? { serializability: guided } : { linearizability: checkLinearizability(history) };
 }
 
 /** Counts the answered operations on keys, and those among them whose answers had no revision. */

@@ -34,6 +34,7 @@ export class ExpectedChanges {
   /** The changes of the only key of the watch. Null if all changes may concern it. */
   readonly #ofKey: Uint32Array | null;
   #next = 0;
+  #startRevision = 0;
 
   constructor(history: History, changes: Changes, watch: Watch, byKey: ChangesByKey) {
     const { keyOrder } = history;
@@ -56,7 +57,8 @@ export class ExpectedChanges {
   /** Leaves out everything before a revision. */
   startFrom(revision: number): void {
     const first = this.#changes.firstFrom(revision);
-    this.#next = this.#ofKey === null ? first : countBelow(Float64Array.from(this.#ofKey), first);
+    this.#startRevision = revision;
+    this.#next = this.#ofKey === null ? first : countBelow(this.#ofKey, first);
   }
 
   /** Returns the next change, or null if there is none. */
@@ -64,7 +66,9 @@ export class ExpectedChanges {
     const count = this.#ofKey?.length ?? this.#changes.count;
     for (; this.#next < count; this.#next++) {
       const change = this.#ofKey === null ? this.#next : (this.#ofKey[this.#next] as number);
-      if (this.isWanted(this.#changes.keyOf(change), this.#changes.valueOf(change))) return change;
+      const mayBeEarlier =
+        !this.#changes.isExact(change) && this.#changes.seenRevisionOf(change) + 1 < this.#startRevision;
+      if (!mayBeEarlier && this.isWanted(this.#changes.keyOf(change), this.#changes.valueOf(change))) return change;
     }
     return null;
   }

@@ -53,6 +53,8 @@ export class History {
   lastWriteMs = Number.NEGATIVE_INFINITY;
   /** When clients were told that a write had failed. */
   readonly refusalMs: number[] = [];
+  /** When a client first asked for a lease without getting an answer. It may have chosen the id of one that had ended. */
+  unknownGrantMs = Number.POSITIVE_INFINITY;
   #keyOrder: KeyOrder | null = null;
 
   /** Returns the place of a range in `ranges`. */

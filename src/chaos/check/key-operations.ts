@@ -100,6 +100,8 @@ export class KeyOperations {
     const { operations, steps, keyOrder } = this.#history;
     const first = operations.firstStepOf(operation);
     const end = operations.endStepOf(operation);
+    // A serializable read has no place in the order of time.
+    if (operations.has(operation, operationFlag.mayBeOld)) return;
     const seen = end - first > 1 ? new Set<number>() : null;
     const visitOnce = (key: number) => {
       if (seen?.has(key) === true) return;

@@ -37,7 +37,6 @@ export class KeyStates {
   readonly #seenRevisions: Float64Array;
   readonly #seenBy: Int32Array;
   readonly #keyOrder: KeyOrder | null;
-  readonly #live: LiveKeys;
   /** The keys that exist, and those of which nothing is known. */
   readonly #possible: LiveKeys;
 
@@ -51,18 +50,14 @@ export class KeyStates {
     this.#seenRevisions = new Float64Array(keys + 1);
     this.#seenBy = new Int32Array(keys + 1).fill(nobody);
     this.#keyOrder = keyOrder;
-    this.#live = new LiveKeys(keyOrder === null ? 0 : keys);
     this.#possible = new LiveKeys(keyOrder === null ? 0 : keys);
     for (let place = 0; keyOrder !== null && initial.value !== 0 && place < keys; place++) this.#possible.add(place, 1);
   }
 
   set(key: number, state: KeyState): void {
     if (this.#keyOrder !== null) {
-      const [before, place] = [this.valueOf(key), this.#keyOrder.placeOf(key)];
-      const difference = Number(isLive(state.value)) - Number(isLive(before));
-      if (difference !== 0) this.#live.add(place, difference);
-      const possible = Number(state.value !== 0) - Number(before !== 0);
-      if (possible !== 0) this.#possible.add(place, possible);
+      const difference = Number(state.value !== 0) - Number(this.valueOf(key) !== 0);
+      if (difference !== 0) this.#possible.add(this.#keyOrder.placeOf(key), difference);
     }
     this.#values[key] = state.value;
     this.#modRevisions[key] = state.modRevision;
@@ -112,9 +107,9 @@ export class KeyStates {
     return this.#possible.placesIn(span).map((place) => this.#keyOrder?.keyAt(place) ?? 0);
   }
 
-  /** Returns how many keys are known to exist in a range. */
+  /** Returns how many keys `possibleIn` would return. */
   countIn(span: KeySpan): number {
-    return this.#live.countIn(span);
+    return this.#possible.countIn(span);
   }
 }
 

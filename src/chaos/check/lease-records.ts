@@ -62,6 +62,8 @@ export class LeaseLife {
   refusal = nobody;
   /** When a client first asked to revoke the lease. */
   revokedMs = Number.POSITIVE_INFINITY;
+  /** The first revocation that succeeded and cannot have been about another life. `nobody` if there was none. */
+  revocation = nobody;
   #endMs = 0;
 
   constructor(callMs: number, returnMs: number) {
@@ -112,7 +114,12 @@ export class LeaseRecord {
   }
 
   revoke(revocation: Renewal): void {
-    for (const life of this.#livesDuring(revocation)) life.revokedMs = Math.min(life.revokedMs, revocation.callMs);
+    const lives = this.#livesDuring(revocation);
+    for (const life of lives) {
+      life.revokedMs = Math.min(life.revokedMs, revocation.callMs);
+      const isCertain = lives.length === 1 && revocation.returnMs < Number.POSITIVE_INFINITY;
+      if (isCertain && life.revocation === nobody) life.revocation = revocation.operation;
+    }
   }
 
   /** Returns the lives in which a client may have used the lease between two times. */

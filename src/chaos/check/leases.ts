@@ -4,38 +4,68 @@
  */
 import { counted, witnessOf } from './describe.ts';
 import type { History } from './history.ts';
-import { type LeaseRecord, leaseRecords } from './lease-records.ts';
+import { type LeaseLife, type LeaseRecord, leaseRecords } from './lease-records.ts';
 import type { Ledger } from './ledger.ts';
 import { nobody } from './revision-order.ts';
-import { operationFlag } from './tables.ts';
+import { type Operations, operationFlag, stepType } from './tables.ts';
 import type { Failed, Verdict } from './verdict.ts';
 
 type LeaseRecords = ReadonlyMap<number, LeaseRecord>;
+
+/** An answer or a message that shows that a lease had ended by `endedMs`. It is about one of `lives`. */
+interface SeenEnd {
+  readonly lease: number;
+  readonly lives: readonly LeaseLife[];
+  readonly endedMs: number;
+  readonly operation: number;
+  readonly message: number;
+}
 
 /** Returns null if the history has no leases. */
 export function checkLeases(history: History, ledger: Ledger): Verdict | null {
   const records = leaseRecords(history);
   if (records.size === 0) return null;
-  const failure = findEarly(history, ledger, records) ?? findLate(history, ledger, records);
+  const { electionTimeoutMs } = history.setting;
+  // A leader refuses to renew a lease as soon as its time is over, which is before its keys go.
+  const refusals = answersOf(history.operations, records, ({ refusal }) => refusal);
+  const ends = endsOf(history, ledger, records);
+  const failure = findEarly(history, [...refusals, ...ends]) ?? findPutAfterEnd(history, records, ends);
   if (failure !== null) return failure;
-  const text = counted(records.size, 'lease');
-  if (history.setting.electionTimeoutMs !== null) return { type: 'passed', text };
-  const missing = 'to check that leases end in time, add electionTimeoutMs to the first line';
-  return { type: 'passed', text: `${text} (${missing})`, isIncomplete: true };
+  const late = findLate(history, ledger, records, electionTimeoutMs ?? 0);
+  if (late === null) return { type: 'passed', text: counted(records.size, 'lease') };
+  if (electionTimeoutMs !== null) return late;
+  const text =
+    'a lease outlived its time, which an election may explain: add electionTimeoutMs to the first line, and a "leader" line for each new leader';
+  return { type: 'undecided', text, isIncomplete: true };
 }
 
-function findEarly(history: History, { leaseEnds }: Ledger, records: LeaseRecords): Failed | null {
-  const { operations, messages, leases } = history;
-  const ends = [
-    ...refusalsOf(records),
-    ...leaseEnds.map(({ lease, writer, ...end }) => {
-      // Clients may have used the lease for the key at any time until the answer.
-      const [fromMs, toMs] = [operations.callOf(writer), operations.returnOf(writer)];
-      return { ...end, lease, lives: records.get(lease)?.livesBetween(fromMs, toMs) ?? [] };
-    }),
-  ];
-  for (const { lease, lives, operation, message } of ends) {
+/** Returns the acknowledged revocations, and the keys that went with their leases. */
+function endsOf({ operations, messages }: History, { leaseEnds }: Ledger, records: LeaseRecords): readonly SeenEnd[] {
+  const revocations = answersOf(operations, records, ({ revocation }) => revocation);
+  const deletions = leaseEnds.map(({ lease, writer, operation, message }) => {
+    // Clients may have used the lease for the key at any time until the answer.
+    const lives = records.get(lease)?.livesBetween(operations.callOf(writer), operations.returnOf(writer)) ?? [];
     const endedMs = operation === nobody ? messages.timeOf(message) : operations.returnOf(operation);
+    return { lease, lives, endedMs, operation, message };
+  });
+  return [...revocations, ...deletions];
+}
+
+/** Returns the ends that an operation shows, which `operationOf` picks from each life. */
+function answersOf(operations: Operations, records: LeaseRecords, operationOf: (life: LeaseLife) => number): SeenEnd[] {
+  return [...records].flatMap(([lease, { lives }]) =>
+    lives.flatMap((life) => {
+      const operation = operationOf(life);
+      return operation === nobody
+        ? []
+        : [{ lease, lives: [life], endedMs: operations.returnOf(operation), operation, message: nobody }];
+    }),
+  );
+}
+
+function findEarly(history: History, ends: readonly SeenEnd[]): Failed | null {
+  const { leases } = history;
+  for (const { lease, lives, endedMs, operation, message } of ends) {
     const [life] = lives.toSorted((a, b) => a.untilMs - b.untilMs);
     if (life === undefined || endedMs >= life.untilMs) continue;
     const text = `lease ${leases.textOf(lease)} ended at least ${(life.untilMs - endedMs).toFixed(0)} ms before its time`;
@@ -45,13 +75,32 @@ function findEarly(history: History, { leaseEnds }: Ledger, records: LeaseRecord
   return null;
 }
 
-/** Returns the renewals that were refused because their lease had ended. */
-function refusalsOf(records: LeaseRecords) {
-  return [...records].flatMap(([lease, { lives }]) =>
-    lives.flatMap((life) =>
-      life.refusal === nobody ? [] : [{ lease, lives: [life], operation: life.refusal, message: nobody }],
-    ),
-  );
+/** Finds a put that succeeded with a lease whose end a client had seen before. */
+function findPutAfterEnd(history: History, records: LeaseRecords, ends: readonly SeenEnd[]): Failed | null {
+  const { operations, steps, leases, unknownGrantMs } = history;
+  const firstEnds = new Map<LeaseLife | undefined, SeenEnd>();
+  for (const end of ends) {
+    const [life, other] = end.lives;
+    // If the history lacks this grant, it may lack a later one too.
+    if (life === undefined || other !== undefined || life.callMs < 0) continue;
+    if (end.endedMs < (firstEnds.get(life)?.endedMs ?? Number.POSITIVE_INFINITY)) firstEnds.set(life, end);
+  }
+  for (let operation = 0; operation < operations.count; operation++) {
+    const [callMs, returnMs] = [operations.callOf(operation), operations.returnOf(operation)];
+    // This also leaves out puts without an answer, which never return.
+    if (returnMs >= unknownGrantMs) continue;
+    for (let step = operations.firstStepOf(operation); step < operations.endStepOf(operation); step++) {
+      if (steps.typeOf(step) !== stepType.put) continue;
+      const lease = steps.amountOf(step);
+      const [life, other] = records.get(lease)?.livesBetween(callMs, returnMs) ?? [];
+      const end = other === undefined ? firstEnds.get(life) : undefined;
+      if (end === undefined || end.endedMs >= callMs) continue;
+      const text = `lease ${leases.textOf(lease)} got a key after it had ended`;
+      const witness = witnessOf(history, [end.operation, operation], [end.message]);
+      return { type: 'failed', code: 'lease-ended-late', text, witness };
+    }
+  }
+  return null;
 }
 
 /** How long a lease may live after its time, in addition to an election time-out. Leaders look for ended leases twice a second. */
@@ -83,10 +132,14 @@ function hasWritten({ operations }: History, fromMs: number, toMs: number): bool
   return false;
 }
 
-function findLate(history: History, { leaseSightings }: Ledger, records: LeaseRecords): Failed | null {
-  const { operations, leases, leaderMs, setting } = history;
-  if (setting.electionTimeoutMs === null) return null;
-  const timeoutMs = setting.electionTimeoutMs + revocationMs + records.size / revocationsPerMs;
+function findLate(
+  history: History,
+  { leaseSightings }: Ledger,
+  records: LeaseRecords,
+  electionTimeoutMs: number,
+): Failed | null {
+  const { operations, leases, leaderMs } = history;
+  const timeoutMs = electionTimeoutMs + revocationMs + records.size / revocationsPerMs;
   for (const [lease, sighting] of leaseSightings) {
     const record = records.get(lease);
     if (record === undefined) continue;
@@ -97,7 +150,7 @@ function findLate(history: History, { leaseSightings }: Ledger, records: LeaseRe
     if (renewedMs === Number.NEGATIVE_INFINITY) continue;
     for (const ms of leaderMs) if (ms < seenMs) renewedMs = Math.max(renewedMs, ms);
     if (seenMs <= renewedMs + record.ttlMs + timeoutMs) continue;
-    const retriedMs = lastRefusalMs(history, seenMs) + retryMs + 2 * setting.electionTimeoutMs;
+    const retriedMs = lastRefusalMs(history, seenMs) + retryMs + 2 * electionTimeoutMs;
     const endMs = Math.max(renewedMs + record.ttlMs, retriedMs) + timeoutMs;
     const lateMs = seenMs - endMs;
     if (lateMs <= 0 || !hasWritten(history, endMs, seenMs)) continue;

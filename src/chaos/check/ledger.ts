@@ -71,6 +71,10 @@ export class Ledger {
   compare(operation: number, key: number, value: number, modRevision: number, revision: number): void {
     const states = this.states;
     const now = states.valueOf(key);
+    if (modRevision > this.#history.operations.revisionOf(operation)) {
+      const text = `a client was told that ${stateText(this.#history, key, value)} since revision ${modRevision}, in an answer with an earlier revision`;
+      this.fail('wrong-answer', text, [operation]);
+    }
     const nowModRevision = states.modRevisionOf(key);
     const isEqual =
       now === value && (modRevision === nowModRevision || modRevision === 0 || nowModRevision === 0 || value === 0);
@@ -80,6 +84,7 @@ export class Ledger {
         this.#failState(operation, key, value, modRevision, revision);
         return;
       }
+      if (now !== unknownValue && !this.#isFromBefore(key)) this.#noteUnseenChange(operation, key, value);
       states.set(key, { value, modRevision, createRevision: 0, lease: this.#leaseOf(key, value, writer), writer });
     }
     states.see(key, revision, operation);
@@ -88,6 +93,22 @@ export class Ledger {
     // An unknown write may have written the same value again, without the lease.
     const isSame = modRevision !== 0 && modRevision === states.modRevisionOf(key);
     if (isSame || !this.unknownWrites.mayHaveWritten(key, value, revision)) this.#noteSighting(lease, operation);
+  }
+
+  /** Records a change of which an operation saw only the result. No watch has reported it, or its revision would be known. */
+  #noteUnseenChange(operation: number, key: number, value: number): void {
+    const revision = this.#history.operations.revisionOf(operation);
+    const seenRevision = this.states.seenRevisionOf(key);
+    this.changes.add({
+      revision,
+      key,
+      value,
+      previous: unknownValue,
+      hadLease: false,
+      seenRevision,
+      isCertain: true,
+      isExact: false,
+    });
   }
 
   /** Returns the lease that an unknown write gave to a key. `nobody` wrote what was there before the history began. */
@@ -125,27 +146,30 @@ export class Ledger {
     return this.#isFromBefore(key) ? someLease : this.states.leaseOf(key);
   }
 
-  /** If another client may have deleted the key while its lease lived, this says nothing about the lease. */
-  #noteLeaseEnd(end: Omit<LeaseEnd, 'writer'>, revision: number): void {
-    if (end.lease === someLease || this.unknownWrites.mayHaveWritten(end.key, 0, revision)) return;
+  /** If another client may have deleted the key while its lease lived, this says nothing about the lease, and returns false. */
+  #noteLeaseEnd(end: Omit<LeaseEnd, 'writer'>, revision: number): boolean {
+    if (end.lease === someLease || this.unknownWrites.mayHaveWritten(end.key, 0, revision)) return false;
     this.leaseEnds.push({ ...end, writer: this.states.writerOf(end.key) });
+    return true;
   }
 
-  /** Whether a key may have changed without any client noticing. */
-  isDoubtful(key: number, revision: number): boolean {
-    return (
-      this.#isFromBefore(key) || this.states.leaseOf(key) !== 0 || this.unknownWrites.mayHaveChanged(key, revision)
-    );
+  /** Whether a key may have changed after `since`, up to `revision`, without any client noticing. Such a change needs a free revision. */
+  isDoubtful(key: number, revision: number, since = this.states.seenRevisionOf(key)): boolean {
+    if (this.#isFromBefore(key)) return true;
+    if (!this.#order.hasRoom(since, revision)) return false;
+    return this.states.leaseOf(key) !== 0 || this.unknownWrites.mayHaveChanged(key, revision);
   }
 
-  /** Applies the changes up to a revision that no acknowledged write explains. */
-  applyFound(revision: number): void {
+  /** Applies the changes up to a revision that no acknowledged write explains. `before` is called ahead of those of each revision. */
+  applyFound(revision: number, before: (found: readonly FoundChange[]) => void): void {
     for (;;) {
       const first = this.#found[this.#nextFound];
       if (first === undefined || first.revision > revision) return;
       let end = this.#nextFound + 1;
       while (this.#found[end]?.revision === first.revision) end++;
-      this.#applyTogether(this.#found.slice(this.#nextFound, end), first.revision);
+      const found = this.#found.slice(this.#nextFound, end);
+      if (first.revision > this.#firstRevision) before(found);
+      this.#applyTogether(found, first.revision);
       this.#nextFound = end;
     }
   }
@@ -156,19 +180,33 @@ export class Ledger {
     const isFromBefore = revision <= this.#firstRevision;
     const haveLeases = found.every(({ key, value }) => value === 0 && this.#leaseNow(key) !== 0);
     const writer = isFromBefore || haveLeases ? nobody : unknownWrites.takeAll(found, revision);
+    let ended: { readonly lease: number; readonly aliveAt: number } | null = null;
     for (const { key, value, operation, message } of found) {
       const lease = this.#leaseNow(key);
-      if (value === 0 && lease !== 0) this.#noteLeaseEnd({ lease, key, operation, message }, revision);
-      else if (writer === nobody && !isFromBefore) {
+      if (value === 0 && lease !== 0) {
+        if (this.#noteLeaseEnd({ lease, key, operation, message }, revision))
+          ended ??= { lease, aliveAt: this.states.modRevisionOf(key) };
+      } else if (writer === nobody && !isFromBefore) {
         // The end of a lease deletes keys that several operations have written.
         const isExplained = value === 0 && unknownWrites.mayHaveWritten(key, 0, revision);
         if (!isExplained) this.#failUnwritten(found);
       }
       this.change(key, value, revision, writer, this.#leaseOf(key, value, writer));
     }
+    if (ended !== null) this.#deleteKeysOf(ended.lease, ended.aliveAt, revision);
     if (writer === nobody) return;
     for (const { key, value } of unknownWrites.othersOf(writer, found))
       this.change(key, value, revision, writer, this.#leaseOf(key, value, writer));
+  }
+
+  /** Deletes the other keys of a lease that lived from the revision `aliveAt` until `revision`. All keys of a lease go together. */
+  #deleteKeysOf(lease: number, aliveAt: number, revision: number): void {
+    for (const key of this.keysOf(lease)) {
+      // The key may have gone with an earlier lease of the same id, or an unknown write may have taken the lease from it.
+      const mayBeGone =
+        aliveAt === 0 || this.#isFromBefore(key) || this.#order.hasRoom(this.states.seenRevisionOf(key), aliveAt);
+      if (!mayBeGone && !this.unknownWrites.mayHaveChanged(key, revision)) this.change(key, 0, revision, nobody, 0);
+    }
   }
 
   /** Returns the keys that may have a lease. */
@@ -183,8 +221,20 @@ export class Ledger {
     const hadLease = states.leaseOf(key) !== 0;
     // What was deleted must have existed.
     const isVague = previous === unknownValue || this.#isFromBefore(key) || (value === 0 && previous === 0);
-    this.changes.add({ revision, key, value, previous: isVague ? unknownValue : previous, hadLease, isCertain });
-    const created = isVague ? 0 : previous === 0 ? revision : this.#keptCreateRevision(key, revision);
+    const seenRevision = states.seenRevisionOf(key);
+    this.changes.add({
+      revision,
+      key,
+      value,
+      previous: isVague ? unknownValue : previous,
+      hadLease,
+      seenRevision,
+      isCertain,
+      isExact: true,
+    });
+    // An unseen change may have created or deleted the key since its last known one.
+    const isCreationKnown = !isVague && value !== 0 && !this.isDoubtful(key, revision - 1, states.modRevisionOf(key));
+    const created = !isCreationKnown ? 0 : previous === 0 ? revision : states.createRevisionOf(key);
     const isNewLock = this.#history.lockKeys.get(key)?.creations.has(revision) === true;
     states.set(
       key,
@@ -197,13 +247,6 @@ export class Ledger {
     const keys = this.#keysOfLeases.get(lease);
     if (keys === undefined) this.#keysOfLeases.set(lease, new Set([key]));
     else keys.add(key);
-  }
-
-  /** Returns the create revision of a key that existed and is written again: 0 if its lease may have ended in between. */
-  #keptCreateRevision(key: number, revision: number): number {
-    const { states } = this;
-    const mayHaveEnded = states.leaseOf(key) !== 0 && this.#order.hasRoom(states.seenRevisionOf(key), revision - 1);
-    return mayHaveEnded ? 0 : states.createRevisionOf(key);
   }
 
   #noteSighting(lease: number, operation: number): void {

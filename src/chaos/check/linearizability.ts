@@ -1,10 +1,11 @@
 /** Checks histories without revisions: is there an order of the operations on each key that explains all their answers? */
-import { counted, keyText, witnessOf } from './describe.ts';
+import { counted, keyText, stateText, witnessOf } from './describe.ts';
 import type { History } from './history.ts';
 import { anything, KeyOperations, never, type OperationOnKey, pairsMax } from './key-operations.ts';
 import { minimalPart } from './minimal.ts';
 import { anyState, searchOrder, usefulOf } from './search.ts';
-import type { Verdict } from './verdict.ts';
+import { operationFlag, stepType } from './tables.ts';
+import type { Failed, Verdict } from './verdict.ts';
 import { ExactSituations, HashedSituations } from './visited.ts';
 
 /** How many steps a search may take for one key. At a few million steps a second, it ends within seconds. */
@@ -14,6 +15,8 @@ const minimizingStepsMax = 20_000_000;
 
 /** Searches one key after the other. Keys that take more than `stepsMax` steps are left undecided, unless another one fails. */
 export function checkLinearizability(history: History, stepsMax = defaultStepsMax): Verdict {
+  const unwritten = findUnwritten(history);
+  if (unwritten !== null) return unwritten;
   const operations = new KeyOperations(history);
   if (operations.isTooLarge)
     return undecided(`reads and deletes of ranges concern more than ${pairsMax} keys; revisions would help`);
@@ -35,6 +38,36 @@ export function checkLinearizability(history: History, stepsMax = defaultStepsMa
   return undecided(
     `too many possible orders for ${keyText(history, first)}${others}; revisions in the history would help`,
   );
+}
+
+/** Finds a serializable read of a value that nobody had asked to write yet. The search leaves such reads out, because they may be old. */
+function findUnwritten(history: History): Failed | null {
+  const { operations, steps, values, setting } = history;
+  if (setting.start === 'unknown') return null;
+  const pairOf = (step: number) => steps.subjectOf(step) * (values.last + 1) + steps.valueOf(step);
+  /** For each pair of a key and a value: the serializable read of it that returned first. */
+  const reads = new Map<number, { readonly operation: number; readonly step: number }>();
+  const visit = (type: number, take: (operation: number, step: number, readMs: number) => void) => {
+    for (let operation = 0; operation < operations.count; operation++) {
+      for (let step = operations.firstStepOf(operation); step < operations.endStepOf(operation); step++) {
+        if (steps.typeOf(step) !== type || steps.valueOf(step) === 0) continue;
+        const read = reads.get(pairOf(step));
+        take(operation, step, read === undefined ? Number.POSITIVE_INFINITY : operations.returnOf(read.operation));
+      }
+    }
+  };
+  visit(stepType.read, (operation, step, readMs) => {
+    if (operations.has(operation, operationFlag.mayBeOld) && operations.returnOf(operation) < readMs)
+      reads.set(pairOf(step), { operation, step });
+  });
+  visit(stepType.put, (operation, step, readMs) => {
+    if (operations.callOf(operation) <= readMs) reads.delete(pairOf(step));
+  });
+  const [read] = reads.values();
+  if (read === undefined) return null;
+  const state = stateText(history, steps.subjectOf(read.step), steps.valueOf(read.step));
+  const text = `a client was told that ${state}, which nobody had written`;
+  return { type: 'failed', code: 'unwritten-value', text, witness: witnessOf(history, [read.operation]) };
 }
 
 function undecided(text: string): Verdict {

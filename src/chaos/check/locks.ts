@@ -98,7 +98,7 @@ function unchecked({ locks, leases, operations }: History, lock: number, { lease
       ? `the "lease" in line ${operations.lineOf(operation)}, and a "grant" line for it`
       : `a "grant" line for each lease, such as ${leases.textOf(lease)}`;
   const text = `could not check whether lock ${locks.textOf(lock)} had two holders at a time: add ${missing}`;
-  return { type: 'passed', text, isIncomplete: true };
+  return { type: 'undecided', text, isIncomplete: true };
 }
 
 function holdersOf(history: History): ReadonlyMap<number, readonly Holder[]> {

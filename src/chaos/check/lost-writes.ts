@@ -1,6 +1,6 @@
 /**
  * Checks that the last acknowledged writes were still there in the end. Only keys that were read after all writes to them had been acknowledged
- * can tell. Keys in deleted ranges are left to the other checkers.
+ * can tell. The delete of a range explains any key in it that is gone.
  */
 import { counted, keyText, stateText, witnessOf } from './describe.ts';
 import type { History } from './history.ts';
@@ -83,7 +83,8 @@ class KeyEnds {
       }
     }
     for (const [range, operation] of lastRangeReads) this.#noteMissing(operation, range);
-    for (const range of deletedRanges) for (const key of this.#history.keysIn(range)) this.#explained[key] = 1;
+    for (const range of deletedRanges)
+      for (const key of this.#history.keysIn(range)) if (this.readValues[key] === 0) this.#explained[key] = 1;
   }
 
   #noteWrite(operation: number, key: number): void {

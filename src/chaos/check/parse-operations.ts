@@ -100,6 +100,8 @@ function operation(readSteps: StepReader): LineReader {
       history.lastWriteMs = Math.max(history.lastWriteMs, callMs);
       if (outcome === 'failed') history.refusalMs.push(Number.isNaN(returnMs) ? callMs : returnMs);
     }
+    if (readSteps === readGrant && outcome === 'unknown')
+      history.unknownGrantMs = Math.min(history.unknownGrantMs, callMs);
     history.outcomes[outcome]++;
     // A read without an answer has neither changed nor told anything.
     if (outcome === 'failed' || steps.count === firstStep) steps.count = firstStep;
@@ -189,7 +191,7 @@ function readTransaction(history: History, fields: Fields, isAnswered: boolean):
     if (steps.count === otherwise + 1) steps.count = otherwise;
     const flags = successFlags | failureFlags;
     if ((flags & operationFlag.writeRequest) === 0) steps.count = firstStep;
-    return flags | operationFlag.transaction;
+    return (flags & ~operationFlag.mayBeOld) | operationFlag.transaction;
   }
   const hasSucceeded = fields.flag('succeeded');
   if (!fields.has('succeeded')) fields.wrong('succeeded', 'is missing (expected true or false)');
@@ -198,20 +200,26 @@ function readTransaction(history: History, fields: Fields, isAnswered: boolean):
   const others = readParts(history, fields.list(hasSucceeded ? 'failure' : 'success'), false);
   steps.count = end;
   return (
-    happened |
+    (happened & ~operationFlag.mayBeOld) |
+    // A member answers from its own state only if both branches have nothing but serializable reads (etcd's IsTxnSerializable).
+    (happened & others & operationFlag.mayBeOld) |
     (others & operationFlag.writeRequest) |
     operationFlag.transaction |
     (hasSucceeded ? 0 : operationFlag.conditionFalse)
   );
 }
 
+/** Returns the flags that any of the parts has, but `mayBeOld` only if all have it. */
 function readParts(history: History, parts: readonly Fields[], isAnswered: boolean): number {
-  let flags = 0;
+  let ofAny = 0;
+  let ofAll: number = operationFlag.mayBeOld;
   for (const part of parts) {
-    flags |= partReaders[part.word('type', ['put', 'get', 'delete'])](history, part, isAnswered);
+    const flags = partReaders[part.word('type', ['put', 'get', 'delete'])](history, part, isAnswered);
+    ofAny |= flags & ~operationFlag.mayBeOld;
+    ofAll &= flags;
     part.close();
   }
-  return flags;
+  return ofAny | ofAll;
 }
 
 /** Reads a condition that a key has this value, mod revision or create revision. Revision 0 means that the key does not exist. */

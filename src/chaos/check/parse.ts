@@ -60,8 +60,9 @@ export class HistoryParser {
 
   /** Returns the history, or everything that is wrong with it. */
   finish(): Result<History, readonly Problem[]> {
-    const { operations, messages, hashes } = this.#history;
-    if (this.#problems.length === 0 && operations.count + messages.count + hashes.length === 0) {
+    const { outcomes, messages, hashes } = this.#history;
+    const count = outcomes.ok + outcomes.failed + outcomes.unknown + messages.count + hashes.length;
+    if (this.#problems.length === 0 && count === 0) {
       this.#line = 0;
       this.#complain('holds no operations');
     }

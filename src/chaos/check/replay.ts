@@ -1,5 +1,6 @@
 /** Carries out a history once more, in the order of its revisions. Hot path: see tables.ts. */
 import { keyText } from './describe.ts';
+import type { FoundChange } from './found-changes.ts';
 import type { History } from './history.ts';
 import type { KeySpan } from './key-range.ts';
 import { isLive, unknownState, unknownValue } from './key-states.ts';
@@ -12,7 +13,7 @@ export function replay(history: History, order: RevisionOrder): Ledger {
   const ledger = new Ledger(history, order);
   const replayer = new Replayer(history, order, ledger);
   for (const operation of order.sorted) replayer.carryOut(operation);
-  ledger.applyFound(Number.POSITIVE_INFINITY);
+  ledger.applyFound(Number.POSITIVE_INFINITY, replayer.checkUnanswered);
   return ledger;
 }
 
@@ -32,18 +33,27 @@ class Replayer {
   readonly #emptied = new Set<number>();
   /** The key that holds each lock. */
   readonly #holders = new Map<number, LockKey>();
+  /** For each key: the step of the last read of a range that returned it, or -1. */
+  readonly #returnedBy: Int32Array;
+  /** For each key: 1 if some operation asks to put it. */
+  readonly #isPut: Uint8Array;
 
   constructor(history: History, order: RevisionOrder, ledger: Ledger) {
     this.#history = history;
     this.#order = order;
     this.#ledger = ledger;
     this.#spans = history.ranges.map((range) => history.keyOrder.spanOf(range));
+    const { keys, steps } = history;
+    this.#returnedBy = new Int32Array(keys.last + 1).fill(-1);
+    this.#isPut = new Uint8Array(keys.last + 1);
+    for (let step = 0; step < steps.count; step++)
+      if (steps.typeOf(step) === stepType.put) this.#isPut[steps.subjectOf(step)] = 1;
   }
 
   carryOut(operation: number): void {
     const { operations, steps } = this.#history;
     const revision = operations.revisionOf(operation);
-    this.#ledger.applyFound(revision);
+    this.#ledger.applyFound(revision, this.checkUnanswered);
     const isWrite = operations.has(operation, operationFlag.write);
     if (isWrite) this.#noteWriter(operation, revision);
     /** The revision whose state the operation has found. */
@@ -69,10 +79,37 @@ class Replayer {
     }
   }
 
+  /** Checks the conditions of a transaction without an answer, if clients saw a put that shows which of its branches was executed. */
+  readonly checkUnanswered = (found: readonly FoundChange[]): void => {
+    const { operations, steps } = this.#history;
+    for (const change of found) {
+      const writer = this.#ledger.unknownWrites.onlyWriterOf(change);
+      if (writer === nobody || !operations.has(writer, operationFlag.unknown)) continue;
+      const first = operations.firstStepOf(writer);
+      const isPut = (step: number) =>
+        steps.typeOf(step) === stepType.put &&
+        steps.subjectOf(step) === change.key &&
+        steps.valueOf(step) === change.value;
+      let step = first;
+      while (!isPut(step) && steps.typeOf(step) !== stepType.otherwise) step++;
+      if (!isPut(step)) this.#checkFalseCondition(writer, change.revision - 1);
+      else
+        for (step = first; isCondition(steps.typeOf(step)); step++)
+          this.#checkNotFalse(writer, step, change.revision - 1);
+      return;
+    }
+  };
+
   #noteWriter(operation: number, revision: number): void {
     const last = this.#lastWriter;
     if (last !== nobody && this.#history.operations.revisionOf(last) === revision)
       this.#ledger.fail('revision-reused', `two writes were acknowledged with revision ${revision}`, [last, operation]);
+    if (revision === 1)
+      this.#ledger.fail(
+        'revision-reused',
+        'a write was acknowledged with revision 1, which is that of an empty cluster',
+        [operation],
+      );
     this.#lastWriter = operation;
   }
 
@@ -82,21 +119,20 @@ class Replayer {
     const span = this.#spans[steps.subjectOf(step)];
     const count = steps.amountOf(step);
     if (span === undefined) return;
+    const fail = (key: number, reason: string) =>
+      this.#ledger.fail('wrong-answer', `a read returned ${keyText(this.#history, key)}${reason}`, [operation]);
     for (let at = step + 1; at <= step + count; at++) {
       const key = steps.subjectOf(at);
       const place = keyOrder.placeOf(key);
-      if (place < span.first || place >= span.end)
-        this.#ledger.fail('wrong-answer', `a read returned ${keyText(this.#history, key)}, which it did not ask for`, [
-          operation,
-        ]);
+      if (place < span.first || place >= span.end) fail(key, ', which it did not ask for');
+      if (this.#returnedBy[key] === step) fail(key, ' twice');
+      this.#returnedBy[key] = step;
       this.#ledger.compare(operation, key, steps.valueOf(at), steps.amountOf(at), revision);
     }
     if (this.#ledger.states.countIn(span) === count) return;
-    // Some keys that exist are missing in the answer.
-    const returned = new Set<number>();
-    for (let at = step + 1; at <= step + count; at++) returned.add(steps.subjectOf(at));
-    for (const key of this.#liveKeysIn(span))
-      if (!returned.has(key)) this.#ledger.compare(operation, key, 0, 0, revision);
+    // Some keys that may exist are missing in the answer.
+    for (const key of this.#ledger.states.possibleIn(span))
+      if (this.#returnedBy[key] !== step) this.#ledger.compare(operation, key, 0, 0, revision);
   }
 
   #liveKeysIn(span: KeySpan): number[] {
@@ -169,6 +205,10 @@ class Replayer {
       if (isOwn) this.#holders.delete(lock);
       return;
     }
+    if (revision < steps.amountOf(step))
+      this.#ledger.fail('wrong-answer', `a client got a lock at revision ${revision}, before its key was created`, [
+        operation,
+      ]);
     if (last !== undefined && !isOwn) this.#checkGone(operation, last, revision);
     if (own === undefined) this.#holders.delete(lock);
     else this.#holders.set(lock, own);
@@ -193,13 +233,20 @@ class Replayer {
     const { steps } = this.#history;
     const key = steps.subjectOf(step);
     if (steps.typeOf(step) === stepType.valueIs) this.#ledger.compare(operation, key, steps.valueOf(step), 0, revision);
-    else if (this.#ledger.states.seenRevisionOf(key) === 0) {
-      // Nobody has written or read this key. It belongs to something that the history does not describe, such as a lock.
-      this.#ledger.states.set(key, unknownState);
-    } else if (this.#isTrue(step) === false && !this.#ledger.isDoubtful(key, revision)) {
-      const text = `a transaction succeeded at revision ${revision + 1}, although its condition on ${keyText(this.#history, key)} was false`;
-      this.#ledger.fail('wrong-answer', text, this.#ledger.witnesses(operation, key));
-    }
+    else if (this.#isUndescribed(key)) this.#ledger.states.set(key, unknownState);
+    else this.#checkNotFalse(operation, step, revision);
+  }
+
+  /** Whether a key belongs to something that the history does not describe, such as a lock: nobody writes it, and nobody has read it. */
+  #isUndescribed(key: number): boolean {
+    return this.#isPut[key] === 0 && this.#ledger.states.seenRevisionOf(key) === 0;
+  }
+
+  #checkNotFalse(operation: number, step: number, revision: number): void {
+    const key = this.#history.steps.subjectOf(step);
+    if (this.#isTrue(step) !== false || this.#isUndescribed(key) || this.#isDoubtful(step, revision)) return;
+    const text = `a transaction succeeded at revision ${revision + 1}, although its condition on ${keyText(this.#history, key)} was false`;
+    this.#ledger.fail('wrong-answer', text, this.#ledger.witnesses(operation, key));
   }
 
   /** Checks a transaction of which some condition was false, as the answer says. */
@@ -209,7 +256,7 @@ class Replayer {
     for (let step = operations.firstStepOf(operation); step < operations.endStepOf(operation); step++) {
       if (!isCondition(steps.typeOf(step))) break;
       const key = steps.subjectOf(step);
-      if (this.#isTrue(step) !== true || this.#ledger.isDoubtful(key, revision)) return;
+      if (this.#isTrue(step) !== true || this.#isDoubtful(step, revision)) return;
       keys.push(key);
     }
     if (keys.length === 0) return;
@@ -219,6 +266,15 @@ class Replayer {
       text,
       keys.flatMap((key) => this.#ledger.witnesses(operation, key)),
     );
+  }
+
+  /** Whether a change that no client saw may have decided a condition. A read of the same value does not show that the revisions are the same. */
+  #isDoubtful(step: number, revision: number): boolean {
+    const { steps } = this.#history;
+    const { states } = this.#ledger;
+    const key = steps.subjectOf(step);
+    const isOnValue = steps.typeOf(step) === stepType.valueIs || states.valueOf(key) === 0;
+    return this.#ledger.isDoubtful(key, revision, isOnValue ? states.seenRevisionOf(key) : states.modRevisionOf(key));
   }
 
   /** Returns null if it is not known. */

@@ -2,8 +2,10 @@
  * The order in which a cluster carried out operations, as the revisions in its answers tell it. So there is no need to search for an order:
  * it is enough to verify this one. Hot path: see tables.ts.
  */
+import type { History } from './history.ts';
 import { countBelow, sortedPlaces } from './sort-numbers.ts';
 import { type Operations, operationFlag } from './tables.ts';
+import { WatchRevisions } from './watch-revisions.ts';
 
 /** No operation. */
 export const nobody = -1;
@@ -11,6 +13,7 @@ export const nobody = -1;
 export class RevisionOrder {
   /** The operations whose revision is known, by revision. The write that created a revision comes before those that only saw it. */
   readonly sorted: Uint32Array;
+  readonly watched: WatchRevisions;
   readonly #operations: Operations;
   /** For each place in `sorted`: when the first of the operations from there on returned. Never descends. */
   readonly #firstReturns: Float64Array;
@@ -18,7 +21,9 @@ export class RevisionOrder {
   readonly #writes: Uint32Array;
   readonly #written: Float64Array;
 
-  constructor(operations: Operations) {
+  constructor(history: History) {
+    const { operations } = history;
+    this.watched = new WatchRevisions(history);
     this.#operations = operations;
     const known = new Uint32Array(operations.count);
     const keys = new Float64Array(operations.count);
@@ -40,10 +45,11 @@ export class RevisionOrder {
     }
   }
 
-  /** Returns the highest revision that any answer had before this time. 0 if there was none. */
+  /** Returns the highest revision that any answer or watch had reported before this time. 0 if there was none. */
   revisionBefore(timeMs: number): number {
     const place = countBelow(this.#firstReturns, timeMs) - 1;
-    return place < 0 ? 0 : this.#operations.revisionOf(this.sorted[place] as number);
+    const answered = place < 0 ? 0 : this.#operations.revisionOf(this.sorted[place] as number);
+    return Math.max(answered, this.watched.revisionBefore(timeMs));
   }
 
   /** Returns the acknowledged write that created a revision, or `nobody`. */
@@ -54,7 +60,9 @@ export class RevisionOrder {
 
   /** Whether there is a revision after `after`, up to and including `last`, that no acknowledged write created. */
   hasRoom(after: number, last: number): boolean {
-    return countBelow(this.#written, last + 1) - countBelow(this.#written, after + 1) < last - after;
+    // An empty cluster is at revision 1.
+    const from = Math.max(after, 1);
+    return countBelow(this.#written, last + 1) - countBelow(this.#written, from + 1) < last - from;
   }
 
   /**

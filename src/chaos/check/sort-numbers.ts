@@ -51,7 +51,7 @@ export function sortedPlaces(numbers: Float64Array): Uint32Array {
 }
 
 /** Returns how many of the numbers, which ascend, are below a limit. */
-export function countBelow(numbers: Float64Array, limit: number): number {
+export function countBelow(numbers: Float64Array | Uint32Array, limit: number): number {
   let low = 0;
   let high = numbers.length;
   while (low < high) {

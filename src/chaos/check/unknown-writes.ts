@@ -87,6 +87,12 @@ export class UnknownWrites {
     return this.#candidatesFor({ key, value })?.lease ?? 0;
   }
 
+  /** Returns the only operation that may have put this value, or `nobody` if there are several or none. */
+  onlyWriterOf(change: KeyChange): number {
+    const [writer = nobody, other] = this.#candidatesFor(change)?.all ?? [];
+    return change.value === 0 || other !== undefined ? nobody : writer;
+  }
+
   /** Returns what else an operation did when it made these changes. Empty if some other operation may have made them. */
   othersOf(writer: number, changes: readonly KeyChange[]): KeyChange[] {
     const { operations, steps } = this.#history;

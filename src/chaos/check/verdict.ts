@@ -3,16 +3,16 @@
 export type Verdict =
   | {
       readonly type: 'passed';
-      /** What was checked, for people, or what could not be checked, and what the history lacks for that. */
+      /** What was checked, for people. */
       readonly text: string;
-      /** True if the history says too little to find every failure. Somebody who expects this check by name then has no result. */
-      readonly isIncomplete?: true;
     }
   | Failed
   | {
       readonly type: 'undecided';
       /** Why, and what would help. */
       readonly text: string;
+      /** True if the history lacks a line or a field that the check needs. */
+      readonly isIncomplete?: true;
     };
 
 export interface Failed {
@@ -47,6 +47,7 @@ export type FailureCode =
   | 'watch-early-progress'
   | 'watch-wrong-event'
   | 'watch-wrong-previous'
+  | 'watch-wrong-cancel'
   | 'lease-ended-early'
   | 'lease-ended-late'
   | 'lock-shared'

@@ -11,19 +11,52 @@ import { nobody, type RevisionOrder } from './revision-order.ts';
 import type { Failed, FailureCode, Verdict } from './verdict.ts';
 import { messageType, noMessage, type Watch } from './watch-tables.ts';
 
-/** Returns null if the history has no messages of watches. */
+/** A watch may have stalled if it lacks the event of a write that was acknowledged this long before the last operation began. */
+const stalledMs = 1000;
+
+/** Returns null if no watch was told anything, and none should have been. */
 export function checkWatches(history: History, order: RevisionOrder, ledger: Ledger): Verdict | null {
   const { watches, messages, events } = history;
-  if (messages.count === 0) return null;
   const truth = { history, order, ledger, byKey: new ChangesByKey(ledger.changes) };
+  const horizon = horizonOf(history, order);
+  let stalled: Verdict | null = null;
   for (const [number, watch] of watches.entries()) {
-    const failure = new WatchCheck(truth, number, watch).run();
+    const check = new WatchCheck(truth, number, watch);
+    const failure = check.run();
     if (failure !== null) return failure;
+    stalled ??= check.findStall(horizon);
   }
+  if (stalled !== null || messages.count === 0) return stalled;
+  // Cancellations alone show nothing.
+  if (horizon.reached === 0) return { type: 'undecided', text: 'no watch got an event or a progress notification' };
   return {
     type: 'passed',
     text: `${counted(events.count, 'event')} of ${counted(watches.length, 'watch', 'watches')}`,
   };
+}
+
+/** How far the watches of a history got, all together. */
+interface Horizon {
+  /** The highest revision that a watch reported or waited for. */
+  readonly reached: number;
+  /** The events of writes that were acknowledged before this time have had enough time to arrive. */
+  readonly dueMs: number;
+}
+
+function horizonOf({ watches, messages, operations }: History, order: RevisionOrder): Horizon {
+  let reached = order.watched.revisionBefore(Number.POSITIVE_INFINITY);
+  for (let message = 0; message < messages.count; message++) {
+    if (messages.typeOf(message) !== messageType.waited) continue;
+    // Waiting proves nothing if it is unknown where the watch began.
+    const watch = watches[messages.watchOf(message)];
+    if (watch?.startRevision || watch?.revision) reached = Math.max(reached, messages.revisionOf(message));
+  }
+  // If no watch has reported anything, every acknowledged write counts.
+  if (reached === 0) return { reached, dueMs: Number.POSITIVE_INFINITY };
+  let lastMs = 0;
+  for (let operation = 0; operation < operations.count; operation++)
+    lastMs = Math.max(lastMs, operations.callOf(operation));
+  return { reached, dueMs: lastMs - stalledMs };
 }
 
 /** What is known to have happened. */
@@ -42,11 +75,13 @@ class WatchCheck {
   readonly #number: number;
   readonly #watch: Watch;
   readonly #expected: ExpectedChanges;
-  /** Whether it is known at which revision the watch began. Otherwise the first message tells. */
-  #hasStart = false;
+  /** The revision at which the watch began. If its line does not say, this is 0 until the first message tells. */
+  #startRevision = 0;
   /** The revision of the last event, and the changes of that revision that are still to come, by key. */
   #lastRevision = 0;
   readonly #rest = new Map<number, number>();
+  #isCanceled = false;
+  #hasWaited = false;
 
   constructor({ history, order, ledger, byKey }: Truth, number: number, watch: Watch) {
     this.#history = history;
@@ -56,28 +91,54 @@ class WatchCheck {
     this.#watch = watch;
     this.#expected = new ExpectedChanges(history, ledger.changes, watch, byKey);
     if (watch.startRevision > 0) this.#start(watch.startRevision);
-    else if (watch.revision > 0) this.#start(watch.revision + 1);
+    else if (watch.revision > 0) {
+      // etcd reads the revision for its answer after the watch has begun, so the events of writes in between may follow.
+      const first = history.messages.firstOf(number);
+      const early = first === noMessage ? 0 : this.#firstRevisionOf(first);
+      this.#start(early > 0 && early <= watch.revision ? early : watch.revision + 1);
+    }
   }
 
   /** Returns the first failure, or null. */
   run(): Failed | null {
     const { messages } = this.#history;
     for (let message = messages.firstOf(this.#number); message !== noMessage; message = messages.nextOf(message)) {
-      const type = messages.typeOf(message);
-      if (type === messageType.canceled) return null;
-      const failure = this.#take(message, type);
+      const failure = this.#take(message, messages.typeOf(message));
       if (failure !== null) return failure;
     }
     return null;
   }
 
+  /**
+   * Returns an undecided verdict if this watch lacks an event that is due, and no watch got that far. Its client may simply have closed it, as
+   * clients do that go on with another watch. Must be called after `run`.
+   */
+  findStall({ reached, dueMs }: Horizon): Verdict | null {
+    if (this.#isCanceled || this.#hasWaited) return null;
+    const { changes } = this.#ledger;
+    const { startRevision, revision, atMs } = this.#watch;
+    const start = startRevision || (revision || this.#order.revisionBefore(atMs)) + 1;
+    this.#expected.startFrom(Math.max(start, reached + 1));
+    for (let change = this.#expected.peek(); change !== null; change = this.#expected.peek()) {
+      this.#expected.skip();
+      const writer = this.#order.writerOf(changes.revisionOf(change));
+      if (writer === nobody || !changes.isCertain(change)) continue;
+      if (this.#history.operations.returnOf(writer) > dueMs) return null;
+      const name = this.#history.watchNames.textOf(this.#number + 1);
+      const text = `watch ${name} may have stalled before it was told that ${this.#changeText(change)}: end it with a "waited" or "canceled" line`;
+      return { type: 'undecided', text, isIncomplete: true };
+    }
+    return null;
+  }
+
   #take(message: number, type: number): Failed | null {
+    if (type === messageType.canceled) return this.#canceled(message);
     if (type === messageType.progress) return this.#progress(message);
     return type === messageType.waited ? this.#waited(message) : this.#events(message);
   }
 
   #start(revision: number): void {
-    this.#hasStart = true;
+    this.#startRevision = revision;
     this.#expected.startFrom(revision);
   }
 
@@ -87,9 +148,8 @@ class WatchCheck {
       const failure = this.#event(message, event);
       if (failure !== null) return failure;
     }
-    if (this.#rest.size === 0) return null;
-    const [missing] = [...this.#rest.values()].filter((change) => this.#ledger.changes.isCertain(change));
-    if (missing === undefined) return null;
+    const missing = this.#findRest();
+    if (missing === null) return null;
     const next = messages.nextOf(message);
     const isSplit = next !== noMessage && this.#firstRevisionOf(next) === this.#lastRevision;
     if (isSplit)
@@ -107,9 +167,9 @@ class WatchCheck {
       const text = `got an event that it did not ask for: ${this.#eventText(event)}`;
       return this.#fail('watch-foreign-event', text, [message]);
     }
-    if (!this.#hasStart) this.#start(revision);
+    if (this.#startRevision === 0) this.#start(revision);
     if (revision > this.#lastRevision) {
-      const missing = this.#advanceTo(revision);
+      const missing = this.#findRest() ?? this.#advanceTo(revision);
       if (missing !== null) return this.#failMissing(missing, message);
     }
     const change = revision === this.#lastRevision ? this.#rest.get(key) : undefined;
@@ -127,6 +187,12 @@ class WatchCheck {
     return this.#watch.prevKv ? this.#checkPrevious(message, event, change) : null;
   }
 
+  /** Returns a change of the last revision that the client has not heard of, or null. */
+  #findRest(): number | null {
+    for (const change of this.#rest.values()) if (this.#ledger.changes.isCertain(change)) return change;
+    return null;
+  }
+
   /** Goes on to the changes of a revision. Returns a change before it that the client should have heard of, or null. */
   #advanceTo(revision: number): number | null {
     const { changes } = this.#ledger;
@@ -134,7 +200,8 @@ class WatchCheck {
     this.#lastRevision = revision;
     for (let change = this.#expected.peek(); change !== null; change = this.#expected.peek()) {
       if (changes.revisionOf(change) > revision) break;
-      if (changes.revisionOf(change) === revision) this.#rest.set(changes.keyOf(change), change);
+      if (changes.revisionOf(change) === revision && changes.isExact(change))
+        this.#rest.set(changes.keyOf(change), change);
       else if (changes.isCertain(change)) return change;
       this.#expected.skip();
     }
@@ -143,7 +210,7 @@ class WatchCheck {
 
   #progress(message: number): Failed | null {
     const revision = this.#history.messages.revisionOf(message);
-    if (!this.#hasStart) this.#start(revision + 1);
+    if (this.#startRevision === 0) this.#start(revision + 1);
     if (revision < this.#lastRevision) {
       const text = `was told that it had everything up to revision ${revision}, after an event of revision ${this.#lastRevision}`;
       return this.#fail('watch-order', text, [message]);
@@ -154,8 +221,20 @@ class WatchCheck {
     return this.#fail('watch-early-progress', text, [message], this.#ledger.changes.revisionOf(missing));
   }
 
+  /** Messages may still arrive after a client has cancelled its watch. They are checked like any others. */
+  #canceled(message: number): Failed | null {
+    this.#isCanceled = true;
+    const compactRevision = this.#history.messages.revisionOf(message);
+    const { startRevision } = this.#watch;
+    if (compactRevision === 0 || compactRevision > startRevision) return null;
+    const text = `was cancelled for a compaction at revision ${compactRevision}, although it starts at revision ${startRevision}`;
+    return this.#fail('watch-wrong-cancel', text, [message]);
+  }
+
   #waited(message: number): Failed | null {
-    const missing = this.#hasStart ? this.#findMissing(this.#history.messages.revisionOf(message)) : null;
+    if (this.#isCanceled || this.#startRevision === 0) return null;
+    this.#hasWaited = true;
+    const missing = this.#findMissing(this.#history.messages.revisionOf(message));
     if (missing === null) return null;
     const text = `was never told that ${this.#changeText(missing)}`;
     return this.#fail('watch-missing-event', text, [message], this.#ledger.changes.revisionOf(missing));
@@ -179,11 +258,16 @@ class WatchCheck {
     const told = events.previousOf(event);
     const previous = changes.previousOf(change);
     const revision = changes.revisionOf(change);
+    // A change that nobody saw needs a free revision, and one that this watch did not have to report.
+    const unwatched = this.#watch.noPut || this.#watch.noDelete ? revision : this.#startRevision;
+    const seen = changes.seenRevisionOf(change);
+    const mayHaveMissed = seen < unwatched && this.#order.hasRoom(seen, unwatched - 1);
     const isExplained =
       told === previous ||
       previous === unknownValue ||
-      (told === 0 && (revision <= compactRevision || changes.hadLease(change))) ||
-      unknownWrites.mayHaveWritten(key, told, revision);
+      (told === 0 && revision <= compactRevision) ||
+      (mayHaveMissed &&
+        ((told === 0 && changes.hadLease(change)) || unknownWrites.mayHaveWritten(key, told, revision)));
     if (isExplained) return null;
     // An empty value is a value, but many programs write it for a field that is missing.
     const isEmpty = told !== 0 && this.#history.values.textOf(told) === '';
@@ -197,7 +281,7 @@ class WatchCheck {
     const { messages } = this.#history;
     const { changes } = this.#ledger;
     const revision = changes.revisionOf(change);
-    const late = this.#findEvent(changes.keyOf(change), revision, message);
+    const late = changes.isExact(change) ? this.#findEvent(changes.keyOf(change), revision, message) : null;
     if (late !== null) {
       const text = `was told too late that ${this.#changeText(change)}`;
       return this.#fail('watch-order', text, [...new Set([message, late.message])], revision);
@@ -247,7 +331,7 @@ class WatchCheck {
   #changeText(change: number): string {
     const { changes } = this.#ledger;
     const state = stateText(this.#history, changes.keyOf(change), changes.valueOf(change));
-    return `${state} since revision ${changes.revisionOf(change)}`;
+    return `${state} since revision ${changes.revisionOf(change)}${changes.isExact(change) ? '' : ' or earlier'}`;
   }
 
   /** `revision` names the write that the messages contradict. */

@@ -7,7 +7,7 @@ import { sortedPlaces } from './sort-numbers.ts';
 import { operationFlag } from './tables.ts';
 import type { Verdict } from './verdict.ts';
 
-/** The time between two acknowledged writes. `nobody` stands for the beginning and the end. */
+/** The time between two acknowledged writes. `nobody` stands for the beginning and the end, so it is both if there was no such write. */
 interface Gap {
   readonly after: number;
   readonly before: number;
@@ -21,8 +21,10 @@ export function checkWriteGap(history: History, maxMs: number | null): Verdict |
   const { after, before, lengthMs } = longestGap(history);
   const length = Duration.fromMs(Math.round(lengthMs * 10) / 10);
   const text = `at most ${length} without an acknowledged write`;
-  if (maxMs === null || lengthMs <= maxMs) return { type: 'passed', text };
-  return { type: 'failed', code: 'write-gap', text, witness: witnessOf(history, [after, before]) };
+  if (maxMs !== null && lengthMs > maxMs)
+    return { type: 'failed', code: 'write-gap', text, witness: witnessOf(history, [after, before]) };
+  const isAcknowledged = after !== nobody || before !== nobody;
+  return isAcknowledged ? { type: 'passed', text } : { type: 'undecided', text: 'no write was acknowledged' };
 }
 
 function longestGap({ operations, firstWriteMs, lastWriteMs }: History): Gap {
@@ -30,7 +32,7 @@ function longestGap({ operations, firstWriteMs, lastWriteMs }: History): Gap {
   const returns = new Float64Array(operations.count).fill(Number.POSITIVE_INFINITY);
   for (let operation = 0; operation < operations.count; operation++)
     if (operations.has(operation, operationFlag.writeRequest)) returns[operation] = operations.returnOf(operation);
-  let longest: Gap = { after: nobody, before: nobody, lengthMs: 0 };
+  let longest: Gap = { after: nobody, before: nobody, lengthMs: Number.NEGATIVE_INFINITY };
   let after = nobody;
   let fromMs = firstWriteMs;
   for (const operation of sortedPlaces(returns)) {

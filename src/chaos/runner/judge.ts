@@ -44,22 +44,18 @@ export function judge(
   if (!history.ok) return [checkResult('history', 'inconclusive', history.error.slice(0, 3).join('; '))];
   const findings = checkHistory(history.value, { writeGapMs });
   const unwanted = [...promises].flatMap(([name, wanted]) => (wanted ? [] : checkersOf[name]));
-  const expected = [...promises].flatMap(([name, wanted]) => (wanted ? checkersOf[name] : []));
   const missing = [...promises].flatMap(([name, wanted]) =>
     wanted && !findings.some(({ check }) => checkersOf[name].includes(check)) ? [name] : [],
   );
   return [
-    ...(history.value.outcomes.ok === 0 ? [checkResult('history', 'inconclusive', 'no operation has succeeded')] : []),
-    ...findings.filter(({ check }) => !unwanted.includes(check)).map((finding) => resultOf(finding, expected)),
+    ...findings.filter(({ check }) => !unwanted.includes(check)).map(resultOf),
     ...missing.map((name) => checkResult(name, 'inconclusive', 'the load did nothing that tests this')),
   ];
 }
 
-/** `expected` are the checkers of the promises that the scenario names. */
-function resultOf({ check, verdict }: Finding, expected: readonly string[]): CheckResult {
+function resultOf({ check, verdict }: Finding): CheckResult {
   if (verdict.type === 'failed') return { ...checkResult(check, 'failed', verdict.text), witness: verdict.witness };
-  const isProven = verdict.type === 'passed' && !(verdict.isIncomplete === true && expected.includes(check));
-  return checkResult(check, isProven ? 'passed' : 'inconclusive', verdict.text);
+  return checkResult(check, verdict.type === 'passed' ? 'passed' : 'inconclusive', verdict.text);
 }
 
 /** Returns a result without a witness. */

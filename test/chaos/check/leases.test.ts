@@ -58,13 +58,11 @@ describe('a lease that lives longer than its time', () => {
     expect(judged(15_100)).toEqual(['lease-ended-late']);
   });
 
-  it('is not noticed without the election time-out, which the verdict says', () => {
+  it('is undecided without the election time-out, which only matters then', () => {
     const lines = inTurn([grant, { ...put, lease: 'l' }, ...late(3)]);
-    const text = '1 lease (to check that leases end in time, add electionTimeoutMs to the first line)';
-    expect(check([{ version: 1 }, ...lines])).toContainEqual({
-      check: 'leases',
-      verdict: { type: 'passed', text, isIncomplete: true },
-    });
+    const verdict = { type: 'undecided', text: expect.stringContaining('add electionTimeoutMs'), isIncomplete: true };
+    expect(complaintsOf([{ version: 1 }, ...lines])).toEqual([{ check: 'leases', verdict }]);
+    expect(complaintsOf([{ version: 1 }, ...lines.with(0, { ...lines[0], ttl: 60 })])).toEqual([]);
   });
 
   it('may have lost its key to a write of the same value without an answer', () => {

@@ -8,15 +8,15 @@ describe('a lock whose leases are granted out of sight', () => {
   const b = { ...a, client: 'B', lease: 'b', createRevision: 3 };
   const unlock = ({ client, createRevision }: typeof a) => ({ type: 'unlock', name: 'm', client, createRevision });
 
-  const passed = (text: string) => [{ check: 'locks', verdict: { type: 'passed', text, isIncomplete: true } }];
+  const undecided = (text: string) => [{ check: 'locks', verdict: { type: 'undecided', text, isIncomplete: true } }];
   const question = 'could not check whether lock m had two holders at a time';
 
-  it('passes with the advice to add the grants, because a holder that was killed never unlocks', () => {
+  it('is undecided, with the advice to add the grants, because a holder that was killed never unlocks', () => {
     const advice = `${question}: add a "grant" line for each lease, such as a`;
-    expect(check([start, ...inTurn([a, b, unlock(b)])])).toEqual(passed(advice));
+    expect(check([start, ...inTurn([a, b, unlock(b)])])).toEqual(undecided(advice));
     const { lease, ...nameless } = a;
     const more = `${question}: add the "lease" in line 2, and a "grant" line for it`;
-    expect(check([start, ...inTurn([nameless, b])])).toEqual(passed(more));
+    expect(check([start, ...inTurn([nameless, b])])).toEqual(undecided(more));
   });
 
   it('had one holder at a time if each has unlocked it before the next one got it', () => {

@@ -334,7 +334,10 @@ class Cluster {
       }));
       this.#lines.push({ type: 'events', watch: name, at: atMs, events });
       const next = wanted[0]?.revision ?? this.#revision + 1;
-      if (this.#one(3)) this.#lines.push({ type: 'progress', watch: name, at: atMs + 0.001, revision: next - 1 });
+      if (!this.#one(3)) continue;
+      // A member cannot report a revision before it exists.
+      atMs = Math.max(atMs, this.#changes.findLast(({ revision }) => revision < next)?.atMs ?? 0) + 0.001;
+      this.#lines.push({ type: 'progress', watch: name, at: atMs, revision: next - 1 });
     }
   }
 

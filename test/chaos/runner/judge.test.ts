@@ -32,10 +32,10 @@ it('a limit for the time without writes is inconclusive if nobody writes', () =>
   expect(outcomesOf([{ version: 1 }, ...inTurn([get])])).toEqual([['serializability', 'passed']]);
 });
 
-it('a history without grants of the leases of its locks is inconclusive only if the scenario expects locks', () => {
+it('a history without grants of the leases of its locks is inconclusive unless the scenario leaves locks out', () => {
   const lock = { type: 'lock', name: 'm', client: 'A', lease: 'a', createRevision: 2 };
   const lines = [{ version: 1 }, ...inTurn([lock, { ...lock, client: 'B', lease: 'b', createRevision: 3 }])];
-  expect(outcomesOf(lines)).toEqual([['locks', 'passed']]);
+  expect(outcomesOf(lines)).toEqual([['locks', 'inconclusive']]);
   expect(outcomesOf(lines, { promises: { locks: true } })).toEqual([['locks', 'inconclusive']]);
   expect(outcomesOf(lines, { promises: { locks: false } })).toEqual([]);
 });
