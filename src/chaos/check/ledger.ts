@@ -36,7 +36,7 @@ export class Ledger {
   readonly #order: RevisionOrder;
   readonly #found: readonly FoundChange[];
   #nextFound = 0;
-  /** The keys that were ever given each lease. */
+  /** The keys that were given each lease. Some may have lost it since. */
   readonly #keysOfLeases = new Map<number, Set<number>>();
   /** Changes up to this revision may have happened before the history began. */
   readonly #firstRevision: number;
@@ -211,7 +211,10 @@ export class Ledger {
 
   /** Returns the keys that may have a lease. */
   keysOf(lease: number): readonly number[] {
-    return [...(this.#keysOfLeases.get(lease) ?? [])].filter((key) => this.states.leaseOf(key) === lease);
+    const keys = this.#keysOfLeases.get(lease) ?? new Set();
+    // A client may use one id for many leases, each with keys of its own.
+    for (const key of keys) if (this.states.leaseOf(key) !== lease) keys.delete(key);
+    return [...keys];
   }
 
   /** Records the change of a key at a revision. If `isCertain` is false, the change may have happened earlier. */
