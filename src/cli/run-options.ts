@@ -34,6 +34,7 @@ export function runOptions(some: Partial<Values<typeof runFlags>>, names: readon
     memberEtcds: [],
     variables: {},
     fabric: flags.fabric,
+    links: flags.links,
     stateDir: flags['state-dir'],
     tls: false,
     fresh: flags.fresh,

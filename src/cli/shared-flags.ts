@@ -75,6 +75,7 @@ export const runFlags = {
   ...processFlags,
   fresh: switchFlag('Delete the data of generated clusters first'),
   fabric: choiceFlag('Proxy between real members, for faults of their links', 'auto', 'off', 'socks'),
+  links: switchFlag('Relay between all processes, for faults of their links'),
   'exit-on-any': switchFlag('Stop everything when one process ends, even with 0'),
   'exit-on-error': switchFlag('Stop everything when a process fails'),
   'exit-on-stop': { ...switchFlag('Keep running when no process is left', true), spelling: 'exit-on-stop=false' },

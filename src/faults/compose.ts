@@ -24,6 +24,7 @@ function together(a: LinkRule, b: LinkRule): LinkRule {
     ...a,
     cut: cuts.length > 0,
     mode: cutModes.findLast((mode) => cuts.some((rule) => rule.mode === mode)) ?? 'hold',
+    ...(b.refuses && { refuses: true }),
     delayMs: a.delayMs + b.delayMs,
     jitterMs: a.jitterMs + b.jitterMs,
     // This is exact if only one of them loses messages.

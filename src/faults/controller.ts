@@ -37,6 +37,8 @@ export interface FaultOutcome {
   readonly text: string;
   /** The faults that were injected, healed or listed. */
   readonly faults: readonly FaultFacts[];
+  /** Why the injected fault has shown no effect, if that is known. */
+  readonly hint?: string;
 }
 
 /** Faults that are being healed. */
@@ -166,8 +168,10 @@ export class FaultController {
     const outcome = await done;
     if (!outcome.ok) return outcome;
     const { id, text, injectedMs, effectiveMs } = active.facts;
-    const shown = effectiveMs === null ? unseen(active) : `after ${effectiveMs - injectedMs} ms`;
-    return ok({ text: `${id}: ${text} (${shown})`, faults: [active.facts] });
+    const { kind, plan } = active;
+    const hint = effectiveMs === null && 'hint' in kind ? kind.hint(plan, this.#options) : null;
+    const shown = effectiveMs === null ? unseen(active, hint) : `after ${effectiveMs - injectedMs} ms`;
+    return ok({ text: `${id}: ${text} (${shown})`, faults: [active.facts], ...(hint !== null && { hint }) });
   }
 
   /** Returns who runs, who leads, and who is cut off from whom. */
@@ -325,7 +329,8 @@ export class FaultController {
   }
 }
 
-function unseen({ over, kind }: ActiveFault): string {
+function unseen({ over, kind }: ActiveFault, hint: string | null): string {
+  if (hint !== null) return `no effect observed: ${hint}`;
   if (over.signal.aborted) return 'healed before an effect was observed';
   return 'whyUnseen' in kind ? `no effect observed yet: ${kind.whyUnseen}` : 'no effect observed yet';
 }

@@ -118,6 +118,8 @@ export interface Immediate<C extends Command> {
   readonly effectTimeoutMs?: number;
   /** The likely reason if no effect has shown by then. */
   readonly whyUnseen?: string;
+  /** Returns what keeps the fault from having any effect in this run, if that is known. */
+  hint?(plan: Plan<C>, tools: FaultTools): string | null;
 }
 
 /** A fault that takes several steps, while other faults come and go. It observes its effect itself, and has its own time limits. */

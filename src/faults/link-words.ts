@@ -27,7 +27,7 @@ export interface LinkScope {
 
 export const scopeFlags = {
   link: { takes: 'value', summary: 'A>B for one direction, A=B for both' },
-  member: { takes: 'value', summary: 'All links of this member', values: 'targets' },
+  member: { takes: 'value', summary: 'All links of this process', values: 'targets' },
   messages: { takes: 'value', summary: 'Only these types of Raft messages' },
 } as const satisfies Flags;
 

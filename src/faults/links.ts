@@ -1,15 +1,18 @@
-/** Finds the links of a cluster that are meant: certain ones, those of a member, or all. Pure. */
+/** Finds the links that are meant: certain ones, those of a process, or all links of the cluster. Pure. */
 import { unreachable } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Command, Plan } from './kind.ts';
 import type { LinkRule } from './link-backend.ts';
 import type { LinkChoice, LinkScope, LinkSpec } from './link-words.ts';
-import type { TargetResolver } from './target-resolver.ts';
+import { needsRelay, type Target, type TargetResolver } from './target-resolver.ts';
+import type { ProcessView } from './view.ts';
 
 /** One direction of a link. */
 export interface Link {
   readonly from: string;
   readonly to: string;
+  /** One end is no member, so the relay carries the link. */
+  readonly isRelayed?: true;
 }
 
 interface ChosenLinks<Choice = LinkChoice> {
@@ -35,7 +38,7 @@ export function planInScope<C extends Command & LinkScope>(
   return ok({
     command: { ...command, links: choice },
     text,
-    targets: endsOf(links),
+    targets: hitBy(links, resolver),
     links: rulesOn(links, rule, messages),
   });
 }
@@ -58,13 +61,10 @@ function chosenLinks(choice: LinkChoice, resolver: TargetResolver): Result<Chose
       return names.length < 2 ? noLinks : ok({ links: meshOf(names), choice, where: 'all links' });
     }
     case 'member': {
-      const found = resolver.member(choice.target);
-      if (!found.ok) return found;
-      const { name } = found.value;
-      const links = between([name], othersThan([name], namesOf(resolver.clusterOf(name))));
-      return links.length === 0
-        ? noLinks
-        : ok({ links, choice: { ...choice, target: name }, where: `all links of ${name}` });
+      const around = linksAround(choice.target, resolver);
+      if (!around.ok) return around;
+      const { links, name } = around.value;
+      return ok({ links, choice: { ...choice, target: name }, where: `all links of ${name}` });
     }
     case 'links':
       return specifiedLinks(choice.links, resolver);
@@ -81,19 +81,82 @@ export function specifiedLinks(
 ): Result<ChosenLinks<Extract<LinkChoice, { type: 'links' }>>, string> {
   const links: Link[] = [];
   const named: LinkSpec[] = [];
-  for (const { from: a, to: b, bothWays } of specs) {
-    const from = resolver.member(a);
+  for (const spec of specs) {
+    const from = resolver.ends(spec.from);
     if (!from.ok) return from;
-    const to = resolver.member(b);
+    const to = resolver.ends(spec.to);
     if (!to.ok) return to;
-    const [x, y] = [from.value.name, to.value.name];
-    if (x === y) return err(`${a} and ${b} are both ${x}: a member has no link to itself`);
-    if (!resolver.clusterOf(x).includes(to.value)) return err(`${x} and ${y} are members of two clusters`);
-    links.push({ from: x, to: y }, ...(bothWays ? [{ from: y, to: x }] : []));
-    named.push({ from: x, to: y, bothWays });
+    for (const [a, b] of from.value.flatMap((one) => to.value.map((other) => [one, other] as const))) {
+      if (a === b) return err(`${spec.from} and ${spec.to} are both ${a.name}: a member has no link to itself`);
+      const link = linkBetween(a, b, resolver);
+      if (!link.ok) return link;
+      links.push(link.value, ...(spec.bothWays ? [reversed(link.value)] : []));
+      named.push({ from: a.name, to: b.name, bothWays: spec.bothWays });
+    }
   }
   const where = named.map(({ from, to, bothWays }) => `${from} ${bothWays ? 'and' : 'to'} ${to}`).join(', ');
   return ok({ links, choice: { type: 'links', links: named }, where });
+}
+
+function linkBetween(a: ProcessView, b: ProcessView, resolver: TargetResolver): Result<Link, string> {
+  const [from, to] = [a.name, b.name];
+  if (a.member !== null && b.member !== null)
+    return resolver.clusterOf(from).includes(b)
+      ? ok({ from, to })
+      : err(`${from} and ${to} are members of two clusters`);
+  if (a.relay === undefined) return withoutRelay(a.member === null ? from : to);
+  return areRelayed(a, b)
+    ? ok({ from, to, isRelayed: true })
+    : err(`${from} and ${to} have no link: neither has an address for the other in its CLUSTERCTL_ variables`);
+}
+
+/** All links of what a target means. */
+interface LinksAround {
+  readonly links: readonly Link[];
+  /** The name of the process, or that of the entry if it has several. */
+  readonly name: string;
+  readonly others: readonly string[];
+}
+
+/** Returns the links of a member to its peers, or those of other processes to everybody else. */
+export function linksAround(target: Target, resolver: TargetResolver): Result<LinksAround, string> {
+  const found = resolver.ends(target);
+  if (!found.ok) return found;
+  const group = found.value;
+  const name = group.length === 1 ? namesOf(group).join() : target;
+  if (group.some(({ member }) => member !== null)) {
+    if (group.length > 1) return err(`${target} means several members: name one of ${namesOf(group).join(', ')}`);
+    const others = othersThan([name], namesOf(resolver.clusterOf(name)));
+    return others.length === 0 ? noLinks : ok({ links: between([name], others), name, others });
+  }
+  if (group.some(({ relay }) => relay === undefined)) return withoutRelay(name);
+  const outward = group.flatMap((one) =>
+    resolver.everybody
+      .filter((other) => !group.includes(other) && areRelayed(one, other))
+      .map((other): Link => ({ from: one.name, to: other.name, isRelayed: true })),
+  );
+  if (outward.length === 0)
+    return err(`${name} has no links: it has no address for another process, nor another for it`);
+  const others = [...new Set(outward.map(({ to }) => to))];
+  return ok({ links: [...outward, ...outward.map(reversed)], name, others });
+}
+
+function withoutRelay(name: string): Result<never, string> {
+  return err(`${name} is no etcd, so faults on its links need the relay: ${needsRelay}`);
+}
+
+function areRelayed(a: ProcessView, b: ProcessView): boolean {
+  return a.relay?.servers.includes(b.name) === true || b.relay?.servers.includes(a.name) === true;
+}
+
+function reversed(link: Link): Link {
+  return { ...link, from: link.to, to: link.from };
+}
+
+/** Returns whom a fault on these links hits. A member that only loses a client is not among them. */
+export function hitBy(links: readonly Link[], resolver: TargetResolver): string[] {
+  const spared = othersThan(endsOf(links.filter(({ isRelayed }) => !isRelayed)), namesOf(resolver.members()));
+  return othersThan(spared, endsOf(links));
 }
 
 export function endsOf(links: readonly Link[]): string[] {

@@ -11,6 +11,7 @@ export const onLinks = {
   lasts: true,
   flaps: true,
   whyUnseen: 'no message has passed there since',
+  hint,
   admit,
   watch,
   apply: setLinks,
@@ -21,28 +22,57 @@ function admit({ links: rules = [] }: Plan, { links }: FaultTools): Outcome {
   if (links.tellsMessages !== true && rules.some(({ messages }) => messages !== undefined)) {
     return err('only bundled members tell types of messages apart: leave out --messages, or use --etcd bundled');
   }
-  for (const { from, to } of rules) {
+  for (const rule of rules) {
+    const { from, to } = rule;
+    if (rule.isRelayed) {
+      const lacking = lackingInRelay(rule);
+      if (lacking === null) continue;
+      return err(
+        `${lacking} needs Raft messages, but the link of ${from} and ${to} carries bytes: use partition or delay without it`,
+      );
+    }
+    if (rule.refuses)
+      return err(`--mode refuse is not for links between members such as ${from} and ${to}: use --mode reset`);
     const supported = links.supports(from);
     if (!supported.ok && !links.supports(to).ok) return supported;
   }
   return success;
 }
 
+/** Returns the word of a fault that the relay cannot obey, or null. */
+function lackingInRelay({ messages, loss, cut, mode }: LinkRule): string | null {
+  if (messages !== undefined) return '--messages';
+  if (loss > 0) return 'loss';
+  return cut && mode === 'drop' ? '--mode drop' : null;
+}
+
+function hint({ links: rules = [] }: Plan, { links }: FaultTools): string | null {
+  const relayed = rules.filter(({ isRelayed }) => isRelayed);
+  if (relayed.length === 0 || relayed.some((rule) => links.wasUsed?.(rule))) return null;
+  return `no connection on these links has passed the relay: a process goes past it unless it takes its addresses from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME`;
+}
+
 function setLinks(_: Plan, { links }: FaultTools, active: readonly Plan[]): Promise<Outcome> {
   return links.setLinks(composeLinks(active));
 }
 
-/** The effect shows when every link that can be probed has lost or delayed a message. One is enough if losses are rare or nothing can be sent. */
+/**
+ * The effect shows when every link that can be probed has lost or delayed a message. One is enough if losses are rare or nothing can be sent.
+ * Links of the relay cannot be probed, so one of them is enough as well.
+ */
 async function watch({ links: rules = [] }: Plan, { processes, links }: FaultTools): Promise<() => Promise<boolean>> {
   const hits = async () =>
     new Map((await links.observed(new Set(endsOf(rules)))).map(({ from, to, hit }) => [`${from}>${to}`, hit]));
   const before = await hits();
   return async () => {
     const awake = namesOf(processes.all().filter(isAwake));
-    const live = rules.filter(({ from, to }) => awake.includes(from) && awake.includes(to));
+    const live = rules.filter(({ from, to, isRelayed }) => !isRelayed && awake.includes(from) && awake.includes(to));
     await links.probe?.(live);
     const now = await hits();
     const isHit = ({ from, to }: LinkRule) => (now.get(`${from}>${to}`) ?? 0) > (before.get(`${from}>${to}`) ?? 0);
+    const relayed = rules.filter(({ isRelayed }) => isRelayed);
+    if (relayed.length > 0 && !relayed.some(isHit)) return false;
+    if (relayed.length === rules.length) return true;
     const isRare = live.some(({ cut, delayMs }) => !cut && delayMs === 0);
     const probed = links.probe === undefined ? [] : live.filter(({ from }) => links.probesFrom?.(from) ?? true);
     return isRare || probed.length === 0 ? live.some(isHit) : probed.every(isHit);

@@ -3,7 +3,7 @@ import type { Random } from '../base/ports.ts';
 import { ok, type Result } from '../base/result.ts';
 import type { Plan } from './kind.ts';
 import { type FaultCommand, type Injection, isInjection, kindOf, verbOf } from './table.ts';
-import { type Target, TargetResolver } from './target-resolver.ts';
+import { type Target, TargetResolver, userIn } from './target-resolver.ts';
 import type { ProcessView } from './view.ts';
 import { formatMs } from './words.ts';
 
@@ -40,6 +40,16 @@ export function targetsOf(command: FaultCommand): readonly Target[] {
     return target;
   });
   return targets;
+}
+
+/** Whether a command is a fault on links. Its targets can then be entries of the Procfile as well. */
+export function isOnLinks(command: FaultCommand): boolean {
+  return verbOf(command).flaps === true;
+}
+
+/** Returns the targets whose links a command needs. It needs the relay if one of them is no member. */
+export function linkEndsOf(command: FaultCommand): readonly Target[] {
+  return targetsOf(command).flatMap((target) => userIn(target) ?? (isOnLinks(command) ? target : []));
 }
 
 /** Whether a command can be planned only while a member leads. `resume leader` is not planned: it means whoever was paused as the leader. */

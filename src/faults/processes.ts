@@ -5,6 +5,8 @@ import type { ClusterHint } from '../supervisor/etcd/members.ts';
 /** A process of the run as faults see it. It comes from a supervisor, or from a test. */
 export interface FaultProcess {
   readonly name: string;
+  /** The entry of the Procfile that it is an instance of. */
+  readonly entry?: string;
   readonly state: 'running' | 'stopped' | 'changing';
   /** Whether its ready check has succeeded since the last start. For an etcd that means that it knows a leader. */
   readonly ready: boolean;

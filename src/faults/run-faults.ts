@@ -18,6 +18,8 @@ import type { LinkBackend } from './link-backend.ts';
 import { memberClients } from './member-clients.ts';
 import { Procedures } from './procedures.ts';
 import type { FaultProcess, FaultProcesses } from './processes.ts';
+import type { RelayPorts } from './relay/relay-ports.ts';
+import { RelayedLinks } from './relay/relayed-links.ts';
 import { type Outcome, success } from './tools.ts';
 import type { ProcessView } from './view.ts';
 
@@ -37,10 +39,12 @@ export interface RunFaultsOptions {
   readonly observer: Pick<Observer, 'poll' | 'observation'>;
   /** Carries the links between members that are not bundled. */
   readonly fabric: LinkBackend;
+  /** Carries the links of other processes. Null if the run has no relay. */
+  readonly relay: RelayPorts | null;
   readonly onEvent: (event: RunEvent) => void;
 }
 
-export function newRunFaults({ supervisor, observer, fabric, onEvent }: RunFaultsOptions): FaultController {
+export function newRunFaults({ supervisor, observer, fabric, relay, onEvent }: RunFaultsOptions): FaultController {
   const processes = new SupervisedFaultProcesses(supervisor);
   const factsOf = async () => factsIn(await observer.poll(viewTimeoutMs));
   const admin = new AdminBackend(processes, async () => {
@@ -51,17 +55,19 @@ export function newRunFaults({ supervisor, observer, fabric, onEvent }: RunFault
   const moveLeader = (from: string, to: string) => moveLeadership(from, to, processes, admin, factsOf);
   const leaderOf = async (names: readonly string[]) =>
     (await views()).find(({ name, member }) => member?.leads === true && names.includes(name))?.name ?? null;
+  const ofMembers = new AllLinks(admin, fabric);
+  const relayed = relay === null ? null : new RelayedLinks(ofMembers, relay);
   const tools = {
     ...memberClients,
     processes,
-    links: new AllLinks(admin, fabric),
+    links: relayed ?? ofMembers,
     members: admin,
     leaderOf,
     moveLeader,
   };
   return new FaultController({
     ...tools,
-    views,
+    views: relayed === null ? views : async () => relayed.withCalls(await views()),
     procedures: new Procedures(tools),
     random: { below: (bound) => randomInt(bound) },
     now: () => Date.now(),
@@ -107,12 +113,12 @@ async function viewsOf(
       if (standing !== null) standings.set(name, standing);
     }),
   );
-  return all.map(({ name, state, paused, isEtcd }) => {
+  return all.map(({ name, entry = name, state, paused, isEtcd }) => {
     const standing = standings.get(name);
     // A member that is paused or still starting says nothing, but may have named its cluster earlier.
     const cluster = standing?.cluster ?? facts.get(name)?.clusterId ?? null;
     const member = { cluster, leads: leads(standing, [...standings.values()]) };
-    return { name, state, paused, member: isEtcd ? member : null };
+    return { name, entry, state, paused, member: isEtcd ? member : null };
   });
 }
 
@@ -157,6 +163,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
       withDependencies(new Map(processes.map(({ spec }) => [spec.name, spec.dependsOn])), [name]);
     return processes.map((process) => ({
       name: process.spec.name,
+      entry: process.spec.entry,
       state: process.over ? 'stopped' : process.settled && process.state.type === 'running' ? 'running' : 'changing',
       ready: process.ready,
       paused: process.paused,

@@ -4,18 +4,28 @@ import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { isAwake, type ProcessView } from './view.ts';
 
-/** The name of a process, or one of the `roleTargets`. */
+/** The name of a process, or one of the `roleTargets`, or `used-by:NAME`. */
 export type Target = string;
 
 /** Words that stand for a member. Without an etcd, `random` is any process. A process with such a name has priority. */
 export const roleTargets = ['leader', 'follower', 'random'] as const;
 
+/** Returns NAME if the target is `used-by:NAME`, which stands for the member that this process uses. Otherwise null. */
+export function userIn(target: Target): string | null {
+  return /^used-by:(.+)$/.exec(target)?.[1] ?? null;
+}
+
+export const needsRelay = 'start the run with --links, or startCluster({ links: true })';
+
 export class TargetResolver {
   readonly #processes: readonly ProcessView[];
+  /** The processes, and the clients beside the run. */
+  readonly everybody: readonly ProcessView[];
   readonly #random: Random;
 
   constructor(processes: readonly ProcessView[], random: Random) {
-    this.#processes = processes;
+    this.#processes = processes.filter(({ isClient }) => !isClient);
+    this.everybody = processes;
     this.#random = random;
   }
 
@@ -25,8 +35,21 @@ export class TargetResolver {
     if (named !== undefined) return ok(named);
     const role = roleTargets.find((one) => one === target);
     if (role !== undefined) return this.#byRole(role);
+    const user = userIn(target);
+    if (user !== null) return this.#usedBy(user);
     const names = this.#processes.map(({ name }) => name).join(', ');
     return err(`there is no process ${target} (processes: ${names}; or leader, follower, random)`);
+  }
+
+  /** Returns who is meant at one end of a link: a process, a client, all instances of an entry, or for `etcd` all members. */
+  ends(target: Target): Result<readonly ProcessView[], string> {
+    const named = this.everybody.filter(({ name }) => name === target);
+    if (named.length > 0) return ok(named);
+    const instances = this.#processes.filter(({ entry }) => entry === target);
+    if (instances.length > 0) return ok(instances);
+    if (target === 'etcd' && this.members().length > 0) return ok(this.members());
+    const found = this.process(target);
+    return found.ok ? ok([found.value]) : found;
   }
 
   /** Returns the etcd that is meant, whether it runs or not. */
@@ -105,6 +128,16 @@ export class TargetResolver {
     if (first === undefined) return err('no process is an etcd');
     const clusters = new Set(this.members().flatMap(({ member }) => (member?.cluster == null ? [] : [member.cluster])));
     return clusters.size < 2 ? ok(this.members()) : err(`there are ${clusters.size} clusters: name the members`);
+  }
+
+  #usedBy(name: string): Result<ProcessView, string> {
+    const user = this.everybody.find((one) => one.name === name);
+    if (user === undefined) return err(`used-by:${name}: there is no process ${name}`);
+    if (user.relay === undefined) return err(`used-by:${name} needs the relay: ${needsRelay}`);
+    const [member] = user.relay.used.flatMap((server) => this.members().filter((one) => one.name === server));
+    return member === undefined
+      ? err(`${name} has no open connection to a member at the addresses in its CLUSTERCTL_ENDPOINTS`)
+      : ok(member);
   }
 
   #byRole(role: (typeof roleTargets)[number]): Result<ProcessView, string> {

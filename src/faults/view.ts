@@ -8,6 +8,20 @@ export interface ProcessView {
   readonly member: MemberView | null;
   /** The members from which a fault cuts it off, in at least one direction. */
   readonly cutFrom?: ReadonlySet<string>;
+  /** The entry of the Procfile that it is an instance of. */
+  readonly entry?: string;
+  /** Absent if the run has no relay. */
+  readonly relay?: RelayView;
+  /** It is a client beside the run, which only faults on links can hit. */
+  readonly isClient?: true;
+}
+
+/** Whom a process calls through the relay. */
+export interface RelayView {
+  /** The processes for which it has addresses of its own. */
+  readonly servers: readonly string[];
+  /** Those to which it has open connections, the busiest first. */
+  readonly used: readonly string[];
 }
 
 /** What an etcd last reported about itself. */

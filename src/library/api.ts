@@ -3,7 +3,7 @@
 /** Milliseconds, or a text such as `500ms`, `5s` or `1m30s`. */
 export type Time = number | string;
 
-/** The name of a process, or `leader`, `follower` or `random` for a member of the cluster. */
+/** The name of a process, or `leader`, `follower` or `random` for a member of the cluster. `used-by:NAME` is the member that NAME uses. */
 export type Target = string;
 
 export interface ClusterOptions {
@@ -25,6 +25,8 @@ export interface ClusterOptions {
    * Makes certificates for the cluster. Members then serve TLS only, and ask clients for a certificate. `cluster.tls` has what clients need.
    */
   readonly tls?: boolean;
+  /** Puts a relay between the processes, so that faults can hit the links of any of them, and of clients from `endpointsOf()`. */
+  readonly links?: boolean;
   /** The cluster begins with the keys in this file, which `etcdctl snapshot save` has written. */
   readonly snapshot?: string;
   /** Variables for all processes, in addition to those of this process. */
@@ -135,8 +137,11 @@ export interface MessageOptions extends FaultOptions {
 }
 
 export interface PartitionOptions extends MessageOptions {
-  /** What happens to messages: `hold` (the default) delivers them after the heal, `drop` loses them, `reset` resets the connection. */
-  readonly mode?: 'hold' | 'drop' | 'reset';
+  /**
+   * What happens to messages: `hold` (the default) delivers them after the heal, `drop` loses them, `reset` resets the connection. `refuse`
+   * also refuses new connections. `drop` is only for links between members, and `refuse` only for others.
+   */
+  readonly mode?: 'hold' | 'drop' | 'reset' | 'refuse';
 }
 
 /** Which links a delay or a loss affects: all of them, unless `member` or `links` is given. */
@@ -217,6 +222,12 @@ export interface Cluster extends AsyncDisposable {
    * this cluster. With `tls` also ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY.
    */
   readonly env: Readonly<Record<string, string>>;
+
+  /**
+   * Resolves to client URLs of all members for a client of this program. Faults on links can then name it, as in
+   * `partition({ isolate: 'client-a' })`. The same name gives the same URLs. Needs `links: true`.
+   */
+  endpointsOf(name: string): Promise<readonly string[]>;
 
   /** Resolves with the leader when it is running and a quorum follows it. */
   leader(options?: WaitOptions): Promise<Leader>;

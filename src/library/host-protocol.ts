@@ -29,6 +29,7 @@ export interface WantedCluster {
   readonly etcdFlags: string;
   readonly stateDir: string | null;
   readonly tls: boolean;
+  readonly links: boolean;
 }
 
 /** The answer of the host. If there can be no cluster, the host also says why on standard error, and ends. */

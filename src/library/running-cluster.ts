@@ -3,7 +3,7 @@ import { randomInt } from 'node:crypto';
 import { setTimeout } from 'node:timers';
 import { err, ok } from '../base/result.ts';
 import type { FaultCommand } from '../faults/table.ts';
-import { TargetResolver } from '../faults/target-resolver.ts';
+import { TargetResolver, userIn } from '../faults/target-resolver.ts';
 import type { ProcessView } from '../faults/view.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import {
@@ -73,6 +73,8 @@ export class RunningCluster implements Cluster {
   #load: Promise<CheckedLoad> | null = null;
   /** Until a load is judged, no other one may begin, because it would write to the same file. */
   #isChecking = false;
+  /** Why faults had shown no effect when they were injected, by their ids. */
+  readonly #hints = new Map<string, string>();
 
   constructor(supervisor: SupervisorProcess) {
     this.#supervisor = supervisor;
@@ -86,6 +88,11 @@ export class RunningCluster implements Cluster {
 
   get env(): Readonly<Record<string, string>> {
     return this.#supervisor.ready.variables;
+  }
+
+  async endpointsOf(name: string): Promise<readonly string[]> {
+    const { endpoints = [] } = await this.#supervisor.ask({ command: 'endpoints-of', name });
+    return endpoints;
   }
 
   async leader(options: WaitOptions = {}): Promise<Leader> {
@@ -189,7 +196,9 @@ export class RunningCluster implements Cluster {
     } finally {
       await injected.heal();
     }
-    throw new ClusterError('inconclusive', `the fault on ${injected.targets.join(', ')} has had no effect`);
+    const hint = this.#hints.get(injected.id);
+    const why = hint === undefined ? '' : ` (when it began, ${hint})`;
+    throw new ClusterError('inconclusive', `the fault on ${injected.targets.join(', ')} has had no effect${why}`);
   }
 
   async load(options: LoadOptions = {}): Promise<Load> {
@@ -238,8 +247,12 @@ export class RunningCluster implements Cluster {
   }
 
   async #inject(command: FaultCommand): Promise<Fault> {
-    const [fault] = (await this.#execute(command)).faults;
+    const {
+      faults: [fault],
+      hint,
+    } = await this.#execute(command);
     if (fault === undefined) throw new ClusterError('refused', `nothing has come of ${command.type}`);
+    if (hint !== undefined) this.#hints.set(fault.id, hint);
     const heal = async (): Promise<void> => {
       const { faults } = await this.#execute({ type: 'list' });
       if (faults.some(({ id }) => id === fault.id)) await this.#execute({ type: 'heal', ids: [fault.id] });
@@ -261,6 +274,8 @@ export class RunningCluster implements Cluster {
   async #nameOf(target: Target): Promise<string> {
     const { status } = await this.#supervisor.ask({ command: 'status', names: [] });
     if (status.processes.some(({ name }) => name === target)) return target;
+    if (userIn(target) !== null)
+      throw new ClusterError('refused', `${target} is only a target for faults: name the member`);
     const { observation } = await this.#supervisor.ask({ command: 'observation' });
     const leaders = observation === undefined ? [] : followedLeaders(observation).map(({ name }) => name);
     const views = (observation?.processes ?? []).map(({ name, state, member }): ProcessView => {

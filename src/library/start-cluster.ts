@@ -53,6 +53,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     etcdFlags: flags === undefined ? '' : flagWords(flags),
     stateDir: stateDir ?? null,
     tls,
+    links: options.links ?? false,
   };
   const readyWithinMs = milliseconds(readyWithin, 'readyWithin');
   const supervisor = await startSupervisor({ cluster, snapshot: snapshot ?? null, readyWithinMs }, env);

@@ -35,17 +35,32 @@ export function planApplication(
   };
 }
 
+/** The processes beside the application. */
+interface Others {
+  /** With their real addresses, which its ready check uses. */
+  readonly direct: readonly ProcessSpec[];
+  /** With the addresses at which the application reaches them. */
+  readonly own: readonly ProcessSpec[];
+}
+
 /** Returns what is needed to start the application beside the `others`. The error says what is wrong with its ready check. */
 export function applicationProcess(
   application: Application,
   spec: Spec,
-  others: readonly ProcessSpec[],
+  others: Others,
   stateDir: string,
 ): Result<ProcessSpec, string> {
   const { name, entry, command, port } = spec;
-  const variables = { ...besideRunEnv(others, stateDir), ...portVariables([spec]), ...spec.env };
+  const variablesFor = (specs: readonly ProcessSpec[]) => ({
+    ...besideRunEnv(specs, stateDir),
+    ...portVariables([spec]),
+    ...spec.env,
+  });
+  const variables = variablesFor(others.own);
   const own = Object.entries(application.env).map(([key, value]) => [key, withVariables(value, variables)]);
-  const ready = checkOf(application.ready === null ? null : withVariables(application.ready, variables));
+  const ready = checkOf(
+    application.ready === null ? null : withVariables(application.ready, variablesFor(others.direct)),
+  );
   if (!ready.ok) return ready;
   return ok({
     name,

@@ -26,6 +26,7 @@ export interface ControlledRun {
   /** The folder of the logs, or null if none is kept. */
   readonly history: string | null;
   chooseEtcd(name: string, etcd: string): Promise<Result<null, string>>;
+  endpointsOf(name: string): Promise<Result<readonly string[], string>>;
 }
 
 export interface RunControl {
@@ -105,6 +106,10 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       }
       if (request.command === 'fault') return executeFault(request);
       if (request.command === 'choose-etcd') return replyTo(await run.chooseEtcd(request.name, request.etcd));
+      if (request.command === 'endpoints-of') {
+        const endpoints = await run.endpointsOf(request.name);
+        return endpoints.ok ? { ok: true, status: status(), endpoints: endpoints.value } : endpoints;
+      }
       return replyTo(await supervisor.execute(request));
     },
     follow: (sinceMs, hear) => {

@@ -43,6 +43,8 @@ export interface RunOptions {
   /** Variables that are meant for this run. Those of the environment may be meant for others. */
   readonly variables: Readonly<Record<string, string>>;
   readonly fabric: FabricChoice;
+  /** Whether processes reach each other through the relay. With names of processes or entries: only if one of them is no etcd. */
+  readonly links: boolean | readonly string[];
   /** The folder of generated clusters. It also names the run if there is no Procfile. */
   readonly stateDir: string | null;
   /** Gives new generated clusters certificates of their own, for clients and peers. */
@@ -124,6 +126,7 @@ export const defaultOptions: RunOptions = {
   memberEtcds: [],
   variables: {},
   fabric: 'auto',
+  links: false,
   stateDir: null,
   tls: false,
   fresh: false,

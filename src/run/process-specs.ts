@@ -3,6 +3,7 @@
 import { err, ok, type Result } from '../base/result.ts';
 import { adminSocketVariable } from '../etcd/admin-protocol.ts';
 import type { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
+import type { RelayPorts } from '../faults/relay/relay-ports.ts';
 import { dependenciesOf, restartPolicy, type Settings } from '../supervisor/config/settings.ts';
 import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
@@ -20,6 +21,7 @@ import { applicationProcess } from './application.ts';
 import { generatedEnv, makeCertificates } from './certificates.ts';
 import type { Etcds } from './etcds.ts';
 import { type RunOptions, stateDirOf } from './options.ts';
+import { seenBy, withOwnAddresses } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
 import { clustersOf, portOptions } from './planned-specs.ts';
 import { readyCheckOf } from './process-ready.ts';
@@ -38,6 +40,8 @@ export interface RunResources {
   /** For the admin sockets of bundled members. Null if they offer none. */
   readonly admin: AdminFolder | null;
   readonly fabric: ClusterFabric;
+  /** Null if processes reach each other directly. */
+  readonly relay: RelayPorts | null;
   /** The ports that this process may have claimed for the run. */
   readonly ports: Set<number>;
 }
@@ -56,25 +60,30 @@ export async function prepare(
   const stateDir = stateDirOf(options);
   const clusters = await clustersFor(options, specs, starting, resources);
   if (!clusters.ok) return clusters;
+  const { relay } = resources;
   const prepared: Prepared[] = [];
   for (const spec of specs) {
     const others = prepared.map((one) => one.process);
     const process =
       options.application !== null && spec.name === planned.application?.name
-        ? applicationProcess(options.application, spec, others, stateDir)
+        ? applicationProcess(
+            options.application,
+            spec,
+            { direct: others, own: relay === null ? others : await seenBy(spec.name, others, relay) },
+            stateDir,
+          )
         : await processSpec(spec, plan, { ...resources, clusters: clusters.value, stateDir, specs });
     if (!process.ok) return err(`${spec.name}.${process.error}`);
     prepared.push({ spec, process: process.value });
   }
-  const added = neighbourEnv(
-    prepared.map(({ process }) => process),
-    process.env[endpointsVariable],
-  );
+  const all = prepared.map(({ process }) => process);
+  const added = neighbourEnv(all, process.env[endpointsVariable]);
+  const withAddresses = async (process: ProcessSpec): Promise<ProcessSpec> =>
+    relay === null || process.endpoint !== null
+      ? { ...process, env: { ...process.env, ...added(process) } }
+      : withOwnAddresses(process, all, relay);
   return ok(
-    prepared.map(({ spec, process }) => ({
-      spec,
-      process: { ...process, env: { ...process.env, ...added(process) } },
-    })),
+    await Promise.all(prepared.map(async ({ spec, process }) => ({ spec, process: await withAddresses(process) }))),
   );
 }
 

@@ -1,13 +1,15 @@
-/** Opens what the processes of a run have in common: the `etcd` that they find, their admin sockets, and the fault fabric. */
+/** Opens what the processes of a run have in common: the `etcd` that they find, their admin sockets, the fault fabric and the relay. */
 import { join } from 'node:path';
 import { ok, type Result } from '../base/result.ts';
 import { within } from '../base/within.ts';
 import { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
 import { type AdminFolder, openAdminFolder } from '../supervisor/etcd/admin-folder.ts';
+import { isMember } from '../supervisor/etcd/endpoint.ts';
 import { programOf } from '../supervisor/plan.ts';
 import { releasePort } from '../supervisor/ports/claims.ts';
 import { Etcds } from './etcds.ts';
 import type { RunPlan } from './plan.ts';
+import { processSettings } from './process-settings.ts';
 import type { RunResources } from './process-specs.ts';
 import { programsFolder } from './programs.ts';
 import type { Say } from './say.ts';
@@ -20,7 +22,7 @@ export interface OpenResources extends RunResources {
 /** How long to wait for the fabric to close. No process that could need it is running any more. */
 const farewellMs = 1_000;
 
-export function openResources(plan: RunPlan, say: Say): Result<OpenResources, string> {
+export async function openResources(plan: RunPlan, say: Say): Promise<Result<OpenResources, string>> {
   const { options, planned } = plan;
   const needsEtcd = planned.specs.some((spec) => programOf(spec.command) === 'etcd');
   const opened = Etcds.open(plan, needsEtcd || options.etcd !== null);
@@ -29,19 +31,34 @@ export function openResources(plan: RunPlan, say: Say): Result<OpenResources, st
   // In a run for a program, a member may be changed to the bundled etcd later.
   const admin = etcds.haveBundled || options.isIsolated ? adminFolder(say) : null;
   const fabric = new ClusterFabric(options.fabric, etcds.haveReal, join(programsFolder, 'fabric.js'), say);
+  const relay = wantsRelay(plan) ? new (await import('../faults/relay/relay-ports.ts')).RelayPorts(say) : null;
   const ports = new Set<number>();
   return ok({
     etcds,
     admin,
     fabric,
+    relay,
     ports,
     close: async () => {
       await within(fabric.close(), farewellMs);
+      await relay?.close();
       await Promise.all([...ports].map(releasePort));
       admin?.close();
       etcds.close();
     },
   });
+}
+
+function wantsRelay({ options, planned, config }: RunPlan): boolean {
+  const { links } = options;
+  if (typeof links === 'boolean') return links;
+  return planned.specs
+    .filter(({ name, entry }) => links.includes(name) || links.includes(entry))
+    .some(
+      (spec) =>
+        spec === planned.application ||
+        (!isMember(spec.command) && processSettings(spec, config, options).all.etcd.endpoint === null),
+    );
 }
 
 /** Creates the folder for admin sockets. If that fails, says why and returns null: the members run without them. */

@@ -27,6 +27,7 @@ import { openControl, type RunControl } from './control.ts';
 import { SourceFiles } from './files.ts';
 import { openHistory, type RunHistory } from './history.ts';
 import { sourceOf, stateDirOf } from './options.ts';
+import { clientEndpoints } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
 import { beginAnew, portOptions } from './planned-specs.ts';
 import { type Prepared, prepare } from './process-specs.ts';
@@ -51,7 +52,7 @@ export async function openRun(plan: RunPlan, surroundings: RunSurroundings): Pro
     say(message);
     return err('failed');
   };
-  const resources = openResources(plan, say);
+  const resources = await openResources(plan, say);
   if (!resources.ok) return failed(resources.error);
   let run: Run | null = null;
   try {
@@ -149,7 +150,7 @@ export class Run {
       },
       this.#files,
       {
-        started: (spec, pid) => this.observer.started(spec, pid),
+        started: (spec, pid) => this.#started(spec, pid),
         exited: (spec, exit) => this.#exited(spec, exit),
         changed: () => this.#changed(),
         ending: () => healBeforeEnd(this.faults),
@@ -160,6 +161,7 @@ export class Run {
       supervisor: this.supervisor,
       observer: this.observer,
       fabric: resources.fabric,
+      relay: resources.relay,
       onEvent: (event) => this.observer.record(event),
     });
     if (style === 'ndjson') {
@@ -240,6 +242,12 @@ export class Run {
     return next.ok ? ok(null) : next;
   }
 
+  /** Resolves to client URLs of the members that lead through the relay, for a client beside the run that is to have this name. */
+  endpointsOf(name: string): Promise<Result<readonly string[], string>> {
+    const specs = this.supervisor.processes.map(({ spec }) => spec);
+    return clientEndpoints(name, specs, this.#resources.relay);
+  }
+
   /** Returns `next`, or why the process cannot go on with the etcd that has been chosen for it. */
   #checkChange({ name, adminSocket }: ProcessSpec, next: ProcessSpec): Result<ProcessSpec, string> {
     if (next.env['PATH'] !== this.#resources.etcds.of(name).path)
@@ -294,7 +302,13 @@ export class Run {
     process.off('exit', this.#killNow);
   }
 
+  #started(spec: ProcessSpec, pid: number): void {
+    void this.#resources.relay?.setRunning(spec.name, true);
+    this.observer.started(spec, pid);
+  }
+
   #exited(spec: ProcessSpec, exit: Exit): void {
+    void this.#resources.relay?.setRunning(spec.name, false);
     this.observer.exited(spec, exit);
     const process = this.supervisor.processes.find((one) => one.spec === spec);
     if (process !== undefined) for (const listener of this.#exitListeners) listener(process, exit);

@@ -55,7 +55,7 @@ describe('completion', () => {
     ],
     [
       ['fault', 'partition', '--ring', '--mode', ''],
-      ['words', 'hold', 'drop', 'reset'],
+      ['words', 'hold', 'drop', 'reset', 'refuse'],
     ],
     [
       ['fault', 'disk', 'web.1', '--fail', 'E'],

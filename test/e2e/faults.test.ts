@@ -234,7 +234,8 @@ describe('clusterctl fault', () => {
     });
     expect(await cli('fault', 'partition', '--isolate', 'idle')).toMatchObject({
       code: 1,
-      stderr: 'clusterctl: fault partition: idle is no etcd (etcds: etcd1, etcd2, etcd3)\n',
+      stderr:
+        'clusterctl: fault partition: idle is no etcd, so faults on its links need the relay: start the run with --links, or startCluster({ links: true })\n',
     });
     expect(await cli('fault', 'heal', 'f99')).toMatchObject({ code: 1 });
   });

@@ -105,7 +105,7 @@ describe('the words of a fault', () => {
     ['partition --ring=yes', /^fault partition: --ring takes no value$/],
     ['partition --ring --majority', /^fault partition: --ring and --majority are two partitions: /],
     ['partition --isolate a --isolate b', /^fault partition: --isolate is given twice$/],
-    ['partition --ring --mode lose', /^fault partition: --mode is hold, drop or reset, not lose$/],
+    ['partition --ring --mode lose', /^fault partition: --mode is hold, drop, reset or refuse, not lose$/],
     [
       'partition --link a-b',
       /^fault partition: a-b is no link: write 'etcd1>etcd2' for one direction, etcd1=etcd2 for/,

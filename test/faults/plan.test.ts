@@ -57,7 +57,10 @@ describe('who is meant', () => {
 
   it.each([
     ['kill nobody', 'there is no process nobody (processes: etcd1, etcd2, etcd3, web; or leader, follower, random)'],
-    ['partition --isolate web', 'web is no etcd (etcds: etcd1, etcd2, etcd3)'],
+    [
+      'partition --isolate web',
+      'web is no etcd, so faults on its links need the relay: start the run with --links, or startCluster({ links: true })',
+    ],
     ['move-leader etcd2', 'etcd2 leads already'],
     ['partition --link leader=etcd2', 'leader and etcd2 are both etcd2: a member has no link to itself'],
     ['partition --ring', 'a ring needs four members or more: in a smaller one everybody is a neighbour'],

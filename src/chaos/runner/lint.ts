@@ -90,6 +90,7 @@ function surroundingsOf({ planned, config, options }: RunPlan): Surroundings {
   const ports = portVariables([...settled.map(({ spec, port }) => ({ ...spec, port })), ...application]);
   return {
     names: planned.specs.map(({ name }) => name),
+    entries: planned.specs.map(({ entry }) => entry),
     hasEtcd,
     variables: [
       ...(application.some(({ port }) => port !== null) ? ['PORT'] : []),

@@ -1,8 +1,9 @@
 /** Works out what a scenario asks its run to do. */
 import { dirname, resolve } from 'node:path';
+import { linkEndsOf } from '../../faults/plan.ts';
 import type { RunOptions } from '../../run/options.ts';
 import type { Formation } from '../../supervisor/formation.ts';
-import type { Scenario } from '../scenario/scenario.ts';
+import type { Scenario, Step } from '../scenario/scenario.ts';
 
 const membersDefault = 3;
 
@@ -16,7 +17,11 @@ export interface ClusterFlags {
 }
 
 /** `file` is the path of the scenario. */
-export function runOptionsOf({ cluster, app }: Scenario, file: string, flags: ClusterFlags): Partial<RunOptions> {
+export function runOptionsOf(
+  { cluster, app, setup, steps }: Scenario,
+  file: string,
+  flags: ClusterFlags,
+): Partial<RunOptions> {
   const cwd = resolve(dirname(file));
   const own = cluster.procfile === null ? null : resolve(cwd, cluster.procfile);
   const procfile = flags.procfile === null ? own : resolve(flags.procfile);
@@ -27,6 +32,14 @@ export function runOptionsOf({ cluster, app }: Scenario, file: string, flags: Cl
     etcd: flags.etcd ?? cluster.etcd,
     etcdFlags: cluster.flags,
     tls: cluster.tls,
+    links: linkEndsIn([...setup, ...steps]),
     application: app === null ? null : { ...app, cwd },
   };
+}
+
+function linkEndsIn(steps: readonly Step[]): readonly string[] {
+  return steps.flatMap(({ action }) => {
+    if ('steps' in action) return linkEndsIn(action.steps);
+    return action.type === 'fault' ? linkEndsOf(action.command) : [];
+  });
 }

@@ -205,8 +205,9 @@ export class StepRunner {
     const [fault] = done.value.faults;
     if (fault === undefined || !isInjection(command)) return { outcome: 'passed', detail: done.value.text };
     const afterMs = await this.#effectOf(fault);
+    const why = done.value.hint === undefined ? '' : `: ${done.value.hint}`;
     return afterMs === null
-      ? { outcome: 'inconclusive', detail: `${fault.text}: no effect was observed` }
+      ? { outcome: 'inconclusive', detail: `${fault.text}: no effect was observed${why}` }
       : { outcome: 'passed', detail: `${fault.text} (after ${Math.round(afterMs)} ms)`, fault: fault.id, ...healsMs };
   }
 

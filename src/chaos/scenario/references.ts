@@ -1,8 +1,8 @@
 /** Finds where a scenario refers to something that its run will not have: a process, a variable, an etcd, or a kind of load. Pure. */
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
-import { targetsOf } from '../../faults/plan.ts';
-import { roleTargets } from '../../faults/target-resolver.ts';
+import { isOnLinks, targetsOf } from '../../faults/plan.ts';
+import { roleTargets, userIn } from '../../faults/target-resolver.ts';
 import type { LoadPlan } from '../load/api.ts';
 import type { PromiseName, Scenario, Step, StepExpectations } from './scenario.ts';
 
@@ -10,6 +10,8 @@ import type { PromiseName, Scenario, Step, StepExpectations } from './scenario.t
 export interface Surroundings {
   /** The names of its processes. */
   readonly names: readonly string[];
+  /** The entries that they are instances of. */
+  readonly entries: readonly string[];
   readonly hasEtcd: boolean;
   /** The names of the variables that have a value. */
   readonly variables: readonly string[];
@@ -45,7 +47,13 @@ function* stepComplaints({ action, expect, path }: Step, around: Surroundings): 
   if (action.type === 'fault') {
     const roles = around.hasEtcd ? roleTargets : ['random'];
     const known = [...around.names, ...roles];
-    for (const target of new Set(targetsOf(action.command).filter((one) => !known.includes(one)))) {
+    const groups = isOnLinks(action.command) ? [...around.entries, ...(around.hasEtcd ? ['etcd'] : [])] : [];
+    const unknown = targetsOf(action.command).flatMap((target) => {
+      const user = userIn(target);
+      const isKnown = user === null ? [...known, ...groups].includes(target) : around.names.includes(user);
+      return isKnown ? [] : [user ?? target];
+    });
+    for (const target of new Set(unknown)) {
       const hint = `there are ${known.join(', ')}`;
       yield { path: [...path, 'fault'], target: 'value', message: `there is no process ${target}`, hint };
     }

@@ -24,7 +24,7 @@ Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
       --members N        No Procfile, but N etcds; --client-port N, --etcd-flags
       --etcd WHICH       bundled (default), system, or the path of an etcd
       --state-dir DIR    Cluster data (default .clusterctl); --fresh deletes it
-      --fabric F         Link faults on real members: auto (default), off, socks
+      --links            Link faults on any process; real members: --fabric F
       --detach           Return when all is ready; clusterctl stop ends it
   -t, --grace TIME       From the stop signal to SIGKILL (default 10s)
       --stop-signal SIG  TERM, INT, HUP or QUIT (default: the one received)

@@ -34,7 +34,7 @@ everything and exits with the code of CMD (128 + N after signal N).
       --keep             Keep data and logs, and print where they are
       --state-dir DIR    Keep the data there for the next run
       --base-port N      PORT of the first entry (default: free ports)
-Also the flags of start: --config, --env, --etcd, --fabric, --grace…
+Also the flags of start: --config, --env, --etcd, --fabric, --links, --grace…
 CMD gets these variables:
   CLUSTERCTL_ENDPOINTS   Client URLs of the etcds, separated by commas
   CLUSTERCTL_PORT_WEB    PORT of the entry web

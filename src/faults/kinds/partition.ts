@@ -1,8 +1,8 @@
-/** Cuts links between members, in one of several shapes. */
+/** Cuts links, in one of several shapes. */
 import { unreachable } from '../../base/assert.ts';
 import { listOf, oneOf, orNull, variants } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { type CutMode, cutModes } from '../../etcd/admin-protocol.ts';
+import { cutModes } from '../../etcd/admin-protocol.ts';
 import type { FaultKind } from '../kind.ts';
 import {
   formatLinks,
@@ -14,7 +14,19 @@ import {
   scopeFields,
   scopeFlags,
 } from '../link-words.ts';
-import { between, endsOf, type Link, meshOf, namesOf, noLinks, othersThan, rulesOn, specifiedLinks } from '../links.ts';
+import {
+  between,
+  endsOf,
+  hitBy,
+  type Link,
+  linksAround,
+  meshOf,
+  namesOf,
+  noLinks,
+  othersThan,
+  rulesOn,
+  specifiedLinks,
+} from '../links.ts';
 import { onLinks } from '../on-links.ts';
 import type { Target, TargetResolver } from '../target-resolver.ts';
 import { type Flags, flagValue, flagWords, targetField } from '../words.ts';
@@ -26,12 +38,13 @@ type Shape =
   | { readonly type: 'links'; readonly links: readonly LinkSpec[] }
   | { readonly type: 'ring' | (typeof aroundLeader)[number] };
 
+const modes = [...cutModes, 'refuse'] as const;
 const aroundLeader = ['leader-outbound', 'leader-inbound', 'majority', 'minority'] as const;
 
 interface PartitionCommand {
   readonly type: 'partition';
   readonly partition: Shape;
-  readonly mode: CutMode;
+  readonly mode: (typeof modes)[number];
   readonly messages: readonly string[] | null;
 }
 
@@ -44,7 +57,7 @@ interface Cut {
 }
 
 const shapeFlags: Flags = {
-  isolate: { takes: 'value', summary: 'Cut this member off from all others', values: 'targets' },
+  isolate: { takes: 'value', summary: 'Cut this process off from all others', values: 'targets' },
   halves: { takes: 'optional', summary: 'Cut these members off from the rest' },
   bridge: { takes: 'value', summary: 'Two halves, connected only through this member', values: 'targets' },
   ring: { summary: 'Connect each member only to two neighbours' },
@@ -60,11 +73,11 @@ export const partition: FaultKind<PartitionCommand> = {
   type: 'partition',
   usage: `partition --isolate NAME, --halves [A,B], --bridge NAME, --ring, --majority,
           --minority, --leader-outbound, --leader-inbound, --link 'A>B,C=D';
-          --mode hold (default: deliver late), drop, or reset`,
+          --mode hold (default: deliver late), drop, reset, or refuse`,
   operands: 'flags',
   flags: {
     ...shapeFlags,
-    mode: { takes: 'value', summary: 'What happens to messages on a cut link', values: cutModes },
+    mode: { takes: 'value', summary: 'What happens to messages on a cut link', values: modes },
     messages: scopeFlags.messages,
   },
   fields: {
@@ -79,7 +92,7 @@ export const partition: FaultKind<PartitionCommand> = {
       majority: {},
       minority: {},
     }),
-    mode: oneOf(cutModes),
+    mode: oneOf(modes),
     messages: scopeFields.messages,
   },
   parse(words) {
@@ -91,8 +104,8 @@ export const partition: FaultKind<PartitionCommand> = {
     const shape = parseShape(name, flags.get(name) ?? []);
     if (!shape.ok) return shape;
     const word = flagValue(words, 'mode') ?? 'hold';
-    const mode = cutModes.find((one) => one === word);
-    if (mode === undefined) return err(`--mode is hold, drop or reset, not ${word}`);
+    const mode = modes.find((one) => one === word);
+    if (mode === undefined) return err(`--mode is hold, drop, reset or refuse, not ${word}`);
     const messages = parseMessages(words);
     return messages.ok ? ok({ type: 'partition', partition: shape.value, mode, messages: messages.value }) : messages;
   },
@@ -110,7 +123,11 @@ export const partition: FaultKind<PartitionCommand> = {
       command: { ...command, partition: shape },
       text: messages === null ? text : `${text} (${messages.join(', ')} only)`,
       targets,
-      links: rulesOn(links, { cut: true, mode }, messages),
+      links: rulesOn(
+        links,
+        mode === 'refuse' ? { cut: true, mode: 'reset', refuses: true } : { cut: true, mode },
+        messages,
+      ),
     });
   },
 };
@@ -143,16 +160,14 @@ function retargetShape(shape: Shape, replace: (target: Target) => Target): Shape
 function cutOf(partition: Shape, resolver: TargetResolver): Result<Cut, string> {
   switch (partition.type) {
     case 'isolate': {
-      const found = resolver.member(partition.target);
-      if (!found.ok) return found;
-      const { name } = found.value;
-      const others = othersThan([name], namesOf(resolver.clusterOf(name)));
-      if (others.length === 0) return noLinks;
+      const around = linksAround(partition.target, resolver);
+      if (!around.ok) return around;
+      const { links, name, others } = around.value;
       return ok({
-        links: between([name], others),
+        links,
         shape: { type: 'isolate', target: name },
         text: `${name} is cut off from ${others.join(', ')}`,
-        targets: [name],
+        targets: othersThan(others, endsOf(links)),
       });
     }
     case 'halves':
@@ -165,7 +180,7 @@ function cutOf(partition: Shape, resolver: TargetResolver): Result<Cut, string> 
       const chosen = specifiedLinks(partition.links, resolver);
       if (!chosen.ok) return chosen;
       const { links, choice, where } = chosen.value;
-      return ok({ links, shape: choice, text: `cut: ${where}`, targets: endsOf(links) });
+      return ok({ links, shape: choice, text: `cut: ${where}`, targets: hitBy(links, resolver) });
     }
     case 'leader-outbound':
     case 'leader-inbound':

@@ -56,6 +56,8 @@ export type FaultRequest =
 
 /** The result of a fault request. */
 export interface FaultReply {
+  /** Why the injected fault has shown no effect, if that is known. */
+  readonly hint?: string;
   /** The result for people, with a line for each fault. */
   readonly text: string;
   /** The faults that were injected, healed or listed. */
@@ -100,19 +102,32 @@ export interface EtcdRequest {
   readonly etcd: string;
 }
 
-export type AnyRequest = ControlRequest | ObserveRequest | FaultRequest | TerminalRequest | EtcdRequest;
+/** Asks for endpoints that lead through the relay, for a client that faults can then name. */
+export interface EndpointsRequest {
+  readonly command: 'endpoints-of';
+  readonly name: string;
+}
+
+export type AnyRequest =
+  | ControlRequest
+  | ObserveRequest
+  | FaultRequest
+  | TerminalRequest
+  | EtcdRequest
+  | EndpointsRequest;
 
 export interface EventLine {
   readonly event: RunEvent;
 }
 
 export type ControlReply =
-  /** `observation` and `fault` are set if they were asked for. */
+  /** `observation`, `fault` and `endpoints` are set if they were asked for. */
   | {
       readonly ok: true;
       readonly status: RunStatus;
       readonly observation?: Observation;
       readonly fault?: FaultReply;
+      readonly endpoints?: readonly string[];
     }
   | { readonly ok: false; readonly error: string };
 
@@ -193,6 +208,10 @@ export function parseRequest(line: string): Result<AnyRequest, string> {
       return terminal.ok
         ? ok({ command, ...terminal.value })
         : err('terminal needs the name of a process, and columns and rows from 1 to 1000');
+    }
+    case 'endpoints-of': {
+      const client = atLeast({ name: anyText })(value, command);
+      return client.ok ? ok({ command, ...client.value }) : err('endpoints-of needs a name for the client');
     }
     case 'choose-etcd': {
       const choice = atLeast({ name: anyText, etcd: anyText })(value, command);

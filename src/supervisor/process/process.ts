@@ -315,7 +315,7 @@ export class SupervisedProcess {
       this.#leaderOver({ code, signal });
       this.#feed({ type: 'exited', exit: { code, signal } });
     });
-    this.#readiness.begin(ready, { cwd, env });
+    this.#readiness.begin(ready, { cwd, env: { ...env, ...this.#spec.readyEnv } });
   }
 
   #cannotStart(reason: string): void {

@@ -27,6 +27,8 @@ export interface ProcessSpec {
   /** Lines to log when it starts. */
   readonly greeting: readonly string[];
   readonly ready: ReadyCheck;
+  /** Variables that have other values for its ready check. */
+  readonly readyEnv?: EnvironmentVariables;
   /** The names of the processes that must be ready before it starts. */
   readonly dependsOn: readonly string[];
   readonly restart: RestartPolicy;

@@ -1,0 +1,115 @@
+/**
+ * The rules and counters of the links between any two processes, and the connections on them. Whoever hands in a connection says who calls
+ * whom, so nothing here depends on how it has arrived.
+ */
+import type { Socket } from 'node:net';
+import type { Random } from '../../base/ports.ts';
+import { type ConnectionRules, type Direction, wholeLink } from '../fabric/link-policy.ts';
+import type { LinkObservation, LinkRule } from '../link-backend.ts';
+import { RelayedConnection } from './relayed-connection.ts';
+
+/** Who opens connections, and to whom. */
+export interface Call {
+  readonly caller: string;
+  readonly server: string;
+}
+
+/** The most connections of one caller to one server. One more replaces the oldest that was abandoned behind a cut, or else is reset. */
+const connectionsMax = 4_096;
+
+interface Route extends Call {
+  readonly connections: Set<RelayedConnection>;
+}
+
+export class Relay {
+  readonly #random: Random;
+  readonly #connectionsMax: number;
+  #rules: ReadonlyMap<string, LinkRule> = new Map();
+  readonly #counters = new Map<string, { from: string; to: string; passed: number; hit: number }>();
+  /** Has an entry for every call that was ever made. */
+  readonly #routes = new Map<string, Route>();
+
+  constructor(random: Random, max = connectionsMax) {
+    this.#random = random;
+    this.#connectionsMax = max;
+  }
+
+  /** Replaces the rules of all links. They apply to open connections at once. */
+  setRules(rules: readonly LinkRule[]): void {
+    this.#rules = new Map(rules.map((rule) => [keyOf(rule.from, rule.to), rule]));
+    for (const route of this.#routes.values()) {
+      // The kernel refuses connections without telling us, so a refusal counts on every link that has been in use.
+      for (const rule of Object.values(this.#rulesOf(route))) if (rule.refuses) this.#count(rule, 'hit');
+      for (const connection of route.connections) connection.apply();
+    }
+  }
+
+  /** Whether a new connection is to be refused. Nobody learns across a black hole that a server is down. */
+  refuses(call: Call, isServerUp: boolean): boolean {
+    const { up, down } = this.#rulesOf(call);
+    return up.refuses === true || down.refuses === true || (!isServerUp && !up.cut && !down.cut);
+  }
+
+  /** Carries a new connection. `server` may still be connecting. Both sockets must allow half-open connections. */
+  carry(call: Call, caller: Socket, server: Socket): void {
+    const { connections } = this.#routeOf(call);
+    const count = (direction: Direction, fate: 'passed' | 'hit') => this.#count(this.#rulesOf(call)[direction], fate);
+    const connection: RelayedConnection = new RelayedConnection(caller, server, this.#random, {
+      rules: () => this.#rulesOf(call),
+      count,
+      gone: () => connections.delete(connection),
+    });
+    connections.add(connection);
+    if (connections.size > this.#connectionsMax) {
+      const surplus = [...connections].find(({ isAbandoned }) => isAbandoned) ?? connection;
+      connections.delete(surplus);
+      surplus.reset();
+    }
+    if (this.#rulesOf(call).up.cut) count('up', 'hit');
+    connection.apply();
+  }
+
+  observed(): readonly LinkObservation[] {
+    return [...this.#counters.values()].map((counter) => ({ ...counter }));
+  }
+
+  /** Whether one of the two has ever connected to the other. */
+  haveTalked(a: string, b: string): boolean {
+    return this.#routes.has(keyOf(a, b)) || this.#routes.has(keyOf(b, a));
+  }
+
+  /** Returns the servers to which the caller has open connections. The one with the most bytes on them comes first. */
+  usedBy(name: string): readonly string[] {
+    const bytesOf = ({ connections }: Route) => [...connections].reduce((sum, { bytes }) => sum + bytes, 0);
+    return [...this.#routes.values()]
+      .filter(({ caller, connections }) => caller === name && connections.size > 0)
+      .sort((a, b) => bytesOf(b) - bytesOf(a))
+      .map(({ server }) => server);
+  }
+
+  /** Resets all connections. */
+  close(): void {
+    for (const { connections } of this.#routes.values()) for (const connection of connections) connection.reset();
+  }
+
+  #routeOf({ caller, server }: Call): Route {
+    const route = this.#routes.get(keyOf(caller, server)) ?? { caller, server, connections: new Set() };
+    this.#routes.set(keyOf(caller, server), route);
+    return route;
+  }
+
+  #rulesOf({ caller, server }: Call): ConnectionRules {
+    const ruleOf = (from: string, to: string) => this.#rules.get(keyOf(from, to)) ?? wholeLink(from, to);
+    return { up: ruleOf(caller, server), down: ruleOf(server, caller) };
+  }
+
+  #count({ from, to }: LinkRule, fate: 'passed' | 'hit'): void {
+    const counter = this.#counters.get(keyOf(from, to)) ?? { from, to, passed: 0, hit: 0 };
+    counter[fate]++;
+    this.#counters.set(keyOf(from, to), counter);
+  }
+}
+
+function keyOf(from: string, to: string): string {
+  return `${from}>${to}`;
+}

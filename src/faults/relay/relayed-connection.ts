@@ -1,0 +1,96 @@
+/** One connection through the relay. It carries bytes without looking at them, and passes on how each side ends. */
+import type { Socket } from 'node:net';
+import type { Random } from '../../base/ports.ts';
+import { Lane } from '../fabric/lane.ts';
+import type { ConnectionRules, Direction } from '../fabric/link-policy.ts';
+
+export interface RelayedHooks {
+  /** Returns the rules as they are now. */
+  rules(): ConnectionRules;
+  /** A chunk or the connection itself went through untouched, or was hit by a rule. */
+  count(direction: Direction, fate: 'passed' | 'hit'): void;
+  /** Both sockets are closed. */
+  gone(): void;
+}
+
+const directions: readonly Direction[] = ['up', 'down'];
+
+export class RelayedConnection {
+  readonly #sockets: readonly Socket[];
+  readonly #hooks: RelayedHooks;
+  readonly #lanes: Readonly<Record<Direction, Lane>>;
+  #bytes = 0;
+  #hasCallerEnded = false;
+
+  /** Both sockets must allow half-open connections, and nothing may have been read from them. `server` may still be connecting. */
+  constructor(caller: Socket, server: Socket, random: Random, hooks: RelayedHooks) {
+    this.#sockets = [caller, server];
+    this.#hooks = hooks;
+    this.#lanes = { up: this.#lane('up', caller, server, random), down: this.#lane('down', server, caller, random) };
+    for (const socket of this.#sockets) {
+      socket.once('close', () => {
+        if (!this.#sockets.every(({ closed }) => closed)) return;
+        for (const direction of directions) this.#lanes[direction].close();
+        hooks.gone();
+      });
+    }
+  }
+
+  /** How many bytes have arrived from both sides. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Whether the caller has ended its side behind a cut, so that the server has not heard of it. */
+  get isAbandoned(): boolean {
+    return this.#hasCallerEnded && this.#lanes.up.isHeld;
+  }
+
+  /** Applies the rules as they are now. */
+  apply(): void {
+    const rules = this.#hooks.rules();
+    const resetting = directions.filter((direction) => rules[direction].cut && rules[direction].mode === 'reset');
+    for (const direction of resetting) this.#hooks.count(direction, 'hit');
+    if (resetting.length > 0) {
+      this.reset();
+      return;
+    }
+    for (const direction of directions) {
+      const { cut, delayMs, jitterMs } = rules[direction];
+      this.#lanes[direction].apply({ hold: cut, delayMs, jitterMs });
+    }
+  }
+
+  /** Ends both sides at once. Bytes that wait are lost. */
+  reset(): void {
+    for (const direction of directions) this.#lanes[direction].close();
+    for (const socket of this.#sockets) resetSocket(socket);
+  }
+
+  /** The end of `source` reaches `target` after its bytes, as an end or as a reset. A cut holds it back like them. */
+  #lane(direction: Direction, source: Socket, target: Socket, random: Random): Lane {
+    let isBroken = false;
+    const lane = new Lane(source, target, random, () => (isBroken ? resetSocket(target) : target.end()));
+    const end = () => {
+      if (direction === 'up') this.#hasCallerEnded = true;
+      lane.end();
+    };
+    source.on('data', (chunk: Buffer) => {
+      this.#bytes += chunk.length;
+      this.#hooks.count(direction, lane.isHit ? 'hit' : 'passed');
+      lane.push([chunk]);
+    });
+    source.on('end', end);
+    source.on('error', () => {
+      isBroken = true;
+      end();
+    });
+    return lane;
+  }
+}
+
+function resetSocket(socket: Socket): void {
+  // Node can reset a socket only while it is connected and its sending side is open.
+  if (socket.connecting || socket.writableEnded || socket.destroyed) socket.destroy();
+  else socket.resetAndDestroy();
+}

@@ -1,0 +1,161 @@
+/** The relay between real sockets: a caller `web`, and a server `db` whose side of each connection the test holds. */
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { laneBytesMax } from '../../../src/faults/fabric/lane.ts';
+import { wholeLink } from '../../../src/faults/fabric/link-policy.ts';
+import type { LinkRule } from '../../../src/faults/link-backend.ts';
+import { Relay } from '../../../src/faults/relay/relay.ts';
+import { RelayPorts } from '../../../src/faults/relay/relay-ports.ts';
+import { settled, until } from '../../support/until.ts';
+
+const host = '127.0.0.1';
+const call = { caller: 'web', server: 'db' };
+const up = (rule: Partial<LinkRule>): LinkRule => ({ ...wholeLink('web', 'db'), ...rule });
+const down = (rule: Partial<LinkRule>): LinkRule => ({ ...wholeLink('db', 'web'), ...rule });
+
+let ports: RelayPorts;
+let server: Server;
+let port: number;
+const sockets: Socket[] = [];
+
+beforeEach(async () => {
+  ports = new RelayPorts((message) => expect.fail(message));
+  server = createServer({ allowHalfOpen: true }, (socket) => sockets.push(socket.on('error', () => {}))).listen(
+    0,
+    host,
+  );
+  await once(server, 'listening');
+  port = await ports.portFor(call, addressOf(server));
+  await ports.setRunning('db', true);
+});
+
+afterEach(async () => {
+  for (const socket of sockets.splice(0)) socket.destroy();
+  server.close();
+  await ports.close();
+});
+
+function addressOf(listener: Server) {
+  return { host, port: (listener.address() as AddressInfo).port };
+}
+
+/** Notes what arrives at a socket, and how it ends. */
+function watched(socket: Socket) {
+  const end = { socket, text: '', fate: 'open' };
+  sockets.push(socket);
+  socket.on('data', (chunk) => (end.text += chunk));
+  socket.on('end', () => (end.fate = 'ended'));
+  socket.on('error', (error: NodeJS.ErrnoException) => (end.fate = error.code ?? ''));
+  return end;
+}
+
+function dial(at = port) {
+  return watched(connect({ host, port: at, allowHalfOpen: true }));
+}
+
+async function pair(at = port) {
+  const web = dial(at);
+  const [socket] = await once(server, 'connection');
+  return { web, db: watched(socket) };
+}
+
+async function fateOf(end: { readonly fate: string }): Promise<string> {
+  await until(() => end.fate !== 'open');
+  return end.fate;
+}
+
+function hits(from: string): number {
+  return ports.relay.observed().find((link) => link.from === from)?.hit ?? 0;
+}
+
+it('carries an answer to a caller that has closed its sending side, and then forgets the connection', async () => {
+  const { web, db } = await pair();
+  web.socket.end('question');
+  expect([await fateOf(db), db.text]).toEqual(['ended', 'question']);
+  expect(ports.relay.usedBy('web')).toEqual(['db']);
+  db.socket.end('answer');
+  expect([await fateOf(web), web.text]).toEqual(['ended', 'answer']);
+  await until(() => ports.relay.usedBy('web').length === 0);
+});
+
+it('holds one direction of one caller, and delivers its bytes and its end after the heal', async () => {
+  const { web, db } = await pair();
+  const other = await pair(await ports.portFor({ caller: 'worker', server: 'db' }, addressOf(server)));
+  await ports.setRules([up({ cut: true })]);
+  web.socket.end('held');
+  await until(() => hits('web') > 0);
+  db.socket.write('back');
+  other.web.socket.write('free');
+  await until(() => web.text === 'back' && other.db.text === 'free');
+  expect([db.text, db.fate]).toEqual(['', 'open']);
+  await ports.setRules([]);
+  expect([await fateOf(db), db.text]).toEqual(['ended', 'held']);
+});
+
+it('delays bytes, and sends them at once when the delay is healed', async () => {
+  const { web, db } = await pair();
+  await ports.setRules([down({ delayMs: 60_000 })]);
+  db.socket.write('late');
+  await until(() => hits('db') === 1);
+  expect(await settled(() => web.text)).toBe('');
+  await ports.setRules([]);
+  await until(() => web.text === 'late');
+});
+
+it('resets open connections and new ones', async () => {
+  const { web, db } = await pair();
+  web.socket.write('hello');
+  await until(() => db.text === 'hello');
+  await ports.setRules([up({ cut: true, mode: 'reset' })]);
+  expect(await Promise.all([web, db, dial()].map(fateOf))).toEqual(['ECONNRESET', 'ECONNRESET', 'ECONNRESET']);
+});
+
+it('refuses connections until the heal, and then accepts them at the same port', async () => {
+  await ports.setRules([up({ cut: true, mode: 'reset', refuses: true })]);
+  expect(await fateOf(dial())).toBe('ECONNREFUSED');
+  await ports.setRules([]);
+  await pair();
+});
+
+it('refuses connections to a dead server, but tells nothing of it across a black hole', async () => {
+  server.close();
+  await ports.setRunning('db', false);
+  expect(await fateOf(dial())).toBe('ECONNREFUSED');
+  await ports.setRules([up({ cut: true }), down({ cut: true })]);
+  const web = dial();
+  await until(() => hits('web') > 0);
+  expect(await settled(() => web.fate)).toBe('open');
+  await ports.setRules([]);
+  expect(await fateOf(web)).toBe('ECONNRESET');
+});
+
+it('stops reading when a held direction is full, and loses nothing', async () => {
+  const { web, db } = await pair();
+  await ports.setRules([up({ cut: true })]);
+  const size = 24 * laneBytesMax;
+  web.socket.end(Buffer.alloc(size, 'x'));
+  await until(() => hits('web') > 0);
+  await settled(() => hits('web'));
+  expect(web.socket.writableLength).toBeGreaterThan(0);
+  await ports.setRules([]);
+  expect([await fateOf(db), db.text.length]).toEqual(['ended', size]);
+});
+
+it('resets a connection beyond the limit, unless an abandoned one can make room', async () => {
+  const relay = new Relay({ below: () => 0 }, 1);
+  const front = createServer({ allowHalfOpen: true }, (socket) =>
+    relay.carry(call, socket, connect({ ...addressOf(server), allowHalfOpen: true })),
+  ).listen(0, host);
+  await once(front, 'listening');
+  const at = addressOf(front).port;
+  const first = await pair(at);
+  expect(await fateOf(dial(at))).toBe('ECONNRESET');
+  relay.setRules([up({ cut: true })]);
+  first.web.socket.end();
+  await settled(() => first.web.socket.writableFinished);
+  const next = dial(at);
+  expect([await fateOf(first.db), next.fate]).toEqual(['ECONNRESET', 'open']);
+  relay.close();
+  front.close();
+});

@@ -1,0 +1,58 @@
+/** Which links of the relay the words of a fault mean, and what the relay refuses. */
+import { expect, it } from 'vitest';
+import { onLinks } from '../../../src/faults/on-links.ts';
+import { parseFault } from '../../../src/faults/parse.ts';
+import { planFault } from '../../../src/faults/plan.ts';
+import { isInjection } from '../../../src/faults/table.ts';
+import type { FaultTools } from '../../../src/faults/tools.ts';
+import type { ProcessView } from '../../../src/faults/view.ts';
+
+const members = ['etcd1', 'etcd2'];
+const view = (name: string, servers: string[], more: Partial<ProcessView> = {}): ProcessView => ({
+  ...{ name, state: 'running', paused: false, member: null, relay: { servers, used: [] } },
+  ...more,
+});
+const views = [
+  ...members.map((name) => view(name, [], { member: { cluster: 'c', leads: name === 'etcd1' } })),
+  view('web.1', [], { entry: 'web', relay: { servers: [...members, 'db'], used: ['db', 'etcd2', 'etcd1'] } }),
+  view('web.2', [...members, 'db'], { entry: 'web' }),
+  view('db', members),
+  view('client', members, { isClient: true }),
+];
+// Admission asks for nothing else.
+const tools = { links: { tellsMessages: true, supports: () => ({ ok: true }) } } as unknown as FaultTools;
+
+function planned(words: string): string {
+  const command = parseFault(words.split(' '));
+  if (!command.ok) return command.error;
+  if (!isInjection(command.value)) throw new Error(`${words} is no fault`);
+  const plan = planFault(command.value, views, { below: () => 0 });
+  if (!plan.ok) return plan.error;
+  const admitted = onLinks.admit(plan.value, tools);
+  const { targets, links = [] } = plan.value;
+  return admitted.ok ? `${targets}: ${links.map(({ from, to }) => `${from}>${to}`).join(' ')}` : admitted.error;
+}
+
+it.each([
+  ['partition --link web.1=etcd', 'web.1: web.1>etcd1 etcd1>web.1 web.1>etcd2 etcd2>web.1'],
+  ['delay 1s --link db>web', 'db,web.1,web.2: db>web.1 db>web.2'],
+  ['partition --link client>leader', 'client: client>etcd1'],
+  ['partition --isolate web.2', 'web.2: web.2>etcd1 web.2>etcd2 web.2>db etcd1>web.2 etcd2>web.2 db>web.2'],
+  ['partition --isolate etcd1', 'etcd1: etcd1>etcd2 etcd2>etcd1'],
+  ['pause used-by:web.1', 'etcd2: '],
+])('%s hits %s', (words, expected) => {
+  expect(planned(words)).toBe(expected);
+});
+
+it.each([
+  ['loss 5% --member db', /^loss needs Raft messages/],
+  ['partition --isolate db --mode drop', /^--mode drop needs Raft messages/],
+  ['delay 1s --member db --messages MsgApp', /^--messages needs Raft messages/],
+  ['partition --isolate etcd1 --mode refuse', /use --mode reset$/],
+  ['partition --link client=db', /^client and db have no link/],
+  ['partition --isolate etcd', /^etcd means several members/],
+  ['kill client', /^there is no process client/],
+  ['pause used-by:db', /^db has no open connection to a member/],
+])('%s is refused', (words, reason) => {
+  expect(planned(words)).toMatch(reason);
+});
