@@ -364,7 +364,9 @@ const pureFolders = [
     'result',
     'story',
     'summary',
+    'time-scale',
   ].map((file) => `src/chaos/evidence/${file}.ts`),
+  'src/chaos/runner/probe-tally.ts',
   ...['changes', 'replay'].map((file) => `src/chaos/recording/${file}.ts`),
   ...['api', 'choice', 'keys', 'outcome', 'pace', 'parts', 'plan', 'values', 'write-facts'].map(
     (file) => `src/chaos/load/${file}.ts`,

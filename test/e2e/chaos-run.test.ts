@@ -69,7 +69,7 @@ expect:
       ['etcdctl member list', 6],
     ]);
     expect(steps[0]?.detail).toMatch(
-      /^etcd\d is cut off from .*; etcd\d, etcd\d accept writes; etcd\d refuses writes$/,
+      /^etcd\d is cut off from .*; etcd\d, etcd\d accept writes( \(after .*\))?; etcd\d refuses writes$/,
     );
     expect(checks.map(({ name }) => name)).toEqual(expect.arrayContaining(['lost writes', 'watches', 'leaderless']));
     expect(readFileSync(join(folder, 'out.xml'), 'utf8')).toContain('<testsuite ');
@@ -119,6 +119,34 @@ expect: { http: { http://localhost:$CLUSTERCTL_PORT_APP/: 200, http://localhost:
     );
     expect((await run.ended).code, run.stdout.toString() + run.stderr).toBe(0);
     expect(resultIn('plain').checks).toMatchObject([{ name: 'recovery', detail: 'all processes are ready' }]);
+  });
+
+  it('fails an application that was down during a fault, although it answers before and after', async () => {
+    write(
+      'probed.mjs',
+      `import { createServer } from 'node:http';
+console.log('\\x1b[31mFATAL\\x1b[m <b>');
+createServer((_, response) => response.end()).listen(process.env.PORT);`,
+    );
+    const text = `cluster: { members: 1 }
+run: { command: exec node probed.mjs, ready: http://localhost:$PORT/ }
+load: false
+probes:
+  health: { http: "http://localhost:$CLUSTERCTL_PORT_APP/", outage: < 300ms }
+  port: { tcp: localhost:$PORT }
+  audit: { command: test -n "$CLUSTERCTL_ENDPOINTS" }
+  fatal: { never: ^FATAL, in: app }
+steps: [{ fault: pause app, for: 1s }]
+expect: { http: { http://localhost:$PORT/: 200 } }`;
+    const run = chaos('run', write('probed.yaml', text), '--report', 'probed');
+    expect([(await run.ended).code, run.stderr], run.stdout.toString()).toEqual([1, '']);
+    expect(resultIn('probed').checks.slice(1)).toMatchObject([
+      { name: 'http http://localhost:$PORT/', outcome: 'passed' },
+      { name: 'probe health', outcome: 'failed', detail: expect.stringContaining('more than 300 ms') },
+      { name: 'probe port', outcome: 'passed' },
+      { name: 'probe audit', outcome: 'passed' },
+      { name: 'probe fatal', outcome: 'failed', detail: expect.stringMatching(/^app printed at .*: FATAL <b>$/) },
+    ]);
   });
 
   it('names the limit when the application is not ready in time', async () => {

@@ -1,7 +1,8 @@
 /** Draws the run over time: who led, which members were running, faults, throughput and latency. Pure. */
 import type { LoadBucket, LoadSeries } from './load-series.ts';
 import { html, type Markup } from './markup.ts';
-import { type FaultBand, leaderlessText, type Span, type Story } from './story.ts';
+import type { Span } from './result.ts';
+import { type FaultBand, leaderlessText, type Story } from './story.ts';
 import { clockText, type TimeScale } from './time-scale.ts';
 
 /** Further faults that are active at the same time are drawn over the others. */

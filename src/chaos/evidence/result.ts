@@ -25,6 +25,21 @@ export interface ScenarioResult {
   readonly steps: readonly StepResult[];
   /** Everything that was expected of the cluster and of the application. */
   readonly checks: readonly CheckResult[];
+  /** What each probe has seen. Its verdict is among the checks. Absent if the scenario could not run. */
+  readonly probes?: readonly ProbeResult[];
+}
+
+/** A time on the clock of the history. */
+export interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** A probe, and the time in which it ran. */
+export interface ProbeResult extends Span {
+  readonly name: string;
+  /** Its outages, slow answers or forbidden lines. If there are very many, those that are close together are joined. */
+  readonly bad: readonly Span[];
 }
 
 /** A step as it was carried out. Repeated and random steps have a result each time. */

@@ -3,12 +3,7 @@ import { durationText } from '../../supervisor/observe/event-text.ts';
 import { timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import type { RecordingRecord } from '../recording/format.ts';
-
-/** A time on the clock of the history. */
-export interface Span {
-  readonly fromMs: number;
-  readonly toMs: number;
-}
+import type { Span } from './result.ts';
 
 export interface LeaderSpan extends Span {
   readonly leader: string;

@@ -72,11 +72,13 @@ async function checkSide(
   interrupted.addEventListener('abort', stop);
   if (interrupted.aborted) stop();
   const agreeing = new Set<string>();
+  const failures = new Failures();
   const problems = await Promise.all(
     names.map(async (name) => {
       const endpoint = members.get(name);
       const ask = expected === 'accepts' ? untilAccepted : untilRefused;
-      const problem = endpoint === undefined ? null : await ask(name, endpoint, endMs, done.signal);
+      const problem =
+        endpoint === undefined ? null : await ask(name, endpoint, { endMs, signal: done.signal, failures });
       if (problem === null) agreeing.add(name);
       if (agreeing.size >= enough) stop();
       return problem;
@@ -87,30 +89,44 @@ async function checkSide(
   if (problem != null && agreeing.size < enough) return checkResult(title, problem.outcome, problem.text);
   const verb = agreeing.size === 1 ? expected : expected.replace(/s$/, '');
   const said = names.filter((name) => agreeing.has(name)).join(', ');
-  return checkResult(title, 'passed', `${said} ${verb} writes`);
+  return checkResult(title, 'passed', `${said} ${verb} writes${failures.note}`);
 }
 
 type Problem = { readonly outcome: 'failed' | 'inconclusive'; readonly text: string } | null;
 
-async function untilAccepted(
-  name: string,
-  endpoint: MemberEndpoint,
-  endMs: number,
-  signal: AbortSignal,
-): Promise<Problem> {
+/** Counts the attempts that fail before an expectation is met. */
+class Failures {
+  #count = 0;
+  #first = '';
+
+  add(reason: string): void {
+    if (this.#count++ === 0) this.#first = reason;
+  }
+
+  /** What to append to the detail of a passed check. Empty if the first attempt passed. */
+  get note(): string {
+    if (this.#count === 0) return '';
+    const attempts = this.#count === 1 ? '1 failed attempt' : `${this.#count} failed attempts, the first`;
+    return ` (after ${attempts}: ${this.#first})`;
+  }
+}
+
+async function untilAccepted(name: string, endpoint: MemberEndpoint, attempts: Attempts): Promise<Problem> {
+  const { signal } = attempts;
   const ask = (leftMs: number) => write(endpoint, Math.min(writeMs, leftMs), signal);
-  const problem = await untilMet(ask, { endMs, againMs, signal });
+  const problem = await untilMet(ask, attempts);
   return problem?.outcome === 'failed' ? { ...problem, text: `${name} accepts no writes: ${problem.text}` } : problem;
 }
 
-interface Deadlines {
+interface Attempts {
   /** No try begins later. */
   readonly endMs: number;
   /** What comes later does not count. This is `endMs` unless it is given. */
   readonly lastMs?: number;
-  /** The time from an answer to the next try. */
-  readonly againMs: number;
+  /** The time from an answer to the next try. This is `againMs` unless it is given. */
+  readonly pauseMs?: number;
   readonly signal: AbortSignal;
+  readonly failures: Failures;
 }
 
 /**
@@ -120,7 +136,7 @@ interface Deadlines {
  */
 async function untilMet(
   ask: (leftMs: number) => Promise<Result<unknown, string>>,
-  { endMs, lastMs = endMs, againMs, signal }: Deadlines,
+  { endMs, lastMs = endMs, pauseMs = againMs, signal, failures }: Attempts,
 ): Promise<Problem> {
   let problem: Problem = { outcome: 'inconclusive', text: tooSoon };
   for (;;) {
@@ -130,16 +146,12 @@ async function untilMet(
     const isCutShort = signal.aborted || lastMs - clockMs() < cutShortMs;
     if (problem.outcome === 'failed' && isCutShort) return problem;
     problem = { outcome: 'failed', text: answer.ok ? 'not in time' : answer.error };
-    await pause(againMs, signal);
+    if (!isCutShort) failures.add(problem.text);
+    await pause(pauseMs, signal);
   }
 }
 
-async function untilRefused(
-  name: string,
-  endpoint: MemberEndpoint,
-  endMs: number,
-  signal: AbortSignal,
-): Promise<Problem> {
+async function untilRefused(name: string, endpoint: MemberEndpoint, { endMs, signal }: Attempts): Promise<Problem> {
   const leftMs = endMs - clockMs() - marginMs;
   if (leftMs < writeMsMin) return { outcome: 'inconclusive', text: tooSoon };
   const written = await write(endpoint, Math.min(writeMs, leftMs), signal);
@@ -169,8 +181,13 @@ async function checkHttp(url: string, expected: number, context: Asked, endMs: n
     const said = typeof answer === 'number' ? `answers with ${answer}` : `does not answer: ${answer}`;
     return err(`${said}, expected ${expected}`);
   };
-  const problem = await untilMet(ask, { endMs, againMs, signal });
-  return checkResult(`http ${url}`, problem?.outcome ?? 'passed', problem?.text ?? `answers with ${expected}`);
+  const failures = new Failures();
+  const problem = await untilMet(ask, { endMs, signal, failures });
+  return checkResult(
+    `http ${url}`,
+    problem?.outcome ?? 'passed',
+    problem?.text ?? `answers with ${expected}${failures.note}`,
+  );
 }
 
 interface Question {
@@ -214,6 +231,7 @@ async function checkCommand(command: string, context: Asked, endMs: number, last
     said = `${exit === null ? 'not done in time' : describeExit(exit)}: ${lastWords(program)}`;
     return exit?.code === 0 ? ok(said) : err(said);
   };
-  const problem = await untilMet(ask, { endMs, lastMs, againMs: commandAgainMs, signal });
-  return checkResult(`command ${command}`, problem?.outcome ?? 'passed', problem?.text ?? said);
+  const failures = new Failures();
+  const problem = await untilMet(ask, { endMs, lastMs, pauseMs: commandAgainMs, signal, failures });
+  return checkResult(`command ${command}`, problem?.outcome ?? 'passed', problem?.text ?? said + failures.note);
 }

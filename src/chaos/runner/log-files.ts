@@ -28,7 +28,7 @@ export class LogFiles {
 
   /** Returns the last lines of a process, as one. Empty if it has printed nothing. */
   lastWords(name: string): string {
-    return this.#files.has(name) ? lastWords({ log: this.#pathOf(name) }) : '';
+    return this.#files.has(name) ? lastWords({ log: this.#pathOf(name), logStart: 0 }) : '';
   }
 
   #pathOf(name: string): string {

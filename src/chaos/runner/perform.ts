@@ -20,6 +20,7 @@ import { checkAnswers } from './answers.ts';
 import { Crashes } from './crashes.ts';
 import { checkResult, judge } from './judge.ts';
 import type { LogFiles } from './log-files.ts';
+import { Probes } from './probes.ts';
 import type { ProgressListener } from './progress.ts';
 import type { ScenarioRequest } from './request.ts';
 import { StepContext } from './step-context.ts';
@@ -71,6 +72,7 @@ class ScenarioRun {
   readonly #context: StepContext;
   readonly #steps: StepRunner;
   readonly #crashes: Crashes;
+  readonly #probes: Probes;
   readonly #checks: CheckResult[] = [];
   readonly #leaders = new LeaderTimeline();
   /** Ends the listening to events of the cluster. */
@@ -91,12 +93,19 @@ class ScenarioRun {
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal]),
     });
     this.#steps = new StepRunner(this.#context, request.progress);
+    this.#probes = new Probes(request.scenario.probes, this.#context, startMs);
     this.#leave = run.observer.follow((event) => this.#leaders.hear(event));
   }
 
   async perform(): Promise<void> {
+    await this.#runSteps();
+    if (!this.#request.interrupted.aborted) for (const check of this.#probes.judgeOutput()) this.#check(check);
+  }
+
+  async #runSteps(): Promise<void> {
     const { scenario, progress, interrupted } = this.#request;
     if (!(await this.#start()) || !(await this.#startLoad())) return;
+    this.#probes.start();
     await this.#carryOut(scenario.steps);
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
@@ -201,12 +210,14 @@ class ScenarioRun {
       members: [...this.#context.members.keys()],
       steps,
       checks: this.#checks,
+      probes: this.#probes.results,
     };
   }
 
   /** Stops the clients, the commands and the application, which may need the cluster to end in good order. */
   async close(): Promise<void> {
     this.#leave();
+    await this.#probes.close();
     await this.#load?.close();
     const names = this.#run.application === undefined ? [] : [this.#run.application.spec.name];
     await Promise.all([this.#context.close(), this.#run.supervisor.execute({ command: 'stop', names })]);
@@ -247,6 +258,9 @@ class ScenarioRun {
       const answers = await checkAnswers(expect, this.#context, nowMs + answerMs, nowMs + commandMs);
       for (const answer of answers) this.#check(answer);
     }
+    // Probes end before the history is checked, because that keeps this thread busy and would look like an outage.
+    if (scenario.probes.length > 0) progress.begin('ask the probes once more', 0);
+    for (const check of await this.#probes.judgeAnswers()) this.#check(check);
     if (expect.leaderlessMs !== null) this.#check(this.#leaderless(expect.leaderlessMs));
     if (this.#load === null) return;
     progress.begin('read all keys once more, and check the history', 0);

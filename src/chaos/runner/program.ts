@@ -1,14 +1,14 @@
 /** A command of the user beside the cluster: a step, a check, or a load of their own. */
 
 import { spawn } from 'node:child_process';
-import { closeSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, fstatSync, openSync } from 'node:fs';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
-import { lastLines } from '../../supervisor/output/last-lines.ts';
 import { trySignal } from '../../supervisor/process/alive.ts';
 import { endStrays } from '../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../supervisor/process/group.ts';
 import type { Exit } from '../../supervisor/process/machine.ts';
+import { lastLinesOf } from './log-tail.ts';
 
 export interface ProgramOptions {
   /** A line for the shell. */
@@ -25,6 +25,8 @@ export class Program {
   readonly command: string;
   /** The file with its output. */
   readonly log: string;
+  /** The byte of that file at which its output begins. */
+  readonly logStart: number;
   /** Resolves when the program has exited. */
   readonly ended: Promise<Exit>;
   readonly #tag: string;
@@ -37,6 +39,7 @@ export class Program {
     this.log = log;
     this.#tag = tag;
     const output = openSync(log, 'a');
+    this.logStart = fstatSync(output).size;
     const child = spawn('/bin/sh', ['-c', command], {
       cwd,
       env: taggedEnvironment(env, tag),
@@ -63,9 +66,13 @@ export class Program {
   /** Resolves to how the program has ended, or to null if it still runs after this time or when `signal` aborts. */
   async endedWithin(ms: number, signal: AbortSignal): Promise<Exit | null> {
     const over = new AbortController();
-    const late = pause(ms, AbortSignal.any([over.signal, signal]));
-    await Promise.race([this.ended, late]);
-    over.abort();
+    // AbortSignal.any would leave something behind on `signal`, which outlives many programs.
+    const stop = () => over.abort();
+    signal.addEventListener('abort', stop);
+    if (signal.aborted) stop();
+    await Promise.race([this.ended, pause(ms, over.signal)]);
+    signal.removeEventListener('abort', stop);
+    stop();
     return this.#exit;
   }
 
@@ -86,6 +93,6 @@ export class Program {
 const lastWordsLines = 3;
 
 /** Returns the last lines that a program has written, as one. */
-export function lastWords({ log }: Pick<Program, 'log'>): string {
-  return lastLines(readFileSync(log), lastWordsLines).toString().trim().replaceAll('\n', ' / ');
+export function lastWords({ log, logStart }: Pick<Program, 'log' | 'logStart'>): string {
+  return lastLinesOf(log, lastWordsLines, logStart).join('\n').trim().replaceAll('\n', ' / ');
 }

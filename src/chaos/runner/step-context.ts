@@ -100,14 +100,19 @@ export class StepContext {
 
   /** Starts a program of the user. Its log file gets this name, with a number if it is taken. */
   start(command: string, name: string, env: EnvironmentVariables = {}): Program {
-    const { run, cwd, logs } = this.#options;
     const number = (this.#started.get(name) ?? 0) + 1;
     this.#started.set(name, number);
+    return this.startAppending(command, `${name}${number === 1 ? '' : `-${number}`}`, env);
+  }
+
+  /** Starts a program of the user that appends its output to the log file of this name. */
+  startAppending(command: string, name: string, env: EnvironmentVariables = {}): Program {
+    const { run, cwd, logs } = this.#options;
     const program = new Program({
       command,
       cwd,
       env: { ...process.env, ...this.#variables(), ...env },
-      log: join(logs, `${name}${number === 1 ? '' : `-${number}`}.log`),
+      log: join(logs, `${name}.log`),
       tag: run.supervisor.newTag(),
     });
     this.#programs.add(program);

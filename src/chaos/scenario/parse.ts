@@ -8,6 +8,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { LoadPlan } from '../load/api.ts';
 import { loadPlan, usualLoad } from '../load/plan.ts';
+import { probeComplaints, probeOf } from './parse-probes.ts';
 import { parseSteps, stepExpectationsOf } from './parse-steps.ts';
 import {
   type AppPlan,
@@ -17,7 +18,7 @@ import {
   promises,
   type Scenario,
 } from './scenario.ts';
-import { knownKeys, type RawScenario, scenarioSchema, timeMs } from './schema.ts';
+import { knownKeys, limitMs, type RawScenario, scenarioSchema, timeMs } from './schema.ts';
 import { explainSlips } from './slips.ts';
 
 const readyWithinDefault = '1m';
@@ -29,10 +30,12 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
   const { data } = read.value;
   const setup = parseSteps('setup', data.setup ?? [], read.value.lineOf);
   const { steps, complaints } = parseSteps('steps', data.steps, read.value.lineOf);
+  const probes = Object.entries(data.probes ?? {});
   const all = [
     ...appComplaints(data),
     ...loadComplaints(data),
     ...setup.complaints,
+    ...probes.flatMap(([name, probe]) => [...probeComplaints(name, probe)]),
     ...complaints,
     ...endComplaints(data),
   ];
@@ -44,6 +47,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     app: appOf(data),
     load: loadOf(data.load),
     setup: setup.steps,
+    probes: probes.map(([name, probe]) => probeOf(name, probe)),
     steps,
     expect: expectationsOf(data.expect ?? {}),
     problemsOf: read.value.problemsOf,
@@ -66,6 +70,7 @@ const readScalar: ReadScalar = ({ value, source }, path) =>
 function keysAt(path: YamlPath): readonly string[] {
   const last = path.at(-1);
   if (path.length === 0) return knownKeys.file;
+  if (path.length === 2 && path[0] === 'probes') return knownKeys.probe;
   if (typeof last === 'number') return knownKeys.step;
   if (last === 'expect') return path.length === 1 ? knownKeys.expect : knownKeys.stepExpect;
   if (path.length === 1 && (last === 'cluster' || last === 'load' || last === 'run')) return knownKeys[last];
@@ -130,14 +135,14 @@ function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
   };
 }
 
-function appOf({ run, steps, expect }: RawScenario): AppPlan | null {
+function appOf({ run, probes, steps, expect }: RawScenario): AppPlan | null {
   if (run === undefined) return null;
   const { command, env = {}, ready, readyWithin } = typeof run === 'string' ? { command: run } : run;
   const variables = Object.entries(env).map(([name, value]) => [name, String(value)]);
   return {
     command,
     env: Object.fromEntries(variables),
-    hasPort: !hasFixedPort(JSON.stringify([env, ready, steps, expect])),
+    hasPort: !hasFixedPort(JSON.stringify([env, ready, probes, steps, expect])),
     ready: ready ?? null,
     readyWithinMs: timeMs(readyWithin ?? readyWithinDefault),
   };
@@ -186,5 +191,5 @@ function expectationsOf(raw: NonNullable<RawScenario['expect']>): Expectations {
 }
 
 function limitOf(text: string | undefined): number | null {
-  return text === undefined ? null : timeMs(text.replace(/^<=?\s*/, ''));
+  return text === undefined ? null : limitMs(text);
 }

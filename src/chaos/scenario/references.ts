@@ -4,7 +4,14 @@ import type { YamlPath } from '../../base/files/yaml.ts';
 import { isOnLinks, targetsOf } from '../../faults/plan.ts';
 import { roleTargets, userIn } from '../../faults/target-resolver.ts';
 import type { LoadPlan } from '../load/api.ts';
-import type { PromiseName, Scenario, Step, StepExpectations } from './scenario.ts';
+import {
+  isInstanceOf,
+  type Probe,
+  type PromiseName,
+  type Scenario,
+  type Step,
+  type StepExpectations,
+} from './scenario.ts';
 
 /** What the run of a scenario will have. */
 export interface Surroundings {
@@ -36,10 +43,23 @@ export function referenceComplaints(scenario: Scenario, around: Surroundings): r
   return [
     ...Object.entries(app?.env ?? {}).flatMap(([name, value]) => unknownVariables(value, ['run', 'env', name], around)),
     ...unknownVariables(app?.ready ?? '', ['run', 'ready'], around),
+    ...scenario.probes.flatMap((probe) => probeReferences(probe, around)),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, around)]),
     ...expectComplaints(expect, ['expect'], around),
     ...(around.hasEtcd ? untestedChecks(scenario) : checksOfEtcd(scenario)),
   ];
+}
+
+function probeReferences(probe: Probe, around: Surroundings): readonly Complaint[] {
+  const path = ['probes', probe.name];
+  if (probe.type === 'polled') {
+    const { question } = probe;
+    return question.type === 'command' ? [] : unknownVariables(question.address, [...path, question.type], around);
+  }
+  const { process } = probe;
+  if (process === null || around.names.some((name) => isInstanceOf(name, process))) return [];
+  const hint = `there are ${around.names.join(', ')}`;
+  return [{ path: [...path, 'in'], target: 'value', message: `there is no process ${process}`, hint }];
 }
 
 function* stepComplaints({ action, expect, path }: Step, around: Surroundings): Generator<Complaint> {

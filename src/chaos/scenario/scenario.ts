@@ -15,6 +15,7 @@ export interface Scenario {
   readonly load: LoadChoice;
   /** These steps run when the etcds are ready, before any other process starts. */
   readonly setup: readonly Step[];
+  readonly probes: readonly Probe[];
   readonly steps: readonly Step[];
   readonly expect: Expectations;
   /** Returns complaints with the places in the file that they point at. */
@@ -50,6 +51,48 @@ export type LoadChoice =
   | { readonly type: 'plan'; readonly plan: LoadPlan; readonly isDefault: boolean }
   /** A program of the user, which writes its own history. */
   | { readonly type: 'command'; readonly command: string };
+
+/** Something that must hold during the whole run. */
+export type Probe = PolledProbe | LogProbe;
+
+export interface PolledProbe {
+  readonly type: 'polled';
+  readonly name: string;
+  readonly question: Question;
+  /** The time from one question to the next. A question never begins before the last one is answered. */
+  readonly everyMs: number;
+  readonly timeoutMs: number;
+  readonly limits: ProbeLimits;
+}
+
+/** Addresses still contain their variables. */
+export type Question =
+  | { readonly type: 'http'; readonly address: string; readonly status: number }
+  /** `address` is `localhost:PORT`. */
+  | { readonly type: 'tcp'; readonly address: string }
+  | { readonly type: 'command'; readonly command: string };
+
+/** If `outageMs` and `goodPercent` are both null, every answer must be good. */
+export interface ProbeLimits {
+  readonly outageMs: number | null;
+  readonly goodPercent: number | null;
+  /** Good answers must come within `ms` for `percentile` percent of the time. */
+  readonly latency: { readonly ms: number; readonly percentile: number } | null;
+}
+
+/** No line of output may match the pattern. */
+export interface LogProbe {
+  readonly type: 'log';
+  readonly name: string;
+  readonly pattern: RegExp;
+  /** The process or entry of the Procfile whose output is read, or null for all. */
+  readonly process: string | null;
+}
+
+/** Whether a process has this name, or is an instance of this entry, as `web.2` is of `web`. */
+export function isInstanceOf(process: string, name: string): boolean {
+  return process === name || process.replace(/\.\d+$/, '') === name;
+}
 
 /** A length of time. It is drawn from the seed unless both ends are equal. */
 export interface TimeSpan {

@@ -6,6 +6,7 @@ import { milestones } from './scenario.ts';
 const timeMaxMs = 24 * 60 * 60 * 1000;
 const repeatMax = 10_000;
 const rateMax = 100_000;
+const portMax = 65_535;
 /** As many as `clusterctl start --members` takes. */
 const membersMax = 9;
 
@@ -13,6 +14,11 @@ const membersMax = 9;
 export function timeMs(text: string): number {
   const parsed = parseDuration(text);
   return parsed.ok ? Number(parsed.value / 1_000_000n) : Number.NaN;
+}
+
+/** Converts a limit that the schema has accepted, such as `< 3s`, to milliseconds. */
+export function limitMs(text: string): number {
+  return timeMs(text.replace(/^<=?\s*/, ''));
 }
 
 const timePattern = String.raw`(?:\d+(?:\.\d+)?(?:ms|s|m|h))+`;
@@ -245,6 +251,61 @@ const appSchema = z.union(
   { error: 'expected a command, or { command: …, ready: http://localhost:3000/health }' },
 );
 
+const urlError = 'expected an address such as http://localhost:$PORT/health';
+const tcpError = 'expected a port of this machine, as in localhost:$PORT';
+const shareError = 'expected a share above 0% and up to 100%, such as 99%';
+const latencyError = 'expected a limit such as < 200ms, or p99 < 200ms';
+const patternError = 'expected a regular expression, such as "panic|FATAL"';
+
+function isPattern(text: string): boolean {
+  try {
+    new RegExp(text, 'u');
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+const probeSchema = z
+  .strictObject(
+    {
+      http: z
+        .string({ error: urlError })
+        .regex(/^https?:\/\/[^/\s]+\S*$/, { error: urlError })
+        .describe('An address that has to answer. $PORT and $CLUSTERCTL_… are replaced'),
+      status: whole(100, 599).describe('With http: the status of a good answer (default 200)'),
+      tcp: z
+        .string({ error: tcpError })
+        .regex(/^localhost:(?:[1-9]\d{0,4}|\$\{?(?:PORT|CLUSTERCTL_PORT_\w+)\}?)$/, { error: tcpError })
+        .refine((value) => !(Number(value.slice('localhost:'.length)) > portMax), { error: tcpError })
+        .describe('A port that has to accept connections, as in localhost:$PORT'),
+      command: words('A command that has to exit with 0', commandError),
+      never: z
+        .string({ error: patternError })
+        .min(1, { error: patternError })
+        .refine(isPattern, { error: patternError })
+        .describe('A regular expression that no line of output may match'),
+      in: words('With never: the process whose output is read (default: all)', 'expected the name of a process'),
+      every: time('How often to ask (default 100ms, or 500ms for a command)'),
+      timeout: time('When an attempt has failed (default 2s, or 10s for a command)'),
+      outage: limit('The longest time without a good answer'),
+      good: z
+        .string({ error: shareError })
+        .regex(/^(?:>=?\s*)?(?![0.]+%)(?:100|\d{1,2}(?:\.\d+)?)%$/, { error: shareError })
+        .describe('The least share of the time in which answers are good, as in 99%'),
+      latency: z
+        .string({ error: latencyError })
+        .regex(new RegExp(`^(?:p[1-9]\\d(?:\\.\\d+)?\\s+)?(?:<=?\\s*)?${timePattern}$`), { error: latencyError })
+        .describe('How long a good answer may take, as in < 200ms or p99 < 200ms'),
+    },
+    { error: 'expected a probe, as in { http: http://localhost:$PORT/health, outage: < 3s }' },
+  )
+  .partial();
+
+const probeName = z
+  .string()
+  .regex(/^[A-Za-z0-9][\w.-]{0,59}$/, { error: 'expected a name of at most 60 letters, digits, dots and dashes' });
+
 export const scenarioSchema = z
   .strictObject(
     {
@@ -259,6 +320,10 @@ export const scenarioSchema = z
         .union([z.literal(false), loadSchema], { error: 'expected operations, as in { puts: 50/s }, or false' })
         .optional()
         .describe('What clients do meanwhile (default: some reads and writes)'),
+      probes: z
+        .record(probeName, probeSchema, { error: 'expected probes by name, as in { audit: { command: ./audit.sh } }' })
+        .optional()
+        .describe('What must hold from the moment all is ready until the end'),
       steps: z
         .array(stepSchema, { error: stepsError })
         .min(1, { error: stepsError })
@@ -273,6 +338,7 @@ export const scenarioSchema = z
   .meta({ title: 'Chaos scenario', description: 'Breaks an etcd cluster and checks that it keeps its promises' });
 
 export type RawScenario = z.output<typeof scenarioSchema>;
+export type RawProbe = z.output<typeof probeSchema>;
 export type RawStep = z.output<typeof stepSchema>;
 
 /** The keys that are allowed in each part of the file, for the hint on an unknown one. */
@@ -281,6 +347,7 @@ export const knownKeys = {
   cluster: Object.keys(clusterSchema.shape),
   load: Object.keys(loadSchema.shape),
   run: ['command', 'env', 'ready', 'readyWithin'],
+  probe: Object.keys(probeSchema.shape),
   step: Object.keys(stepSchema.shape),
   stepExpect: Object.keys(stepExpectations),
   expect: Object.keys(finalExpectations),

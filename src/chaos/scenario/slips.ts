@@ -12,9 +12,17 @@ export function explainSlips(problems: readonly Problem[], text: string): readon
 function explain(problem: Problem, lines: readonly string[]): Problem {
   const [line = '', next = ''] = lines.slice(problem.line - 1);
   if (problem.code === 'yaml') {
-    const [beforeSign] = /^.*\b(?:leaderless|writeGap): *(?=>)/.exec(line) ?? [];
+    const [beforeSign] = /^.*\b(?:leaderless|writeGap|outage|latency): *(?=>)/.exec(line) ?? [];
     if (beforeSign !== undefined)
       return { ...problem, column: beforeSign.length + 1, message: 'a limit is the longest time', hint: 'write < 3s' };
+    const [beforeShare] = /^.*\bgood: *(?=>)/.exec(line) ?? [];
+    if (beforeShare !== undefined)
+      return {
+        ...problem,
+        column: beforeShare.length + 1,
+        message: 'good is the least share',
+        hint: 'write good: 99%',
+      };
     const [nextIndent] = /^ +(?=[\w-]+:(?: |$))/.exec(next) ?? [];
     const [, indent] = /^([ -]*)[\w-]+: +[^\s#]/.exec(line) ?? [];
     if (indent !== undefined && nextIndent !== undefined && nextIndent.length > indent.length) {

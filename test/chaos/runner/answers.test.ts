@@ -84,7 +84,7 @@ describe('what is expected during a fault', () => {
     );
     accepting.close();
     refusing.close();
-    expect(result).toMatchObject({ outcome: 'passed', detail: 'etcd1, etcd2 accept writes' });
+    expect(result).toMatchObject({ outcome: 'passed', detail: expect.stringMatching(/^etcd1, etcd2 accept writes/) });
     expect(clockMs()).toBeLessThan(endMs);
   });
 
@@ -148,10 +148,11 @@ describe('what is expected during a fault', () => {
     expect(ready).toBe(200);
   });
 
-  it('is tried again with a command that has failed', async () => {
-    const command = 'test -e second || { touch second; exit 1; }';
+  it('is tried again with a command that has failed, and says how often it failed', async () => {
+    const command = 'test -e second || { touch second; echo two leaders; exit 1; }';
     const results = await checkAnswers({ ...nothing, commands: [command] }, stageWith(''), clockMs() + 10_000);
-    expect(results).toMatchObject([{ outcome: 'passed' }]);
+    const detail = expect.stringContaining('(after 1 failed attempt: exited with code 1: two leaders)');
+    expect(results).toMatchObject([{ outcome: 'passed', detail }]);
   });
 
   it('is not met by a command that hangs, which ends with the fault or the run', async () => {

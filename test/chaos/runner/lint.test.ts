@@ -42,6 +42,8 @@ it.each([
   [`load: { puts: 1 }\n${wait}\nexpect: { watches: true }`, 'a.yaml:3:11: expect.watches: the load does nothing'],
   [`${wait}\nexpect: { http: { http://localhost:$PORT/: 200 } }`, 'a.yaml:2:19: $PORT has no value'],
   [`run: { command: a, env: { A: $CLUSTERCTL_ENDPOINT } }\n${wait}`, 'a.yaml:1:27: $CLUSTERCTL_ENDPOINT has no value'],
+  [`probes: { a: { tcp: localhost:$CLUSTERCTL_PORT_DB } }\n${wait}`, 'a.yaml:1:16: $CLUSTERCTL_PORT_DB has no value'],
+  [`probes: { a: { never: panic, in: wbe } }\n${wait}`, 'a.yaml:1:34: there is no process wbe'],
   [`${plain}\nsteps: [{ fault: kill leader }]`, 'a.yaml:2:18: there is no process leader (there are web, random)'],
   [`${plain}\nsteps: [{ wait: leader }]`, 'a.yaml:2:11: wait: no process is an etcd'],
   [`${plain}\nload: { puts: 1 }\n${wait}`, 'a.yaml:2:1: load: no process is an etcd'],

@@ -17,6 +17,30 @@ function problems(text: string): readonly string[] {
   return scenario.ok ? [] : scenario.error.map(formatProblem);
 }
 
+describe('a probe', () => {
+  const withProbe = (probe: string) => `probes:\n  a: { ${probe} }\nsteps: [{ wait: 1s }]`;
+
+  it('has its limits, and a timeout that leaves room for its latency', () => {
+    const { probes } = parsed(withProbe('tcp: localhost:1, outage: < 3s, good: 99.5%, latency: p99 < 4s'));
+    const limits = { outageMs: 3_000, goodPercent: 99.5, latency: { ms: 4_000, percentile: 99 } };
+    expect(probes).toMatchObject([{ name: 'a', everyMs: 100, timeoutMs: 8_000, limits }]);
+  });
+
+  it.each([
+    ['outage: < 3s', '2:3: probes.a: a probe needs one of http, tcp, command, never'],
+    ['tcp: localhost:1, command: b', '2:26: probes.a: tcp and command are two probes'],
+    ['never: b, outage: 1s', '2:18: probes.a: outage belongs to http, tcp, command, not to never'],
+    ['never: "("', '2:15: probes.a.never: expected a regular expression'],
+    ['command: b, outgae: 1s', '2:20: probes.a: unknown key outgae (known are http,'],
+    ['command: b, good: 0%', '2:26: probes.a.good: expected a share'],
+    ['command: b, good: > 99%', '2:26: good is the least share'],
+    ['command: b, every: 0s', '2:20: probes.a: every must be at least 10ms'],
+    ['command: b, timeout: 1s, latency: 1s', '2:20: probes.a: timeout must be longer than latency'],
+  ])('cannot be { %s }', (probe, problem) => {
+    expect(problems(withProbe(probe))).toEqual([expect.stringContaining(`a.yaml:${problem}`)]);
+  });
+});
+
 describe('a scenario', () => {
   it('says everything that the issue shows', () => {
     const scenario = parsed(`

@@ -1,0 +1,160 @@
+/** Adds up the attempts of a probe, and judges them by its limits. Its memory does not grow with the length of a run. Pure. */
+import type { Result } from '../../base/result.ts';
+import { durationText } from '../../supervisor/observe/event-text.ts';
+import type { CheckResult, Span } from '../evidence/result.ts';
+import { clockText } from '../evidence/time-scale.ts';
+import type { PolledProbe } from '../scenario/scenario.ts';
+
+/** With more spans than this, the two that are closest become one. Verdicts do not depend on them. */
+export const spansMax = 200;
+
+/** One question and its answer. Times are on the clock of the history. */
+export interface Attempt {
+  readonly askedMs: number;
+  /** When the answer came, or the probe gave up. */
+  readonly answeredMs: number;
+  readonly answer: Result<void, string>;
+}
+
+export type Verdict = Pick<CheckResult, 'outcome' | 'detail'>;
+
+/** Lasts from the first question that gets a bad answer until a good answer arrives. */
+interface Outage extends Span {
+  /** The first bad answer. */
+  readonly reason: string;
+}
+
+export class ProbeTally {
+  readonly #probe: Pick<PolledProbe, 'everyMs' | 'limits'>;
+  readonly #startMs: number;
+  readonly #bad: Span[] = [];
+  #attempts = 0;
+  #failures = 0;
+  #failedAtOnce = false;
+  #slowestMs = 0;
+  /** Shares are weighted by time. Otherwise a hang of seconds would count as little as one quick answer. */
+  readonly #weights = { all: 0, good: 0, slow: 0 };
+  #open: Outage | null = null;
+  #first: Outage | null = null;
+  #longest: Outage | null = null;
+
+  /** Messages count their times from `startMs`. */
+  constructor(probe: Pick<PolledProbe, 'everyMs' | 'limits'>, startMs: number) {
+    this.#probe = probe;
+    this.#startMs = startMs;
+  }
+
+  /** The outages, and the answers that were too slow. */
+  get bad(): readonly Span[] {
+    return this.#bad;
+  }
+
+  /** When the outage began that has not ended yet, or null. */
+  get downSinceMs(): number | null {
+    return this.#open?.fromMs ?? null;
+  }
+
+  add({ askedMs, answeredMs, answer }: Attempt): void {
+    const { everyMs, limits } = this.#probe;
+    const tookMs = answeredMs - askedMs;
+    const weight = Math.max(everyMs, tookMs);
+    const span = { fromMs: askedMs, toMs: answeredMs };
+    this.#attempts++;
+    this.#weights.all += weight;
+    if (!answer.ok) {
+      this.#failures++;
+      this.#failedAtOnce ||= this.#attempts === 1;
+      this.#extend({ ...span, reason: answer.error });
+      return;
+    }
+    // An answer that takes longer than an outage may last is an outage, even if it comes before the timeout.
+    if (this.#open !== null || tookMs > (limits.outageMs ?? Number.POSITIVE_INFINITY))
+      this.#extend({ ...span, reason: `answered only after ${durationText(tookMs)}` });
+    this.#open = null;
+    this.#weights.good += weight;
+    this.#slowestMs = Math.max(this.#slowestMs, tookMs);
+    if (limits.latency === null || tookMs <= limits.latency.ms) return;
+    this.#weights.slow += weight;
+    addSpan(this.#bad, span);
+  }
+
+  /** Begins an outage, or makes the open one last until the end of this one. */
+  #extend(outage: Outage): void {
+    const open = { ...(this.#open ?? outage), toMs: outage.toMs };
+    this.#open = open;
+    this.#first ??= open;
+    if (this.#longest === null || lengthOf(open) > lengthOf(this.#longest)) this.#longest = open;
+    addSpan(this.#bad, { fromMs: open.fromMs, toMs: open.toMs });
+  }
+
+  verdict(): Verdict {
+    if (this.#attempts === 0) return { outcome: 'inconclusive', detail: 'was never asked' };
+    const problems = [this.#outageProblem(), this.#shareProblem(), this.#latencyProblem()].filter(
+      (one) => one !== null,
+    );
+    if (problems.length > 0) {
+      const hint = this.#failedAtOnce ? ['even the first attempt failed: does the process have a ready check?'] : [];
+      return { outcome: 'failed', detail: [...problems, ...hint].join('; ') };
+    }
+    const facts = [
+      `${this.#attempts - this.#failures} of ${this.#attempts} answers were good`,
+      ...(this.#longest === null ? [] : [`the longest outage lasted ${durationText(lengthOf(this.#longest))}`]),
+      `the slowest answer took ${durationText(this.#slowestMs)}`,
+    ];
+    return { outcome: 'passed', detail: facts.join('; ') };
+  }
+
+  #outageProblem(): string | null {
+    const { outageMs, goodPercent } = this.#probe.limits;
+    const [first, longest, open] = [this.#first, this.#longest, this.#open];
+    if (first === null || longest === null) return null;
+    if (outageMs === null && goodPercent === null)
+      return `${this.#failures} of ${this.#attempts} attempts failed, the first at ${this.#begin(first)}`;
+    if (open !== null) return `still down in the end, for ${durationText(lengthOf(open))} from ${this.#begin(open)}`;
+    if (outageMs === null || lengthOf(longest) <= outageMs) return null;
+    return `down for ${durationText(lengthOf(longest))}, more than ${durationText(outageMs)}, from ${this.#begin(longest)}`;
+  }
+
+  #shareProblem(): string | null {
+    const { goodPercent } = this.#probe.limits;
+    const { good, all } = this.#weights;
+    const percent = 100 * (good / all);
+    if (goodPercent === null || this.#first === null || percent >= goodPercent) return null;
+    return `good ${percentText(percent)} of the time, less than ${goodPercent}%, first down at ${this.#begin(this.#first)}`;
+  }
+
+  #latencyProblem(): string | null {
+    const { latency } = this.#probe.limits;
+    const { slow, good } = this.#weights;
+    const percent = 100 * (1 - slow / good);
+    if (latency === null || slow === 0 || percent >= latency.percentile) return null;
+    const slowest = `the slowest answer took ${durationText(this.#slowestMs)}`;
+    return latency.percentile === 100
+      ? `${slowest}, more than ${durationText(latency.ms)}`
+      : `within ${durationText(latency.ms)} ${percentText(percent)} of the time, less than ${latency.percentile}%: ${slowest}`;
+  }
+
+  #begin({ fromMs, reason }: Outage): string {
+    return `${clockText(fromMs - this.#startMs)}: ${reason}`;
+  }
+}
+
+function lengthOf({ fromMs, toMs }: Span): number {
+  return toMs - fromMs;
+}
+
+/** Rounds down, so that a share below its limit never reads as equal to it. */
+function percentText(percent: number): string {
+  return `${Math.floor(percent * 100) / 100}%`;
+}
+
+/** Appends a span that ends no earlier than the others, and keeps at most `spansMax`. */
+export function addSpan(spans: Span[], span: Span): void {
+  spans.push(span);
+  const gaps = spans.slice(1).map(({ fromMs }, at) => fromMs - (spans[at]?.toMs ?? fromMs));
+  const smallest = Math.min(...gaps);
+  if (smallest > 0 && spans.length <= spansMax) return;
+  const at = gaps.indexOf(smallest);
+  const [before = span, after = span] = spans.slice(at);
+  spans.splice(at, 2, { fromMs: before.fromMs, toMs: after.toMs });
+}

@@ -1,0 +1,85 @@
+/** Runs the probes of a scenario beside its steps. */
+import { setMaxListeners } from 'node:events';
+import type { CheckResult, ProbeResult } from '../evidence/result.ts';
+import { clockMs } from '../recording/recorder.ts';
+import type { PolledProbe, Probe } from '../scenario/scenario.ts';
+import { checkResult } from './judge.ts';
+import { LogWatch } from './log-probe.ts';
+import { type ProbeReport, pollProbe } from './polled-probe.ts';
+import type { StepContext } from './step-context.ts';
+
+export class Probes {
+  readonly #context: StepContext;
+  readonly #startMs: number;
+  readonly #polled: readonly PolledProbe[];
+  readonly #watches: readonly LogWatch[];
+  readonly #ending = new AbortController();
+  readonly #interrupted = new AbortController();
+  /** Output is still read after a crash has ended the asking. */
+  readonly #listening = new AbortController();
+  readonly #results: ProbeResult[] = [];
+  #polls: readonly Promise<ProbeReport>[] = [];
+
+  /** Begins to read the output of the processes, so that a line counts even if it is printed during their start. */
+  constructor(probes: readonly Probe[], context: StepContext, startMs: number) {
+    this.#context = context;
+    this.#startMs = startMs;
+    this.#polled = probes.filter((probe) => probe.type === 'polled');
+    this.#watches = probes.filter((probe) => probe.type === 'log').map((probe) => new LogWatch(probe, startMs));
+    setMaxListeners(0, this.#ending.signal, this.#interrupted.signal, this.#listening.signal);
+    if (this.#watches.length > 0) context.run.listen((name, block) => this.#hear(name, block), this.#listening.signal);
+  }
+
+  /** What the probes that have been judged have seen. */
+  get results(): readonly ProbeResult[] {
+    return this.#results;
+  }
+
+  /** The processes that have printed a forbidden line. */
+  get culprits(): readonly string[] {
+    return this.#watches.flatMap(({ culprit }) => culprit ?? []);
+  }
+
+  /** Begins to ask. */
+  start(): void {
+    const { interrupted } = this.#context;
+    if (interrupted.aborted) this.#abort();
+    interrupted.addEventListener('abort', () => this.#abort());
+    const options = { startMs: this.#startMs, ending: this.#ending.signal, interrupted: this.#interrupted.signal };
+    this.#polls = this.#polled.map((probe) => pollProbe(probe, this.#context, options));
+  }
+
+  /** Asks for the last time. Resolves to a check for each probe that asks. */
+  async judgeAnswers(): Promise<readonly CheckResult[]> {
+    this.#ending.abort();
+    return this.#checksOf(await Promise.all(this.#polls));
+  }
+
+  /** Returns a check for each probe that reads output. */
+  judgeOutput(): readonly CheckResult[] {
+    for (const { name, bytes } of this.#context.run.unfinished()) this.#hear(name, bytes);
+    return this.#checksOf(this.#watches.map((watch) => watch.report(clockMs())));
+  }
+
+  /** Resolves when no probe runs any more. */
+  async close(): Promise<void> {
+    this.#listening.abort();
+    this.#abort();
+    await Promise.all(this.#polls);
+  }
+
+  #abort(): void {
+    this.#interrupted.abort();
+    this.#ending.abort();
+  }
+
+  #hear(name: string, output: Buffer): void {
+    const text = output.toString();
+    for (const watch of this.#watches) watch.hear(name, text, clockMs());
+  }
+
+  #checksOf(reports: readonly ProbeReport[]): readonly CheckResult[] {
+    this.#results.push(...reports.map(({ result }) => result));
+    return reports.map(({ result, verdict }) => checkResult(`probe ${result.name}`, verdict.outcome, verdict.detail));
+  }
+}

@@ -1,0 +1,116 @@
+/** Probes: how their answers are judged, when they end, and what they leave behind. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
+import { err, ok } from '../../../src/base/result.ts';
+import { LogWatch } from '../../../src/chaos/runner/log-probe.ts';
+import { type ProbeContext, pollProbe } from '../../../src/chaos/runner/polled-probe.ts';
+import { ProbeTally, spansMax } from '../../../src/chaos/runner/probe-tally.ts';
+import { Program } from '../../../src/chaos/runner/program.ts';
+import type { ProbeLimits } from '../../../src/chaos/scenario/scenario.ts';
+import { isAlive } from '../../../src/supervisor/process/alive.ts';
+
+const none: ProbeLimits = { outageMs: null, goodPercent: null, latency: null };
+
+/** Each character is an attempt: `.` is good, `x` is refused, `s` is good after 1.5 s, and `h` hangs for 2 s. */
+function tallyOf(attempts: string, limits: Partial<ProbeLimits>): ProbeTally {
+  const tally = new ProbeTally({ everyMs: 100, limits: { ...none, ...limits } }, 0);
+  let askedMs = 0;
+  for (const kind of attempts) {
+    const tookMs = { s: 1_500, h: 2_000 }[kind] ?? 10;
+    const answer = kind === 'x' ? err('refused') : kind === 'h' ? err('no answer') : ok(undefined);
+    tally.add({ askedMs, answeredMs: askedMs + tookMs, answer });
+    askedMs += Math.max(100, tookMs);
+  }
+  return tally;
+}
+
+describe('the verdict on a probe', () => {
+  const latency = (percentile: number) => ({ latency: { ms: 200, percentile } });
+
+  it.each<[string, Partial<ProbeLimits>, string]>([
+    ['', {}, 'inconclusive: was never asked'],
+    ['...', {}, 'passed: 3 of 3 answers were good'],
+    ['.x.', {}, 'failed: 1 of 3 attempts failed, the first at 0.1 s: refused'],
+    ['x.', {}, 'failed: 1 of 2 attempts failed, the first at 0 s: refused; even the first attempt failed'],
+    ['.xx.xx.', { outageMs: 210 }, 'passed: 3 of 7 answers were good; the longest outage lasted 210 ms'],
+    ['.x.xx.', { outageMs: 209 }, 'failed: down for 210 ms, more than 209 ms, from 0.3 s: refused'],
+    ['.hs.', { outageMs: 3_000 }, 'failed: down for 3.5 s, more than 3 s, from 0.1 s: no answer'],
+    ['.s.', { outageMs: 1_000 }, 'failed: down for 1.5 s, more than 1 s, from 0.1 s: answered only after 1.5 s'],
+    ['..x', { outageMs: 3_000 }, 'failed: still down in the end'],
+    ['..x', { goodPercent: 50 }, 'failed: still down in the end'],
+    ['.x..', { goodPercent: 75 }, 'passed'],
+    [`.h${'.'.repeat(19)}`, { goodPercent: 90 }, 'failed: good 50% of the time, less than 90%'],
+    ['.s.', latency(100), 'failed: the slowest answer took 1.5 s, more than 200 ms'],
+    ['.x.', latency(100), 'failed: 1 of 3 attempts failed'],
+    [`s${'.'.repeat(15)}`, latency(50), 'passed'],
+    [`s${'.'.repeat(15)}`, latency(90), 'failed: within 200 ms 50% of the time, less than 90%'],
+  ])('after %j with %j is %s', (attempts, limits, expected) => {
+    const { outcome, detail } = tallyOf(attempts, limits).verdict();
+    expect(`${outcome}: ${detail}`.slice(0, expected.length)).toBe(expected);
+  });
+
+  it('keeps a limited number of outages, and still judges each by itself', () => {
+    expect(tallyOf('.xx.', {}).bad).toEqual([{ fromMs: 100, toMs: 310 }]);
+    const tally = tallyOf('x.'.repeat(spansMax + 1), { outageMs: 110 });
+    expect([tally.bad.length, tally.verdict().outcome]).toEqual([spansMax, 'passed']);
+  });
+});
+
+describe('a probe that runs a command', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+  afterAll(() => rmSync(folder, { recursive: true }));
+  const context: ProbeContext = {
+    expand: (address) => address,
+    startAppending: (command, name) =>
+      new Program({ command, cwd: folder, env: process.env, log: join(folder, name), tag: `probes-${process.pid}` }),
+    end: (program) => program.end(1_000),
+  };
+
+  /** Asks in a run that is over already. */
+  async function verdictOf(
+    command: string,
+    limits = none,
+    timeoutMs = 20_000,
+    interrupted = new AbortController().signal,
+  ) {
+    const question = { type: 'command', command } as const;
+    const probe = { type: 'polled', name: 'a', question, everyMs: 10, timeoutMs, limits } as const;
+    return (await pollProbe(probe, context, { startMs: 0, ending: AbortSignal.abort(), interrupted })).verdict;
+  }
+
+  it('is asked beyond the end until its last outage is over', async () => {
+    const verdict = await verdictOf('test -e up || { touch up; exit 1; }', { ...none, outageMs: 20_000 });
+    expect(verdict).toMatchObject({ outcome: 'passed', detail: expect.stringContaining('1 of 2 answers') });
+  });
+
+  it('fails if that outage does not end, with the output of the attempt alone', async () => {
+    await verdictOf('echo earlier');
+    const { detail } = await verdictOf('echo two leaders; exit 1', { ...none, outageMs: 30 });
+    expect(detail).toMatch(/^still down in the end.*exited with code 1: two leaders;/);
+  });
+
+  it('fails if it hangs, and leaves no process', async () => {
+    const { detail } = await verdictOf('sleep 60 & echo $! > pid; wait', none, 400);
+    expect(detail).toContain('not done within 400 ms');
+    expect(isAlive(Number(readFileSync(join(folder, 'pid'), 'utf8')))).toBe(false);
+  });
+
+  it('is undecided if the run ends early', async () => {
+    expect(await verdictOf('true', none, 20_000, AbortSignal.abort())).toEqual({
+      outcome: 'inconclusive',
+      detail: 'the run ended early; was never asked',
+    });
+  });
+});
+
+it('finds a forbidden line in the instances of an entry, whatever its colour', () => {
+  const watch = new LogWatch({ type: 'log', name: 'a', pattern: /^panic$/u, process: 'web' }, 0);
+  watch.hear('webhook', 'panic\n', 500);
+  watch.hear('web.1', 'no panic\n', 500);
+  expect(watch.report(1_000).verdict).toEqual({ outcome: 'passed', detail: 'none of 1 lines matches /^panic$/' });
+  watch.hear('web.2', 'up\n\x1b[31mpanic\x1b[m\r\npanic\n', 2_000);
+  const detail = 'web.2 printed at 2 s (the first of 2 such lines): panic';
+  expect(watch.report(3_000).verdict).toEqual({ outcome: 'failed', detail });
+});
