@@ -354,6 +354,7 @@ const pureFolders = [
   ].map((file) => `src/supervisor/observe/${file}.ts`),
   'src/chaos/check',
   ...[
+    'causes',
     'chronicle',
     'elections',
     'junit',

@@ -2,6 +2,7 @@
 import { isatty } from 'node:tty';
 import { plainText } from '../base/plain-text.ts';
 import { timeAxis } from '../chaos/check/time-axis.ts';
+import { causesOf, outputTitle } from '../chaos/evidence/causes.ts';
 import {
   type CheckResult,
   type Outcome,
@@ -57,8 +58,14 @@ export class ChaosScreen implements ProgressListener {
         this.#print(`    ${plainText(line)}`);
   }
 
-  close({ outcome, seed }: ScenarioResult, folder: string | null): void {
+  /** Prints the verdict. If the scenario has not passed, the cause and the last lines of the application come before it. */
+  close(result: ScenarioResult, folder: string | null): void {
+    const { outcome, seed, output = [] } = result;
+    const [cause] = causesOf(result);
     this.#status = '';
+    if (cause !== undefined)
+      this.#print(`\n${this.#coloured(outcome, 'Cause:')} ${oneLine(cause.name)}: ${oneLine(cause.detail)}`);
+    for (const one of output) this.#print(plainText([`${outputTitle(one)}:`, ...one.lines].join('\n    ')));
     const again = outcome === 'passed' ? '' : `; --seed ${seed} repeats the run`;
     this.#print(
       `${this.#coloured(outcome, outcome)}${again}${folder === null ? '' : `; the evidence is in ${folder}`}`,

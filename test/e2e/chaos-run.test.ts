@@ -147,6 +147,9 @@ expect: { http: { http://localhost:$PORT/: 200 } }`;
       { name: 'probe audit', outcome: 'passed' },
       { name: 'probe fatal', outcome: 'failed', detail: expect.stringMatching(/^app printed at .*: FATAL <b>$/) },
     ]);
+    expect(run.stdout.toString()).toMatch(/\nCause: probe health: .*\nThe last line of app:\n {4}FATAL <b>\nfailed; /);
+    const page = readFileSync(join(folder, 'probed/report.html'), 'utf8');
+    expect(page).toMatch(/FATAL &lt;b&gt;<\/pre>.*title="Faults".*title="app".*"paused".*title="health".*"found"/s);
   });
 
   it('names the limit when the application is not ready in time', async () => {

@@ -1,6 +1,7 @@
 /** Writes the result of a scenario as JUnit XML, which every CI system reads. Pure. */
 import { plainText } from '../../base/plain-text.ts';
 import { timeAxis } from '../check/time-axis.ts';
+import { outputTitle, rerunCommand } from './causes.ts';
 import {
   type CheckResult,
   type Outcome,
@@ -22,14 +23,25 @@ interface TestCase {
 
 /** Returns a test suite for each scenario, with a test case for each check, and one for each different step. */
 export function junitXml(results: readonly ScenarioResult[]): string {
-  const suites = results.flatMap(suiteXml);
+  const suites = results.flatMap((result, index) =>
+    suiteXml(result, suiteName(result, results.slice(0, index)), index),
+  );
   return ['<?xml version="1.0" encoding="UTF-8"?>', '<testsuites>', ...suites, '</testsuites>', ''].join('\n');
 }
 
-function suiteXml(result: ScenarioResult, index: number): readonly string[] {
+/** Returns a name that no earlier suite has, because GitLab keeps only one of the cases with the same names. It does not depend on the seed. */
+function suiteName({ name, file }: ScenarioResult, earlier: readonly ScenarioResult[]): string {
+  const namesakes = earlier.filter((one) => one.name === name);
+  const round = namesakes.filter((one) => one.file === file).length + 1;
+  const marks = [...((namesakes[0]?.file ?? file) === file ? [] : [file]), ...(round === 1 ? [] : [`round ${round}`])];
+  return marks.length === 0 ? name : `${name} (${marks.join(', ')})`;
+}
+
+function suiteXml(result: ScenarioResult, name: string, index: number): readonly string[] {
   const cases = [...result.checks.map((check) => caseOfCheck(check, result)), ...casesOfSteps(result.steps)];
   const count = (outcome: Outcome) => cases.filter((one) => one.outcome === outcome).length;
-  const { name, durationMs, startedAt, seed, etcd, file } = result;
+  const { durationMs, startedAt, seed, etcd, file, output = [] } = result;
+  const printed = output.map((one) => [`${outputTitle(one)}:`, ...one.lines].join('\n')).join('\n\n');
   const attributes = attributesOf({
     id: String(index),
     package: 'chaos',
@@ -47,8 +59,8 @@ function suiteXml(result: ScenarioResult, index: number): readonly string[] {
     '    <properties>',
     ...Object.entries(properties).map(([key, value]) => `      <property${attributesOf({ name: key, value })}/>`),
     '    </properties>',
-    ...cases.map((one) => caseXml(name, one)),
-    '    <system-out/>',
+    ...cases.map((one) => caseXml(name, one, rerunCommand(result))),
+    printed === '' ? '    <system-out/>' : `    <system-out>${xmlText(printed)}</system-out>`,
     '    <system-err/>',
     '  </testsuite>',
   ];
@@ -71,13 +83,15 @@ function casesOfSteps(steps: readonly StepResult[]): TestCase[] {
   });
 }
 
-function caseXml(suite: string, { name, seconds, outcome, message, details }: TestCase): string {
+/** A failure carries the command that repeats it, because GitLab does not show the properties of a suite. */
+function caseXml(suite: string, { name, seconds, outcome, message, details }: TestCase, rerun: string): string {
   const open = `    <testcase${attributesOf({ classname: suite, name, time: secondsText(seconds) })}`;
   if (outcome === 'passed') return `${open}/>`;
   // A check that could not be decided is an error: the test itself did not work out.
   const tag = outcome === 'failed' ? 'failure' : 'error';
   const attributes = attributesOf({ type: outcome, message });
-  return `${open}>\n      <${tag}${attributes}>${xmlText(details.join('\n'))}</${tag}>\n    </testcase>`;
+  const text = [...details, '', `Run it again: ${rerun}`].join('\n');
+  return `${open}>\n      <${tag}${attributes}>${xmlText(text)}</${tag}>\n    </testcase>`;
 }
 
 function secondsText(seconds: number): string {

@@ -1,8 +1,8 @@
-/** Draws the run over time: who led, which members were running, faults, throughput and latency. Pure. */
+/** Draws the run over time: who led, faults, which processes were running, probes, throughput and latency. Pure. */
 import type { LoadBucket, LoadSeries } from './load-series.ts';
 import { html, type Markup } from './markup.ts';
-import type { Span } from './result.ts';
-import { type FaultBand, leaderlessText, type Story } from './story.ts';
+import type { ProbeResult, Span } from './result.ts';
+import { type FaultBand, hasEtcd, leaderlessText, type Story } from './story.ts';
 import { clockText, type TimeScale } from './time-scale.ts';
 
 /** Further faults that are active at the same time are drawn over the others. */
@@ -16,26 +16,29 @@ export interface RunFigure {
   readonly scale: TimeScale;
   readonly story: Story | null;
   readonly load: LoadSeries | null;
+  readonly probes: readonly ProbeResult[];
   /** When the operations of failed checks took place. */
   readonly failures: readonly Span[];
 }
 
-export function runFigure({ scale, story, load, failures }: RunFigure): Markup {
+export function runFigure(figure: RunFigure): Markup {
+  const { scale, story, load, probes, failures } = figure;
   const gaps = story?.leaderless ?? [];
   const rows = [
     ...(story === null ? [] : storyRows(story, scale)),
+    ...probes.map((probe) => row(probe.name, [...bands(scale, [probe], 'holds'), ...bands(scale, probe.bad, 'found')])),
     ...(failures.length === 0 ? [] : [row('Failures', bands(scale, failures, 'found'))]),
     ...(load === null ? [] : [throughputRow(load, scale), latencyRow(load, scale)]),
   ];
   const ticks = scale
     .ticks()
     .map((ms) => html`<span style="left:${scale.percentOf(scale.fromMs + ms)}%">${clockText(ms)}</span>`);
-  return html`<figure class="run" role="img" aria-label="${describe(story, load)}">
+  return html`<figure class="run" role="img" aria-label="${describe(figure)}">
 <div class="gaps">${bands(scale, gaps, 'gap')}</div>
 ${rows}
 <div class="row"><span></span><div class="axis">${ticks}</div></div>
 </figure>
-${legend(story, load, failures)}`;
+${legend(figure)}`;
 }
 
 function row(label: string, content: Markup | readonly Markup[]): Markup {
@@ -43,7 +46,8 @@ function row(label: string, content: Markup | readonly Markup[]): Markup {
 `;
 }
 
-function storyRows({ members, leaders, leaderless, faults }: Story, scale: TimeScale): Markup[] {
+function storyRows(story: Story, scale: TimeScale): Markup[] {
+  const { members, others, leaders, leaderless, faults } = story;
   const names = [...new Set([...members.map(({ name }) => name), ...leaders.map(({ leader }) => leader)])];
   const lanes = names.map((name) => {
     const member = members.find((one) => one.name === name);
@@ -60,7 +64,11 @@ function storyRows({ members, leaders, leaderless, faults }: Story, scale: TimeS
       bands(scale, some, 'fault', ({ id }) => id),
     ),
   );
-  return [...lanes, row('No leader', bands(scale, leaderless, 'nobody')), ...faultRows];
+  const otherRows = others.map(({ name, running, down, paused }) =>
+    row(name, [...bands(scale, running, 'runs'), ...bands(scale, down, 'down'), ...bands(scale, paused, 'paused')]),
+  );
+  const leaderRows = hasEtcd(story) ? [row('No leader', bands(scale, leaderless, 'nobody'))] : [];
+  return [...lanes, ...leaderRows, ...faultRows, ...otherRows];
 }
 
 /** Returns bands for spans. `wordOf` gives the word in those that are wide enough. */
@@ -168,13 +176,16 @@ function roundUp(value: number): number {
 }
 
 /** Says what the figure shows, for those who do not see it. */
-function describe(story: Story | null, load: LoadSeries | null): string {
+function describe({ story, load, probes }: RunFigure): string {
   const parts: string[] = [];
-  if (story !== null) {
-    const { leaders, leaderless, faults } = story;
+  if (story !== null && hasEtcd(story)) {
+    const { leaders, leaderless } = story;
     parts.push(`Leaders in turn: ${leaders.map(({ leader }) => leader).join(', ') || 'none'}.`);
-    parts.push(leaderlessText(leaderless), `${faults.length} faults.`);
+    parts.push(leaderlessText(leaderless));
   }
+  if (story !== null) parts.push(`${story.faults.length} faults.`);
+  for (const { name, bad } of probes)
+    parts.push(`Probe ${name} ${bad.length === 0 ? 'always held' : 'did not always hold'}.`);
   if (load !== null) {
     const sum = (pick: (bucket: LoadBucket) => number) =>
       load.buckets.reduce((total, bucket) => total + pick(bucket), 0);
@@ -185,15 +196,19 @@ function describe(story: Story | null, load: LoadSeries | null): string {
   return parts.join(' ');
 }
 
-function legend(story: Story | null, load: LoadSeries | null, failures: readonly Span[]): Markup {
+function legend({ story, load, probes, failures }: RunFigure): Markup {
   const entry = (type: string, text: string) => html`<li><i class="${type}"></i>${text}</li>`;
-  const hasPaused = story?.members.some(({ paused }) => paused.length > 0) ?? false;
-  const hasDown = story?.members.some(({ down }) => down.length > 0) ?? false;
+  const lanes = story === null ? [] : [...story.members, ...story.others];
+  const hasPaused = lanes.some(({ paused }) => paused.length > 0);
+  const hasDown = lanes.some(({ down }) => down.length > 0);
   return html`<ul class="key">
-${story === null ? null : entry('leads', 'leads, with its term')}
+${story === null || !hasEtcd(story) ? null : entry('leads', 'leads, with its term')}
+${story === null || story.others.length === 0 ? null : entry('runs', 'runs')}
 ${hasDown ? entry('down', 'is down') : null}
 ${hasPaused ? entry('paused', 'is paused') : null}
 ${story === null || story.leaderless.length === 0 ? null : entry('nobody', 'nobody leads')}
+${probes.length === 0 ? null : entry('holds', 'probe holds')}
+${probes.some(({ bad }) => bad.length > 0) ? entry('found', 'probe does not hold') : null}
 ${failures.length === 0 ? null : entry('found', 'operations of a failed check')}
 ${load === null ? null : [entry('calm', 'answered'), entry('lost', 'failed, or no answer'), entry('line mid', 'median latency'), entry('line slow', '99th percentile')]}
 </ul>`;

@@ -3,6 +3,7 @@
  * from `#moments`, which `MomentData` describes, and writes them only as text.
  */
 import type { LoadSeries } from './load-series.ts';
+import type { ProbeResult } from './result.ts';
 import type { Story } from './story.ts';
 
 /** Times are in milliseconds since the start of the run. */
@@ -21,12 +22,19 @@ export interface MomentData {
 /** The most spans that the slider knows of. */
 const spansMax = 2_000;
 
-export function momentData(story: Story | null, load: LoadSeries | null, fromMs: number, toMs: number): MomentData {
+export function momentData(
+  story: Story | null,
+  load: LoadSeries | null,
+  probes: readonly ProbeResult[],
+  fromMs: number,
+  toMs: number,
+): MomentData {
   const { leaders = [], leaderless = [], faults = [] } = story ?? {};
   const told = [
     ...leaders.map((span) => ({ ...span, text: `${span.leader} leads in term ${span.term}` })),
     ...leaderless.map((span) => ({ ...span, text: 'nobody leads' })),
     ...faults.map((span) => ({ ...span, text: `${span.id}: ${span.text}` })),
+    ...probes.flatMap(({ name, bad }) => bad.map((span) => ({ ...span, text: `probe ${name} does not hold` }))),
   ];
   const two = (value: number | null) => (value === null ? null : Number(value.toPrecision(2)));
   return {

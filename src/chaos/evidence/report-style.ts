@@ -15,6 +15,7 @@ a{color:inherit;text-underline-offset:.2em;text-decoration-color:var(--soft)}
 :focus-visible{outline:2px solid var(--lead);outline-offset:2px}
 code,pre{font:.875em/1.5 ui-monospace,SFMono-Regular,Menlo,Consolas,"DejaVu Sans Mono",monospace}
 pre{margin:.5rem 0;padding:.75rem 1rem;background:var(--panel);border-radius:.4rem;white-space:pre-wrap}
+.output{font-size:.8rem}
 .verdict{margin:.35rem 0 0;font-size:1.15rem}
 .facts,.note{color:var(--soft);font-size:.9rem}
 .passed,.failed,.inconclusive{font-weight:650;white-space:nowrap}
@@ -30,6 +31,7 @@ figure{margin:1rem 0 0}
 .leads{background:var(--lead);color:var(--on-lead);border-radius:.15rem}
 .down{background:var(--paper);border:1px dashed var(--soft);border-width:1px 0;opacity:.7}
 .paused{background:repeating-linear-gradient(90deg,var(--soft) 0 2px,var(--paper) 2px 5px);opacity:.8}
+.runs{background:var(--calm)}.holds{background:var(--good)}.track .runs,.track .holds{top:.4rem;bottom:.4rem}
 .fault{background:var(--fault);color:var(--on-fault);border-radius:.15rem}
 .nobody{background:var(--bad);border-radius:.15rem;top:.3rem!important;bottom:.3rem!important}
 .found{background:var(--bad);min-width:3px!important;border-radius:.15rem}

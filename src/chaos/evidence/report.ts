@@ -1,6 +1,7 @@
 /** Writes the report of a scenario: one HTML file that needs nothing else, neither a network nor a script. */
 import { createHash } from 'node:crypto';
 import { durationText } from '../../supervisor/observe/event-text.ts';
+import { causesOf, outputTitle, rerunCommand } from './causes.ts';
 import type { Election } from './elections.ts';
 import type { LoadSeries } from './load-series.ts';
 import { html, type Markup, trusted } from './markup.ts';
@@ -8,9 +9,8 @@ import { failureFigure } from './report-failure.ts';
 import { runFigure } from './report-run.ts';
 import { momentData, reportScript } from './report-script.ts';
 import { reportStyle } from './report-style.ts';
-import type { CheckResult, Outcome, ScenarioResult, StepResult } from './result.ts';
-import { type FaultBand, leaderlessText, type Story } from './story.ts';
-import { rerunCommand } from './summary.ts';
+import type { CheckResult, Outcome, ProcessOutput, ScenarioResult, StepResult } from './result.ts';
+import { type FaultBand, hasEtcd, leaderlessText, type Story } from './story.ts';
 import { clockText, TimeScale } from './time-scale.ts';
 
 /** Longer tables are cut. `result.json` and the recording have everything. */
@@ -28,15 +28,15 @@ export interface ReportData {
 }
 
 export function reportHtml({ result, story, elections, load, files }: ReportData): string {
-  const { name, outcome, checks, startMs, durationMs } = result;
+  const { name, outcome, checks, startMs, durationMs, probes = [], output = [] } = result;
   const scale = new TimeScale({ fromMs: startMs, toMs: startMs + durationMs });
-  const blamed = checks.filter((check) => check.outcome !== 'passed');
+  const blamed = causesOf(result);
   const failures = blamed.flatMap(({ witness }) => {
     const moments = witness.flatMap(({ callMs, returnMs }) => [callMs, returnMs ?? callMs]);
     return moments.length === 0 ? [] : [{ fromMs: Math.min(...moments), toMs: Math.max(...moments) }];
   });
   const hasRun = story !== null || load !== null;
-  const data = JSON.stringify(momentData(story, load, scale.fromMs, scale.toMs)).replace(/</g, '\\u003c');
+  const data = JSON.stringify(momentData(story, load, probes, scale.fromMs, scale.toMs)).replace(/</g, '\\u003c');
   const page = html`<!doctype html>
 <html lang="en">
 <head>
@@ -48,16 +48,16 @@ export function reportHtml({ result, story, elections, load, files }: ReportData
 </head>
 <body>
 <header>
-${heading(result)}
+${heading(result, blamed)}
 </header>
 <main>
-${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.map((check) => failure(check, startMs))}</section>`}
+${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.slice(0, 1).map((check) => failure(check, startMs))}${output.map(lastLines)}${blamed.slice(1).map((check) => failure(check, startMs))}</section>`}
 ${
   hasRun
     ? html`<section aria-labelledby="run"><h2 id="run">The run</h2>
-${story === null ? null : html`<p>${leaderlessText(story.leaderless)}</p>`}
-${runFigure({ scale, story, load, failures })}
-<div class="moment" hidden><input type="range" min="0" max="1000" value="${Math.round(10 * scale.percentOf((failures[0] ?? story?.leaderless[0])?.fromMs ?? scale.fromMs))}" aria-label="Moment of the run"><output></output></div>
+${story === null || !hasEtcd(story) ? null : html`<p>${leaderlessText(story.leaderless)}</p>`}
+${runFigure({ scale, story, load, probes, failures })}
+<div class="moment" hidden><input type="range" min="0" max="1000" value="${Math.round(10 * scale.percentOf((failures[0] ?? probes.flatMap(({ bad }) => bad)[0] ?? story?.leaderless[0])?.fromMs ?? scale.fromMs))}" aria-label="Moment of the run"><output></output></div>
 ${load === null ? null : html`<p class="note">Each point of a chart stands for ${durationText(load.widthMs)}.</p>`}
 </section>`
     : null
@@ -90,12 +90,15 @@ function linkTo(name: string): string {
 
 const scriptHash = createHash('sha256').update(reportScript).digest('base64');
 
-function heading({ name, outcome, checks, seed, durationMs, etcd, members, startedAt }: ScenarioResult): Markup {
-  const passed = checks.filter((check) => check.outcome === 'passed').length;
+function heading(result: ScenarioResult, [cause, ...others]: readonly CheckResult[]): Markup {
+  const { name, outcome, checks, seed, durationMs, etcd, members, startedAt } = result;
+  const more = others.length === 0 ? '' : `, and ${others.length} more`;
+  const why = cause === undefined ? `${checks.length} of ${checks.length} checks passed` : `${cause.name}${more}`;
+  const cluster = members.length === 0 ? '' : ` · ${members.length} members of etcd ${etcd.version} (${etcd.program})`;
   const when = startedAt.replace('T', ' ').replace(/(:\d\d)\.?\d*Z$/, '$1 UTC');
   return html`<h1>${name}</h1>
-<p class="verdict">${badge(outcome)} · ${passed} of ${checks.length} checks passed</p>
-<p class="facts">${durationText(durationMs)} on ${when} · ${members.length} members of etcd ${etcd.version} (${etcd.program}) · seed ${seed}</p>`;
+<p class="verdict">${badge(outcome)} · ${why}</p>
+<p class="facts">${durationText(durationMs)} on ${when}${cluster} · seed ${seed}</p>`;
 }
 
 const words: Readonly<Record<Outcome, string>> = {
@@ -112,6 +115,11 @@ function failure({ name, detail, outcome, witness }: CheckResult, startMs: numbe
   return html`<h3>${name} ${outcome === 'failed' ? null : badge(outcome)}</h3>
 <p>${detail}</p>
 ${witness.length === 0 ? null : failureFigure(witness, startMs)}`;
+}
+
+function lastLines(output: ProcessOutput): Markup {
+  return html`<p class="note">${outputTitle(output)}:</p>
+<pre class="output">${output.lines.join('\n')}</pre>`;
 }
 
 function section(id: string, title: string, content: Markup): Markup {

@@ -27,6 +27,15 @@ export interface ScenarioResult {
   readonly checks: readonly CheckResult[];
   /** What each probe has seen. Its verdict is among the checks. Absent if the scenario could not run. */
   readonly probes?: readonly ProbeResult[];
+  /** The last lines of the processes that may explain the outcome. Empty or absent if the scenario passed. */
+  readonly output?: readonly ProcessOutput[];
+  /** The words of `--members`, `-f` and `-m`, as far as they were given. */
+  readonly flags?: readonly string[];
+}
+
+export interface ProcessOutput {
+  readonly name: string;
+  readonly lines: readonly string[];
 }
 
 /** A time on the clock of the history. */

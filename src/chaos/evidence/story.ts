@@ -1,4 +1,4 @@
-/** Finds in a recording what reports show: who led when, when nobody did, what each member was doing, and the faults. Pure. */
+/** Finds in a recording what reports show: who led when, when nobody did, what each process was doing, and the faults. Pure. */
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
@@ -17,8 +17,9 @@ export interface FaultBand extends Span {
   readonly afterMs: number | null;
 }
 
-export interface MemberLane {
+export interface ProcessLane {
   readonly name: string;
+  readonly running: readonly Span[];
   /** When the process was not there. */
   readonly down: readonly Span[];
   readonly paused: readonly Span[];
@@ -29,7 +30,9 @@ export interface Story {
   /** When nobody led, from the moment at which the last leader was lost or hit by a fault. The time before the first leader is left out. */
   readonly leaderless: readonly Span[];
   readonly faults: readonly FaultBand[];
-  readonly members: readonly MemberLane[];
+  readonly members: readonly ProcessLane[];
+  /** The processes that are no etcds. */
+  readonly others: readonly ProcessLane[];
 }
 
 /** Tells what happened until `endMs`. If there are several clusters, it is about the one that was heard of first. */
@@ -44,11 +47,16 @@ export function storyOf(records: readonly RecordingRecord[], endMs: number): Sto
     const gap = leaderless.find((span) => span.fromMs > fromMs);
     return { leader, term, fromMs, toMs: Math.min(toMs ?? endMs, gap?.fromMs ?? endMs) };
   });
+  const namesOf = (type: 'member' | 'process') =>
+    new Set(records.flatMap((record) => (record.type === type ? [record.name] : [])));
+  const members = namesOf('member');
+  const others = [...namesOf('process')].filter((name) => !members.has(name));
   return {
     leaders,
     leaderless,
     faults: faultBands(own, endMs),
-    members: lanesOf(records, endMs),
+    members: lanesOf([...members], records, endMs),
+    others: lanesOf(others, records, endMs),
   };
 }
 
@@ -63,10 +71,8 @@ function faultBands(events: readonly RunEvent[], endMs: number): FaultBand[] {
   });
 }
 
-/** Returns a lane for each etcd, in the order in which they were heard of. */
-function lanesOf(records: readonly RecordingRecord[], endMs: number): MemberLane[] {
-  const names = new Set(records.flatMap((record) => (record.type === 'member' ? [record.name] : [])));
-  return [...names].map((name) => {
+function lanesOf(names: readonly string[], records: readonly RecordingRecord[], endMs: number): ProcessLane[] {
+  return names.map((name) => {
     const states = records.flatMap((record) =>
       record.type === 'process' && record.name === name && record.state !== undefined
         ? [{ atMs: record.at, state: record.state }]
@@ -75,8 +81,18 @@ function lanesOf(records: readonly RecordingRecord[], endMs: number): MemberLane
     const spans = states.map(({ atMs, state }, at) => ({ state, fromMs: atMs, toMs: states[at + 1]?.atMs ?? endMs }));
     const spansOf = (...wanted: readonly string[]) =>
       spans.filter(({ state }) => wanted.includes(state)).map(({ fromMs, toMs }) => ({ fromMs, toMs }));
-    return { name, down: spansOf('waiting', 'stopped'), paused: spansOf('paused') };
+    return {
+      name,
+      running: spansOf('running', 'stopping'),
+      down: spansOf('waiting', 'stopped'),
+      paused: spansOf('paused'),
+    };
   });
+}
+
+/** Whether the run had an etcd. Without one, reports say nothing about leaders. */
+export function hasEtcd({ members, leaders }: Story): boolean {
+  return members.length > 0 || leaders.length > 0;
 }
 
 /** Returns how long nobody led, as a sentence. */

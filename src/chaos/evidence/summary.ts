@@ -1,45 +1,35 @@
 /** Writes the result of a scenario for the page of a CI job, in Markdown. Pure. */
 import { plainText } from '../../base/plain-text.ts';
-import { shellWord } from '../../base/shell-word.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { timeAxis } from '../check/time-axis.ts';
+import { causesOf, outputTitle, rerunCommand } from './causes.ts';
 import { type CheckResult, type ScenarioResult, sinceStart } from './result.ts';
-import { leaderlessText, type Story } from './story.ts';
+import { hasEtcd, leaderlessText, type Story } from './story.ts';
 
 /** The most failures and faults that the summary shows. The report has all of them. */
 const failuresMax = 3;
 const faultsMax = 10;
 
 export function summaryMarkdown(result: ScenarioResult, story: Story | null): string {
-  const { name, outcome, checks, steps, seed, durationMs, etcd, members } = result;
+  const { name, outcome, checks, seed, durationMs, etcd, members, output = [] } = result;
   const marks = { passed: '✅', failed: '❌', inconclusive: '⚠️' } as const;
-  const passed = checks.filter((check) => check.outcome === 'passed').length;
   const facts = [
-    `${passed} of ${checks.length} checks passed`,
+    ...(outcome === 'passed' ? [`${checks.length} of ${checks.length} checks passed`] : []),
     durationText(durationMs),
-    `${members.length} members (${etcd.program} ${etcd.version})`,
+    ...(members.length === 0 ? [] : [`${members.length} members (${etcd.program} ${etcd.version})`]),
     `seed ${seed}`,
   ];
-  const blamed = [...checks, ...steps.map(asCheck)].filter((one) => one.outcome !== 'passed');
+  const blamed = causesOf(result);
   const blocks = [
     `### ${marks[outcome]} ${inline(name)}: ${outcome}`,
-    inline(facts.join(' · ')),
     ...blamed.slice(0, failuresMax).map((check) => failureText(check, result)),
     ...(blamed.length > failuresMax ? [`${blamed.length - failuresMax} more did not pass: see report.html.`] : []),
+    ...output.flatMap((one) => [`${inline(outputTitle(one))}:`, fenced(one.lines.join('\n'), 'text')]),
+    inline(facts.join(' · ')),
     ...(story === null ? [] : storyBlocks(story)),
     ...(outcome === 'passed' ? [] : ['Run it again:', fenced(rerunCommand(result), 'sh')]),
   ];
   return `${blocks.join('\n\n')}\n`;
-}
-
-/** Returns the command that runs the same scenario with the same random choices. */
-export function rerunCommand({ file, seed, etcd }: ScenarioResult): string {
-  const program = etcd.program === 'bundled' ? '' : ` --etcd ${shellWord(etcd.program)}`;
-  return `clusterctl chaos run ${shellWord(file)} --seed ${seed}${program}`;
-}
-
-function asCheck({ text, outcome, detail }: ScenarioResult['steps'][number]): CheckResult {
-  return { name: text, outcome, detail, witness: [] };
 }
 
 function failureText({ name, outcome, detail, witness }: CheckResult, result: ScenarioResult): string {
@@ -47,14 +37,16 @@ function failureText({ name, outcome, detail, witness }: CheckResult, result: Sc
   return witness.length === 0 ? text : `${text}\n\n${fenced(timeAxis(sinceStart(witness, result)).join('\n'), 'text')}`;
 }
 
-function storyBlocks({ leaderless, leaders, faults }: Story): string[] {
+function storyBlocks(story: Story): string[] {
+  const { leaderless, leaders, faults } = story;
   const changes = Math.max(0, leaders.length - 1);
+  const times = changes === 1 ? 'once' : `${changes} times`;
   const lines = faults
     .slice(0, faultsMax)
     .map(({ text, fromMs, toMs }) => `- ${inline(text)}, for ${durationText(toMs - fromMs)}`);
   const more = faults.length > faultsMax ? [`- ${faults.length - faultsMax} more`] : [];
   return [
-    `${leaderlessText(leaderless)} The leader changed ${changes === 1 ? 'once' : `${changes} times`}.`,
+    ...(hasEtcd(story) ? [`${leaderlessText(leaderless)} The leader changed ${times}.`] : []),
     ...(faults.length === 0 ? [] : [[...lines, ...more].join('\n')]),
   ];
 }

@@ -2,6 +2,7 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Run } from '../../run/run.ts';
+import { lastLinesOf } from './log-tail.ts';
 import { lastWords } from './program.ts';
 
 export class LogFiles {
@@ -29,6 +30,11 @@ export class LogFiles {
   /** Returns the last lines of a process, as one. Empty if it has printed nothing. */
   lastWords(name: string): string {
     return this.#files.has(name) ? lastWords({ log: this.#pathOf(name), logStart: 0 }) : '';
+  }
+
+  /** Returns the last lines of a process. There are none if it has printed nothing. */
+  lastLines(name: string, count: number): readonly string[] {
+    return this.#files.has(name) ? lastLinesOf(this.#pathOf(name), count) : [];
   }
 
   #pathOf(name: string): string {

@@ -10,7 +10,7 @@ import { LeaderTimeline } from '../../supervisor/observe/leader-timeline.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { runClock } from '../clock.ts';
-import { type CheckResult, onClock, type ScenarioResult, severest } from '../evidence/result.ts';
+import { type CheckResult, onClock, type ProcessOutput, type ScenarioResult, severest } from '../evidence/result.ts';
 import type { RunningLoad } from '../load/api.ts';
 import { startLoad } from '../load/start-load.ts';
 import { clockMs, openRecording } from '../recording/recorder.ts';
@@ -22,7 +22,7 @@ import { checkResult, judge } from './judge.ts';
 import type { LogFiles } from './log-files.ts';
 import { Probes } from './probes.ts';
 import type { ProgressListener } from './progress.ts';
-import type { ScenarioRequest } from './request.ts';
+import { flagWords, type ScenarioRequest } from './request.ts';
 import { StepContext } from './step-context.ts';
 import { checkOf, StepRunner } from './steps.ts';
 import { startUserLoad } from './user-load.ts';
@@ -33,6 +33,9 @@ const recoveryMs = 30_000;
 const answerMs = 10_000;
 /** How long a command that checks the end may take. It may compare much data, but one that hangs must not hold up a CI system. */
 const commandMs = 10 * 60_000;
+/** A result has so many of the last lines of so many processes. The logs have the rest. */
+const outputLines = 30;
+const outputsMax = 3;
 
 /** Resolves to the result, or to null if the user has interrupted it. */
 export async function perform(
@@ -68,6 +71,7 @@ export async function perform(
 class ScenarioRun {
   readonly #run: Run;
   readonly #request: ScenarioRequest;
+  readonly #logs: LogFiles;
   readonly #startMs: number;
   readonly #context: StepContext;
   readonly #steps: StepRunner;
@@ -83,6 +87,7 @@ class ScenarioRun {
   constructor(run: Run, stateDir: string, logs: LogFiles, request: ScenarioRequest, startMs: number) {
     this.#run = run;
     this.#request = request;
+    this.#logs = logs;
     this.#startMs = startMs;
     this.#crashes = new Crashes(run, logs);
     this.#context = new StepContext({
@@ -197,12 +202,13 @@ class ScenarioRun {
     const { results: steps } = this.#steps;
     const { processes } = this.#run.observer.observation();
     const version = processes.find(({ member }) => member?.version != null)?.member?.version ?? 'unknown';
+    const outcome = severest([...steps, ...this.#checks].map((one) => one.outcome));
     return {
       version: 1,
       name: scenario.name,
       file,
       seed,
-      outcome: severest([...steps, ...this.#checks].map(({ outcome }) => outcome)),
+      outcome,
       startedAt: new Date(this.#startMs).toISOString(),
       startMs: this.#startMs,
       durationMs: clockMs() - this.#startMs,
@@ -211,7 +217,26 @@ class ScenarioRun {
       steps,
       checks: this.#checks,
       probes: this.#probes.results,
+      output: outcome === 'passed' ? [] : this.#output(),
+      flags: flagWords(flags),
     };
+  }
+
+  /** Returns the last lines of the processes that a check blames, of the application, and then of others that are no etcds. */
+  #output(): readonly ProcessOutput[] {
+    const { supervisor, application } = this.#run;
+    const specs = supervisor.processes.map(({ spec }) => spec);
+    const blamed = this.#checks.filter(({ outcome }) => outcome !== 'passed').map(({ name }) => name);
+    const names = new Set([
+      ...specs.filter(({ name }) => blamed.includes(`process ${name}`)).map(({ name }) => name),
+      ...(application === undefined ? [] : [application.spec.name]),
+      ...this.#probes.culprits,
+      ...specs.filter(({ endpoint }) => endpoint === null).map(({ name }) => name),
+    ]);
+    return [...names]
+      .map((name) => ({ name, lines: this.#logs.lastLines(name, outputLines) }))
+      .filter(({ lines }) => lines.length > 0)
+      .slice(0, outputsMax);
   }
 
   /** Stops the clients, the commands and the application, which may need the cluster to end in good order. */

@@ -22,3 +22,13 @@ export interface ScenarioRequest {
   readonly progress: ProgressListener;
   readonly say: Say;
 }
+
+/** Returns the flags that a repetition of the run needs, as words. Results name the etcd by themselves. */
+export function flagWords({ members, procfile, formation }: ClusterFlags): readonly string[] {
+  const counts = formation === null ? [] : [['all', formation.others], ...formation.counts];
+  return [
+    ...(members === null ? [] : ['--members', String(members)]),
+    ...(procfile === null ? [] : ['-f', procfile]),
+    ...(formation === null ? [] : ['-m', counts.map((count) => count.join('=')).join(',')]),
+  ];
+}

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, expect, it } from 'vitest';
 import { hrtimeOriginMs, runClock } from '../../../src/chaos/clock.ts';
+import { causesOf } from '../../../src/chaos/evidence/causes.ts';
 import { junitXml } from '../../../src/chaos/evidence/junit.ts';
 import { reportHtml } from '../../../src/chaos/evidence/report.ts';
 import {
@@ -17,6 +18,7 @@ import {
 } from '../../../src/chaos/evidence/result.ts';
 import { summaryMarkdown } from '../../../src/chaos/evidence/summary.ts';
 import { writeEvidence } from '../../../src/chaos/evidence/write.ts';
+import { flagWords } from '../../../src/chaos/runner/request.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { type PlannedStep, scheduleOf } from '../../../src/chaos/scenario/schedule.ts';
 import { parseXml } from '../../support/strict-xml.ts';
@@ -55,6 +57,9 @@ function withText(text: string): ScenarioResult {
     ...{ ...result, name: text, file: text, etcd: { program: text, version: text } },
     steps: [step(text, 1, 'failed', text)],
     checks: [{ ...lost, name: text, detail: text, witness }],
+    probes: [{ name: text, fromMs: startMs, toMs: startMs + 9_000, bad: [{ fromMs: startMs, toMs: startMs + 1 }] }],
+    output: [{ name: text, lines: [text] }],
+    flags: [text],
   };
 }
 
@@ -71,7 +76,7 @@ it('writes a file for each reader', async () => {
 it('needs neither a recording nor a history', async () => {
   const bare = mkdtempSync(join(folder, 'bare-'));
   await writeEvidence(result, bare);
-  expect(readFileSync(join(bare, 'report.html'), 'utf8')).toContain('1 of 2 checks passed');
+  expect(readFileSync(join(bare, 'report.html'), 'utf8')).toContain('failed</span> · lost writes, and 1 more');
   expect(readFileSync(join(bare, 'report.html'), 'utf8')).not.toContain('<script');
 });
 
@@ -102,10 +107,9 @@ it('gives the job page the verdict, the operations, and the time without a leade
     leaderless: [{ fromMs: 0, toMs: 1_250 }],
     faults: [],
     members: [],
+    others: [],
   };
   expect(summaryMarkdown(result, story)).toBe(`### ❌ leader loss: failed
-
-1 of 2 checks passed · 9 s · 3 members (bundled 3.6.5) · seed 7
 
 **lost writes** failed: the last acknowledged write to x was lost
 
@@ -116,7 +120,9 @@ it('gives the job page the verdict, the operations, and the time without a leade
 8000.000  ┬  b  get x, outcome unknown  (line 9)
 \`\`\`
 
-**fault kill leader --for 3s** is undecided: no effect
+**fault kill leader --for 3s (line 6)** is undecided: no effect
+
+9 s · 3 members (bundled 3.6.5) · seed 7
 
 Nobody led for 1.25 s. The leader changed 2 times.
 
@@ -126,6 +132,48 @@ Run it again:
 clusterctl chaos run 'leader'\\''s loss.yaml' --seed 7
 \`\`\`
 `);
+});
+
+it('leads with a failed step, although all checks passed, and then with the last lines of the application', () => {
+  const output = [{ name: 'app', lines: ['```', 'Error: THE CAUSE'] }];
+  const failed = {
+    ...result,
+    steps: [step('run exit 1', 4, 'failed', 'exited')],
+    checks: result.checks.slice(1),
+    output,
+  };
+  const page = reportHtml({ result: failed, story: null, elections: [], load: null, files: [] });
+  expect(page).toMatch(/failed<\/span> · run exit 1 \(line 4\)<.*Error: THE CAUSE.*id="checks"/s);
+  expect(summaryMarkdown(failed, null).split('\n\n').slice(1, 4)).toEqual([
+    '**run exit 1 (line 4)** failed: exited',
+    'The last 2 lines of app:',
+    '````text\n```\nError: THE CAUSE\n````',
+  ]);
+  expect(junitXml([failed])).toContain('Error: THE CAUSE</system-out>');
+});
+
+it('blames a crash before the step that it has made fail', () => {
+  const crashed = { steps: [step('run curl', 4, 'failed')], checks: [lost, { ...lost, name: 'process web' }] };
+  expect(causesOf(crashed).map(({ name }) => name)).toEqual(['process web', 'run curl (line 4)', 'lost writes']);
+});
+
+it('gives each round a name of its own for CI systems, and each failure the command that repeats it', () => {
+  const flags = flagWords({
+    etcd: null,
+    members: 5,
+    procfile: 'P',
+    formation: { others: 1, counts: new Map([['web', 2]]) },
+  });
+  const xml = junitXml(
+    [7, 8].flatMap((seed) => ['a.yaml', 'b.yaml'].map((file) => ({ ...result, seed, file, flags }))),
+  );
+  expect(parseXml(xml).children.map(({ children }) => children[1]?.attributes['classname'])).toEqual([
+    'leader loss',
+    'leader loss (b.yaml)',
+    'leader loss (round 2)',
+    'leader loss (b.yaml, round 2)',
+  ]);
+  expect(xml).toMatch(/again: clusterctl chaos run b.yaml --seed 8 --members 5 -f P -m '?all=1,web=2'?<\/failure>/);
 });
 
 function stepsIn(steps: readonly PlannedStep[]): readonly PlannedStep[] {
@@ -168,7 +216,13 @@ it('leaves the text of users as text, whatever they write', () => {
       expect(suite?.attributes['failures']).toBe('2');
       const fault = { id: text, text, fromMs: startMs, toMs: startMs + 1_000, afterMs: 1 };
       const period = { leader: text, term: 2, fromMs: startMs, toMs: startMs + 9_000 };
-      const story = { leaders: [period], leaderless: [], faults: [fault], members: [] };
+      const story = {
+        leaders: [period],
+        leaderless: [],
+        faults: [fault],
+        members: [],
+        others: [{ name: text, running: [period], down: [], paused: [] }],
+      };
       const html = reportHtml({ result: withText(text), story, elections: [], load: null, files: [text] });
       expect(html.match(/<(?:script|img|style)\b/g)).toEqual(['<style', '<script', '<script']);
       const body = html.slice(html.indexOf('<body>'), html.indexOf('<script'));
