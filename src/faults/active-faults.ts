@@ -90,7 +90,7 @@ export class ActiveFaults {
       delayMs: links[0]?.delayMs || null,
       text,
       targets,
-      links: links.map(({ mode, jitterMs, isRelayed, refuses, ...link }) => link),
+      links: links.map(({ mode, jitterMs, isRelayed, refuses, bytesPerSecond, cutAfterBytes, ...link }) => link),
       ...(kind.isSuspending && { isSuspending: true }),
       injectedMs,
       ...effectiveAt(null),

@@ -5,7 +5,8 @@ import type { LinkRule } from './link-backend.ts';
 
 /**
  * Returns the rules of all links. A link is cut if any fault cuts it, in the most severe of their modes. Delays add up, and a message must
- * escape every loss. Rules for only some types of messages stay separate. The order depends on nothing but the faults, so a rule always has
+ * escape every loss. The lowest limit on bytes wins.
+ * Rules for only some types of messages stay separate. The order depends on nothing but the faults, so a rule always has
  * the same place.
  */
 export function composeLinks(plans: readonly Pick<Plan, 'links'>[]): readonly LinkRule[] {
@@ -25,6 +26,8 @@ function together(a: LinkRule, b: LinkRule): LinkRule {
     cut: cuts.length > 0,
     mode: cutModes.findLast((mode) => cuts.some((rule) => rule.mode === mode)) ?? 'hold',
     ...(b.refuses && { refuses: true }),
+    ...(b.bytesPerSecond !== undefined && { bytesPerSecond: Math.min(b.bytesPerSecond, a.bytesPerSecond ?? Infinity) }),
+    ...(b.cutAfterBytes !== undefined && { cutAfterBytes: Math.min(b.cutAfterBytes, a.cutAfterBytes ?? Infinity) }),
     delayMs: a.delayMs + b.delayMs,
     jitterMs: a.jitterMs + b.jitterMs,
     // This is exact if only one of them loses messages.

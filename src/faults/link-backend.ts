@@ -29,6 +29,10 @@ export interface LinkRule {
   readonly isRelayed?: true;
   /** The cut resets open connections, and new ones are refused. Only for the relay. */
   readonly refuses?: true;
+  /** The most that each connection carries. Only for the relay. */
+  readonly bytesPerSecond?: number;
+  /** Each connection is reset when it would carry more than this under the rule. Only for the relay. */
+  readonly cutAfterBytes?: number;
 }
 
 /** What was seen on one direction of one link since the run began. The counters only ever rise. */

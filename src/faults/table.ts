@@ -4,6 +4,7 @@ import type { FaultKind, Timed, Verb } from './kind.ts';
 import { alarm } from './kinds/alarm.ts';
 import { clock } from './kinds/clock.ts';
 import { compact } from './kinds/compact.ts';
+import { cutAfter } from './kinds/cut-after.ts';
 import { damage } from './kinds/damage.ts';
 import { defrag } from './kinds/defrag.ts';
 import { delay } from './kinds/delay.ts';
@@ -16,6 +17,7 @@ import { moveLeader } from './kinds/move-leader.ts';
 import { outdate } from './kinds/outdate.ts';
 import { partition } from './kinds/partition.ts';
 import { pause } from './kinds/pause.ts';
+import { rate } from './kinds/rate.ts';
 import { remove } from './kinds/remove.ts';
 import { replace } from './kinds/replace.ts';
 import { restart } from './kinds/restart.ts';
@@ -34,6 +36,8 @@ const table = [
   partition,
   delay,
   loss,
+  rate,
+  cutAfter,
   disk,
   clock,
   damage,

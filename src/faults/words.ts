@@ -139,6 +139,18 @@ export function formatMemory(bytes: number): string {
   return `${Math.ceil(bytes / units[unit])}${unit}`;
 }
 
+/** Returns the number of bytes that a text such as `500` or `64K` names, or null. */
+export function bytesOf(text: string): number | null {
+  if (/^\d+$/.test(text)) return Number(text) <= bytesMax ? Number(text) : null;
+  const bytes = parseMemory(text);
+  return bytes.ok ? bytes.value : null;
+}
+
+/** Formats bytes exactly, with a unit if one divides them. */
+export function formatBytes(bytes: number): string {
+  return bytes > 0 && bytes % units.K === 0 ? formatMemory(bytes) : String(bytes);
+}
+
 export const targetField = text(/./, 'the name of a process, or leader, follower or random');
 /** The smallest share is the smallest that words can name: 0.0001 %. */
 export const shareField = numberFrom(0.000001, 1);

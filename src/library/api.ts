@@ -260,6 +260,10 @@ export interface Cluster extends AsyncDisposable {
   delay(by: Time, options?: LinkOptions & { readonly jitter?: Time }): Promise<Fault>;
   /** Loses this share of the messages, from 0 to 1. */
   loss(share: number, options?: LinkOptions): Promise<Fault>;
+  /** Limits each connection to this many bytes a second. Needs `links: true`, and links with an end that is no member. */
+  rate(bytesPerSecond: number, options: LinkOptions): Promise<Fault>;
+  /** Resets each connection when it would carry more than this many bytes from now on. Needs the same as `rate`. */
+  cutAfter(bytes: number, options: LinkOptions): Promise<Fault>;
   /** Makes syncs take longer or fail with an error such as `EIO`, or all writes fail because the disk is full. Bundled members only. */
   disk(target: Target, trouble: DiskTrouble, options?: FaultOptions): Promise<Fault>;
   /** Makes the clock of a bundled member wrong. */

@@ -63,6 +63,16 @@ export function lossFault(share: number, options: LinkOptions): FaultCommand {
   return { type: 'loss', links: linkChoice(options), share, messages, ...flapping(options) };
 }
 
+export function rateFault(bytesPerSecond: number, options: LinkOptions): FaultCommand {
+  const { messages = null } = options;
+  return { type: 'rate', links: linkChoice(options), bytesPerSecond, messages, ...flapping(options) };
+}
+
+export function cutAfterFault(bytes: number, options: LinkOptions): FaultCommand {
+  const { messages = null } = options;
+  return { type: 'cut-after', links: linkChoice(options), bytes, messages, ...flapping(options) };
+}
+
 function linkChoice({ member, links }: LinkOptions): LinkChoice {
   if (member !== undefined && links !== undefined)
     throw new ClusterError('refused', 'member and links exclude each other');

@@ -45,6 +45,7 @@ import { etcdProgram } from './etcd-program.ts';
 import {
   changeFault,
   clockFault,
+  cutAfterFault,
   damageFault,
   delayFault,
   diskFault,
@@ -52,6 +53,7 @@ import {
   lossFault,
   partitionFault,
   processFault,
+  rateFault,
   starveFault,
 } from './fault-commands.ts';
 import { writtenSince } from './process-log.ts';
@@ -156,6 +158,14 @@ export class RunningCluster implements Cluster {
 
   async loss(share: number, options: LinkOptions = {}): Promise<Fault> {
     return this.#inject(lossFault(share, options));
+  }
+
+  async rate(bytesPerSecond: number, options: LinkOptions): Promise<Fault> {
+    return this.#inject(rateFault(bytesPerSecond, options));
+  }
+
+  async cutAfter(bytes: number, options: LinkOptions): Promise<Fault> {
+    return this.#inject(cutAfterFault(bytes, options));
   }
 
   async disk(target: Target, trouble: DiskTrouble, options: FaultOptions = {}): Promise<Fault> {

@@ -67,8 +67,12 @@ it('resets the connections of a process, but never those of its ready check', as
   onTestFinished(() => cluster.close());
   const run = (...words: string[]) => execa(program, words, { cwd, env: cluster.env });
   await until(async () => (await cluster.log('web')).includes('answered'), { everyMs: 50 });
+  await cluster.during(cluster.cutAfter(3, { links: ['db>web'] }), () =>
+    until(async () => /^ans$/m.test(await cluster.log('web')), { everyMs: 50 }),
+  );
+  await cluster.during(cluster.rate(1_000, { member: 'web' }), () => {});
   const { stdout } = await run('fault', 'partition', '--isolate', 'web', '--mode', 'reset');
-  expect(stdout).toMatch(/^f1: web is cut off from db, idle \(after \d+ ms\)$/);
+  expect(stdout).toMatch(/^f3: web is cut off from db, idle \(after \d+ ms\)$/);
   await cluster.restart('web');
   await run('wait', 'web');
 });

@@ -9,6 +9,11 @@ import type { LaneOrder } from './link-policy.ts';
 /** The most bytes that wait here. Beyond that, nothing is read from the source until half of them are gone. */
 export const laneBytesMax = 1024 * 1024;
 
+/** Under a rate limit, bytes leave at this interval. */
+const rateStepMs = 10;
+/** A lane that was idle, or whose timer was late, catches up on at most this much time. */
+const burstMs = 50;
+
 interface Waiting {
   readonly bytes: Buffer;
   /** When the bytes are to be sent, in milliseconds on the monotonic clock. */
@@ -26,6 +31,8 @@ export class Lane {
   #waitingBytes = 0;
   #timer: NodeJS.Timeout | null = null;
   #ended = false;
+  /** The time up to which the rate limit has been used up. */
+  #spentUntilMs = 0;
 
   constructor(source: Socket, target: Socket, random: Random, finished: () => void) {
     this.#source = source;
@@ -37,7 +44,8 @@ export class Lane {
 
   /** True if bytes that arrive now are delayed or held back. */
   get isHit(): boolean {
-    return this.#order.hold || this.#order.delayMs > 0 || this.#order.jitterMs > 0;
+    const { hold, delayMs, jitterMs, bytesPerSecond } = this.#order;
+    return hold || delayMs > 0 || jitterMs > 0 || bytesPerSecond !== undefined;
   }
 
   get isHeld(): boolean {
@@ -98,15 +106,39 @@ export class Lane {
   }
 
   #write(nowMs: number): void {
-    const later = this.#waiting.findIndex((one) => one.dueMs > nowMs);
-    const due = this.#waiting.splice(0, later < 0 ? this.#waiting.length : later);
+    const { bytesPerSecond } = this.#order;
+    const due = bytesPerSecond === undefined ? this.#take(nowMs, Infinity) : this.#takeAtRate(nowMs, bytesPerSecond / 1_000);
     for (const { bytes } of due) this.#waitingBytes -= bytes.length;
     this.#send(due.map((one) => one.bytes));
     const [next] = this.#waiting;
     // A timer fires at most a millisecond early. It is then set again.
     if (next !== undefined) {
-      this.#timer = setTimeout(() => this.#drain(performance.now()), Math.ceil(next.dueMs - nowMs));
+      const waitMs = next.dueMs > nowMs ? Math.ceil(next.dueMs - nowMs) : rateStepMs;
+      this.#timer = setTimeout(() => this.#drain(performance.now()), waitMs);
     }
+  }
+
+  #takeAtRate(nowMs: number, bytesPerMs: number): Waiting[] {
+    // The time for one more byte is added, or a rate below one byte in `burstMs` would let nothing pass.
+    const sinceMs = Math.max(this.#spentUntilMs, nowMs - burstMs - 1 / bytesPerMs);
+    const due = this.#take(nowMs, Math.floor((nowMs - sinceMs) * bytesPerMs));
+    this.#spentUntilMs = sinceMs + due.reduce((sum, { bytes }) => sum + bytes.length, 0) / bytesPerMs;
+    return due;
+  }
+
+  /** Removes what is due from the queue, but no more than `bytesMax`. */
+  #take(nowMs: number, bytesMax: number): Waiting[] {
+    let [count, room] = [0, bytesMax];
+    for (const { bytes, dueMs } of this.#waiting) {
+      if (dueMs > nowMs || bytes.length > room) break;
+      room -= bytes.length;
+      count++;
+    }
+    const due = this.#waiting.splice(0, count);
+    const [next] = this.#waiting;
+    if (next === undefined || next.dueMs > nowMs || room <= 0) return due;
+    this.#waiting[0] = { ...next, bytes: next.bytes.subarray(room) };
+    return [...due, { ...next, bytes: next.bytes.subarray(0, room) }];
   }
 
   #send(bytes: readonly Buffer[]): void {

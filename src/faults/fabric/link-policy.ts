@@ -27,6 +27,8 @@ export interface LaneOrder {
   readonly hold: boolean;
   readonly delayMs: number;
   readonly jitterMs: number;
+  /** There is no limit if this is absent. */
+  readonly bytesPerSecond?: number | undefined;
 }
 
 export type ConnectionOrder =

@@ -19,6 +19,8 @@ export class RelayedConnection {
   readonly #sockets: readonly Socket[];
   readonly #hooks: RelayedHooks;
   readonly #lanes: Readonly<Record<Direction, Lane>>;
+  /** How many bytes each direction has carried under a rule with `cutAfterBytes`. */
+  readonly #counted = { up: 0, down: 0 };
   #bytes = 0;
   #hasCallerEnded = false;
 
@@ -56,8 +58,9 @@ export class RelayedConnection {
       return;
     }
     for (const direction of directions) {
-      const { cut, delayMs, jitterMs } = rules[direction];
-      this.#lanes[direction].apply({ hold: cut, delayMs, jitterMs });
+      const { cut, delayMs, jitterMs, bytesPerSecond, cutAfterBytes } = rules[direction];
+      if (cutAfterBytes === undefined) this.#counted[direction] = 0;
+      this.#lanes[direction].apply({ hold: cut, delayMs, jitterMs, bytesPerSecond });
     }
   }
 
@@ -70,15 +73,21 @@ export class RelayedConnection {
   /** The end of `source` reaches `target` after its bytes, as an end or as a reset. A cut holds it back like them. */
   #lane(direction: Direction, source: Socket, target: Socket, random: Random): Lane {
     let isBroken = false;
-    const lane = new Lane(source, target, random, () => (isBroken ? resetSocket(target) : target.end()));
+    const lane = new Lane(source, target, random, () => (isBroken ? this.reset() : target.end()));
     const end = () => {
       if (direction === 'up') this.#hasCallerEnded = true;
       lane.end();
     };
     source.on('data', (chunk: Buffer) => {
+      if (isBroken) return;
       this.#bytes += chunk.length;
-      this.#hooks.count(direction, lane.isHit ? 'hit' : 'passed');
-      lane.push([chunk]);
+      const allowed = this.#allowed(direction, chunk);
+      const isCutShort = allowed.length < chunk.length;
+      this.#hooks.count(direction, lane.isHit || isCutShort ? 'hit' : 'passed');
+      if (allowed.length > 0) lane.push([allowed]);
+      if (!isCutShort) return;
+      isBroken = true;
+      lane.end();
     });
     source.on('end', end);
     source.on('error', () => {
@@ -86,6 +95,15 @@ export class RelayedConnection {
       end();
     });
     return lane;
+  }
+
+  /** Returns the part of a chunk that may pass before the connection is cut. */
+  #allowed(direction: Direction, chunk: Buffer): Buffer {
+    const { cutAfterBytes } = this.#hooks.rules()[direction];
+    if (cutAfterBytes === undefined) return chunk;
+    const room = Math.max(0, cutAfterBytes - this.#counted[direction]);
+    this.#counted[direction] += chunk.length;
+    return chunk.subarray(0, room);
   }
 }
 

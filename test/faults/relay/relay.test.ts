@@ -103,6 +103,33 @@ it('delays bytes, and sends them at once when the delay is healed', async () => 
   await until(() => web.text === 'late');
 });
 
+it('lets a request arrive, and cuts its answer short after the bytes that may pass from then on', async () => {
+  const { web, db } = await pair();
+  db.socket.write('hello ');
+  await until(() => web.text === 'hello ');
+  await ports.setRules([down({ cutAfterBytes: 3 })]);
+  web.socket.write('question');
+  await until(() => db.text === 'question');
+  db.socket.write('ans');
+  await until(() => web.text === 'hello ans');
+  expect([hits('db'), web.fate]).toEqual([0, 'open']);
+  db.socket.write('wer');
+  expect([await fateOf(web), await fateOf(db), web.text]).toEqual(['ECONNRESET', 'ECONNRESET', 'hello ans']);
+  expect(hits('db')).toBe(1);
+});
+
+it('never carries more than the rate allows, and delivers the rest after the heal', async () => {
+  const { web, db } = await pair();
+  const startMs = performance.now();
+  await ports.setRules([up({ bytesPerSecond: 1_000 })]);
+  const text = '0123456789'.repeat(10_000);
+  web.socket.end(text);
+  await until(() => db.text.length >= 100);
+  expect(db.text.length).toBeLessThanOrEqual(performance.now() - startMs + 51);
+  await ports.setRules([]);
+  expect([await fateOf(db), db.text === text]).toEqual(['ended', true]);
+});
+
 it('resets open connections and new ones', async () => {
   const { web, db } = await pair();
   web.socket.write('hello');

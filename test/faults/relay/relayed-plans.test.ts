@@ -36,6 +36,7 @@ function planned(words: string): string {
 it.each([
   ['partition --link web.1=etcd', 'web.1: web.1>etcd1 etcd1>web.1 web.1>etcd2 etcd2>web.1'],
   ['delay 1s --link db>web', 'db,web.1,web.2: db>web.1 db>web.2'],
+  ['rate 1K --link db>leader', 'db: db>etcd1'],
   ['partition --link client>leader', 'client: client>etcd1'],
   ['partition --isolate web.2', 'web.2: web.2>etcd1 web.2>etcd2 web.2>db etcd1>web.2 etcd2>web.2 db>web.2'],
   ['partition --isolate etcd1', 'etcd1: etcd1>etcd2 etcd2>etcd1'],
@@ -51,6 +52,9 @@ it.each([
   ['partition --isolate etcd1 --mode refuse', /use --mode reset$/],
   ['partition --link client=db', /^client and db have no link/],
   ['partition --isolate etcd', /^etcd means several members/],
+  ['rate 1K', /carry whole messages/],
+  ['cut-after 0 --member etcd1', /carry whole messages/],
+  ['rate 0 --member db', /0 is no number of bytes a second/],
   ['kill client', /^there is no process client/],
   ['pause used-by:db', /^db has no open connection to a member/],
 ])('%s is refused', (words, reason) => {

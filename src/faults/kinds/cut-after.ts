@@ -1,0 +1,29 @@
+/** Resets each connection on links of the relay when it would carry more than some bytes, so that a request can arrive and lose its answer. */
+import { integerFrom } from '../../base/json-check.ts';
+import { err } from '../../base/result.ts';
+import type { FaultKind } from '../kind.ts';
+import { type LinkScope, retargetScope, scopeFields, scopeFlags, scopeWords, withScope } from '../link-words.ts';
+import { planInScope } from '../links.ts';
+import { onLinks } from '../on-links.ts';
+import { bytesMax, bytesOf, formatBytes, only } from '../words.ts';
+
+export const cutAfter: FaultKind<LinkScope & { readonly type: 'cut-after'; readonly bytes: number }> = {
+  ...onLinks,
+  type: 'cut-after',
+  usage: 'cut-after 100 (bytes; both need start --links)',
+  whyUnseen: 'no connection has carried that much since',
+  flags: scopeFlags,
+  fields: { ...scopeFields, bytes: integerFrom(0, bytesMax) },
+  parse(words) {
+    const text = only(words.operands, 'after how many bytes, as in 0 or 4K');
+    if (!text.ok) return text;
+    const bytes = bytesOf(text.value);
+    return bytes === null
+      ? err(`${text.value} is no number of bytes such as 0 or 4K`)
+      : withScope(words, { type: 'cut-after', bytes });
+  },
+  format: (command) => [formatBytes(command.bytes), ...scopeWords(command)],
+  retarget: retargetScope,
+  plan: (command, resolver) =>
+    planInScope(command, resolver, { cutAfterBytes: command.bytes }, `reset after ${formatBytes(command.bytes)} bytes`),
+};

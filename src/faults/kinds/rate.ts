@@ -1,0 +1,30 @@
+/** Limits how many bytes each connection on links of the relay carries in a second. */
+import { integerFrom } from '../../base/json-check.ts';
+import { err } from '../../base/result.ts';
+import type { FaultKind } from '../kind.ts';
+import { type LinkScope, retargetScope, scopeFields, scopeFlags, scopeWords, withScope } from '../link-words.ts';
+import { planInScope } from '../links.ts';
+import { onLinks } from '../on-links.ts';
+import { bytesMax, bytesOf, formatBytes, only } from '../words.ts';
+
+export const rate: FaultKind<LinkScope & { readonly type: 'rate'; readonly bytesPerSecond: number }> = {
+  ...onLinks,
+  type: 'rate',
+  usage: 'rate 64K (bytes a second)',
+  flags: scopeFlags,
+  fields: { ...scopeFields, bytesPerSecond: integerFrom(1, bytesMax) },
+  parse(words) {
+    const text = only(words.operands, 'how many bytes a second, as in 64K');
+    if (!text.ok) return text;
+    const bytesPerSecond = bytesOf(text.value);
+    return bytesPerSecond === null || bytesPerSecond === 0
+      ? err(`${text.value} is no number of bytes a second such as 500 or 64K`)
+      : withScope(words, { type: 'rate', bytesPerSecond });
+  },
+  format: (command) => [formatBytes(command.bytesPerSecond), ...scopeWords(command)],
+  retarget: retargetScope,
+  plan(command, resolver) {
+    const { bytesPerSecond } = command;
+    return planInScope(command, resolver, { bytesPerSecond }, `at most ${formatBytes(bytesPerSecond)} bytes a second`);
+  },
+};
