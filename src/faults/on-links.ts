@@ -34,7 +34,9 @@ function admit({ links: rules = [] }: Plan, { links }: FaultTools): Outcome {
     if (rule.refuses)
       return err(`--mode refuse is not for links between members such as ${from} and ${to}: use --mode reset`);
     if (rule.bytesPerSecond !== undefined || rule.cutAfterBytes !== undefined)
-      return err(`links between members such as ${from} and ${to} carry whole messages: name another process with --link or --member`);
+      return err(
+        `links between members such as ${from} and ${to} carry whole messages: name another process with --link or --member`,
+      );
     const supported = links.supports(from);
     if (!supported.ok && !links.supports(to).ok) return supported;
   }

@@ -136,6 +136,7 @@ export class Run {
     this.#history = openHistory(this.source, options.history, say);
     this.observer = new Observer({
       colourIndexOf: (name) => this.#colourIndexOf(name),
+      calls: () => resources.relay?.relay.calls(),
       openProbe: async () => new (await import('../etcd/client/member-probe.ts')).MemberProbe(),
     });
     setMaxListeners(0, this.#observing.signal); // one for each process

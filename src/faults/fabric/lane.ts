@@ -107,7 +107,8 @@ export class Lane {
 
   #write(nowMs: number): void {
     const { bytesPerSecond } = this.#order;
-    const due = bytesPerSecond === undefined ? this.#take(nowMs, Infinity) : this.#takeAtRate(nowMs, bytesPerSecond / 1_000);
+    const due =
+      bytesPerSecond === undefined ? this.#take(nowMs, Infinity) : this.#takeAtRate(nowMs, bytesPerSecond / 1_000);
     for (const { bytes } of due) this.#waitingBytes -= bytes.length;
     this.#send(due.map((one) => one.bytes));
     const [next] = this.#waiting;

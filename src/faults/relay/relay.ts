@@ -4,6 +4,7 @@
  */
 import type { Socket } from 'node:net';
 import type { Random } from '../../base/ports.ts';
+import type { CallFacts } from '../../supervisor/observe/model.ts';
 import { type ConnectionRules, type Direction, wholeLink } from '../fabric/link-policy.ts';
 import type { LinkObservation, LinkRule } from '../link-backend.ts';
 import { RelayedConnection } from './relayed-connection.ts';
@@ -71,6 +72,15 @@ export class Relay {
 
   observed(): readonly LinkObservation[] {
     return [...this.#counters.values()].map((counter) => ({ ...counter }));
+  }
+
+  /** Returns who has ever connected to whom, in the order of their first connections. */
+  calls(): readonly CallFacts[] {
+    return [...this.#routes.values()].map(({ caller, server, connections }) => ({
+      caller,
+      server,
+      connections: connections.size,
+    }));
   }
 
   /** Whether one of the two has ever connected to the other. */

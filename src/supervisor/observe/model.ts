@@ -93,6 +93,14 @@ export interface FaultLink {
   readonly messages?: readonly string[] | undefined;
 }
 
+/** A process or a named client that has connected to a process through the relay. */
+export interface CallFacts {
+  readonly caller: string;
+  readonly server: string;
+  /** How many connections are open now. */
+  readonly connections: number;
+}
+
 /** A fault that has been injected and not healed yet. */
 export interface FaultFacts {
   /** A short and stable id such as "f1", for `fault heal ID`. */
@@ -190,6 +198,8 @@ export interface Observation {
   readonly startedMs: number;
   readonly processes: readonly ProcessFacts[];
   readonly links: readonly LinkFacts[];
+  /** Who has connected to whom through the relay. Absent if the run has none. */
+  readonly calls?: readonly CallFacts[];
   readonly faults: readonly FaultFacts[];
   /** The events of the run, oldest first, at most `eventsMax`. Events are appended, and the oldest make room. `atMs` never falls. */
   readonly events: readonly RunEvent[];

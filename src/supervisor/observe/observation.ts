@@ -2,7 +2,7 @@
 import { describeExit } from '../process/machine.ts';
 import type { SupervisedProcess } from '../process/process.ts';
 import { linksOf } from './links.ts';
-import type { FaultFacts, LinkFacts, MessageFacts, Observation, ProcessFacts, RunEvent } from './model.ts';
+import type { CallFacts, FaultFacts, LinkFacts, MessageFacts, Observation, ProcessFacts, RunEvent } from './model.ts';
 import type { ObservedMember } from './observed-member.ts';
 import type { UsageMeter } from './process-usage.ts';
 import { sameFields, sharing } from './sharing.ts';
@@ -15,6 +15,8 @@ export interface Observed {
   /** The etcds among them, and those that were, by name. */
   readonly members: ReadonlyMap<string, ObservedMember>;
   readonly usage: UsageMeter;
+  /** Absent if the run has no relay. */
+  readonly calls?: readonly CallFacts[] | undefined;
   readonly faults: readonly FaultFacts[];
   readonly events: readonly RunEvent[];
   readonly messages: readonly MessageFacts[];
@@ -27,7 +29,7 @@ const ageMaxMs = 500;
 
 /** Returns the observation that follows `before`, or `before` itself if that is recent and nothing has changed. */
 export function observationOf(before: Observation, observed: Observed): Observation {
-  const { faults, events, messages } = observed;
+  const { calls, faults, events, messages } = observed;
   const fresh = {
     startedMs: before.startedMs,
     processes: sharing(
@@ -35,6 +37,7 @@ export function observationOf(before: Observation, observed: Observed): Observat
       observed.processes.map((process) => processFacts(before, process, observed)),
     ),
     links: sharing(before.links, linkFacts(before, observed)),
+    ...(calls !== undefined && { calls: callFacts(before.calls ?? [], calls) }),
     faults,
     events,
     messages,
@@ -67,6 +70,13 @@ function processFacts(before: Observation, process: ObservedProcess, observed: O
   };
   const known = before.processes.find((one) => one.name === name);
   return known !== undefined && sameFields(facts, known) ? known : facts;
+}
+
+function callFacts(before: readonly CallFacts[], calls: readonly CallFacts[]): readonly CallFacts[] {
+  return sharing(
+    before,
+    calls.map((call) => before.find((known) => sameFields(call, known)) ?? call),
+  );
 }
 
 function linkFacts(before: Observation, { processes, members, faults }: Observed): readonly LinkFacts[] {

@@ -17,6 +17,8 @@ import { withMessages } from './recent-messages.ts';
 import { RunEvents } from './run-events.ts';
 
 export interface ObserverOptions {
+  /** Returns who has connected to whom through the relay, if there is one. */
+  calls?(): Observation['calls'];
   /** Returns the colour of a process by its name. */
   colourIndexOf(name: string): number;
   /** Called when an etcd must be asked for the first time. */
@@ -76,6 +78,7 @@ export class Observer {
         processes: this.#processes(),
         members: this.#members,
         usage: this.#usage,
+        calls: this.#options.calls?.(),
         faults: this.#events.faults,
         events: this.#events.all,
         messages: this.#messages,

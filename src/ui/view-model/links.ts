@@ -1,9 +1,9 @@
-/** Shows the links between members, with a row for each sender and a column for each receiver, and the active faults. Pure. */
+/** Shows the links between members as a matrix of senders and receivers, who calls whom through the relay, and the active faults. Pure. */
 
 import { displayWidth } from '../../base/display-width.ts';
 import { elapsedText, latencyText } from '../../supervisor/observe/format.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
-import type { FaultFacts, LinkFacts, Observation } from '../../supervisor/observe/model.ts';
+import type { CallFacts, FaultFacts, LinkFacts, Observation } from '../../supervisor/observe/model.ts';
 import { processStyle } from '../theme.ts';
 import { clipLine, clipStart, type Line, lineWidth, padTo, printable, type Span, shortName, span } from './line.ts';
 
@@ -27,7 +27,17 @@ export function linksView(
   { width, height }: { readonly width: number; readonly height: number },
 ): LinksView {
   const members = observation.processes.filter((one) => one.member !== null);
-  if (members.length === 0) return { lines: [[span('No etcd members run here: links are theirs.', 'dim')]] };
+  if (members.length === 0 && observation.calls === undefined)
+    return { lines: [[span('No etcd members run here: links are theirs.', 'dim')]] };
+  const matrix = members.length === 0 ? [] : matrixLines(members, observation, width);
+  const room = height - matrix.length;
+  const faults = room > 0 ? faultLines(observation, width, room) : [];
+  // "No faults." gives way to the callers.
+  const callers = callerLines(observation, observation.faults.length === 0 ? room : room - faults.length);
+  return { lines: [...matrix, ...callers, ...faults].slice(0, height).map((line) => clipLine(line, width)) };
+}
+
+function matrixLines(members: Observation['processes'], observation: Observation, width: number): Line[] {
   const labelWidth = Math.min(labelWidthMax, Math.max(...members.map((one) => displayWidth(one.name)))) + 2;
   const share = Math.floor((width - labelWidth) / members.length);
   const isWide = share >= wideCell;
@@ -50,10 +60,27 @@ export function linksView(
       ...cells.flat(),
     ];
   });
-  const matrix = [head, ...rows];
-  const room = height - matrix.length;
-  const faults = room > 0 ? faultLines(observation, width, room) : [];
-  return { lines: [...matrix, ...faults].slice(0, height).map((line) => clipLine(line, width)) };
+  return [head, ...rows];
+}
+
+/** Returns a line for each caller, with its servers, their open connections, and the faults between them. */
+function callerLines({ calls = [], faults }: Observation, room: number): Line[] {
+  const serverSpans = ({ caller, server, connections }: CallFacts): Span[] => [
+    span(`  ${printable(server)} ×${connections}`, connections > 0 ? 'good' : 'dim'),
+    ...faults
+      .filter(({ links }) =>
+        links.some(({ from, to }) => (from === caller && to === server) || (from === server && to === caller)),
+      )
+      .map((fault) => span(` ${faultSign(fault)}${fault.id}`, 'fault')),
+  ];
+  const lines = [...new Set(calls.map(({ caller }) => caller))].map(
+    (name): Line => [
+      span(`${printable(name)} →`),
+      ...calls.filter(({ caller }) => caller === name).flatMap(serverSpans),
+    ],
+  );
+  if (lines.length <= room) return lines;
+  return room < 1 ? [] : [...lines.slice(0, room - 1), [span(`${lines.length - room + 1} callers not shown`, 'dim')]];
 }
 
 const unknown: Line = [span('?', 'dim')];
@@ -87,7 +114,7 @@ function delayOf({ from, to }: LinkFacts, { links, faults }: Observation): numbe
 
 /** Returns a sign for what a fault does. */
 function faultSign({ type }: FaultFacts): string {
-  if (type === 'delay') return '~';
+  if (type === 'delay' || type === 'rate') return '~';
   return type === 'loss' ? '%' : '≠';
 }
 

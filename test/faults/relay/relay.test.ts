@@ -77,6 +77,7 @@ it('carries an answer to a caller that has closed its sending side, and then for
   db.socket.end('answer');
   expect([await fateOf(web), web.text]).toEqual(['ended', 'answer']);
   await until(() => ports.relay.usedBy('web').length === 0);
+  expect(ports.relay.calls()).toEqual([{ ...call, connections: 0 }]);
 });
 
 it('holds one direction of one caller, and delivers its bytes and its end after the heal', async () => {

@@ -28,3 +28,23 @@ it('shows how long an answer takes while a fault delays it', () => {
   expect(rows[1]).toBe('etcd1 · ● 0.5ms ● 4.0s ~f1');
   expect(rows[3]).toBe('etcd3 ● 4.0s ~f1 ● 4.0s ~f1 ·');
 });
+
+it('shows who calls whom through the relay, also without members, and says how many callers do not fit', () => {
+  const calls = [
+    { caller: 'web', server: 'db', connections: 2 },
+    { caller: 'worker', server: 'db', connections: 1 },
+    { caller: 'web', server: 'cache', connections: 0 },
+    { caller: 'cron', server: 'db', connections: 1 },
+  ];
+  const cut: FaultFacts = {
+    ...{ id: 'f1', type: 'partition', delayMs: null, command: '', text: 'cut', targets: [] },
+    ...{ injectedMs: calm.atMs, effectiveMs: null, healsMs: null },
+    links: [{ from: 'db', to: 'web', cut: true, loss: 0, delayMs: 0 }],
+  };
+  const { lines } = linksView({ ...calm, processes: [], calls, faults: [cut] }, { width: 80, height: 3 });
+  expect(lines.map((line) => line.map((one) => one.text).join(''))).toEqual([
+    'web →  db ×2 ≠f1  cache ×0',
+    '2 callers not shown',
+    expect.stringMatching(/^f1 cut/),
+  ]);
+});
