@@ -41,6 +41,7 @@ const slow = [
   'observation',
   'observed-fields',
   'page-sums',
+  'process-links',
   'process-terminal',
   'settings-files',
   'supervising',
