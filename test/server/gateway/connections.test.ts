@@ -209,13 +209,15 @@ it('ends streams with an error line and a complete answer when the member stops,
   closers.push(() => session.destroy());
   const http2 = session.request({ ':path': '/v3/lease/keepalive', ':method': 'POST' }).end('{"ID":"7"}');
   await once(http2, 'response');
+  // Node 24 may drop what nobody has read when the connection closes.
+  const overHttp2 = text(http2);
 
   await client.drain({ graceMs: 0, callsMs: 0, isHopeless: () => true });
   grpc.endGatewayCalls();
   const line = '{"error":{"code":14,"message":"error reading from server: EOF"}}';
   expect(await http1.answer).toContain(`\r\n41\r\n${line}\n\r\n0\r\n\r\n`);
   expect(await webSocket.until('<end>')).toBe(`\x81\x40${line}<end>`);
-  expect(await text(http2)).toBe(`${renewed}\n${line}\n`);
+  expect(await overHttp2).toBe(`${renewed}\n${line}\n`);
 });
 
 /** Joins the payloads of frames, each with a length of two bytes or fewer. */
