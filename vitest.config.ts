@@ -38,6 +38,7 @@ const slow = [
   'fault-orders',
   'grpc-golden',
   'load',
+  'mcp',
   'observation',
   'observed-fields',
   'page-sums',

@@ -42,6 +42,7 @@ const late = {
   execa: 'execa',
   restore: 'src/server/restore/restore.ts',
   'string-width': 'string-width',
+  mcp: 'src/cli/mcp/server.ts',
   'load-dashboard': 'src/cli/load-dashboard.ts',
 };
 const dashboard = 'src/ui/open.ts';
@@ -92,6 +93,16 @@ const withoutDevtools = {
     onLoad({ filter: /.*/, namespace: 'nothing' }, () => ({ contents: 'export default {};' }));
   },
 };
+// The MCP SDK carries a copy of Ajv, without its licence, to check what clients answer to a server's questions. Our server asks none.
+const withoutAjv = {
+  name: 'without-ajv',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^@modelcontextprotocol\/server\/_shims$/ }, ({ path }) => ({ path, namespace: 'shims' }));
+    onLoad({ filter: /.*/, namespace: 'shims' }, () => ({
+      contents: 'export class DefaultJsonSchemaValidator {}; export const { process } = globalThis;',
+    }));
+  },
+};
 const common = {
   absWorkingDir: root,
   outdir: dist,
@@ -117,7 +128,7 @@ const common = {
 const library = await build({
   ...common,
   entryPoints: { index: 'src/library/start-cluster.ts', ...late },
-  plugins: [loadLate],
+  plugins: [loadLate, withoutAjv],
 });
 const screen = await build({
   ...common,

@@ -21,6 +21,7 @@ export const commands: CommandTable = {
   tour: () => import('./commands/tour.ts'),
   events: () => import('./commands/events.ts'),
   env: () => import('./commands/env.ts'),
+  mcp: () => import('./commands/mcp.ts'),
   etcdctl: async () => (await import('./commands/etcd-tool.ts')).etcdTool('etcdctl'),
   etcdutl: async () => (await import('./commands/etcd-tool.ts')).etcdTool('etcdutl'),
   config: () => import('./commands/config.ts'),

@@ -46,6 +46,7 @@ const effective: Readonly<Record<string, string>> = {
   tour: 'lang color tui output timestamps exit-code',
   env: `${envFiles} ${json} explain`,
   'env --explain': `${envFiles} ${json} explain config formation base-port set-ports state-dir rpc-port exit-on-error grace color timestamps app user log`,
+  mcp: `${target} read-only`,
   config: json,
   version: json,
   completion: '',
