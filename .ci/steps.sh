@@ -4,7 +4,7 @@ set -uo pipefail
 cd "$(dirname "$0")/.."
 export CI=true TEST_SWEEPS=full
 reports=$(mktemp -d)
-# The processes of `aside` by name.
+# The processes of `aside` and `beside` by name.
 declare -A asides=()
 trap clean_up EXIT
 failed_gates=0
@@ -36,10 +36,19 @@ gate() {
 
 # aside NAME COMMAND…: begins gates that need no quiet machine, with the processor time that everything else leaves. `join NAME` must follow.
 aside() {
+  beside "$1" yielding "${@:2}"
+}
+
+yielding() {
+  renice -n 19 "$BASHPID" > /dev/null
+  "$@"
+}
+
+# beside NAME COMMAND…: begins gates that run at the same time as what follows, and with the same priority. `join NAME` must follow.
+beside() {
   local name=$1
   shift
   {
-    renice -n 19 "$BASHPID" > /dev/null
     passed_gates=0 failed_gates=0
     "$@"
     echo "$passed_gates $failed_gates" > "$reports/$name.gates"

@@ -9,10 +9,11 @@ import { execa } from 'execa';
 import { bundleSim } from './bundle-sim.mjs';
 import { readMutants } from './mutants.mjs';
 
-const usage = `Usage: npm run sim:mutants -- [NAME…] [--seeds N] [--from S] [--record] [--known] [--changed REV]
+const usage = `Usage: npm run sim:mutants -- [NAME…] [--seeds N] [--from S] [--record] [--known] [--changed REV] [--sample N]
 
   NAME…          only these mutants
   --changed REV  only those in files that have changed since this commit
+  --sample N     at most so many of them, evenly spread
   --seeds N      seeds that each has to survive, and as many with trials and busy ones after them (default: 300)
   --from S       the first of them (default: 1)
   --known        begin with the seed that killed each of them before, and then with seeds of the same kind
@@ -36,6 +37,7 @@ const { values, positionals } = parseArgs({
     seeds: { type: 'string', default: '300' },
     from: { type: 'string', default: '1' },
     changed: { type: 'string' },
+    sample: { type: 'string' },
     known: { type: 'boolean', default: false },
     record: { type: 'boolean', default: false },
     help: { type: 'boolean', default: false },
@@ -57,7 +59,7 @@ await bundleSim(clean, undefined, false);
 
 /** Whether the unchanged code passes a seed, by the seed and how it runs. Many mutants die of the same few seeds. */
 const cleanRuns = new Map();
-const waiting = await inChangedFiles(positionals.length > 0 ? positionals : [...all.keys()]);
+const waiting = sampleOf(await inChangedFiles(positionals.length > 0 ? positionals : [...all.keys()]));
 if (values.known) await runCleanTogether(waiting);
 const found = [];
 const survived = [];
@@ -79,6 +81,15 @@ async function inChangedFiles(names) {
   const files = [...stdout.matchAll(/(\d+)\t(\d+)\t(?:\0[^\0]+\0)?([^\0]+)\0/g)];
   const changed = new Set(files.filter(([, added, deleted]) => added + deleted !== '00').map(([, , , path]) => path));
   return names.filter((name) => [...all.get(name).edits.keys()].some((source) => changed.has(source)));
+}
+
+/** Returns the mutants that --sample asks for. */
+function sampleOf(names) {
+  const length = Number(values.sample ?? names.length);
+  if (length >= names.length) return names;
+  if (!Number.isInteger(length) || length < 1) throw new Error(`--sample needs a number above 0, not ${values.sample}`);
+  console.log(`planting ${length} of ${names.length}`);
+  return Array.from({ length }, (_, index) => names[Math.floor((index * names.length) / length)]);
 }
 
 async function work() {
