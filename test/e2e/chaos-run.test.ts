@@ -152,6 +152,32 @@ expect: { http: { http://localhost:$PORT/: 200 } }`;
     expect(page).toMatch(/FATAL &lt;b&gt;<\/pre>.*title="Faults".*title="app".*"paused".*title="health".*"found"/s);
   });
 
+  it('does not let the first step overtake the first answer of a probe', async () => {
+    write('Procfile.asked', 'web: exec sleep 1000');
+    const text = `cluster: { procfile: Procfile.asked }
+probes: { slow: { command: test -e asked || sleep 0.5; touch asked } }
+steps: [{ run: test -e asked }]`;
+    const run = chaos('run', write('asked.yaml', text), '--report', 'overtaken');
+    expect((await run.ended).code, run.stdout.toString() + run.stderr).toBe(0);
+  });
+
+  it('shows the process that cannot start, however many others print, and passes no probe', async () => {
+    mkdirSync(join(folder, 'broken'));
+    const others = ['a', 'b', 'c'].map((name) => `${name}: echo up; exec sleep 1000\n`).join('');
+    write('broken/Procfile', `${others}web: echo no web.js; exit 1`);
+    const settings = 'defaults: { ready: { log: ^up } }\nprocesses: { web: { dependsOn: [a, b, c] } }';
+    write('broken/clusterctl.yaml', settings);
+    const text = 'cluster: { procfile: Procfile }\nprobes: { calm: { never: panic } }\nsteps: [{ wait: 1h }]';
+    const run = chaos('run', write('broken/s.yaml', text), '--report', 'unstarted');
+    expect((await run.ended).code, run.stdout.toString() + run.stderr).toBe(3);
+    const { checks, output } = resultIn('unstarted');
+    expect.soft(output?.[0]).toEqual({ name: 'web', lines: ['no web.js'] });
+    expect
+      .soft(checks[0]?.detail)
+      .toMatch(/be ready \(it runs in \/.*, not beside the Procfile; .*cwd.*\): no web\.js$/);
+    expect.soft(checks[1]).toMatchObject({ name: 'probe calm', outcome: 'inconclusive' });
+  });
+
   it('names the limit when the application is not ready in time', async () => {
     const app = 'run: { command: sleep 1000, ready: "http://localhost:$PORT/", readyWithin: 100ms }';
     const run = chaos(

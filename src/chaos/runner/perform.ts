@@ -23,6 +23,7 @@ import type { LogFiles } from './log-files.ts';
 import { Probes } from './probes.ts';
 import type { ProgressListener } from './progress.ts';
 import { flagWords, type ScenarioRequest } from './request.ts';
+import { runOptionsOf } from './run-options.ts';
 import { StepContext } from './step-context.ts';
 import { checkOf, StepRunner } from './steps.ts';
 import { startUserLoad } from './user-load.ts';
@@ -83,6 +84,8 @@ class ScenarioRun {
   readonly #leave: () => void;
   /** A load of the user has no tally. */
   #load: (Pick<RunningLoad, 'finish' | 'close'> & Partial<Pick<RunningLoad, 'tally'>>) | null = null;
+  /** The process that has failed before it was ready, if any. */
+  #unstarted: SupervisedProcess | undefined;
 
   constructor(run: Run, stateDir: string, logs: LogFiles, request: ScenarioRequest, startMs: number) {
     this.#run = run;
@@ -110,7 +113,8 @@ class ScenarioRun {
   async #runSteps(): Promise<void> {
     const { scenario, progress, interrupted } = this.#request;
     if (!(await this.#start()) || !(await this.#startLoad())) return;
-    this.#probes.start();
+    if (scenario.probes.length > 0) progress.begin('ask the probes for the first time', 0);
+    await this.#probes.start();
     await this.#carryOut(scenario.steps);
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
@@ -165,7 +169,21 @@ class ScenarioRun {
     const ready = await untilReady(this.#run, this.#request.scenario.cluster.readyWithinMs, processes);
     if (ready.ok) return ready;
     const { type, reason, words } = ready.error;
-    return err(`${reason} ${type === 'late' ? '(cluster.readyWithin sets the limit)' : words}`);
+    if (type === 'late') return err(`${reason} (cluster.readyWithin sets the limit)`);
+    const standing = standingNow(processes);
+    if (standing.type === 'failed') this.#unstarted = processes.find(({ spec }) => spec.name === standing.name);
+    return err(`${reason}${this.#folderHint()}${words === '' ? '' : `: ${words}`}`);
+  }
+
+  /** A process that does not find its files may expect to run in the folder of its Procfile, as commands run in that of the scenario. */
+  #folderHint(): string {
+    const { scenario, file, flags } = this.#request;
+    const { procfile } = runOptionsOf(scenario, file, flags);
+    const spec = this.#unstarted?.spec;
+    if (procfile == null || spec?.endpoint !== null || spec.cwd !== process.cwd()) return '';
+    return spec.cwd === dirname(procfile)
+      ? ''
+      : ` (it runs in ${spec.cwd}, not beside the Procfile; clusterctl.yaml can set its cwd)`;
   }
 
   /** Returns false if the application does not become ready, after saying why. */
@@ -228,6 +246,7 @@ class ScenarioRun {
     const specs = supervisor.processes.map(({ spec }) => spec);
     const blamed = this.#checks.filter(({ outcome }) => outcome !== 'passed').map(({ name }) => name);
     const names = new Set([
+      ...(this.#unstarted === undefined ? [] : [this.#unstarted.spec.name]),
       ...specs.filter(({ name }) => blamed.includes(`process ${name}`)).map(({ name }) => name),
       ...(application === undefined ? [] : [application.spec.name]),
       ...this.#probes.culprits,

@@ -26,6 +26,8 @@ export interface PollOptions {
   readonly ending: AbortSignal;
   /** Aborted when there is no point in asking any more. */
   readonly interrupted: AbortSignal;
+  /** Called after each attempt. */
+  readonly onAttempt?: () => void;
 }
 
 export interface ProbeReport {
@@ -40,7 +42,7 @@ export interface ProbeReport {
 export async function pollProbe(
   probe: PolledProbe,
   context: ProbeContext,
-  { startMs, ending, interrupted }: PollOptions,
+  { startMs, ending, interrupted, onAttempt }: PollOptions,
 ): Promise<ProbeReport> {
   const { name, everyMs, limits } = probe;
   const tally = new ProbeTally(probe, startMs);
@@ -53,6 +55,7 @@ export async function pollProbe(
       const attempt = await ask(probe, context, interrupted);
       if (interrupted.aborted) break;
       tally.add(attempt);
+      onAttempt?.();
       if (endMs !== null && clockMs() >= giveUpMs(limits, tally.downSinceMs, endMs)) {
         cutShort = null;
         break;

@@ -93,7 +93,9 @@ export class ProbeTally {
       (one) => one !== null,
     );
     if (problems.length > 0) {
-      const hint = this.#failedAtOnce ? ['even the first attempt failed: does the process have a ready check?'] : [];
+      const hint = this.#failedAtOnce
+        ? ['even the first attempt failed, before any step: does the process have a ready check?']
+        : [];
       return { outcome: 'failed', detail: [...problems, ...hint].join('; ') };
     }
     const facts = [

@@ -18,7 +18,8 @@ export class Probes {
   /** Output is still read after a crash has ended the asking. */
   readonly #listening = new AbortController();
   readonly #results: ProbeResult[] = [];
-  #polls: readonly Promise<ProbeReport>[] = [];
+  readonly #polls: Promise<ProbeReport>[] = [];
+  #hasStarted = false;
 
   /** Begins to read the output of the processes, so that a line counts even if it is printed during their start. */
   constructor(probes: readonly Probe[], context: StepContext, startMs: number) {
@@ -40,13 +41,18 @@ export class Probes {
     return this.#watches.flatMap(({ culprit }) => culprit ?? []);
   }
 
-  /** Begins to ask. */
-  start(): void {
+  /** Begins to ask. Resolves when each probe has made one attempt, so that the first one shows how things are without any fault. */
+  async start(): Promise<void> {
     const { interrupted } = this.#context;
+    this.#hasStarted = true;
     if (interrupted.aborted) this.#abort();
     interrupted.addEventListener('abort', () => this.#abort());
     const options = { startMs: this.#startMs, ending: this.#ending.signal, interrupted: this.#interrupted.signal };
-    this.#polls = this.#polled.map((probe) => pollProbe(probe, this.#context, options));
+    const askOnce = (probe: PolledProbe) =>
+      new Promise<void>((onAttempt) => {
+        this.#polls.push(pollProbe(probe, this.#context, { ...options, onAttempt }).finally(onAttempt));
+      });
+    await Promise.all(this.#polled.map(askOnce));
   }
 
   /** Asks for the last time. Resolves to a check for each probe that asks. */
@@ -55,10 +61,14 @@ export class Probes {
     return this.#checksOf(await Promise.all(this.#polls));
   }
 
-  /** Returns a check for each probe that reads output. */
+  /** Returns a check for each probe that reads output. Silence proves nothing in a run that has ended early. */
   judgeOutput(): readonly CheckResult[] {
     for (const { name, bytes } of this.#context.run.unfinished()) this.#hear(name, bytes);
-    return this.#checksOf(this.#watches.map((watch) => watch.report(clockMs())));
+    const checks = this.#checksOf(this.#watches.map((watch) => watch.report(clockMs())));
+    if (this.#hasStarted && !this.#interrupted.signal.aborted) return checks;
+    return checks.map((one) =>
+      one.outcome === 'passed' ? checkResult(one.name, 'inconclusive', `the run ended early; ${one.detail}`) : one,
+    );
   }
 
   /** Resolves when no probe runs any more. */
