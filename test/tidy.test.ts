@@ -302,7 +302,7 @@ const pureFolders = [
   'src/server/watch',
   'src/server/auth',
   'src/server/concurrency',
-  ...['call-failure', 'endpoint', 'lease-schedule', 'retry', 'watch-cursor'].map(
+  ...['call-failure', 'endpoint', 'key-range', 'lease-schedule', 'retry', 'watch-cursor'].map(
     (file) => `src/etcd/client/${file}.ts`,
   ),
   // All but ids.ts, which needs SHA-1.
@@ -321,11 +321,9 @@ const pureFolders = [
     'v2-store',
     'versions',
   ].map((file) => `src/server/cluster/${file}.ts`),
-  ...['command', 'complete', 'flags', 'interpret', 'parse-flags', 'usage'].map(
-    (file) => `src/cli/etcd-tools/cobra/${file}.ts`,
-  ),
+  'src/cli/etcd-tools/cobra/complete.ts',
   'src/cli/etcd-tools/etcdctl/printers',
-  ...['command-end', 'compare', 'flags', 'help', 'key-range', 'load-report', 'numbers', 'typed-words'].map(
+  ...['command-end', 'compare', 'flags', 'help', 'load-report', 'numbers', 'typed-words'].map(
     (file) => `src/cli/etcd-tools/etcdctl/${file}.ts`,
   ),
   'src/cli/etcd-tools/etcdctl/commands/watch-words.ts',

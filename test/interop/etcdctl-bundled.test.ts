@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { startCluster } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { nameOf } from '../../src/cli/etcd-tools/cobra/command.ts';
+import { nameOf } from '../../src/base/cobra/command.ts';
 import { etcdctl } from '../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { TestClient } from '../support/client.ts';
 import {

@@ -12,11 +12,11 @@ import {
   ownFlags,
   type Path,
   sortedCommands,
-} from './command.ts';
-import type { Flag, FlagTable } from './flags.ts';
+} from '../../../base/cobra/command.ts';
+import type { Flag, FlagTable } from '../../../base/cobra/flags.ts';
+import { flagsOf } from '../../../base/cobra/interpret.ts';
+import { flagOfLetter, isSwitch, type ParsedFlags, parseFlags } from '../../../base/cobra/parse-flags.ts';
 import type { Host } from './host.ts';
-import { flagsOf } from './interpret.ts';
-import { flagOfLetter, isSwitch, type ParsedFlags, parseFlags } from './parse-flags.ts';
 
 /** What the shell does besides offering the answers (cobra's ShellCompDirective). */
 const directives = {

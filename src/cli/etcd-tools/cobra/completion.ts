@@ -1,5 +1,5 @@
 /** The command `completion` of etcd's tools. */
-import type { Command } from './command.ts';
+import type { Command } from '../../../base/cobra/command.ts';
 import { type Action, command } from './program.ts';
 
 export const shells = ['bash', 'zsh', 'fish', 'powershell'] as const;

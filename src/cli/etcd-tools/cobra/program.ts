@@ -1,9 +1,9 @@
 /** Runs a command line of a program that is built on cobra. */
-import { type Command, defineCommand, nameOf, type Path } from './command.ts';
+import { type Command, defineCommand, nameOf, type Path } from '../../../base/cobra/command.ts';
+import { interpret } from '../../../base/cobra/interpret.ts';
+import type { ParsedFlags } from '../../../base/cobra/parse-flags.ts';
 import { exitCode, Failure } from './failure.ts';
 import type { Host } from './host.ts';
-import { interpret } from './interpret.ts';
-import type { ParsedFlags } from './parse-flags.ts';
 
 /** What runs a command. Rejects with a Failure, or with an error that is a bug. */
 export type Action = (call: Call) => Promise<void>;

@@ -1,6 +1,7 @@
 /** The command `version` of etcd's tools. */
+
+import type { Command } from '../../../base/cobra/command.ts';
 import { serverVersion } from '../../../server/member/server-version.ts';
-import type { Command } from './command.ts';
 import { type Action, command } from './program.ts';
 
 /** The version of etcd whose tools these are, without its last number. */

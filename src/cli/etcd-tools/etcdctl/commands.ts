@@ -1,7 +1,7 @@
 /** The commands of etcdctl, from which parsing, help and completion are derived. Their names and usage lines are etcd's. */
-import { type Command, helpCommand } from '../cobra/command.ts';
+import { type Command, helpCommand } from '../../../base/cobra/command.ts';
+import type { FlagTable, FlagValues } from '../../../base/cobra/flags.ts';
 import { completionCommand } from '../cobra/completion.ts';
-import type { FlagTable, FlagValues } from '../cobra/flags.ts';
 import { type Action, command, type Program } from '../cobra/program.ts';
 import { versionCommand } from '../cobra/version.ts';
 import * as flags from './flags.ts';

@@ -1,10 +1,11 @@
 /** Takes the global flags that the user has not given from ETCDCTL_ variables. */
+
+import { commandOf, inheritedFlags, nameOf } from '../../../base/cobra/command.ts';
+import type { FlagTable } from '../../../base/cobra/flags.ts';
+import { assignFlag, type ParsedFlags } from '../../../base/cobra/parse-flags.ts';
 import { goQuote } from '../../../base/go/quote.ts';
-import { commandOf, inheritedFlags, nameOf } from '../cobra/command.ts';
 import { exitCode, Failure } from '../cobra/failure.ts';
-import type { FlagTable } from '../cobra/flags.ts';
 import type { Log } from '../cobra/log.ts';
-import { assignFlag, type ParsedFlags } from '../cobra/parse-flags.ts';
 import type { Call } from '../cobra/program.ts';
 
 const prefix = 'ETCDCTL_';

@@ -1,5 +1,13 @@
 /** All flags of etcdctl. Their names, types and defaults are etcd's. */
-import { boolFlag, durationFlag, type FlagValues, intFlag, listFlag, stringFlag, uintFlag } from '../cobra/flags.ts';
+import {
+  boolFlag,
+  durationFlag,
+  type FlagValues,
+  intFlag,
+  listFlag,
+  stringFlag,
+  uintFlag,
+} from '../../../base/cobra/flags.ts';
 
 export const outputFormats = ['fields', 'json', 'protobuf', 'simple', 'table'] as const;
 export type OutputFormat = (typeof outputFormats)[number];

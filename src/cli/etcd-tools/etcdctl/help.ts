@@ -1,6 +1,5 @@
 /** The help pages of etcdctl, in etcd's layout. Pure. */
-import { goQuote } from '../../../base/go/quote.ts';
-import { serverVersion as version } from '../../../server/member/server-version.ts';
+
 import {
   type Command,
   commandOf,
@@ -11,8 +10,10 @@ import {
   type Path,
   sortedCommands,
   usageLine,
-} from '../cobra/command.ts';
-import type { FlagTable } from '../cobra/flags.ts';
+} from '../../../base/cobra/command.ts';
+import type { FlagTable } from '../../../base/cobra/flags.ts';
+import { goQuote } from '../../../base/go/quote.ts';
+import { serverVersion as version } from '../../../server/member/server-version.ts';
 import { apiVersion } from '../cobra/version.ts';
 
 const tabWidth = 8;

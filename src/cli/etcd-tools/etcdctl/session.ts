@@ -1,5 +1,6 @@
 /** One command that talks to a cluster: its connections, and how it prints the answers. */
 
+import type { ParsedFlags } from '../../../base/cobra/parse-flags.ts';
 import { launch } from '../../../base/launch/handover.ts';
 import type { Result } from '../../../base/result.ts';
 import { type CallFailure, errorText, statusText } from '../../../etcd/client/call-failure.ts';
@@ -10,7 +11,6 @@ import type { MethodPath, RequestOf, ResponseOf } from '../../../etcd/proto/meth
 import { exitCode, Failure } from '../cobra/failure.ts';
 import type { Host } from '../cobra/host.ts';
 import { Log } from '../cobra/log.ts';
-import type { ParsedFlags } from '../cobra/parse-flags.ts';
 import type { Call } from '../cobra/program.ts';
 import { keepAliveOf } from './keep-alive.ts';
 import type { Style } from './printers/answer-printer.ts';

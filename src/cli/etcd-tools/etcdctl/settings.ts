@@ -1,21 +1,17 @@
 /** What the global flags and the environment say about how to reach the cluster, and how to print its answers. */
 
-import { MalformedCertificate } from '../../../base/certificates/der-reader.ts';
-import { readAuthorities } from '../../../base/files/authorities.ts';
-import { readBytes } from '../../../base/files/text-file.ts';
-import { errnoText } from '../../../base/go/errno.ts';
+import { inheritedFlags } from '../../../base/cobra/command.ts';
+import type { FlagValues } from '../../../base/cobra/flags.ts';
 import { goQuote } from '../../../base/go/quote.ts';
 import type { User } from '../../../etcd/client/login.ts';
 import type { TlsSettings } from '../../../etcd/client/socket.ts';
-import { inheritedFlags } from '../cobra/command.ts';
+import { type TlsFlags, tlsSettingsOf } from '../../../etcd/client/tls-flags.ts';
 import { exitCode, Failure } from '../cobra/failure.ts';
-import type { FlagValues } from '../cobra/flags.ts';
 import type { Host } from '../cobra/host.ts';
 import { Log } from '../cobra/log.ts';
 import type { Call } from '../cobra/program.ts';
 import { variableOf, withEnvironment } from './environment.ts';
 import { type clusterFlags, type GlobalFlags, type OutputFormat, outputFormats } from './flags.ts';
-import { checkKeyPair } from './key-pair.ts';
 
 export interface Settings {
   readonly endpoints: readonly string[];
@@ -59,10 +55,10 @@ async function endpointsOf(flags: GlobalFlags, host: Host): Promise<readonly str
   const domain = flags['discovery-srv'];
   const given = flags.endpoints.map((endpoint) => endpoint.trim());
   if (domain === '') return given;
-  const { discoveredEndpoints } = await import('./discovery.ts');
-  const found = await discoveredEndpoints(domain, flags['discovery-srv-name']).catch((error: unknown) => {
-    throw new Failure(exitCode.failed, error instanceof Error ? error.message : String(error));
-  });
+  const { discoverServers } = await import('../../../etcd/client/srv.ts');
+  const servers = await discoverServers('etcd-client', { domain, srvName: flags['discovery-srv-name'] });
+  if (!servers.ok) throw new Failure(exitCode.failed, servers.error);
+  const found = servers.value.map(({ url }) => url);
   const safe = flags['insecure-discovery'] ? found : found.filter((endpoint) => !endpoint.startsWith('http://'));
   for (const endpoint of found.filter((one) => !safe.includes(one)))
     host.complain(`ignoring discovered insecure endpoint ${goQuote(endpoint)}\n`);
@@ -85,36 +81,9 @@ export async function askPassword(prompt: string, host: Host): Promise<string> {
   return answer.trim();
 }
 
-export interface TlsFlags {
-  readonly cert: string;
-  readonly key: string;
-  readonly cacert: string;
-  /** The name that the server's certificate must be for, or '' for that of the endpoint. */
-  readonly serverName: string;
-  readonly isPlain: boolean;
-  readonly isVerified: boolean;
-}
-
 /** Returns how to secure connections, or null for plain ones. Throws a Failure if the files cannot be used. */
-export function tlsOf({ cert, key, cacert, serverName, isPlain, isVerified }: TlsFlags): TlsSettings | null {
-  if ((cert === '') !== (key === '')) {
-    const message = `KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`;
-    throw new Failure(exitCode.badArguments, message);
-  }
-  const pair = cert === '' ? null : checkKeyPair(read(cert, readBytes), read(key, readBytes));
-  if (pair?.ok === false) throw new Failure(exitCode.badArguments, pair.error);
-  if (cacert !== '') read(cacert, readAuthorities);
-  const names = [cert, key, cacert, serverName];
-  if (isPlain && isVerified && names.every((name) => name === '')) return null;
-  const named = (text: string) => (text === '' ? null : text);
-  return { cert: named(cert), key: named(key), cacert: named(cacert), isVerified, serverName: named(serverName) };
-}
-
-function read<T>(file: string, reader: (file: string) => T): T {
-  try {
-    return reader(file);
-  } catch (error) {
-    const what = error instanceof MalformedCertificate ? '' : `open ${file}: `;
-    throw new Failure(exitCode.badArguments, `${what}${errnoText(error)}`);
-  }
+export function tlsOf(flags: TlsFlags): TlsSettings | null {
+  const tls = tlsSettingsOf(flags);
+  if (!tls.ok) throw new Failure(exitCode.badArguments, tls.error);
+  return tls.value;
 }

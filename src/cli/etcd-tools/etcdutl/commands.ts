@@ -1,9 +1,9 @@
 /** The commands and flags of etcdutl, from which parsing, help and completion are derived. */
-import { helpCommand } from '../cobra/command.ts';
+import { helpCommand } from '../../../base/cobra/command.ts';
+import { boolFlag, intFlag, stringFlag, uintFlag } from '../../../base/cobra/flags.ts';
+import { usageText } from '../../../base/cobra/usage.ts';
 import { completionCommand } from '../cobra/completion.ts';
-import { boolFlag, intFlag, stringFlag, uintFlag } from '../cobra/flags.ts';
 import { command, type Program } from '../cobra/program.ts';
-import { usageText } from '../cobra/usage.ts';
 import { versionCommand } from '../cobra/version.ts';
 
 const formats = ['fields', 'json', 'protobuf', 'simple', 'table'];

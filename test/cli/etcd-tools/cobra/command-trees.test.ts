@@ -1,8 +1,8 @@
 /** The commands and flags of the bundled tools are those that etcdctl 3.6.5 and etcdutl 3.6.5 list in their help. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { commandOf, nameOf, ownFlags, type Path, usageLine } from '../../../../src/cli/etcd-tools/cobra/command.ts';
-import type { Flag, FlagTable } from '../../../../src/cli/etcd-tools/cobra/flags.ts';
+import { commandOf, nameOf, ownFlags, type Path, usageLine } from '../../../../src/base/cobra/command.ts';
+import type { Flag, FlagTable } from '../../../../src/base/cobra/flags.ts';
 import type { Action } from '../../../../src/cli/etcd-tools/cobra/program.ts';
 import { etcdctl } from '../../../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { etcdutl } from '../../../../src/cli/etcd-tools/etcdutl/commands.ts';

@@ -10,8 +10,8 @@ import {
   stringFlag,
   uintFlag,
   writeCsvLine,
-} from '../../../../src/cli/etcd-tools/cobra/flags.ts';
-import { parseFlags } from '../../../../src/cli/etcd-tools/cobra/parse-flags.ts';
+} from '../../../../src/base/cobra/flags.ts';
+import { parseFlags } from '../../../../src/base/cobra/parse-flags.ts';
 
 const table = {
   endpoints: listFlag(['127.0.0.1:2379'], ''),

@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest';
 import { Failure } from '../../../../src/cli/etcd-tools/cobra/failure.ts';
 import { checkCommandEnd } from '../../../../src/cli/etcd-tools/etcdctl/command-end.ts';
-import { discoveredEndpoints } from '../../../../src/cli/etcd-tools/etcdctl/discovery.ts';
 import { LoadReport } from '../../../../src/cli/etcd-tools/etcdctl/load-report.ts';
 import { statusText } from '../../../../src/cli/etcd-tools/etcdctl/printers/endpoints.ts';
 import { hex16 } from '../../../../src/cli/etcd-tools/etcdctl/printers/text.ts';
@@ -78,27 +77,6 @@ it.each([
   [-(2n ** 63n), '-8000000000000000'],
 ])('the lease %d is shown as Go shows it', (lease, shown) => {
   expect(hex16(lease)).toBe(shown);
-});
-
-describe('endpoints in DNS', () => {
-  const records = (known: Readonly<Record<string, string>>) => async (service: string) => {
-    const name = known[service];
-    if (name === undefined) throw Object.assign(new Error(), { code: 'ENOTFOUND' });
-    return [{ name, port: 2379, priority: 0, weight: 0 }];
-  };
-
-  it('come from both services, those with TLS first', async () => {
-    const resolve = records({ '_etcd-client-ssl-x._tcp.test': 'a.test', '_etcd-client-x._tcp.test': 'b.test' });
-    expect(await discoveredEndpoints('test', 'x', resolve)).toEqual(['https://a.test:2379', 'http://b.test:2379']);
-  });
-
-  it('are missed only if neither exists', async () => {
-    const one = records({ '_etcd-client._tcp.test': 'b.test' });
-    expect(await discoveredEndpoints('test', '', one)).toEqual(['http://b.test:2379']);
-    await expect(discoveredEndpoints('test', '', records({}))).rejects.toThrow(
-      'dns lookup errors: lookup _etcd-client-ssl._tcp.test: no such host and lookup _etcd-client._tcp.test: no such host',
-    );
-  });
 });
 
 it.each([

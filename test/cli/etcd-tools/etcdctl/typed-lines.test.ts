@@ -1,14 +1,14 @@
 /** What people type into `etcdctl txn` and `etcdctl watch` is read as etcdctl 3.6.5 reads it, with its errors. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { parseFlags } from '../../../../src/cli/etcd-tools/cobra/parse-flags.ts';
+import { parseFlags } from '../../../../src/base/cobra/parse-flags.ts';
 import { watchRequest, watchWords } from '../../../../src/cli/etcd-tools/etcdctl/commands/watch-words.ts';
 import { etcdctl } from '../../../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { parseCompare } from '../../../../src/cli/etcd-tools/etcdctl/compare.ts';
 import { watchFlags } from '../../../../src/cli/etcd-tools/etcdctl/flags.ts';
-import { prefixEnd } from '../../../../src/cli/etcd-tools/etcdctl/key-range.ts';
 import { parseId, parseSigned } from '../../../../src/cli/etcd-tools/etcdctl/numbers.ts';
 import { typedWords } from '../../../../src/cli/etcd-tools/etcdctl/typed-words.ts';
+import { prefixEnd } from '../../../../src/etcd/client/key-range.ts';
 import { compareResult, compareTarget } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
 import { runTool } from '../../../support/tool-host.ts';
 

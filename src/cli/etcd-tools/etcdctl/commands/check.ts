@@ -2,15 +2,15 @@
 import { randomFillSync } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { bytesOfText } from '../../../../base/byte-text.ts';
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { goQuote } from '../../../../base/go/quote.ts';
 import { ok, type Result } from '../../../../base/result.ts';
 import { type CallFailure, errorText } from '../../../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../../../etcd/client/etcd-client.ts';
 import { httpGet } from '../../../../etcd/client/http-get.ts';
+import { keyRange } from '../../../../etcd/client/key-range.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import type { checkDatascaleFlags, checkPerfFlags } from '../flags.ts';
-import { keyRange } from '../key-range.ts';
 import { LoadReport } from '../load-report.ts';
 import { type Session, succeeded } from '../session.ts';
 

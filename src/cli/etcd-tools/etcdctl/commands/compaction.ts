@@ -1,6 +1,7 @@
 /** `etcdctl compaction` */
+
+import { type FlagValues, safeNumber } from '../../../../base/cobra/flags.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import { type FlagValues, safeNumber } from '../../cobra/flags.ts';
 import type { compactionFlags } from '../flags.ts';
 import { parseSigned } from '../numbers.ts';
 import type { Session } from '../session.ts';

@@ -1,12 +1,12 @@
 /** `etcdctl del` */
 import { setTimeout as pause } from 'node:timers/promises';
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { goQuote } from '../../../../base/go/quote.ts';
+import { keyRange } from '../../../../etcd/client/key-range.ts';
 import type { DeleteRangeRequest } from '../../../../etcd/proto/etcdserverpb-kv.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import type { Host } from '../../cobra/host.ts';
 import type { delFlags } from '../flags.ts';
-import { keyRange } from '../key-range.ts';
 import type { Session } from '../session.ts';
 
 type DelFlags = FlagValues<typeof delFlags>;

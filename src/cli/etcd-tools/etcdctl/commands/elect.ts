@@ -1,6 +1,7 @@
 /** `etcdctl elect`: takes part in an election, or shows who wins it. */
+
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import type { electFlags } from '../flags.ts';
 import { defaultTtl, HeldPlace, keptLease, leadersOf } from '../held-place.ts';
 import type { Session } from '../session.ts';

@@ -1,9 +1,10 @@
 /** `etcdctl endpoint`: asks each endpoint by itself. */
+
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { Duration } from '../../../../base/duration.ts';
 import { errorText } from '../../../../etcd/client/call-failure.ts';
 import { alarmAction } from '../../../../etcd/proto/etcdserverpb-maintenance.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import { endpointsToAsk } from '../cluster-endpoints.ts';
 import type { hashKvFlags } from '../flags.ts';
 import {

@@ -1,10 +1,11 @@
 /** `etcdctl get` */
+
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { goQuote } from '../../../../base/go/quote.ts';
+import { keyRange } from '../../../../etcd/client/key-range.ts';
 import { type RangeRequest, sortOrder, sortTarget } from '../../../../etcd/proto/etcdserverpb-kv.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import type { getFlags } from '../flags.ts';
-import { keyRange } from '../key-range.ts';
 import type { Session } from '../session.ts';
 
 type GetFlags = FlagValues<typeof getFlags>;

@@ -1,8 +1,9 @@
 /** `etcdctl lease` */
+
+import { type FlagValues, safeNumber } from '../../../../base/cobra/flags.ts';
 import { LeaseKeeper } from '../../../../etcd/client/lease-keeper.ts';
 import { renewOnce } from '../../../../etcd/client/lease-renewal.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import { type FlagValues, safeNumber } from '../../cobra/flags.ts';
 import type { keepAliveFlags, timeToLiveFlags } from '../flags.ts';
 import { parseSigned } from '../numbers.ts';
 import { hex16 } from '../printers/text.ts';

@@ -1,6 +1,7 @@
 /** `etcdctl lock`: holds a lock until it is interrupted, or while a command runs. */
+
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import type { CommandEnd } from '../../cobra/host.ts';
 import { Log } from '../../cobra/log.ts';
 import { checkCommandEnd } from '../command-end.ts';

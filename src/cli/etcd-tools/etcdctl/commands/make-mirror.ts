@@ -1,16 +1,16 @@
 /** `etcdctl make-mirror`: copies the keys of a cluster to another one, and then each change. */
 import { bytesOfText } from '../../../../base/byte-text.ts';
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { errorText } from '../../../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../../../etcd/client/etcd-client.ts';
+import { keyRange } from '../../../../etcd/client/key-range.ts';
 import { Watch } from '../../../../etcd/client/watch.ts';
 import type { RangeRequest } from '../../../../etcd/proto/etcdserverpb-kv.ts';
 import { putRequest, type RequestOpMessage } from '../../../../etcd/proto/etcdserverpb-kv-tables.ts';
 import type { WatchResponse } from '../../../../etcd/proto/etcdserverpb-watch.ts';
 import { eventType } from '../../../../etcd/proto/mvccpb.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import type { makeMirrorFlags } from '../flags.ts';
-import { keyRange } from '../key-range.ts';
 import { type Session, succeeded } from '../session.ts';
 import { tlsOf, userOf } from '../settings.ts';
 import { noRequest } from '../txn-parts.ts';

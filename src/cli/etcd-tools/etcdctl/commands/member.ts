@@ -1,8 +1,9 @@
 /** `etcdctl member` */
+
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { goQuote } from '../../../../base/go/quote.ts';
 import { parsePeerUrls } from '../../../../server/cluster/peer-urls.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import type { memberAddFlags, memberListFlags, memberUpdateFlags } from '../flags.ts';
 import { parseId } from '../numbers.ts';
 import type { Session } from '../session.ts';

@@ -1,8 +1,8 @@
 /** `etcdctl put` */
 import { bytesOfText } from '../../../../base/byte-text.ts';
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import type { PutRequest } from '../../../../etcd/proto/etcdserverpb-kv.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import type { putFlags } from '../flags.ts';
 import { parseSigned } from '../numbers.ts';
 import type { Session } from '../session.ts';

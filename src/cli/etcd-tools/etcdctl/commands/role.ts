@@ -1,8 +1,9 @@
 /** `etcdctl role` */
+
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
+import { type KeyRange, keyRange, zeroByte } from '../../../../etcd/client/key-range.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import type { permissionFlags } from '../flags.ts';
-import { type KeyRange, keyRange, zeroByte } from '../key-range.ts';
 import { permissionNames } from '../printers/text.ts';
 import { type Session, succeeded } from '../session.ts';
 

@@ -1,15 +1,15 @@
 /** `etcdctl txn`: reads conditions and requests from standard input, and carries them out as one. */
 
+import { type Command, defineCommand } from '../../../../base/cobra/command.ts';
+import type { FlagTable, FlagValues } from '../../../../base/cobra/flags.ts';
+import { interpret } from '../../../../base/cobra/interpret.ts';
 import {
   type RequestOpMessage,
   rangeRequest as rangeMessage,
   type TxnRequestMessage,
 } from '../../../../etcd/proto/etcdserverpb-kv-tables.ts';
-import { type Command, defineCommand } from '../../cobra/command.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagTable, FlagValues } from '../../cobra/flags.ts';
 import type { Host } from '../../cobra/host.ts';
-import { interpret } from '../../cobra/interpret.ts';
 import { type Compare, parseCompare } from '../compare.ts';
 import { delFlags, getFlags, putFlags, type txnFlags } from '../flags.ts';
 import { type Session, succeeded } from '../session.ts';

@@ -1,6 +1,7 @@
 /** `etcdctl user` */
+
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import type { Host } from '../../cobra/host.ts';
 import type { userAddFlags, userGetFlags, userPasswdFlags } from '../flags.ts';
 import { type Session, succeeded } from '../session.ts';

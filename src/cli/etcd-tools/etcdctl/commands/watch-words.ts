@@ -2,12 +2,13 @@
  * Finds out what a line of `etcdctl watch` means: `[key] [end] [-- command…]`. The key may come from the environment instead, and then not
  * from the line as well.
  */
+
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
+import type { ParsedFlags } from '../../../../base/cobra/parse-flags.ts';
 import { err, ok, type Result } from '../../../../base/result.ts';
+import { keyRange } from '../../../../etcd/client/key-range.ts';
 import type { WatchCreateRequest } from '../../../../etcd/proto/etcdserverpb-watch.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
-import type { ParsedFlags } from '../../cobra/parse-flags.ts';
 import type { watchFlags } from '../flags.ts';
-import { keyRange } from '../key-range.ts';
 
 export interface WatchWords {
   /** The key, and perhaps the end of a range. */

@@ -1,4 +1,7 @@
 /** `etcdctl watch`: prints changes as they happen, and runs a command for each. */
+
+import type { FlagValues } from '../../../../base/cobra/flags.ts';
+import { parseFlags } from '../../../../base/cobra/parse-flags.ts';
 import { goQuote } from '../../../../base/go/quote.ts';
 import { errorText } from '../../../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../../../etcd/client/etcd-client.ts';
@@ -9,9 +12,7 @@ import {
   watchResponse,
 } from '../../../../etcd/proto/etcdserverpb-watch.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { FlagValues } from '../../cobra/flags.ts';
 import type { Host } from '../../cobra/host.ts';
-import { parseFlags } from '../../cobra/parse-flags.ts';
 import { checkCommandEnd } from '../command-end.ts';
 import { watchFlags } from '../flags.ts';
 import { eventNames, nameOfValue, quoted } from '../printers/text.ts';

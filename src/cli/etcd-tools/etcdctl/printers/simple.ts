@@ -1,9 +1,9 @@
 /** Prints answers for people, as etcdctl does by default. Pure. */
 import { textOfBytes } from '../../../../base/byte-text.ts';
+import { prefixEnd } from '../../../../etcd/client/key-range.ts';
 import type { Permission } from '../../../../etcd/proto/authpb.ts';
 import type { ResponseOf } from '../../../../etcd/proto/methods.ts';
 import type { KeyValue } from '../../../../etcd/proto/mvccpb.ts';
-import { prefixEnd } from '../key-range.ts';
 import type { AnswerPrinter, Pieces, Style } from './answer-printer.ts';
 import { memberRow } from './member-row.ts';
 import { alarmNames, eventNames, hex16, hexEscaped, nameOfValue } from './text.ts';

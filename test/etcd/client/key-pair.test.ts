@@ -3,10 +3,10 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { etcdctl } from '../../../../src/cli/etcd-tools/etcdctl/commands.ts';
-import { checkKeyPair } from '../../../../src/cli/etcd-tools/etcdctl/key-pair.ts';
-import { createAuthority } from '../../../support/certificates.ts';
-import { runTool } from '../../../support/tool-host.ts';
+import { etcdctl } from '../../../src/cli/etcd-tools/etcdctl/commands.ts';
+import { checkKeyPair } from '../../../src/etcd/client/key-pair.ts';
+import { createAuthority } from '../../support/certificates.ts';
+import { runTool } from '../../support/tool-host.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));

@@ -1,6 +1,6 @@
 /** Checks a client certificate and its key before they are used, with the errors of Go's tls.X509KeyPair. Pure. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { err, ok, type Result } from '../../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 
 interface PemBlock {
   readonly type: string;

@@ -1,5 +1,5 @@
-/** The help pages of etcdutl, laid out as cobra does by default. */
-import { goQuote } from '../../../base/go/quote.ts';
+/** The help pages of etcdutl and of etcd's proxies, laid out as cobra does by default. */
+import { goQuote } from '../go/quote.ts';
 import {
   commandOf,
   helpFlag,

@@ -1,6 +1,6 @@
 /** Decides what a command line asks of a program built on cobra: to run a command, to show help, or nothing, because it is wrong. Pure. */
-import { goQuote } from '../../../base/go/quote.ts';
-import { err, ok, type Result } from '../../../base/result.ts';
+import { goQuote } from '../go/quote.ts';
+import { err, ok, type Result } from '../result.ts';
 import {
   type Command,
   commandOf,

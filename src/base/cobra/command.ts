@@ -2,8 +2,8 @@
  * A tree of commands, and which of them a command line means. All as in cobra, Go's package for such trees, on which etcdctl and etcdutl
  * are built: a command may be shortened to what only it begins with, and flags may stand before it.
  */
-import { goQuote } from '../../../base/go/quote.ts';
-import { err, ok, type Result } from '../../../base/result.ts';
+import { goQuote } from '../go/quote.ts';
+import { err, ok, type Result } from '../result.ts';
 import { boolFlag, type FlagTable } from './flags.ts';
 import { flagOfLetter, isSwitch } from './parse-flags.ts';
 

@@ -2,8 +2,8 @@
  * Parses words into flags and arguments as pflag does. Flags may stand between and after the arguments, and `--` ends them. `-x` is a
  * letter, and `-xyz` three of them; only `--name` is a name.
  */
-import { goQuote } from '../../../base/go/quote.ts';
-import { err, ok, type Result } from '../../../base/result.ts';
+import { goQuote } from '../go/quote.ts';
+import { err, ok, type Result } from '../result.ts';
 import type { Flag, FlagTable } from './flags.ts';
 
 export interface ParsedFlags {

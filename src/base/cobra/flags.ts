@@ -1,11 +1,11 @@
 /**
- * The kinds of flags that etcdctl and etcdutl have: how their text is read, and how values are shown. All as in pflag, Go's package for
- * flags with two dashes. etcd itself uses other rules (`base/go/flags.ts`).
+ * The kinds of flags that etcdctl, etcdutl and etcd's proxies have: how their text is read, and how values are shown. All as in pflag, Go's package for
+ * flags with two dashes. A member uses other rules (`base/go/flags.ts`).
  */
-import { Duration, parseDuration } from '../../../base/duration.ts';
-import { parseGoBool, parseGoInt, parseGoUint } from '../../../base/go/number.ts';
-import { goQuote } from '../../../base/go/quote.ts';
-import { err, ok, type Result } from '../../../base/result.ts';
+import { Duration, parseDuration } from '../duration.ts';
+import { parseGoBool, parseGoInt, parseGoUint } from '../go/number.ts';
+import { goQuote } from '../go/quote.ts';
+import { err, ok, type Result } from '../result.ts';
 
 export interface Flag<T> {
   /** pflag's name of the type, which help pages show. */
