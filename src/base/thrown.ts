@@ -1,4 +1,26 @@
-/** Returns the message of anything that was thrown. */
+/** Puts what was thrown into words for people. */
+import { errnoCode, knownErrnoText } from './go/errno.ts';
+
+interface SystemError extends NodeJS.ErrnoException {
+  readonly address?: string;
+  readonly port?: number;
+}
+
+/** Returns the message of anything that was thrown. An error of the system reads as in a shell: `/srv/data: permission denied`. */
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  if (!isSystemError(error)) return reasonOf(error);
+  const { path, address, port = 0 } = error;
+  const place = path ?? (address !== undefined && port > 0 ? `${address}:${port}` : address);
+  return place === undefined ? reasonOf(error) : `${place}: ${reasonOf(error)}`;
+}
+
+/** Does the same without the file or address, for sentences that name it themselves. */
+export function reasonOf(error: unknown): string {
+  if (!isSystemError(error)) return error instanceof Error ? error.message : String(error);
+  return `${knownErrnoText(error)}${errnoCode(error) === 'EMFILE' ? ' (raise the limit with ulimit -n)' : ''}`;
+}
+
+/** Whether Node has made the error of a system call. A name lookup has codes of its own. */
+function isSystemError(error: unknown): error is SystemError {
+  return error instanceof Error && 'errno' in error && !('hostname' in error) && knownErrnoText(error) !== null;
 }

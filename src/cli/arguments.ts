@@ -5,10 +5,10 @@
  * another command (a warning) from a typing mistake (an error).
  */
 import { err, ok, type Result } from '../base/result.ts';
+import { suggest } from '../base/suggest.ts';
 import { type Command, type CommandTable, listAllCommands, loadCommand } from './command.ts';
 import type { Flag, Flags, Values } from './flags.ts';
 import { commonFlags, runFlags, screenFlags } from './shared-flags.ts';
-import { suggest } from './suggest.ts';
 
 export interface CommandLine {
   /** The words that name the command, such as `chaos` and `run`. Empty if there is no word at all. */

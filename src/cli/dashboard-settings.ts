@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { formatProblem } from '../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { reasonOf } from '../base/thrown.ts';
 import type { DashboardConfig } from '../supervisor/config/settings.ts';
 import { type Keymap, keymapOf, keyProblems } from '../ui/input/keymap.ts';
 import type { ThemeName } from '../ui/theme.ts';
@@ -55,7 +56,7 @@ async function readOwn(): Promise<Result<DashboardConfig, string>> {
   try {
     text = readTextFile(file, yamlBytesMax).text;
   } catch (error) {
-    return err(`${file}: ${error instanceof Error ? error.message : String(error)}`);
+    return err(`${file}: ${reasonOf(error)}`);
   }
   const { parseDashboardConfig } = await import('../supervisor/config/parse.ts');
   const { dashboard, problems } = parseDashboardConfig(file, text, keyProblems);

@@ -9,6 +9,7 @@ import { closedDebuggerFlags, nodeFlags } from '../base/launch/debugger.ts';
 import { launch } from '../base/launch/handover.ts';
 import { err } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
+import { messageOf } from '../base/thrown.ts';
 import { sourceOf } from '../run/options.ts';
 import { readyTimeoutMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
@@ -89,7 +90,7 @@ function outcomeOf(child: ChildProcess): Promise<Ready | number> {
     }
     child.once('message', (message) => resolve(message as Ready)); // it comes from this program
     child.once('error', (error) => {
-      complain(`cannot start the supervisor: ${error.message}`);
+      complain(`cannot start the supervisor: ${messageOf(error)}`);
       resolve(exitCode.failed);
     });
     child.once('exit', (code, signal) => {

@@ -12,6 +12,8 @@ export const exitCode = {
   undecided: 3,
   /** The awaited condition did not come true in time. timeout(1) uses the same code. */
   timedOut: 124,
+  /** There is no program of that name. Shells use the same code. */
+  notFound: 127,
 } as const;
 
 /** Returns the exit code that a shell reports for a process that a signal ended. */

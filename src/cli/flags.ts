@@ -105,9 +105,18 @@ export function numberFlag(
 /** A duration in milliseconds. It is written as in Go, or in seconds as in foreman. */
 export function durationFlag(summary: string): Flag<number | null> {
   return valueFlag(summary, (text) => {
-    const duration = parseDuration(/^\d+(?:\.\d+)?$/.test(text) ? `${text}s` : text);
-    if (!duration.ok) return err('expected a duration such as 10s, 500ms or 1m');
-    const ms = Number(duration.value / 1_000_000n);
+    const ms = durationMs(/^\d+(?:\.\d+)?$/.test(text) ? `${text}s` : text);
+    if (ms === null) return err('expected a duration such as 10s, 500ms or 1m');
     return ms >= 0 && ms <= durationMaxMs ? ok(ms) : err('expected between 0s and 24h');
   });
+}
+
+/** Returns the milliseconds of a duration as Go writes it, or with weeks and days, as in `1d12h`. Null if the text is none. */
+export function durationMs(text: string): number | null {
+  const inHours = text.replace(
+    /(?<![\d.])(\d+(?:\.\d+)?)([dw])/g,
+    (_, count: string, unit: string) => `${Number(count) * (unit === 'w' ? 7 * 24 : 24)}h`,
+  );
+  const duration = parseDuration(inHours);
+  return duration.ok ? Number(duration.value / 1_000_000n) : null;
 }

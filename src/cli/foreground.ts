@@ -1,9 +1,12 @@
 /** Runs a command of the user that has the terminal, and whose exit code becomes ours. */
 
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { execa } from 'execa';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { launch } from '../base/launch/handover.ts';
 import { ignoring } from '../base/launch/ignoring.ts';
+import { reasonOf } from '../base/thrown.ts';
 import { complain } from './complain.ts';
 import { signalCode } from './exit-codes.ts';
 
@@ -33,11 +36,19 @@ export function runInForeground(
     cleanup: false,
     forceKillAfterDelay: false,
   });
-  const ended = child.then(({ exitCode, signal, code, originalMessage }) => {
+  const ended = child.then(({ exitCode, signal, code, cause }) => {
     if (exitCode !== undefined) return exitCode;
     if (signal !== undefined) return signalCode(signal);
-    complain(`${program}: ${originalMessage}`);
+    complain(`cannot run ${program}: ${whyNot(program, cwd, code, cause)}`);
     return code === 'ENOENT' ? 127 : 126;
   });
   return { ended, kill: (signal) => child.kill(signal) };
+}
+
+function whyNot(program: string, cwd: string, code: string | undefined, cause: unknown): string {
+  if (!existsSync(cwd)) return `there is no folder ${cwd}`;
+  if (code !== 'ENOENT') return reasonOf(cause);
+  return existsSync(resolve(cwd, program)) && program.includes('/')
+    ? 'the interpreter in its first line was not found'
+    : 'command not found';
 }

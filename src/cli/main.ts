@@ -1,4 +1,6 @@
 /** The `clusterctl` command: reads the command line, then loads only what the command needs. */
+
+import { messageOf } from '../base/thrown.ts';
 import { type CommandLine, flagWarnings, parseArguments } from './arguments.ts';
 import { type Command, loadCommand, namesIn } from './command.ts';
 import { commands } from './command-table.ts';
@@ -7,13 +9,16 @@ import { valuesOf } from './flags.ts';
 import { endWithOutput } from './output.ts';
 import { settle, withSettingsFiles } from './read-settings.ts';
 import { commonFlags, projectFlags } from './shared-flags.ts';
-import { suggest } from './suggest.ts';
 
 async function main(argv: readonly string[]): Promise<number> {
   const parsed = await parseArguments(commands, argv);
+  const [first = '-'] = argv;
+  // The flags of a command that does not exist are beside the point.
+  if (!parsed.ok && !first.startsWith('-') && !Object.hasOwn(commands, first)) return unknownCommand(argv);
   if (!parsed.ok) return misused(`${parsed.error}\nRun clusterctl help for the flags.`);
   const line = await redirected(parsed.value);
-  return line.command === null ? unknownCommand(line.path.join(' ')) : execute(line.command, line);
+  if (line.command !== null) return execute(line.command, line);
+  return unknownCommand(argv.slice(argv.indexOf(line.path[0] ?? '')));
 }
 
 /** Turns `--help` and `--version` into the commands of these names. Without a command, help is meant. */
@@ -42,11 +47,12 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   return command.supervises === true ? process.exit(code) : code;
 }
 
-async function unknownCommand(name: string): Promise<number> {
-  const { remoteWords } = await import('./commands/run.ts');
-  const near = remoteWords.includes(name) ? `run ${name}` : suggest(name, namesIn(commands));
-  const hint = near === null ? 'Run clusterctl help for the commands.' : `Did you mean ${near}?`;
-  return misused(`unknown command ${name}\n${hint}`);
+/** `words` begin with the name of the command. */
+async function unknownCommand(words: readonly string[]): Promise<number> {
+  const { meantCommand } = await import('./meant-command.ts');
+  const meant = meantCommand(words, namesIn(commands));
+  const hint = meant === null ? 'Run clusterctl help for the commands.' : `Did you mean ${meant}?`;
+  return misused(`unknown command ${words[0]}\n${hint}`);
 }
 
 main(process.argv.slice(2)).then(
@@ -56,6 +62,6 @@ main(process.argv.slice(2)).then(
   (error: unknown) => {
     // Errors of the system (no permission, no space) say everything in their message. Any other error is a bug, and shows its stack.
     const refusal = error instanceof Error && 'syscall' in error;
-    process.exitCode = failed(refusal ? error.message : String(error instanceof Error ? error.stack : error));
+    process.exitCode = failed(refusal ? messageOf(error) : String(error instanceof Error ? error.stack : error));
   },
 );

@@ -2,6 +2,7 @@
 
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { reasonOf } from '../base/thrown.ts';
 import { checkTrust } from '../run/file-trust.ts';
 import { sayProblems } from '../run/say.ts';
 import { complain } from './complain.ts';
@@ -77,7 +78,7 @@ function tryRead(file: string): Result<string | null, number> {
     const code = error instanceof Error && 'code' in error ? error.code : null;
     // foreman accepts only a file, so a folder of this name belongs to another program.
     if (code === 'ENOENT' || code === 'EISDIR') return ok(null);
-    complain(`${file}: cannot read these settings: ${error instanceof Error ? error.message : String(error)}`);
+    complain(`${file}: cannot read these settings: ${reasonOf(error)}`);
     return err(exitCode.failed);
   }
 }

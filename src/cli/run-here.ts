@@ -2,6 +2,7 @@
 import { isatty } from 'node:tty';
 import { errnoCode } from '../base/go/errno.ts';
 import type { Result } from '../base/result.ts';
+import { messageOf } from '../base/thrown.ts';
 import type { RunOptions } from '../run/options.ts';
 import { planRun } from '../run/plan.ts';
 import { openRun } from '../run/run.ts';
@@ -53,7 +54,7 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
   }
   const run = opened.value;
   output.onClosed = (error) => {
-    if (isFull(error)) complain(`warning: standard output ends here: ${error.message}`);
+    if (isFull(error)) complain(`warning: standard output ends here: ${messageOf(error)}`);
     else run.stop();
   };
   process.stderr.on('error', (error) => {

@@ -37,6 +37,7 @@ export function runOptions(some: Partial<Values<typeof runFlags>>, names: readon
     links: flags.links,
     stateDir: flags['state-dir'],
     tls: false,
+    snapshot: null,
     fresh: flags.fresh,
     number: number === goremanPort ? null : number,
     graceMs: flags.grace,

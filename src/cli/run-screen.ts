@@ -1,5 +1,6 @@
 /** The screen of a run. It shows lines on standard output, or the dashboard, which holds the lines back until it closes. */
 
+import { messageOf } from '../base/thrown.ts';
 import { noOutput } from '../run/headless.ts';
 import type { Run } from '../run/run.ts';
 import { sourceText } from '../supervisor/control/path.ts';
@@ -88,7 +89,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
       try {
         ui = await (await import('./load-dashboard.ts')).loadDashboard();
       } catch (error) {
-        complain(`no dashboard, lines instead: ${error instanceof Error ? error.message : String(error)}`);
+        complain(`no dashboard, lines instead: ${messageOf(error)}`);
         close();
         return;
       }

@@ -6,9 +6,9 @@ import { goScalar } from '../base/files/go-yaml.ts';
 import type { Problem } from '../base/files/problem.ts';
 import { YamlText } from '../base/files/yaml.ts';
 import { ok, type Result } from '../base/result.ts';
+import { suggest } from '../base/suggest.ts';
 import type { Flag } from './flags.ts';
 import { settingsFlags } from './shared-flags.ts';
-import { suggest } from './suggest.ts';
 
 type FlagName = keyof typeof settingsFlags;
 

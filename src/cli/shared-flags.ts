@@ -1,10 +1,19 @@
 /** The flags that several commands take, in groups, with the spellings of goreman and foreman. Pure. */
-import { parseDuration } from '../base/duration.ts';
 import { uintFlag } from '../base/go/flags.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { parseFormation } from '../supervisor/formation.ts';
 import { files, folders, oneOf } from './completion/wanted.ts';
-import { choiceFlag, durationFlag, type Flag, numberFlag, optional, switchFlag, textFlag, valueFlag } from './flags.ts';
+import {
+  choiceFlag,
+  durationFlag,
+  durationMs,
+  type Flag,
+  numberFlag,
+  optional,
+  switchFlag,
+  textFlag,
+  valueFlag,
+} from './flags.ts';
 
 export type ColourChoice = 'auto' | 'always' | 'never';
 
@@ -212,8 +221,8 @@ function parseSize(text: string): Result<number, string> {
 
 /** Parses a time in the past, into milliseconds before now. */
 function parseAge(text: string): Result<number, string> {
-  const duration = parseDuration(text);
-  return duration.ok ? ok(Number(duration.value / 1_000_000n)) : err('expected a duration such as 10s, 5m or 2h');
+  const ms = durationMs(text);
+  return ms === null ? err('expected a duration such as 10s, 5m, 2h or 2d') : ok(ms);
 }
 
 function parsePattern(text: string): Result<RegExp, string> {

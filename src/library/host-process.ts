@@ -9,6 +9,7 @@ import type { Readable } from 'node:stream';
 import { clearTimeout, setTimeout } from 'node:timers'; // those of jsdom, in which tests may run, return numbers
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { closedDebuggerFlags } from '../base/launch/debugger.ts';
+import { messageOf } from '../base/thrown.ts';
 import type { ClusterRequest, HostReply, HostRequest } from './host-protocol.ts';
 
 /** Only this many characters from the end of the host's standard error are kept. */
@@ -57,7 +58,7 @@ export class HostProcess {
     });
     const ended = new Promise<void>((resolve) => {
       child.once('error', (error) => {
-        this.#said += error.message;
+        this.#said += `cannot start the supervisor: ${messageOf(error)}`;
         resolve();
       });
       // Node emits no `close` event if this side has closed the channel to the child.

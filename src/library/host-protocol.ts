@@ -51,6 +51,8 @@ export interface HostReady {
   readonly load: LoadTarget;
   /** The certificates for clients, if the cluster uses TLS. */
   readonly tls: Certificates | null;
+  /** What is doubtful in the files of the run. */
+  readonly warnings: readonly string[];
   /** The environment variables for programs beside the run. */
   readonly variables: Readonly<Record<string, string>>;
 }

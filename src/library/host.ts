@@ -50,7 +50,12 @@ type HostEnd = Exclude<HostReply, HostReady> | { readonly type: 'over' };
 
 /** Runs a cluster until it ends, and resolves to the reason why it ended. */
 async function host(request: ClusterRequest): Promise<HostEnd> {
-  const ran = await withHeadlessRun(request.cluster, say, async (run, { folders, stateDir }): Promise<HostEnd> => {
+  const warnings: string[] = [];
+  const hear = (message: string) => {
+    if (message.includes('warning: ')) warnings.push(plainText(message.replace('warning: ', '')));
+    say(message);
+  };
+  const ran = await withHeadlessRun(request.cluster, hear, async (run, { folders, stateDir }): Promise<HostEnd> => {
     const stop = (signal: NodeJS.Signals) => run.stop(signal === 'SIGINT' ? signal : 'SIGTERM');
     for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, stop);
     try {
@@ -59,7 +64,7 @@ async function host(request: ClusterRequest): Promise<HostEnd> {
       if (ready === 'gone') return { type: 'over' };
       if (!ready.ok) return { type: 'failed', code: ready.error };
       const closing = nextRequest();
-      await answer(ready.value);
+      await answer({ ...ready.value, warnings });
       const end = await Promise.race([closing, run.ended.then(() => 'ended' as const)]);
       return { type: end === 'gone' || end === 'ended' ? 'over' : 'closed' };
     } finally {
@@ -80,7 +85,7 @@ async function becomeReady(
   run: Run,
   { snapshot, readyWithinMs }: ClusterRequest,
   stateDir: string,
-): Promise<Result<HostReady, ClusterErrorCode>> {
+): Promise<Result<Omit<HostReady, 'warnings'>, ClusterErrorCode>> {
   const restored = snapshot === null ? ok(undefined) : await restoreCluster(run, snapshot);
   if (!restored.ok && restored.error.type === 'data') {
     say(`${stateDir} has data already: leave out snapshot, or choose another stateDir (${restored.error.text})`);
@@ -119,7 +124,7 @@ async function restoreCluster({ supervisor }: Run, snapshot: string): Promise<Re
   return restored.find((one) => !one.ok) ?? ok(undefined);
 }
 
-async function readyMessage(run: Run, stateDir: string): Promise<HostReady> {
+async function readyMessage(run: Run, stateDir: string): Promise<Omit<HostReady, 'warnings'>> {
   const folder = controlFolder();
   const specs = run.supervisor.processes.map(({ spec }) => spec);
   const tls = keptCertificates(stateDir)?.client ?? null;

@@ -5,6 +5,7 @@ import { etcdProgram, etcdPrograms } from './etcd-program.ts';
 import { RunningCluster } from './running-cluster.ts';
 import { startSupervisor } from './supervisor-process.ts';
 import { milliseconds } from './time.ts';
+import { warn, warnOfUnknown } from './warnings.ts';
 
 export type * from './api.ts';
 export { ClusterError } from './api.ts';
@@ -12,6 +13,18 @@ export { ClusterError } from './api.ts';
 const readyMs = 60_000;
 /** As many as `clusterctl start --members` takes. */
 const membersMax = 9;
+const knownOptions: Record<keyof ClusterOptions, true> = {
+  members: true,
+  procfile: true,
+  etcd: true,
+  flags: true,
+  tls: true,
+  links: true,
+  snapshot: true,
+  env: true,
+  stateDir: true,
+  readyWithin: true,
+};
 
 /**
  * Starts a new cluster that is independent of all others, and resolves when a quorum has elected a leader. The cluster ends with `close()`,
@@ -20,6 +33,7 @@ const membersMax = 9;
 export function startCluster(options: ClusterOptions & { readonly tls: true }): Promise<SecuredCluster>;
 export function startCluster(options?: ClusterOptions): Promise<Cluster>;
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
+  warnOfUnknown('startCluster()', options, knownOptions);
   const { etcd: wanted } = options;
   const programs = typeof wanted === 'string' || wanted === undefined ? [] : etcdPrograms(wanted);
   const {
@@ -57,6 +71,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
   };
   const readyWithinMs = milliseconds(readyWithin, 'readyWithin');
   const supervisor = await startSupervisor({ cluster, snapshot: snapshot ?? null, readyWithinMs }, env);
+  if (procfile !== undefined) for (const warning of supervisor.ready.warnings) warn(warning);
   return new RunningCluster(supervisor);
 }
 

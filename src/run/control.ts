@@ -1,6 +1,7 @@
 /** Opens the remote control of a run on a private socket, and on a loopback port if that is asked for. */
 import { resolve } from 'node:path';
 import { err, ok, type Result } from '../base/result.ts';
+import { messageOf } from '../base/thrown.ts';
 import { checkFaultCommand } from '../faults/check-command.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { parseFault } from '../faults/parse.ts';
@@ -51,7 +52,7 @@ export async function openControl(
     await socket?.reconcile();
     if (options.tcp !== null) port = await onPort(run.source, options.tcp, options.tokenFile, handler, say);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     say(`warning: no remote control: ${reason} (--control=false turns it off)`);
   }
   return {

@@ -1,4 +1,6 @@
 /** Keeps the log history of a run, which `clusterctl logs` reads. If it cannot be written, the processes run without it. */
+
+import { messageOf } from '../base/thrown.ts';
 import { controlFolder, type Source } from '../supervisor/control/path.ts';
 import { type HistoryLimits, historyFolder } from '../supervisor/history/files.ts';
 import { HistoryWriter } from '../supervisor/history/history.ts';
@@ -48,7 +50,7 @@ function writing(folder: string, limits: HistoryLimits, release: () => void, say
       if (known !== undefined || broken) return known ?? null;
       try {
         const writer = new HistoryWriter(folder, name, limits, pool);
-        writer.onFailed = (error) => say(`warning: the log history of ${name} ends here: ${error.message}`);
+        writer.onFailed = (error) => say(`warning: the log history of ${name} ends here: ${messageOf(error)}`);
         writers.set(name, writer);
         return writer;
       } catch (error) {
@@ -65,6 +67,6 @@ function writing(folder: string, limits: HistoryLimits, release: () => void, say
 }
 
 function cannot(error: unknown, say: Say): void {
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = messageOf(error);
   say(`warning: no log history: ${reason} (--history=false turns it off)`);
 }

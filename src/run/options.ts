@@ -49,6 +49,8 @@ export interface RunOptions {
   readonly stateDir: string | null;
   /** Gives new generated clusters certificates of their own, for clients and peers. */
   readonly tls: boolean;
+  /** The file of `etcdctl snapshot save` with which generated clusters begin. They must have no data yet. */
+  readonly snapshot: string | null;
   /** Deletes the data of generated clusters first. */
   readonly fresh: boolean;
   /** A number that names the run, as goreman's `-p` does. */
@@ -129,6 +131,7 @@ export const defaultOptions: RunOptions = {
   links: false,
   stateDir: null,
   tls: false,
+  snapshot: null,
   fresh: false,
   number: null,
   graceMs: null,

@@ -2,6 +2,7 @@
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { loadOrCreateCluster, type PortOptions, renewCluster } from '../supervisor/etcd/cluster-state.ts';
+import { commandOption, isMember } from '../supervisor/etcd/endpoint.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
 import { type GeneratedCluster, type PeerLinks, peerScheme } from '../supervisor/etcd/members.ts';
 import { countOf, type Formation } from '../supervisor/formation.ts';
@@ -96,10 +97,12 @@ function planFile(options: RunOptions, added: Readonly<Record<string, string>>, 
     return err('usage');
   }
   const { entries, ...cluster } = combined.value;
-  const { names, formation, setPorts, isIsolated } = options;
+  const { names, formation, setPorts } = options;
+  // Only generated clusters get certificates or the data of a snapshot.
+  const isIsolated = options.isIsolated || options.tls || options.snapshot !== null;
   const basePort = options.basePort ?? basePortIn(options, added) ?? defaultBasePort;
   const choice = { formation, basePort, setPorts, isIsolated, ...cluster };
-  const planned = planProcesses(entries, { ...choice, only: names });
+  const planned = planProcesses(entries, { ...choice, only: names.map((name) => entryCalled(name, entries)) });
   if (planned.ok) {
     const all = names.length === 0 ? planned : planProcesses(entries, { ...choice, only: [] });
     return ok({
@@ -110,6 +113,13 @@ function planFile(options: RunOptions, added: Readonly<Record<string, string>>, 
   }
   sayAll(planned.error, say);
   return err('failed');
+}
+
+/** Returns the entry whose etcd has this name, such as `etcd1` for `infra1`. Any other name stays as it is. */
+function entryCalled(name: string, entries: readonly Entry[]): string {
+  if (entries.some((entry) => entry.name === name)) return name;
+  const members = entries.filter(({ command }) => isMember(command) && commandOption(command, {})('name') === name);
+  return (members.length === 1 ? members[0]?.name : undefined) ?? name;
 }
 
 /** Returns the entries of a Procfile with the generated cluster that the options ask for, and which of them has how many members. */
@@ -153,7 +163,7 @@ function chosenMembers(members: readonly Spec[], names: readonly string[], say: 
 }
 
 /**
- * Returns the base port by foreman's rules: PORT in an env file, or else PORT in our own environment. Null if neither is set, if the
+ * Returns the base port by foreman's and overmind's rules: PORT in an env file, or else PORT in our own environment. Null if neither is set, if the
  * options name a port, or by goreman's rules, under which only the flag counts.
  */
 export function basePortIn(
@@ -161,7 +171,7 @@ export function basePortIn(
   added: Readonly<Record<string, string>>,
   own: EnvironmentVariables = process.env,
 ): number | null {
-  if (options.envRules !== 'foreman' || options.basePort !== null) return null;
+  if (options.envRules === 'goreman' || options.basePort !== null) return null;
   const text = added['PORT'] ?? own['PORT'] ?? '';
   return /^\d{1,5}$/.test(text) ? Number(text) : null;
 }

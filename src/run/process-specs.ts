@@ -24,6 +24,7 @@ import { type RunOptions, stateDirOf } from './options.ts';
 import { seenBy, withOwnAddresses } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
 import { clustersOf, portOptions } from './planned-specs.ts';
+import { etcdOptionOf } from './process-endpoint.ts';
 import { readyCheckOf } from './process-ready.ts';
 import { processSettings } from './process-settings.ts';
 import { certificateVariables } from './variables.ts';
@@ -104,7 +105,9 @@ async function clustersFor(
   for (const { members } of all) for (const { clientPort } of members) ports.add(clientPort);
   for (const { port } of specs) if (port !== null) ports.add(port);
   if (options.tls && all.some(({ peers }) => peers.scheme === 'http'))
-    return err(`the cluster in ${stateDir} has had no TLS since its first start: choose another --state-dir`);
+    return err(
+      `the cluster in ${stateDir} has had no TLS since its first start: choose another --state-dir, or begin with empty data (--fresh)`,
+    );
   if (options.tls) makeCertificates(stateDir);
   for (const { name, cluster } of starting) if (cluster !== null) undoDamage(memberDataDir(stateDir, name));
   const joined = await fabric.join(clusters.value);
@@ -134,6 +137,7 @@ async function processSpec(
   const member = cluster?.members.find((one) => one.name === spec.name);
   const dataDir = memberDataDir(stateDir, spec.name);
   const isEtcd = programOf(spec.command) === 'etcd';
+  const hasTls = [...clusters.values()].some(({ peers }) => peers.scheme === 'https');
   const etcd = etcds.of(spec.name);
   // If the command names the folder of its program, that may be any etcd, without an admin socket.
   const isBundled = etcd.isBundled && programWord(spec.command) === 'etcd' && isMember(spec.command);
@@ -149,7 +153,7 @@ async function processSpec(
     ...environment,
     ...(isOneOfSeveral && withoutThoseOfOneEtcd),
     ...(cluster !== undefined && meant),
-    ...(options.tls && !isEtcd && certificateVariables(stateDir)),
+    ...(hasTls && !isEtcd && certificateVariables(stateDir)),
     PATH: etcd.path,
     ...spec.env,
     ...settings.env,
@@ -164,6 +168,7 @@ async function processSpec(
   const checked = await readyCheckOf(spec.command, env, ofProcess, options);
   if (!checked.ok) return checked;
   const { endpoint, ready } = checked.value;
+  const etcdName = endpoint === null ? null : (await etcdOptionOf({ command: spec.command, env, cwd }))('name');
   if (settings.tty === true) {
     const terminals = await loadTerminals();
     if (!terminals.ok) return err(`tty: ${terminals.error}`);
@@ -176,12 +181,13 @@ async function processSpec(
     entry: spec.entry,
     port,
     endpoint,
+    ...(etcdName !== null && { etcdName }),
     adminSocket,
     generated: member === undefined ? null : { dataDir, peerUrl: told['ETCD_INITIAL_ADVERTISE_PEER_URLS'] ?? '' },
     graceMs,
     greeting: [
       greeting({ ...spec, port }, told['ETCD_ADVERTISE_CLIENT_URLS'], dataDir),
-      ...(isEtcd ? [`etcd is ${etcd.description}`] : []),
+      ...(programWord(spec.command) === 'etcd' ? [`etcd is ${etcd.description}`] : []),
     ],
     ready,
     // A member that was removed waits for itself, until the faults have put a new one in its place.

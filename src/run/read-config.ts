@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { reasonOf } from '../base/thrown.ts';
 import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
 import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
@@ -45,7 +46,7 @@ export async function readConfig(
   try {
     text = readTextFile(file, yamlBytesMax).text;
   } catch (error) {
-    say(`${file}: cannot read this config file: ${error instanceof Error ? error.message : String(error)}`);
+    say(`${file}: cannot read this config file: ${reasonOf(error)}`);
     return err('failed');
   }
   // The parsers are loaded only here, so a run without a config file does not pay for them.

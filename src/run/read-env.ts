@@ -2,6 +2,7 @@
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { readTextFile } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { reasonOf } from '../base/thrown.ts';
 import { mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
 import { type EnvFile, parseEnvFile } from '../supervisor/env-file/parse.ts';
 import { checkTrust } from './file-trust.ts';
@@ -39,7 +40,7 @@ export function readEnvFiles(
     } catch (error) {
       const code = error instanceof Error && 'code' in error ? error.code : null;
       if (options.envFiles === null && (code === 'ENOENT' || code === 'EISDIR')) continue;
-      say(`${name}: cannot read this env file: ${error instanceof Error ? error.message : String(error)}`);
+      say(`${name}: cannot read this env file: ${reasonOf(error)}`);
       return err('failed');
     }
     files.push(parseEnvFile(name, text, rules));

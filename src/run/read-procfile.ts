@@ -2,6 +2,7 @@
 import type { DecodedText } from '../base/decode-text.ts';
 import { readTextFile } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { reasonOf } from '../base/thrown.ts';
 import { type Procfile, parseProcfile } from '../supervisor/procfile/parse.ts';
 import { type Refusal, type Say, sayProblems } from './say.ts';
 
@@ -48,6 +49,6 @@ function reason(error: unknown): string {
     case 'EACCES':
       return 'permission denied';
     default:
-      return `cannot be read: ${error instanceof Error ? error.message : String(error)}`;
+      return `cannot be read: ${reasonOf(error)}`;
   }
 }

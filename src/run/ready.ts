@@ -1,4 +1,5 @@
 /** Waits until all processes of a run are ready, and says why if they cannot be. */
+import { setMaxListeners } from 'node:events';
 import { err, ok, type Result } from '../base/result.ts';
 import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import { lastLines } from '../supervisor/output/last-lines.ts';
@@ -30,6 +31,7 @@ export async function untilReady(
 ): Promise<Result<void, NotReady>> {
   const said = new Map<string, Words>();
   const listening = new AbortController();
+  setMaxListeners(0, listening.signal); // one for each process
   const hear = (name: string, block: Buffer) => {
     const before = said.get(name);
     const heard = Buffer.concat([before?.last ?? Buffer.alloc(0), block]).subarray(-lastWordsBytesMax);

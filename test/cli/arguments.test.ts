@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { suggest } from '../../src/base/suggest.ts';
 import { parseArguments } from '../../src/cli/arguments.ts';
 import { listAllCommands } from '../../src/cli/command.ts';
 import { commands } from '../../src/cli/command-table.ts';
-import { suggest } from '../../src/cli/suggest.ts';
 import { parsed } from './command-line.ts';
 
 // Compiling all commands takes seconds, which must not count against the first test that needs them.

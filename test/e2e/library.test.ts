@@ -371,7 +371,7 @@ describe('what cannot be', () => {
     await cluster.kill('leader');
     await expect(cluster.leader({ within: 50 })).rejects.toMatchObject({
       code: 'timed-out',
-      message: 'after 50 ms: no leader is followed by 1 of etcd1',
+      message: 'after 50 ms: there is no leader: etcd1 has not elected itself',
     });
   });
 });

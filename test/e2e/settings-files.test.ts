@@ -117,7 +117,7 @@ it('a folder called .env is no env file, unless somebody names it', async () => 
   expect(await clusterctl('start')).toMatchObject({ code: 0, stderr: '' });
   expect(await clusterctl('start', '--env', '.env')).toMatchObject({
     code: 1,
-    stderr: expect.stringContaining('.env: cannot read this env file: EISDIR'),
+    stderr: expect.stringContaining('.env: cannot read this env file: is a directory'),
   });
 });
 

@@ -314,7 +314,7 @@ describe('clusterctl exec, and run with any other word', () => {
     expect(await command(['exec', 'kill -9 $$'])).toEqual(['', '', 137]);
     expect(await command(['exec', '/no/such/program', 'x'])).toMatchObject([
       '',
-      expect.stringContaining('ENOENT'),
+      expect.stringContaining('command not found'),
       127,
     ]);
     expect((await command(['run']))[2]).toBe(2);

@@ -176,7 +176,7 @@ describe('clusterctl start', () => {
     const run = runIn({ XDG_STATE_HOME: join(cwd, 'state') }, 'start', '--history-size', '64K');
     await run.seen(/2000/);
     rmSync(join(cwd, 'state'), { recursive: true });
-    await run.complained(/warning: the log history of web ends here: ENOENT/);
+    await run.complained(/warning: the log history of web ends here: \S+: no such file or directory/);
     expect(await run.endBy('SIGINT')).toMatchObject({ code: 0 });
   });
 
@@ -184,8 +184,8 @@ describe('clusterctl start', () => {
     procfile('web: echo up\n');
     const run = runIn({ XDG_STATE_HOME: '/proc/none', XDG_RUNTIME_DIR: '/proc/none' }, 'start');
     expect(await run.ended).toEqual({ code: 0, signal: null });
-    expect(run.stderr).toContain('no log history: ENOENT');
-    expect(run.stderr).toContain('no remote control: ENOENT');
+    expect(run.stderr).toMatch(/no log history: \S+: no such file or directory/);
+    expect(run.stderr).toMatch(/no remote control: \S+: no such file or directory/);
   });
 
   it('does not wait for a pipe that a stray process holds open', async () => {
@@ -322,7 +322,7 @@ describe('clusterctl start', () => {
     const env = { PATH: process.env['PATH'], XDG_RUNTIME_DIR: cwd, XDG_STATE_HOME: join(cwd, 'state') };
     const options = { cwd, env, extendEnv: false };
     const said = execaSync('/bin/sh', ['-c', '"$0" start 2>&1 >/dev/full', place.installation.bin], options);
-    expect(said.stdout).toContain('clusterctl: warning: standard output ends here: ENOSPC');
+    expect(said.stdout).toContain('clusterctl: warning: standard output ends here: no space left on device');
     expect(readFileSync(join(cwd, 'went'), 'utf8')).toBe('on\n');
     const program = 'rm went; "$0" start >/dev/full 2>&1; test -e went';
     execaSync('/bin/sh', ['-c', program, place.installation.bin], options);

@@ -1,7 +1,5 @@
 /** The texts that Go programs print for errors of the operating system. Node has only their codes. */
 
-import { messageOf } from '../thrown.ts';
-
 const texts: Readonly<Record<string, string>> = {
   E2BIG: 'argument list too long',
   EACCES: 'permission denied',
@@ -34,9 +32,12 @@ const texts: Readonly<Record<string, string>> = {
 
 /** Returns the text of Go's syscall.Errno for an error that Node threw, or the error's own message if its code is not known. */
 export function errnoText(error: unknown): string {
-  const code = errnoCode(error);
-  const text = code === null ? undefined : texts[code];
-  return text ?? messageOf(error);
+  return knownErrnoText(error) ?? (error instanceof Error ? error.message : String(error));
+}
+
+/** Does the same, but returns null if the code is not known. */
+export function knownErrnoText(error: unknown): string | null {
+  return texts[errnoCode(error) ?? ''] ?? null;
 }
 
 /** The codes of a reached disk quota on Linux and macOS. Node does not know its name. */

@@ -20,6 +20,9 @@ if (major < 20 || (major === 20 && minor < 19)) {
 }
 
 keepDebuggerClosed();
+// Node's warnings are for those who change this program, and ask for them with --trace-warnings.
+if (![...process.execArgv, process.env['NODE_OPTIONS']].join().includes('--trace-warnings'))
+  process.removeAllListeners('warning');
 const ignoredSignals = inheritedIgnoredSignals();
 ignoreSignals(ignoredSignals);
 nameProcess(program === 'host' ? 'clusterctl-host' : program);

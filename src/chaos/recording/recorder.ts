@@ -1,6 +1,7 @@
 /** Records what a supervisor sees of a run, while the run goes on. */
 
 import { err, ok, type Result } from '../../base/result.ts';
+import { messageOf } from '../../base/thrown.ts';
 import type { AdminMessage } from '../../etcd/admin-protocol.ts';
 import type { Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import type { Observer } from '../../supervisor/observe/observer.ts';
@@ -61,7 +62,7 @@ export class Recording {
     for (const leave of this.#leave) leave();
     this.#write({ type: 'end', at: roundedMs(clockMs()) });
     const error = await this.#file.close();
-    if (error !== null) return err(`the recording is not complete: ${error.message}`);
+    if (error !== null) return err(`the recording is not complete: ${messageOf(error)}`);
     return this.#missed === 0 ? ok(undefined) : err(`the disk was too slow for the last ${this.#missed} records`);
   }
 

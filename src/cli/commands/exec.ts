@@ -1,6 +1,8 @@
 /** `clusterctl exec CMD…` runs one command in the foreground, in the environment of the Procfile's processes. It is foreman's `run`. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { shellWord } from '../../base/shell-word.ts';
+import { suggest } from '../../base/suggest.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
 import { procfileOf } from '../../run/options.ts';
 import { configFile, readConfig } from '../../run/read-config.ts';
@@ -8,7 +10,9 @@ import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfile } from '../../run/read-procfile.ts';
 import { emptyConfig, over, ownSettings } from '../../supervisor/config/settings.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
+import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable, neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
+import { shellWords } from '../../supervisor/process/direct-command.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { findRunHere } from '../control-target.ts';
@@ -36,8 +40,15 @@ export const command = defineCommand({
   run: ({ words, flags }) => exec(words, flags),
 });
 
-/** Resolves to the exit code of the command, or to 128 plus the number of the signal that ended it. */
-export async function exec(words: readonly string[], flags: OwnValues): Promise<number> {
+/**
+ * Resolves to the exit code of the command, or to 128 plus the number of the signal that ended it. `others` are the words that the caller
+ * takes in place of a command.
+ */
+export async function exec(
+  words: readonly string[],
+  flags: OwnValues,
+  others: readonly string[] = [],
+): Promise<number> {
   const [program, ...args] = words;
   if (program === undefined) return misused('exec needs a command');
   const wanted = runOptions(flags);
@@ -63,6 +74,13 @@ export async function exec(words: readonly string[], flags: OwnValues): Promise<
   const added = neighbourEnv(etcds, process.env[endpointsVariable])({ endpoint: null, env: environment });
   // Every shell has a PATH, so the one in the file would never count if the user's won.
   const env = { ...environment, ...added, PATH: settings.env['PATH'] ?? etcd.value.path };
+  if (others.length > 0 && ofEntry === null && isUnknown(program, env.PATH)) {
+    etcd.value.close();
+    const near = suggest(program, others);
+    const hint = near === null ? '' : `\nDid you mean ${['run', near, ...args].map(shellWord).join(' ')}?`;
+    complain(`run ${program}: command not found, and it is none of ${others.join(', ')}${hint}`);
+    return exitCode.notFound;
+  }
   const [file, rest] = args.length > 0 ? [program, args] : ['/bin/sh', ['-c', ofEntry ?? program]];
   // An entry runs in its own folder. Any other command runs where the user is.
   const cwd =
@@ -76,6 +94,11 @@ export async function exec(words: readonly string[], flags: OwnValues): Promise<
   const code = await child.ended;
   etcd.value.close();
   return code;
+}
+
+/** Whether the word is a plain name that neither the shell nor the PATH knows. */
+function isUnknown(word: string, path: string): boolean {
+  return /^[\w.-]+$/.test(word) && !shellWords.has(word) && !existsSync(word) && findOnPath(word, path) === null;
 }
 
 function entryCommand(name: string, file: string): string | null {

@@ -12,6 +12,8 @@ import {
 } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
+import { suggest } from '../../base/suggest.ts';
+import { messageOf } from '../../base/thrown.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { generatedEnv } from '../../run/certificates.ts';
 import { bundledFolders, etcdFolder } from '../../run/etcd-choice.ts';
@@ -52,7 +54,6 @@ import { makeLogFolder } from '../log-folder.ts';
 import { printResult } from '../output.ts';
 import { runOptions } from '../run-options.ts';
 import { applicationFlags, outputFlags, processFlags } from '../shared-flags.ts';
-import { suggest } from '../suggest.ts';
 
 const help = `Usage: clusterctl export FORMAT DIR [NAME…] [flags]
 Writes files for systemd, upstart, supervisord or launchd, which then run the
@@ -151,7 +152,7 @@ async function exportFiles({ words, flags, from }: Invocation<typeof ownFlags>):
     return exitCode.ok;
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
-    return failed(`cannot write to ${folder}: choose a folder that you can write to (${error.message})`);
+    return failed(`cannot write to ${folder}: choose a folder that you can write to (${messageOf(error)})`);
   }
 }
 

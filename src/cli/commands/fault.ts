@@ -1,11 +1,13 @@
 /** `clusterctl fault VERB …` breaks the processes of a running supervisor, and heals them. */
+
+import { bareShareWarning } from '../../faults/bare-share.ts';
 import { flagsOf, parseFault } from '../../faults/parse.ts';
 import { faultVerbs, verbCalled, verbs } from '../../faults/table.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { defineCommand } from '../command.ts';
-import { failed, misused } from '../complain.ts';
+import { complain, failed, misused } from '../complain.ts';
 import { wantedOfFault } from '../completion/fault-words.ts';
 import { oneOf } from '../completion/wanted.ts';
 import { findSupervisor } from '../control-target.ts';
@@ -59,6 +61,8 @@ function usageLines(): readonly string[] {
 async function fault(words: readonly string[], flags: OwnValues): Promise<number> {
   const parsed = parseFault(words);
   if (!parsed.ok) return misused(`${parsed.error}\nRun clusterctl help fault for examples.`);
+  const warning = bareShareWarning(parsed.value, words);
+  if (warning !== null) complain(warning);
   const target = await findSupervisor(flags);
   if (!target.ok) return failed(target.error);
   const { pid } = target.value.status;

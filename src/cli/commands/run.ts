@@ -49,7 +49,9 @@ export const command = defineCommand({
   async run({ words, flags }) {
     const [word, ...names] = words;
     if (word === undefined) return misused(`run needs one of ${remoteWords.join(', ')}, or a command`);
-    return remoteWords.includes(word) ? remote(word, names, flags) : (await import('./exec.ts')).exec(words, flags);
+    return remoteWords.includes(word)
+      ? remote(word, names, flags)
+      : (await import('./exec.ts')).exec(words, flags, remoteWords);
   },
 });
 

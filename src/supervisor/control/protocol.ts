@@ -165,6 +165,8 @@ export interface ProcessStatus {
   readonly clientUrl: string | null;
   /** The same address, with the certificate files that the supervisor uses for it. */
   readonly endpoint: MemberEndpoint | null;
+  /** Its name in its cluster, such as `infra1`, if it is an etcd that is given one. */
+  readonly etcdName?: string;
   /** When the process last started, if it ever did. */
   readonly startedAt: string | null;
   readonly uptimeMs: number | null;

@@ -20,7 +20,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 export interface EtcdChoice {
   /** PATH for the supervised processes. */
   readonly path: string;
-  /** Says which `etcd` that is, or that there is none. */
+  /** Completes the sentence "etcd is …": says which one that is, or that there is none. */
   readonly description: string;
   /** True if it is the member of this program, perhaps of another build. It offers an admin socket. */
   readonly isBundled: boolean;
@@ -55,7 +55,10 @@ export function chooseEtcd(
     const found = findOnPath('etcd', path);
     return ok({
       path,
-      description: found === null ? 'no etcd on PATH' : `${found} (system)`,
+      description:
+        found === null
+          ? 'not on the PATH: install it, or choose the bundled one with --etcd bundled'
+          : `${found} (system)`,
       isBundled: false,
       isProgram: found !== null && isProgram(found),
       close() {},

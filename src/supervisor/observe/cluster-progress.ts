@@ -25,8 +25,12 @@ export function leaderProblem({ processes, faults }: Observation, afterTerm = 0)
   for (const members of clustersOf(processes)) {
     const voters = votersOf(members, faults);
     const leader = leaderOf(voters);
-    if (leader === undefined)
-      return `no leader is followed by ${quorumOf(voters)} of ${voters.map(({ name }) => name).join(', ')}`;
+    if (leader === undefined) {
+      const names = voters.map(({ name }) => name).join(', ');
+      return voters.length === 1
+        ? `there is no leader: ${names} has not elected itself`
+        : `there is no leader: ${quorumOf(voters)} of the members ${names} must agree on one`;
+    }
     if ((leader.member.term ?? 0) <= afterTerm) return `${leader.name} leads in term ${leader.member.term} as before`;
   }
   return null;

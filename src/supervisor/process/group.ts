@@ -4,9 +4,10 @@
  */
 import { existsSync } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
+import { reasonOf } from '../../base/thrown.ts';
 import { trySignal } from './alive.ts';
 import type { GroupLeader, TerminalSize } from './leader.ts';
-import type { Signal } from './machine.ts';
+import type { Exit, Signal } from './machine.ts';
 import { startOnPipes } from './on-pipes.ts';
 import { startOnTerminal, type TerminalLeader } from './on-terminal.ts';
 import type { Pipes } from './pipes.ts';
@@ -26,12 +27,12 @@ export function taggedEnvironment(env: ProcessSpec['env'], tag: string): Process
 /** What standard input and output of a process are. Without pipes, they are sockets. */
 export type Streams = { readonly terminal: TerminalSize } | { readonly pipes: Pipes | null };
 
-/** Starts a command as the leader of a new group. If that fails, returns null, and calls `failed` with the reason, now or a little later. */
+/** Starts a command as the leader of a new group. If that fails, returns null, and calls `failed` with the exit, now or a little later. */
 export function startGroup(
   { command, cwd }: Pick<ProcessSpec, 'command' | 'cwd'>,
   env: ProcessSpec['env'],
   streams: Streams,
-  failed: (reason: string) => void,
+  failed: (exit: Exit) => void,
 ): ProcessGroup | null {
   try {
     if ('terminal' in streams) {
@@ -39,20 +40,22 @@ export function startGroup(
       return new ProcessGroup(leader, leader.pid, leader, []);
     }
     const { pipes } = streams;
-    const leader = startOnPipes(command, cwd, env, pipes, (error) => failed(reasonOf(error, cwd)));
+    const leader = startOnPipes(command, cwd, env, pipes, (error) => failed(exitOf(error, cwd)));
     if (leader === null) return null;
     // The sockets are looked up before the process can choose other outputs.
     return new ProcessGroup(leader, leader.pid, null, pipes === null ? outputsOf(leader.pid) : [pipes.id]);
   } catch (error) {
-    failed(reasonOf(error, cwd));
+    failed(exitOf(error, cwd));
     return null;
   }
 }
 
-function reasonOf(error: unknown, cwd: string): string {
-  if (!existsSync(cwd)) return `there is no folder ${cwd}`;
-  if (!(error instanceof Error)) return String(error);
-  return errnoCode(error) === 'E2BIG' ? tooLong : error.message;
+/** Returns the exit that a shell would report, with the reason. */
+function exitOf(error: unknown, cwd: string): Exit {
+  if (!existsSync(cwd)) return { code: 127, signal: null, failure: `there is no folder ${cwd}` };
+  const code = errnoCode(error);
+  if (code === 'ENOENT') return { code: 127, signal: null, failure: 'its program or the interpreter of it is missing' };
+  return { code: 126, signal: null, failure: code === 'E2BIG' ? tooLong : reasonOf(error) };
 }
 
 export class ProcessGroup {

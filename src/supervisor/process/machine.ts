@@ -14,14 +14,17 @@ import { unreachable } from '../../base/assert.ts';
 
 export type Signal = 'SIGINT' | 'SIGTERM' | 'SIGHUP' | 'SIGQUIT' | 'SIGUSR1' | 'SIGUSR2' | 'SIGKILL';
 
-/** How a leader ended: one of the two is not null. A command that could not be spawned has code 127. */
+/** How a leader ended: one of the two is not null. A command that could not be spawned has code 126, or 127 if a file is missing. */
 export interface Exit {
   readonly code: number | null;
   readonly signal: string | null;
+  /** Why it could not be spawned. Absent if it has run. */
+  readonly failure?: string;
 }
 
 /** Describes an exit in foreman's words. */
 export function describeExit(exit: Exit): string {
+  if (exit.failure !== undefined) return `cannot start: ${exit.failure}`;
   return exit.signal === null ? `exited with code ${exit.code}` : `terminated by ${exit.signal}`;
 }
 

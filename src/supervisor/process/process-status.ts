@@ -36,6 +36,7 @@ export function statusOf(process: Described, now: Date): ProcessStatus {
     port: spec.port,
     clientUrl: spec.endpoint?.url ?? null,
     endpoint: spec.endpoint,
+    ...(spec.etcdName !== undefined && { etcdName: spec.etcdName }),
     startedAt: startedAt?.toISOString() ?? null,
     uptimeMs: !isUp || startedAt === null ? null : now.getTime() - startedAt.getTime(),
     restarts: Math.max(0, starts - 1),

@@ -301,7 +301,7 @@ export class SupervisedProcess {
     const { greeting, cwd, ready } = this.#spec;
     for (const line of greeting) this.#log.note(line, { type: 'starting' });
     const env = taggedEnvironment(this.#spec.env, this.#tag);
-    const group = startGroup(this.#spec, env, streams, (reason) => this.#cannotStart(reason));
+    const group = startGroup(this.#spec, env, streams, (exit) => this.#feed({ type: 'exited', exit }));
     if (group === null) return;
     this.#group = group;
     this.#led = group;
@@ -316,11 +316,6 @@ export class SupervisedProcess {
       this.#feed({ type: 'exited', exit: { code, signal } });
     });
     this.#readiness.begin(ready, { cwd, env: { ...env, ...this.#spec.readyEnv } });
-  }
-
-  #cannotStart(reason: string): void {
-    this.#log.note(`cannot start: ${reason}`);
-    this.#feed({ type: 'exited', exit: { code: 127, signal: null } });
   }
 
   #leaderOver(exit: Exit): void {

@@ -20,6 +20,8 @@ export interface ProcessSpec {
   readonly port: number | null;
   /** How clients reach it, if it is an etcd. */
   readonly endpoint: MemberEndpoint | null;
+  /** Its name in its cluster, if it is an etcd that is given one. */
+  readonly etcdName?: string;
   /** Where its admin socket is, if it is an etcd that offers one (etcd/admin-protocol.ts). */
   readonly adminSocket: string | null;
   /** What is known of it if it is a member of a generated cluster: its folder, and the URL by which the others know it. */

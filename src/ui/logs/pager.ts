@@ -3,6 +3,7 @@
 import { setImmediate } from 'node:timers/promises';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { reasonOf } from '../../base/thrown.ts';
 import { within } from '../../base/within.ts';
 
 /** How long to wait for an interrupt that somebody may have sent to the pager alone. */
@@ -33,7 +34,7 @@ async function feed(
   interrupted: Promise<void>,
 ): Promise<Result<void, string>> {
   const { execa } = await import('execa');
-  const { exitCode, signal, originalMessage } = await execa('/bin/sh', ['-c', command], {
+  const { exitCode, signal, cause } = await execa('/bin/sh', ['-c', command], {
     stdin: inTurns(pieces),
     stdout: 'inherit',
     stderr: 'inherit',
@@ -45,7 +46,7 @@ async function feed(
   if (signal === 'SIGINT' || exitCode === 130) await within(interrupted, interruptMs);
   if (exitCode === 127) return err(`cannot run ${command}: PAGER names another pager`);
   return exitCode === undefined && signal === undefined
-    ? err(`cannot run ${command}: ${originalMessage}`)
+    ? err(`cannot run ${command}: ${reasonOf(cause)}`)
     : ok(undefined);
 }
 

@@ -33,7 +33,7 @@ describe('a leader', () => {
     expect(leaderProblem(run([[{ role: 'leader' }], [{}], lost, learner]))).toBeNull();
     // A learner follows, but that does not make a quorum.
     expect(leaderProblem(run([[{ role: 'leader' }], lost, lost, [{ role: 'learner' }]]))).toBe(
-      'no leader is followed by 2 of etcd1, etcd2, etcd3',
+      'there is no leader: 2 of the members etcd1, etcd2, etcd3 must agree on one',
     );
   });
 
@@ -42,7 +42,9 @@ describe('a leader', () => {
     const observation = run([[{ role: 'leader' }], [{}], down, down]);
     const removed = { id: 'f1', type: 'remove', delayMs: null, command: '', text: '', targets: ['web'], links: [] };
     const times = { injectedMs: 2, effectiveMs: 2, healsMs: null };
-    expect(leaderProblem(observation)).toBe('no leader is followed by 3 of etcd1, etcd2, etcd3, web');
+    expect(leaderProblem(observation)).toBe(
+      'there is no leader: 3 of the members etcd1, etcd2, etcd3, web must agree on one',
+    );
     expect(leaderProblem({ ...observation, faults: [{ ...removed, ...times }] })).toBeNull();
   });
 
@@ -55,7 +57,7 @@ describe('a leader', () => {
   it('is not there while only a cut off member follows itself', () => {
     const lost = { term: 2, leader: '0' };
     expect(leaderProblem(run([[{ role: 'leader' }], [lost], [lost]]))).toBe(
-      'no leader is followed by 2 of etcd1, etcd2, etcd3',
+      'there is no leader: 2 of the members etcd1, etcd2, etcd3 must agree on one',
     );
   });
 

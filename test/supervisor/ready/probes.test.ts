@@ -36,7 +36,7 @@ describe('an attempt', () => {
     const port = await listen(createServer((socket) => socket.destroy()));
     expect(await attempt({ type: 'port', port, ...timing })).toBeNull();
     for (const server of servers.splice(0)) await new Promise((resolve) => server.close(resolve));
-    expect(await attempt({ type: 'port', port, ...timing })).toContain('ECONNREFUSED');
+    expect(await attempt({ type: 'port', port, ...timing })).toContain(`:${port}: connection refused`);
   });
 
   it('at an address wants its status, however long and in however many pieces the answer is', async () => {
