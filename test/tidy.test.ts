@@ -21,7 +21,7 @@ const sources = [...shipped, ...filesBelow('test/simulator').filter((file) => !f
 const allFiles = [...shipped, ...filesBelow('test'), ...filesBelow('bench')];
 
 /** The files that all parts of a member may import. */
-const sharedByMember = ['api', 'member-metrics', 'paths', 'peers', 'ports', 'server-version'].map(
+const sharedByMember = ['api', 'member-metrics', 'paths', 'peers', 'ports'].map(
   (file) => `src/server/member/${file}.ts`,
 );
 
@@ -30,6 +30,9 @@ const folders = ['cli', 'library', 'ui', 'chaos', 'run', 'faults', 'supervisor',
 
 /** The files of `src/etcd` that say what a member is, for those who only watch it. */
 const aboutMembers = ['admin-protocol', 'member-endpoint', 'member-status'].map((file) => `src/etcd/${file}.ts`);
+
+/** The table of etcd's releases. Everything above `src/base` may import it. */
+const releases = 'src/etcd/releases.ts';
 
 /**
  * The longest matching prefix decides a file's layer. A layer may import itself and the layers listed for it. The layers within `src/base`
@@ -216,7 +219,6 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/cli/etcd-tools/cobra': [
     'src/base/launch',
     'src/server/log',
-    'src/server/member/server-version.ts',
     'src/supervisor/process/direct-command.ts',
     'src/base',
   ],
@@ -228,7 +230,6 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/etcd/client',
     'src/server/concurrency',
     ...['json', 'peer-urls'].map((file) => `src/server/cluster/${file}.ts`),
-    'src/server/member/server-version.ts',
     'src/etcd/proto',
     'src/base/files',
     'src/base',
@@ -291,6 +292,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
 };
 
 const pureFolders = [
+  releases,
   'src/base',
   ...aboutMembers,
   'src/etcd/proto',
@@ -451,7 +453,7 @@ describe('the source tree', () => {
     const violations: string[] = [];
     for (const file of sources) {
       const layer = layerOf(file);
-      const allowed = [layer, ...(mayImport[layer] ?? [])];
+      const allowed = [layer, ...(mayImport[layer] ?? []), ...(within(layer, 'src/base') ? [] : [releases])];
       for (const specifier of importsOf(file)) {
         if (!specifier.startsWith('.')) continue;
         const target = posix.join(dirname(file), specifier);

@@ -14,7 +14,6 @@ import { openMember } from './member/open.ts';
 import type { OpenedMember } from './member/opened-member.ts';
 import { walFolder } from './member/paths.ts';
 import type { BootstrapPeers } from './member/peers.ts';
-import { serverVersion } from './member/server-version.ts';
 import { backendHook, walHooks } from './metric-hooks.ts';
 import type { ServerContext } from './server-context.ts';
 import type { Backend } from './storage/backend/backend.ts';
@@ -65,10 +64,7 @@ export async function openData(context: ServerContext, peers: BootstrapPeers): P
     'dir-type': memberInitialized ? 'member' : 'empty',
   });
   const processors = availableParallelism();
-  logger.info(
-    'starting an etcd server',
-    startFields(config, { version: serverVersion, memberInitialized, processors }),
-  );
+  logger.info('starting an etcd server', startFields(config, { memberInitialized, processors }));
   const from = {
     disk: diskOf(context),
     openDatabase: (path: string) => openDatabase(context, path),

@@ -74,7 +74,8 @@ export async function startEtcdServer(config: EtcdConfig, logger: Logger): Promi
 }
 
 async function open(config: EtcdConfig, logger: Logger, opened: Opened): Promise<Result<EtcdServer, string>> {
-  const metrics = createMetrics({ mode: config.metrics, features: gateStates(config.featureGates) });
+  const { release } = config;
+  const metrics = createMetrics({ release, mode: config.metrics, features: gateStates(config.featureGates, release) });
   const claimed = await claim(config, logger, opened);
   if (!claimed.ok) return claimed;
   const { listeners, traffic, tls } = claimed.value;

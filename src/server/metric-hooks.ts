@@ -9,8 +9,7 @@ import type { GrpcServer } from './grpc/server.ts';
 import type { ObserveRange } from './grpc/services/range-timer.ts';
 import type { Logger } from './log/logger.ts';
 import type { LocalMember } from './member/member.ts';
-import type { ApplyMetrics, MaintenanceMetrics, MemberMetrics } from './member/member-metrics.ts';
-import { serverVersion } from './member/server-version.ts';
+import type { ApplyMetrics, MaintenanceMetrics, MemberMetrics, ObserveRequest } from './member/member-metrics.ts';
 import type { EtcdMetrics } from './metrics/etcd.ts';
 import type { Counter, Family, Gauge, Histogram, Registry } from './metrics/registry.ts';
 import type { AllMetrics } from './metrics/scrape.ts';
@@ -88,7 +87,7 @@ function applyMetrics({ server }: EtcdMetrics): ApplyMetrics {
   const refused = new Map<string, Histogram>();
   const handleOf = (type: string, isGood: boolean): Histogram => {
     // Only PUT writes to the v2 store.
-    const [version, op] = type === 'v2' ? ['v2', 'PUT'] : ['v3', `${type.slice(0, 1).toUpperCase()}${type.slice(1)}`];
+    const [version, op] = type === 'v2' ? ['v2', 'PUT'] : ['v3', goName(type)];
     const handle = server.applyDurationSeconds.labels(version, op, `${isGood}`);
     (isGood ? succeeded : refused).set(type, handle);
     return handle;
@@ -99,6 +98,22 @@ function applyMetrics({ server }: EtcdMetrics): ApplyMetrics {
       handle.observe(seconds);
     },
     slow: server.slowApplyTotal,
+  };
+}
+
+/** Returns the name of a kind of request in etcd's labels. */
+function goName(type: string): string {
+  return `${type.slice(0, 1).toUpperCase()}${type.slice(1)}`;
+}
+
+/** Returns what times the requests, if the release does that. It keeps the handles, because it is called once per request. */
+export function requestObserver({ requests }: EtcdMetrics): ObserveRequest | undefined {
+  if (requests === null) return undefined;
+  const successes = new Map<string, Histogram>();
+  return (type, tookMs, succeeded) => {
+    const handle = (succeeded ? successes.get(type) : undefined) ?? requests.labels(goName(type), `${succeeded}`);
+    if (succeeded) successes.set(type, handle);
+    handle.observe(tookMs / 1000);
   };
 }
 
@@ -119,6 +134,7 @@ export function memberMetrics(metrics: EtcdMetrics): MemberMetrics {
   const { server, lease } = metrics;
   return {
     apply: applyMetrics(metrics),
+    requestEnded: requestObserver(metrics),
     maintenance: maintenanceMetrics(metrics),
     leases: {
       granted: lease.grantedTotal,
@@ -223,7 +239,7 @@ export function measureMember(registry: Registry, metrics: EtcdMetrics, member: 
   const { server, mvcc } = metrics;
   const id = formatId(member.memberId);
   server.id.labels(id).set(1);
-  server.version.labels(serverVersion).set(1);
+  server.version.labels(member.release.version).set(1);
   server.goVersion.labels(`nodejs ${process.version}`).set(1);
   registry.beforeScrape(() => {
     const { store, watchable } = member;

@@ -23,8 +23,7 @@ import { openPasswords } from './login/open.ts';
 import type { Passwords } from './login/passwords.ts';
 import { maintenanceEvents } from './maintenance-events.ts';
 import type { LocalMember } from './member/member.ts';
-import { serverVersion } from './member/server-version.ts';
-import { healthCounters, measureGrpc, rangeObserver } from './metric-hooks.ts';
+import { healthCounters, measureGrpc, rangeObserver, requestObserver } from './metric-hooks.ts';
 import { servePages } from './serve-pages.ts';
 import type { ServerContext } from './server-context.ts';
 import { commonNameOf } from './tls/common-name.ts';
@@ -151,8 +150,10 @@ function servicePorts(context: ServerContext, passwords: Passwords): ServicePort
 /** Logs and counts slow reads together with entries that are slow to apply, as etcd does. */
 function slowReads(expectedMs: number, { logger, metrics, clock }: ServerContext): SlowReads {
   const log = logger.at('grpc/services/kv.ts');
+  const observe = requestObserver(metrics.etcd);
   return new SlowReads(expectedMs, {
     clock,
+    timed: observe && ((type, tookMs, succeeded) => observe(type === 'txn' ? 'readonlyTxn' : type, tookMs, succeeded)),
     schedule: (callback) => void setImmediate(callback),
     report: (request, tookMs, error) => {
       metrics.etcd.server.slowApplyTotal.inc();
@@ -175,7 +176,7 @@ function watchProgressIntervalMs({ watchProgressNotifyIntervalMs: wantedMs }: Et
 function httpOptions({ config, logger, metrics }: ServerContext, member: LocalMember, server: GrpcServer): HttpOptions {
   return {
     member,
-    serverVersion,
+    serverVersion: config.release.version,
     access: { hostWhitelist: config.hostWhitelist, corsOrigins: config.corsOrigins },
     logger: logger.at('gateway/http.ts'),
     gateway: config.enableGrpcGateway ? { server, hasAuth: () => member.auth.isEnabled } : null,

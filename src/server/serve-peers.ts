@@ -8,7 +8,6 @@ import { versionJson } from './gateway/http.ts';
 import { type Listener, serveListeners } from './listeners.ts';
 import type { Logger } from './log/logger.ts';
 import type { LocalMember } from './member/member.ts';
-import { serverVersion } from './member/server-version.ts';
 import { peerMetrics } from './metric-hooks.ts';
 import type { TlsSource } from './peer/agent.ts';
 import { EarlyRequests } from './peer/early-requests.ts';
@@ -45,6 +44,7 @@ export class PeerTraffic {
   /** Creates the transport of a starting member. `removed` is called when the cluster turns out to have removed the member. */
   connect(context: ServerContext, member: LocalMember, tls: TlsSource | undefined, removed: () => void): PeerTransport {
     const { config, logger, metrics, clock, admin } = context;
+    const serverVersion = config.release.version;
     const transport = new PeerTransport({
       localId: member.memberId,
       clusterId: member.clusterId,

@@ -1,9 +1,10 @@
 /** etcdctl and etcdutl are there for people and for supervised processes, unless these have their own. */
+
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { serverVersion } from '../../src/server/member/server-version.ts';
+import { defaultRelease } from '../../src/etcd/releases.ts';
 import { type Run, run } from '../support/real-etcd.ts';
 
 const root = resolve(import.meta.dirname, '../..');
@@ -42,7 +43,7 @@ describe('clusterctl', () => {
   it.each(['etcdctl', 'etcdutl'])('runs %s', async (tool) => {
     expect(await run(bin, [tool, 'version'])).toMatchObject({
       code: 0,
-      stdout: `${tool} version: ${serverVersion}\nAPI version: 3.6\n`,
+      stdout: `${tool} version: ${defaultRelease.version}\nAPI version: 3.6\n`,
     });
   });
 

@@ -1,4 +1,5 @@
 /** Applies entries to a member's state without Raft, over a database in memory. The conf changes decide who votes. */
+
 import { ok, type Result } from '../../src/base/result.ts';
 import { finish } from '../../src/base/work.ts';
 import type { RpcError } from '../../src/etcd/grpc/status.ts';
@@ -13,6 +14,7 @@ import {
   entryType,
 } from '../../src/etcd/proto/raftpb.ts';
 import { confChange as confChangeTable } from '../../src/etcd/proto/raftpb-tables.ts';
+import { defaultRelease } from '../../src/etcd/releases.ts';
 import { Applier } from '../../src/server/apply/applier.ts';
 import type { ApplyResponse } from '../../src/server/apply/response.ts';
 import type { Login } from '../../src/server/auth/token-provider.ts';
@@ -22,6 +24,7 @@ import { MemberState } from '../../src/server/member/state/state.ts';
 import type { Backend } from '../../src/server/storage/backend/backend.ts';
 
 export const stateConfig = {
+  release: defaultRelease,
   maxLearners: 1,
   quotaBackendBytes: 0,
   compactionBatchLimit: 5,

@@ -12,6 +12,7 @@ import { alarmAction, alarmRequest, alarmType } from '../../src/etcd/proto/etcds
 import { type AuthInfo, encodeInternalRequest, internalField } from '../../src/etcd/proto/raft-internal.ts';
 import { type ConfChangeType, confChangeType, entryType } from '../../src/etcd/proto/raftpb.ts';
 import { confChange } from '../../src/etcd/proto/raftpb-tables.ts';
+import { defaultRelease, type Release } from '../../src/etcd/releases.ts';
 import { Alarms } from '../../src/server/apply/alarms.ts';
 import { Applier } from '../../src/server/apply/applier.ts';
 import { ClusterBooks } from '../../src/server/apply/cluster-books.ts';
@@ -47,6 +48,7 @@ import { finishCompactions, memoryStore } from './memory-store.ts';
 type Done = (outcome: Result<ApplyResponse, RpcError>) => void;
 
 export class FakeMember implements MemberApi {
+  readonly release: Release;
   readonly memberId = 0x8211f1d0f64f3269n;
   readonly clusterId = 0xef37ad9dc622a7c4n;
   readonly maxRequestBytes = 1_572_864;
@@ -107,7 +109,8 @@ export class FakeMember implements MemberApi {
   #index = 0;
   #lastChange: Result<null, MembershipError> = ok(null);
 
-  constructor() {
+  constructor(release = defaultRelease) {
+    this.release = release;
     this.#membership = new Membership({
       clusterId: this.clusterId,
       localId: this.memberId,
@@ -135,6 +138,7 @@ export class FakeMember implements MemberApi {
     this.leases.termOpened(1);
     this.#applier = new Applier(
       {
+        release,
         store: this.store,
         cluster,
         alarms: this.#alarmStore,

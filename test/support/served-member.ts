@@ -2,6 +2,7 @@
 
 import { nodeClock } from '../../src/base/node-ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
+import { defaultRelease } from '../../src/etcd/releases.ts';
 import { createClientPort } from '../../src/server/grpc/client-port.ts';
 import type { LocalServices } from '../../src/server/grpc/local-services.ts';
 import { GrpcServer } from '../../src/server/grpc/server.ts';
@@ -31,8 +32,8 @@ export interface ServedMember {
   close(): Promise<void>;
 }
 
-export async function serveFakeMember(): Promise<ServedMember> {
-  const member = new FakeMember();
+export async function serveFakeMember(release = defaultRelease): Promise<ServedMember> {
+  const member = new FakeMember(release);
   const counted: string[] = [];
   const events: string[] = [];
   const grpc = new GrpcServer();

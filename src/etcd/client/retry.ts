@@ -24,6 +24,7 @@ export type NextStep = 'fail' | 'repeat' | 'renewToken';
 /** The methods that are repeated: those that only read, and those whose repetition has no further effect. */
 const repeatable = new Set([
   '/etcdserverpb.KV/Range',
+  '/etcdserverpb.KV/RangeStream',
   '/etcdserverpb.Lease/LeaseTimeToLive',
   '/etcdserverpb.Lease/LeaseLeases',
   '/etcdserverpb.Lease/LeaseGrant',

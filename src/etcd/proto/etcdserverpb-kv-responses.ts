@@ -289,6 +289,16 @@ export function encodePackedResponse(op: ResponseOp, origin: HeaderOrigin): read
   return message;
 }
 
+/** Encodes one message of KV.RangeStream as a list of buffers. Throws ProtoError if it is too large. */
+export function encodeRangeStreamResponse(response: RangeResponse, origin: HeaderOrigin): readonly Uint8Array[] {
+  const parts = encodePackedResponse({ type: 'range', response }, origin) ?? [encodeRangeResponse(response, origin)];
+  const size = parts.reduce((sum, part) => sum + part.length, 0);
+  const start = Writer.sized(1 + sizeDelimited(size) - size);
+  start.byte(0x0a);
+  start.varint(size);
+  return [start.bytes, ...parts];
+}
+
 export function encodeCompactionResponse(response: CompactionResponse, origin: HeaderOrigin | null = null): Buffer {
   return encodeHeaderField(response.header, origin);
 }

@@ -52,6 +52,10 @@ export const rangeResponse = message('RangeResponse', {
   count: single(4, 'count', int53),
 });
 
+export const rangeStreamResponse = message('RangeStreamResponse', {
+  rangeResponse: optional(1, 'range_response', nested(rangeResponse)),
+});
+
 export const putRequest = message<PutRequest>('PutRequest', {
   key: single(1, 'key', bytes),
   value: single(2, 'value', bytes),

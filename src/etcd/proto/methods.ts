@@ -56,6 +56,7 @@ import {
   putResponse,
   rangeRequest,
   rangeResponse,
+  rangeStreamResponse,
   txnRequest,
   txnResponse,
 } from './etcdserverpb-kv-tables.ts';
@@ -113,6 +114,7 @@ export interface MethodMessages {
 /** All methods, by paths of the form "/package.Service/Method". */
 export const methods = {
   '/etcdserverpb.KV/Range': { request: rangeRequest, response: rangeResponse },
+  '/etcdserverpb.KV/RangeStream': { request: rangeRequest, response: rangeStreamResponse },
   '/etcdserverpb.KV/Put': { request: putRequest, response: putResponse },
   '/etcdserverpb.KV/DeleteRange': { request: deleteRangeRequest, response: deleteRangeResponse },
   '/etcdserverpb.KV/Txn': { request: txnRequest, response: txnResponse },

@@ -212,6 +212,10 @@ export function withoutValue(bytes: EncodedKeyValue): EncodedKeyValue {
   return kv.value.length === 0 ? bytes : encodeKeyValue({ ...kv, value: noBytes });
 }
 
+export function withoutValueAndLease(bytes: EncodedKeyValue): EncodedKeyValue {
+  return encodeKeyValue({ ...decodeKeyValue(bytes), value: noBytes, lease: 0n });
+}
+
 /** Encodes the KeyValue of a deletion for watchers. The store's tombstone record contains only the key. */
 export function encodeDeletedKeyValue(key: Uint8Array, modRevision: number): EncodedKeyValue {
   return encodeKeyValue({ key, createRevision: 0, modRevision, version: 0, value: noBytes, lease: 0n });

@@ -5,6 +5,7 @@
  *
  * Hot path: one call per entry on every member.
  */
+
 import { invariant, unreachable } from '../../base/assert.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
@@ -20,6 +21,7 @@ import {
 } from '../../etcd/proto/raft-internal.ts';
 import { type ConfChange, type Entry, entryType } from '../../etcd/proto/raftpb.ts';
 import { confChange } from '../../etcd/proto/raftpb-tables.ts';
+import type { Release } from '../../etcd/releases.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { refuseDeleteRange, refuseLease, refusePut, refuseTxn } from '../auth/check-request.ts';
 import { nobody } from '../auth/permissions.ts';
@@ -63,6 +65,7 @@ export interface ApplierPorts {
 }
 
 export interface AppliedState {
+  readonly release: Release;
   readonly store: KvStore;
   readonly cluster: ClusterBooks;
   readonly alarms: Alarms;
@@ -279,11 +282,11 @@ export class Applier {
   *#applyToMany(body: ManyKeysBody, requester: AuthInfo): Work<ApplyResult> {
     const refusal = this.#refusalOf(body, requester);
     if (refusal !== null) return err(refusal);
-    const { store, quota } = this.#state;
+    const { store, quota, release } = this.#state;
     switch (body.type) {
       case 'txn': {
         const hasRoom = quota.allows(appliedTxnCostBytes(body.request));
-        const result = yield* applyTxn(store, body.request, this.#leaseExists);
+        const result = yield* applyTxn(store, body.request, this.#leaseExists, release);
         return result.ok ? ifRoom(hasRoom, { type: 'txn', response: result.value }) : result;
       }
       case 'deleteRange': {
@@ -291,7 +294,7 @@ export class Applier {
         return result.ok ? ok({ type: 'deleteRange', response: result.value }) : result;
       }
       case 'range': {
-        const result = yield* applyRange(store, body.request);
+        const result = yield* applyRange(store, body.request, release);
         return result.ok ? ok({ type: 'range', response: result.value }) : result;
       }
       case 'leaseRevoke':

@@ -2,6 +2,7 @@
  * Carries out KV requests on the store (etcd server/etcdserver/txn). Some member has already checked them with check-request.ts. What is
  * checked here depends on the state. Headers contain only the revision; the member that answers fills in the rest.
  */
+
 import { invariant } from '../../base/assert.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
@@ -23,6 +24,7 @@ import {
 } from '../../etcd/proto/etcdserverpb-kv.ts';
 import { decodeKeyValue, type EncodedKeyValue } from '../../etcd/proto/mvccpb.ts';
 import { keyValueTag } from '../../etcd/proto/packed-field.ts';
+import { defaultRelease, type Release } from '../../etcd/releases.ts';
 import { isOpenEnd } from '../mvcc/key-range.ts';
 import type { KvStore } from '../mvcc/store.ts';
 import type { ReadMoment } from '../mvcc/store-types.ts';
@@ -40,8 +42,12 @@ export type LeaseExists = (id: bigint) => boolean;
 const noLease: LeaseExists = () => false;
 
 /** Reads a range. It pauses if there are many keys, but the answer is that of the moment when it began. */
-export function* applyRange(source: RangeSource, request: RangeRequest): Work<Result<RangeResponse, RpcError>> {
-  return readFew(source, request) ?? (yield* readMany(source, request));
+export function* applyRange(
+  source: RangeSource,
+  request: RangeRequest,
+  release = defaultRelease,
+): Work<Result<RangeResponse, RpcError>> {
+  return readFew(source, request, release) ?? (yield* readMany(source, request, release));
 }
 
 export function applyPut(store: KvStore, request: PutRequest, leaseExists: LeaseExists): Result<PutResponse, RpcError> {
@@ -71,27 +77,32 @@ export function* applyTxn(
   store: KvStore,
   request: TxnRequest,
   leaseExists: LeaseExists,
+  release = defaultRelease,
 ): Work<Result<TxnResponse, RpcError>> {
-  if (isReadOnly(request)) return yield* readTxn(store, request);
+  if (isReadOnly(request)) return yield* readTxn(store, request, release);
   const reads = new CountedReads(store, store);
   const path = yield* choosePath(reads, request);
   const refusal = refusalOf(reads, request, leaseExists, path);
   reads.end();
   if (refusal !== null) return err(refusal);
   const txn = store.beginWrite();
-  const response = yield* runTxn({ source: txn, txn, path, position: 0 }, request);
+  const response = yield* runTxn({ source: txn, txn, path, position: 0, release }, request);
   return ok({ ...response, header: revisionHeader(txn.end()) });
 }
 
 /** Carries out a transaction without writes. Everything that it reads is from the same moment. */
-export function* readTxn(store: KvStore, request: TxnRequest): Work<Result<TxnResponse, RpcError>> {
+export function* readTxn(
+  store: KvStore,
+  request: TxnRequest,
+  release = defaultRelease,
+): Work<Result<TxnResponse, RpcError>> {
   const view = store.view();
   const reads = new CountedReads(store, view);
   try {
     const path = yield* choosePath(reads, request);
     const refusal = refusalOf(reads, request, noLease, path);
     if (refusal !== null) return err(refusal);
-    const response = yield* runTxn({ source: reads, txn: null, path, position: 0 }, request);
+    const response = yield* runTxn({ source: reads, txn: null, path, position: 0, release }, request);
     return ok({ ...response, header: revisionHeader(view.revision) });
   } finally {
     reads.end();
@@ -220,6 +231,7 @@ interface TxnRun {
   /** Null for a read-only transaction. */
   readonly txn: WriteTxn | null;
   readonly path: TxnPath;
+  readonly release: Release;
   position: number;
 }
 
@@ -229,7 +241,10 @@ function* runTxn(run: TxnRun, request: TxnRequest): Work<TxnResponse> {
   const responses: ResponseOp[] = [];
   for (const op of succeeded ? request.success : request.failure) {
     if (op.type === 'range')
-      responses.push({ type: 'range', response: expectApplied(yield* applyRange(run.source, op.request)) });
+      responses.push({
+        type: 'range',
+        response: expectApplied(yield* applyRange(run.source, op.request, run.release)),
+      });
     else if (op.type === 'put')
       responses.push({ type: 'put', response: expectApplied(put(expectWriting(run), op.request)) });
     else if (op.type === 'deleteRange')

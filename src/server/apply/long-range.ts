@@ -11,10 +11,11 @@ import {
   sortOrder,
   sortTarget,
 } from '../../etcd/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, type EncodedKeyValue, type KeyValue, withoutValue } from '../../etcd/proto/mvccpb.ts';
+import { decodeKeyValue, type EncodedKeyValue, type KeyValue } from '../../etcd/proto/mvccpb.ts';
 import { type KeyValueTag, keyValueTag, PackedField } from '../../etcd/proto/packed-field.ts';
+import { defaultRelease, type Release } from '../../etcd/releases.ts';
 import type { Scan } from '../mvcc/scan.ts';
-import { hasFilter, passesFilter, type RangeSource, revisionErrors, toOptions } from './range.ts';
+import { hasFilter, passesFilter, type RangeSource, revisionErrors, shapeOf, toOptions, unchanged } from './range.ts';
 
 /** The most key-values that are read between two pauses. Each may need a page from the disk, whose checksum is computed. */
 const readsAtOnce = 16;
@@ -22,13 +23,17 @@ const readsAtOnce = 16;
 const bytesAtOnce = 256 * 1024;
 
 /** Reads a range with pauses, during which the store may change. The answer is that of a single revision. */
-export function* readMany(source: RangeSource, request: RangeRequest): Work<Result<RangeResponse, RpcError>> {
+export function* readMany(
+  source: RangeSource,
+  request: RangeRequest,
+  release = defaultRelease,
+): Work<Result<RangeResponse, RpcError>> {
   const opened = source.scan(toOptions(request));
   if (!opened.ok) return { ok: false, error: revisionErrors[opened.error] };
   const scan = opened.value;
   try {
     while (!scan.findSome()) yield;
-    const { packed, more } = yield* packScan(scan, request);
+    const { packed, more } = yield* packScan(scan, request, release);
     return ok({ header: revisionHeader(scan.revision), kvs: [], packed, more, count: scan.count });
   } finally {
     scan.close();
@@ -39,27 +44,23 @@ export function* readMany(source: RangeSource, request: RangeRequest): Work<Resu
 export function* packAll(scan: Scan, tag: KeyValueTag): Work<PackedField> {
   try {
     while (!scan.findSome()) yield;
-    return yield* pack(scan, null, scan.length, tag, identity);
+    return yield* pack(scan, null, scan.length, tag, unchanged);
   } finally {
     scan.close();
   }
 }
 
-function identity(kv: EncodedKeyValue): EncodedKeyValue {
-  return kv;
-}
-
 /** Reads what a scan has found, in the form that the request asks for. `more` says whether there was more than the request's limit. */
-function* packScan(scan: Scan, request: RangeRequest): Work<{ packed: PackedField; more: boolean }> {
+function* packScan(scan: Scan, request: RangeRequest, release: Release): Work<{ packed: PackedField; more: boolean }> {
   const places = yield* orderPlaces(scan, request);
   const length = places === null ? scan.length : places.length;
   const more = request.limit > 0 && length > request.limit;
-  const shape = request.keysOnly ? withoutValue : identity;
+  const shape = shapeOf(request, release);
   return { packed: yield* pack(scan, places, more ? request.limit : length, keyValueTag.kvs, shape), more };
 }
 
 /** Reads the first `count` key-values, in the order of `places`. Null means key order. */
-function* pack(
+export function* pack(
   scan: Scan,
   places: Uint32Array | null,
   count: number,

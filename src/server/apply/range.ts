@@ -1,4 +1,5 @@
 /** The Range request: reading, filtering, sorting and limiting (etcd server/etcdserver/txn/txn.go, executeRange). */
+
 import { ok, type Result } from '../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
 import {
@@ -8,7 +9,14 @@ import {
   sortOrder,
   sortTarget,
 } from '../../etcd/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, type EncodedKeyValue, type KeyValue, withoutValue } from '../../etcd/proto/mvccpb.ts';
+import {
+  decodeKeyValue,
+  type EncodedKeyValue,
+  type KeyValue,
+  withoutValue,
+  withoutValueAndLease,
+} from '../../etcd/proto/mvccpb.ts';
+import { defaultRelease, type Release } from '../../etcd/releases.ts';
 import { compareKeys } from '../mvcc/key-range.ts';
 import type { Scan } from '../mvcc/scan.ts';
 import type { RangeOptions, RangeResult, RevisionError } from '../mvcc/store-types.ts';
@@ -27,26 +35,41 @@ export const revisionErrors: Readonly<Record<RevisionError, RpcError>> = {
 
 /** Reads everything at once, however many keys there are. */
 export function readRange(source: RangeSource, request: RangeRequest): Result<RangeResponse, RpcError> {
-  return toResponse(source.range(toOptions(request)), request);
+  return toResponse(source.range(toOptions(request)), request, defaultRelease);
 }
 
 /** Reads a range at once, or returns null if that would take long. */
-export function readFew(source: RangeSource, request: RangeRequest): Result<RangeResponse, RpcError> | null {
+export function readFew(
+  source: RangeSource,
+  request: RangeRequest,
+  release = defaultRelease,
+): Result<RangeResponse, RpcError> | null {
   const result = source.few(toOptions(request));
-  return result === null ? null : toResponse(result, request);
+  return result === null ? null : toResponse(result, request, release);
 }
 
 function toResponse(
   result: Result<RangeResult, RevisionError>,
   request: RangeRequest,
+  release: Release,
 ): Result<RangeResponse, RpcError> {
   if (!result.ok) return { ok: false, error: revisionErrors[result.error] };
   const { count, revision } = result.value;
   let kvs: readonly EncodedKeyValue[] = sort(filter(result.value.kvs, request), request);
   const more = request.limit > 0 && kvs.length > request.limit;
   if (more) kvs = kvs.slice(0, request.limit);
-  if (request.keysOnly) kvs = kvs.map(withoutValue);
+  if (request.keysOnly) kvs = kvs.map(shapeOf(request, release));
   return ok({ header: revisionHeader(revision), kvs, more, count });
+}
+
+/** Returns what turns a stored key-value into the one that answers a request. */
+export function shapeOf(request: RangeRequest, release: Release): (kv: EncodedKeyValue) => EncodedKeyValue {
+  if (!request.keysOnly) return unchanged;
+  return release.keysOnlyHasLeases || request.sortTarget === sortTarget.value ? withoutValue : withoutValueAndLease;
+}
+
+export function unchanged(kv: EncodedKeyValue): EncodedKeyValue {
+  return kv;
 }
 
 export function toOptions(request: RangeRequest): RangeOptions {

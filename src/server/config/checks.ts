@@ -1,7 +1,9 @@
 /** Checks the flags, alone and against each other, before a member starts. The rules, their order and the error texts are etcd's. */
+
 import type { Duration } from '../../base/duration.ts';
 import { goQuote } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { Release } from '../../etcd/releases.ts';
 import type { LogConfig } from '../log/open.ts';
 import { type Level, levels } from '../log/record.ts';
 import { gateEnabled } from './feature-gates.ts';
@@ -50,6 +52,7 @@ export function checkFlags(
   values: EtcdFlagValues,
   advertiseClientUrls: readonly EtcdUrl[],
   lines: StartupLines,
+  release: Release,
 ): string | null {
   const warn = (message: string): void => lines.add('warn', 'config/checks.ts', message);
   const listenProblem =
@@ -62,9 +65,9 @@ export function checkFlags(
   }
   return (
     bindProblem(values['listen-metrics-urls']) ??
-    hostPortProblem('initial-advertise-peer-urls', values['initial-advertise-peer-urls']) ??
-    hostPortProblem('advertise-client-urls', advertiseClientUrls) ??
-    bootstrapProblem(values) ??
+    hostPortProblem('initial-advertise-peer-urls', values['initial-advertise-peer-urls'], release) ??
+    hostPortProblem('advertise-client-urls', advertiseClientUrls, release) ??
+    bootstrapProblem(values, release) ??
     timingProblem(values) ??
     (advertiseClientUrls.length === 0 ? advertiseUnset : null) ??
     compactionModeProblem(values['auto-compaction-mode']) ??
@@ -102,17 +105,21 @@ function parseLevel(text: string): Level | null {
   return levels.find((level) => level === text.toLowerCase()) ?? null;
 }
 
-function hostPortProblem(flag: string, urls: readonly EtcdUrl[]): string | null {
-  const problem = advertiseProblem(urls);
+function hostPortProblem(flag: string, urls: readonly EtcdUrl[], { advertisesSocketPaths }: Release): string | null {
+  const problem = advertiseProblem(urls.filter(({ scheme }) => !(advertisesSocketPaths && scheme.startsWith('unix'))));
   if (problem === null) return null;
-  return `--${flag} ${goQuote(urls.map((url) => url.text).join(','))} must be "host:port" (${problem})`;
+  const forms =
+    advertisesSocketPaths && flag === 'advertise-client-urls'
+      ? 'in the format "host:port", "unix:/path/to/socket" or "unixs:/path/to/socket"'
+      : '"host:port"';
+  return `--${flag} ${goQuote(urls.map((url) => url.text).join(','))} must be ${forms} (${problem})`;
 }
 
-function bootstrapProblem(values: EtcdFlagValues): string | null {
+function bootstrapProblem(values: EtcdFlagValues, { hasOldFlags }: Release): string | null {
   const endpoints = values['discovery-endpoints'];
   const ways = [values.discovery, values['initial-cluster'], values['discovery-srv'], endpoints.join('')];
   if (ways.filter((way) => way !== '').length > 1) {
-    return 'multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", "discovery", "discovery-endpoints" or "discovery-srv"';
+    return `multiple discovery or bootstrap flags are set. Choose one of "initial-cluster", ${hasOldFlags ? '"discovery", ' : ''}"discovery-endpoints" or "discovery-srv"`;
   }
   const v3Flags = ['token', 'cert', 'key', 'cacert', 'user', 'password'] as const;
   const v3 = endpoints.length > 0 || v3Flags.some((flag) => values[`discovery-${flag}`] !== '');

@@ -2,15 +2,15 @@
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { errnoText } from '../../base/go/errno.ts';
-import { parseFlags } from '../../base/go/flags.ts';
 import { goQuote } from '../../base/go/quote.ts';
+import { type Release, takeRelease } from '../../etcd/releases.ts';
 import type { LogConfig } from '../log/open.ts';
 import { advertiseUnset, checkFlags, checkLogging, checkStart } from './checks.ts';
 import { parseCompaction } from './compaction.ts';
 import { buildConfig, type EtcdConfig } from './config.ts';
 import { defaultHost, isHidden } from './default-host.ts';
 import { applyEnvironment, type EtcdFlags } from './environment.ts';
-import { allFlags, type EtcdFlagValues } from './flags.ts';
+import { allFlags, type EtcdFlagValues, parseEtcdFlags } from './flags.ts';
 import { gatedConflict, migratedValues, renamedConflict, warnOfDeprecated } from './migration.ts';
 import { type StartupLine, StartupLines } from './startup-line.ts';
 import { refusal, withoutEffect } from './support.ts';
@@ -43,26 +43,32 @@ export type ParsedCommand =
       readonly lines: readonly StartupLine[];
     };
 
-/** The version of etcd that this member behaves like. Clients and tools compare it. */
-const etcdVersion = '3.6.5';
+/** The input without --etcd-version, and the release that it chose. */
+interface ReleaseInput extends CommandInput {
+  readonly release: Release;
+}
 
 const defaultInitialCluster = allFlags['initial-cluster'].default;
 
 /** Parses and checks everything the user set. Never throws on user input. The only I/O is `readFile`. */
-export async function parseCommand(input: CommandInput): Promise<ParsedCommand> {
+export async function parseCommand(given: CommandInput): Promise<ParsedCommand> {
+  const taken = takeRelease(given.args, given.environment);
+  if (!taken.ok) return { type: 'usageError', exitCode: 2, text: `${taken.error}\n` };
+  const { release, words } = taken.value;
+  const input = { ...given, args: words, release };
   const [first, ...others] = input.args;
   if (first === 'gateway' || first === 'grpc-proxy') return { type: 'subcommand', name: first, args: others };
 
-  const parsed = parseFlags(allFlags, input.args);
+  const parsed = parseEtcdFlags(release, input.args);
   if (!parsed.ok) {
     const { flagHelp, usageText } = await import('./help.ts');
-    if (parsed.error.type === 'help') return { type: 'help', usage: usageText, text: flagHelp() };
+    if (parsed.error.type === 'help') return { type: 'help', usage: usageText, text: flagHelp(release) };
     return { type: 'usageError', exitCode: 2, text: `${parsed.error.message}\n${usageText}\n` };
   }
   const lines = new StartupLines();
   const [word] = parsed.value.rest;
   if (word !== undefined) return invalid(input, lines, null, `${goQuote(word)} is not a valid flag`);
-  if (parsed.value.values.version) return { type: 'version', text: versionText() };
+  if (parsed.value.values.version) return { type: 'version', text: versionText(release) };
 
   const sourced = await applySources(input, parsed.value, lines);
   switch (sourced.type) {
@@ -89,10 +95,10 @@ type SourceOutcome =
   | { readonly type: 'stop'; readonly command: ParsedCommand };
 
 /** Applies the configuration file if there is one, else the environment. */
-async function applySources(input: CommandInput, flags: EtcdFlags, lines: StartupLines): Promise<SourceOutcome> {
+async function applySources(input: ReleaseInput, flags: EtcdFlags, lines: StartupLines): Promise<SourceOutcome> {
   const file = flags.values['config-file'] || (input.environment['ETCD_CONFIG_FILE'] ?? '');
   if (file === '') {
-    const outcome = applyEnvironment(flags, input.environment, lines);
+    const outcome = applyEnvironment(flags, input.environment, lines, input.release);
     if (outcome.type === 'applied') {
       return { type: 'flags', flags: outcome.flags, clientCommonNames: [], file: null };
     }
@@ -106,14 +112,18 @@ async function applySources(input: CommandInput, flags: EtcdFlags, lines: Startu
   } catch (error) {
     return { type: 'invalid', error: `open ${file}: ${errnoText(error)}` };
   }
-  const defaults = parseFlags(allFlags, []);
+  const defaults = parseEtcdFlags(input.release, []);
   if (!defaults.ok) return { type: 'invalid', error: 'no arguments did not parse' };
   const { applyConfigFile } = await import('./config-file.ts');
-  const outcome = await applyConfigFile(defaults.value, text);
+  const outcome = await applyConfigFile(defaults.value, text, input.release);
   if (outcome.type === 'applied') {
     for (const { key, text: value } of outcome.durations) {
       const message = 'a duration in words is accepted here, but etcd itself refuses it: write whole nanoseconds';
       lines.add('warn', 'config/command.ts', message, { path: file, key, value });
+    }
+    for (const key of outcome.removedKeys) {
+      const message = `etcd ${input.release.name} no longer knows this key of the configuration file, and ignores it`;
+      lines.add('warn', 'config/command.ts', message, { path: file, key });
     }
     return { type: 'flags', flags: outcome.flags, clientCommonNames: outcome.clientCommonNames, file };
   }
@@ -122,7 +132,8 @@ async function applySources(input: CommandInput, flags: EtcdFlags, lines: Startu
 }
 
 /** Checks the flags in etcd's order and builds the configuration. */
-function checked(input: CommandInput, { flags, clientCommonNames, file }: Sourced, lines: StartupLines): ParsedCommand {
+function checked(input: ReleaseInput, { flags, clientCommonNames, file }: Sourced, lines: StartupLines): ParsedCommand {
+  const { release } = input;
   const conflict = gatedConflict(flags) ?? renamedConflict(flags);
   if (conflict !== null) return invalid(input, lines, null, conflict);
   if (flags.values['discovery-fallback'] === 'proxy') {
@@ -139,19 +150,19 @@ function checked(input: CommandInput, { flags, clientCommonNames, file }: Source
   lines.loggingIsConfigured();
 
   const advertiseClientUrls = advertisedClientUrls(flags, file);
-  const problem = checkFlags(values, advertiseClientUrls, lines);
+  const problem = checkFlags(values, advertiseClientUrls, lines, release);
   if (file !== null) {
     const message =
       'loaded server configuration, other configuration command line flags and environment variables will be ignored if provided';
     lines.add('info', 'config/command.ts', message, { path: file });
   }
   if (problem !== null) {
-    warnOfDeprecated(flags, lines);
+    warnOfDeprecated(flags, lines, release);
     return invalid(input, lines, log, problem);
   }
   const warningUnaryRequestDuration = unaryWarning(values, lines);
   if (typeof warningUnaryRequestDuration === 'string') return invalid(input, lines, log, warningUnaryRequestDuration);
-  warnOfDeprecated(flags, lines);
+  warnOfDeprecated(flags, lines, release);
 
   running(input, lines);
   const reachable = withReachableUrls(input, values, advertiseClientUrls, lines);
@@ -167,6 +178,7 @@ function checked(input: CommandInput, { flags, clientCommonNames, file }: Source
   }
   warnOfNoEffect(flags, log, lines);
   const config = buildConfig(reachable, clientCommonNames, {
+    release,
     dataDir,
     initialCluster: initialClusterOf(reachable),
     advertiseClientUrls: reachable['advertise-client-urls'],
@@ -285,10 +297,10 @@ function invalid(input: CommandInput, lines: StartupLines, log: LogConfig | null
 }
 
 /** Returns four lines in etcd's format. Tools read the first one. The third names Node.js, which runs this member. */
-function versionText(): string {
+function versionText({ version }: Release): string {
   const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
   return [
-    `etcd Version: ${etcdVersion}`,
+    `etcd Version: ${version}`,
     'Git SHA: none (clusterctl)',
     `Go Version: none (Node.js ${process.version})`,
     `Go OS/Arch: ${process.platform}/${architecture}`,

@@ -2,10 +2,12 @@
  * Reads the YAML file of --config-file. Its keys are the names of flags, except in the sections for TLS, discovery and sockets. As in
  * etcd, unknown keys are ignored, and so are all flags and environment variables that are set beside the file.
  */
+
 import { assignFlag, type ParsedFlags } from '../../base/go/flags.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { Release } from '../../etcd/releases.ts';
 import type { EtcdFlags } from './environment.ts';
-import { allFlags, type FlagName, legacyFlags } from './flags.ts';
+import { allFlags, type FlagName, flagsOf, hasFlag, legacyFlags } from './flags.ts';
 
 export type FileOutcome =
   | {
@@ -14,6 +16,8 @@ export type FileOutcome =
       /** The common names that clients may have. There is no flag for them. */
       readonly clientCommonNames: readonly string[];
       readonly durations: readonly DurationText[];
+      /** The keys that only an older release knows. They have no effect. */
+      readonly removedKeys: readonly string[];
     }
   /** Report the error with "failed to verify flags". */
   | { readonly type: 'invalid'; readonly error: string }
@@ -27,16 +31,19 @@ export interface DurationText {
 }
 
 /** Applies the text of a configuration file on top of the defaults. It is asynchronous because it loads the YAML parser on demand. */
-export async function applyConfigFile(defaults: EtcdFlags, text: string): Promise<FileOutcome> {
+export async function applyConfigFile(defaults: EtcdFlags, text: string, release: Release): Promise<FileOutcome> {
   const { readGoYaml } = await import('../../base/files/go-yaml.ts');
   const parsed = readGoYaml(text);
   if (!parsed.ok) return { type: 'invalid', error: `error converting YAML to JSON: yaml: ${parsed.error}` };
-  if (parsed.value === null) return { type: 'applied', flags: defaults, clientCommonNames: [], durations: [] };
+  if (parsed.value === null)
+    return { type: 'applied', flags: defaults, clientCommonNames: [], durations: [], removedKeys: [] };
   if (!isMapping(parsed.value)) {
     return invalid(`cannot unmarshal ${jsonKind(parsed.value)} into Go value of type embed.configYAML`);
   }
 
+  const table = flagsOf(release);
   const durations: DurationText[] = [];
+  const removedKeys: string[] = [];
   let flags: ParsedFlags<typeof allFlags> = defaults;
   let clientCommonNames: readonly string[] = [];
   for (const setting of settingsOf(parsed.value)) {
@@ -46,6 +53,10 @@ export async function applyConfigFile(defaults: EtcdFlags, text: string): Promis
     }
     if (setting.type === 'clientCommonNames') {
       clientCommonNames = setting.names;
+      continue;
+    }
+    if (!hasFlag(release, setting.flag)) {
+      removedKeys.push(setting.flag);
       continue;
     }
     if (goTypeOf(setting.flag) === '[]string' && Array.isArray(setting.value)) {
@@ -63,7 +74,7 @@ export async function applyConfigFile(defaults: EtcdFlags, text: string): Promis
     if (goTypeOf(setting.flag) === 'time.Duration' && typeof setting.value === 'string') {
       durations.push({ key: setting.flag, text: setting.value });
     }
-    const assigned = assignFlag(allFlags, flags, setting.flag, text.value);
+    const assigned = assignFlag(table, flags, setting.flag, text.value);
     if (assigned.ok) flags = assigned.value;
     else if (Object.hasOwn(legacyFlags, setting.flag)) continue;
     else if (isUrlList(setting.flag)) {
@@ -73,7 +84,7 @@ export async function applyConfigFile(defaults: EtcdFlags, text: string): Promis
       return { type: 'invalid', error: `unexpected clusterState ${JSON.stringify(text.value)}` };
     } else return { type: 'invalid', error: assigned.error };
   }
-  return { type: 'applied', flags, clientCommonNames, durations };
+  return { type: 'applied', flags, clientCommonNames, durations, removedKeys };
 }
 
 function withList(

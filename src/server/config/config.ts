@@ -1,6 +1,8 @@
 /** The member's configuration: the checked settings from flags, environment or file, in the units that the code works in. */
+
 import type { Duration } from '../../base/duration.ts';
 import { timerMsMax } from '../../base/ports.ts';
+import type { Release } from '../../etcd/releases.ts';
 import type { LogConfig } from '../log/open.ts';
 import type { CompactionPolicy } from './compaction.ts';
 import type { SetGates } from './feature-gates.ts';
@@ -62,6 +64,8 @@ export interface TracingConfig {
 }
 
 export interface EtcdConfig {
+  /** The release of etcd that this member behaves like. */
+  readonly release: Release;
   readonly name: string;
   /** Never empty. The default is `<name>.etcd`. */
   readonly dataDir: string;
@@ -151,6 +155,7 @@ export interface EtcdConfig {
 
 /** The settings that do not come straight from one flag. */
 export interface Derived {
+  readonly release: Release;
   readonly dataDir: string;
   readonly initialCluster: string;
   readonly advertiseClientUrls: readonly EtcdUrl[];

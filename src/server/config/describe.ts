@@ -11,7 +11,6 @@ const quotaDefaultBytes = 2 * 1024 * 1024 * 1024;
 
 /** Facts that the line shows and the configuration does not have. */
 export interface StartContext {
-  readonly version: string;
   readonly memberInitialized: boolean;
   /** The number of processors that this process may use. */
   readonly processors: number;
@@ -20,9 +19,10 @@ export interface StartContext {
 /** Returns the fields of the line in etcd's order. */
 export function startFields(config: EtcdConfig, context: StartContext): LogFields {
   const { discovery, compaction } = config;
+  const { hasOldFlags } = config.release;
   const retention = retentionOf(compaction);
   return {
-    'etcd-version': context.version,
+    'etcd-version': config.release.version,
     'git-sha': 'none (clusterctl)',
     'go-version': `none (Node.js ${process.version})`,
     'go-os': process.platform,
@@ -44,7 +44,7 @@ export function startFields(config: EtcdConfig, context: StartContext): LogField
     'max-snapshots': config.maxSnapshots,
     'snapshot-catchup-entries': config.snapshotCatchupEntries,
     ...addressFields(config),
-    'experimental-local-address': '',
+    [hasOldFlags ? 'experimental-local-address' : 'local-address']: '',
     cors: config.corsOrigins,
     'host-whitelist': config.hostWhitelist,
     // A member that has a log does not read these any more.
@@ -62,8 +62,7 @@ export function startFields(config: EtcdConfig, context: StartContext): LogField
     'auto-compaction-mode': compaction.mode === 'revision' ? 'revision' : 'periodic',
     'auto-compaction-retention': retention,
     'auto-compaction-interval': retention,
-    'discovery-url': discovery.url,
-    'discovery-proxy': discovery.proxy,
+    ...(hasOldFlags && { 'discovery-url': discovery.url, 'discovery-proxy': discovery.proxy }),
     'discovery-token': discovery.token,
     'discovery-endpoints': discovery.endpoints.join(','),
     'discovery-dial-timeout': Duration.fromMs(discovery.dialTimeoutMs),

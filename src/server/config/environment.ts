@@ -1,8 +1,10 @@
 /** Applies ETCD_* variables. A flag wins over a variable, and a variable over the default. To set both for one option is an error. */
+
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { assignFlag, type ParsedFlags } from '../../base/go/flags.ts';
 import { goQuote } from '../../base/go/quote.ts';
-import { allFlags, environmentName, type FlagName } from './flags.ts';
+import type { Release } from '../../etcd/releases.ts';
+import { allFlags, environmentName, type FlagName, flagsOf, hasFlag } from './flags.ts';
 import type { StartupLines } from './startup-line.ts';
 
 export type EtcdFlags = ParsedFlags<typeof allFlags>;
@@ -21,6 +23,7 @@ export function applyEnvironment(
   flags: EtcdFlags,
   environment: EnvironmentVariables,
   lines: StartupLines,
+  release: Release,
 ): EnvironmentOutcome {
   const version = environment['ETCD_VERSION'] ?? '';
   if (version !== '') {
@@ -28,6 +31,7 @@ export function applyEnvironment(
     lines.add('warn', caller, 'cannot set special environment variable', fields);
   }
 
+  const table = flagsOf(release);
   let current = flags;
   let error: string | null = null;
   const used = new Set<string>(version === '' ? [] : ['ETCD_VERSION']);
@@ -35,9 +39,9 @@ export function applyEnvironment(
   for (const name of flagNames) {
     const variable = environmentName(name);
     const text = environment[variable] ?? '';
-    if (text === '' || shadowed.has(variable) || used.has(variable)) continue;
+    if (text === '' || shadowed.has(variable) || used.has(variable) || !hasFlag(release, name)) continue;
     used.add(variable);
-    const assigned = assignFlag(allFlags, current, name, text);
+    const assigned = assignFlag(table, current, name, text);
     if (assigned.ok) {
       current = assigned.value;
       const fields = { 'variable-name': variable, 'variable-value': text };

@@ -1,8 +1,10 @@
 /** The kinds of flags that etcd adds to those of Go: lists, URLs, origins and feature gates. */
+
 import type { Flag } from '../../base/go/flags.ts';
 import { parseGoUint } from '../../base/go/number.ts';
 import { goQuote } from '../../base/go/quote.ts';
 import { err, ok } from '../../base/result.ts';
+import type { Release } from '../../etcd/releases.ts';
 import { parseGates, type SetGates } from './feature-gates.ts';
 import { type EtcdUrl, parseUrls } from './urls.ts';
 
@@ -56,14 +58,12 @@ export function uint32Flag(initial: number): Flag<number> {
   };
 }
 
-export function featureGatesFlag(): Flag<SetGates> {
-  return { default: new Map(), standsAlone: false, parse: parseGates };
+export function featureGatesFlag(release: Release): Flag<SetGates> {
+  return { default: new Map(), standsAlone: false, parse: (text, previous) => parseGates(text, previous, release) };
 }
 
-const v2Stages: readonly string[] = ['write-only', 'write-only-drop-data', 'gone'];
-
-/** Checks the value as etcd does. The value has no effect, because etcd 3.6 enforces its own. */
-export function v2DeprecationFlag(): Flag<readonly string[]> {
+/** Checks the value as etcd does. The value has no effect, because etcd enforces its own. */
+export function v2DeprecationFlag({ v2Stages }: Release): Flag<readonly string[]> {
   return {
     default: [],
     standsAlone: false,

@@ -2,16 +2,22 @@
  * Every flag of etcd 3.6.5 with its default, sorted by name, and the flags of 3.4 that 3.6 dropped. The names of the environment
  * variables (ETCD_…) and the keys of the configuration file come from the same table.
  */
+
 import {
   boolFlag,
   durationFlag,
   enumFlag,
+  type FlagError,
   type FlagValues,
   ignoredFlag,
   intFlag,
+  type ParsedFlags,
+  parseFlags,
   stringFlag,
   uintFlag,
 } from '../../base/go/flags.ts';
+import { ok, type Result } from '../../base/result.ts';
+import { defaultRelease, type Release } from '../../etcd/releases.ts';
 import {
   corsFlag,
   featureGatesFlag,
@@ -104,7 +110,7 @@ export const etcdFlags = {
   'experimental-warning-apply-duration': durationFlag('0s'),
   'experimental-warning-unary-request-duration': durationFlag('0s'),
   'experimental-watch-progress-notify-interval': durationFlag('0s'),
-  'feature-gates': featureGatesFlag(),
+  'feature-gates': featureGatesFlag(defaultRelease),
   force: ignoredFlag(),
   'force-new-cluster': boolFlag(false),
   'grpc-keepalive-interval': durationFlag('2h0m0s'),
@@ -172,7 +178,7 @@ export const etcdFlags = {
   'trusted-ca-file': stringFlag(''),
   'unsafe-no-fsync': boolFlag(false),
   v: ignoredFlag(),
-  'v2-deprecation': v2DeprecationFlag(),
+  'v2-deprecation': v2DeprecationFlag(defaultRelease),
   version: boolFlag(false),
   vv: ignoredFlag(),
   'wal-dir': stringFlag(''),
@@ -197,11 +203,35 @@ export const legacyFlags = {
   'proxy-write-timeout': uintFlag(5000),
 } as const;
 
-/** All flags that this member accepts. */
+/** All flags that this member accepts as some release. */
 export const allFlags = { ...etcdFlags, ...legacyFlags } as const;
 
 export type FlagName = keyof typeof allFlags;
 export type EtcdFlagValues = FlagValues<typeof allFlags>;
+
+/** Returns whether a release accepts a flag. */
+export function hasFlag({ hasOldFlags }: Release, name: string): boolean {
+  if (!Object.hasOwn(allFlags, name)) return false;
+  return (
+    hasOldFlags || !(Object.hasOwn(legacyFlags, name) || /^(?:experimental-.*|discovery|discovery-proxy)$/.test(name))
+  );
+}
+
+/** Returns all flags, with the values that a release accepts for them. */
+export function flagsOf(release: Release): typeof allFlags {
+  return { ...allFlags, 'feature-gates': featureGatesFlag(release), 'v2-deprecation': v2DeprecationFlag(release) };
+}
+
+/** Parses a command line as a release does. The flags that it lacks are errors there, and have their defaults in the result. */
+export function parseEtcdFlags(
+  release: Release,
+  args: readonly string[],
+): Result<ParsedFlags<typeof allFlags>, FlagError> {
+  const table = flagsOf(release);
+  const known = Object.fromEntries(Object.entries(table).filter(([name]) => hasFlag(release, name)));
+  const checked = release.hasOldFlags ? ok(null) : parseFlags(known, args);
+  return checked.ok ? parseFlags(table, args) : checked;
+}
 
 /** Returns the environment variable that sets a flag, such as ETCD_INITIAL_CLUSTER for initial-cluster. */
 export function environmentName(flag: string): string {

@@ -1,6 +1,7 @@
 /** The texts of --help and of a mistyped command line. Loaded only when they are needed. */
+import { type Release, releaseNames, releaseVariable } from '../../etcd/releases.ts';
 import { gateStates } from './feature-gates.ts';
-import { allFlags, type FlagName } from './flags.ts';
+import { allFlags, type FlagName, hasFlag } from './flags.ts';
 import { notYetEffective } from './support.ts';
 
 /** Printed on stderr after the error, and before the flags of --help. */
@@ -15,23 +16,27 @@ export const usageText = `Usage:
   etcd -h | --help
     Show the help information about etcd.
 
+  etcd --etcd-version ${releaseNames.join('|')} [flags]
+    Behave like this release of etcd (default: $${releaseVariable}, or else 3.6). Real etcd has no such flag.
+
   etcd --config-file
     Path to the server configuration file: all other flags and environment variables are then ignored.
 `;
 
 /** Returns one line per flag, with its default and what it does. Experimental aliases and ignored flags are left out. */
-export function flagHelp(): string {
-  const groups = descriptions.trim().split('\n\n');
-  return groups.map((group) => groupHelp(group.split('\n'))).join('\n');
+export function flagHelp(release: Release): string {
+  const groups = descriptions(release).trim().split('\n\n');
+  return groups.map((group) => groupHelp(group.split('\n'), release)).join('\n');
 }
 
 const columnWidth = 52;
 
-function groupHelp([title = '', ...flags]: readonly string[]): string {
-  const lines = flags.map((line) => {
+function groupHelp([title = '', ...flags]: readonly string[], release: Release): string {
+  const known = flags.filter((line) => hasFlag(release, line.slice(0, line.indexOf(' '))));
+  const lines = known.map((line) => {
     const space = line.indexOf(' ');
     const name = line.slice(0, space);
-    return `  ${`--${name}${defaultText(name)}`.padEnd(columnWidth)} ${line.slice(space + 1)}${restriction(name)}`;
+    return `  ${`--${name}${defaultText(name)}`.padEnd(columnWidth)} ${line.slice(space + 1)}${Object.hasOwn(release.deprecatedFlags, name) ? ' (deprecated)' : ''}${restriction(name)}`;
   });
   return `\n${title}\n${lines.join('\n')}`;
 }
@@ -55,16 +60,16 @@ function itemText(item: unknown): string {
   return typeof item === 'object' && item !== null && 'text' in item ? String(item.text) : String(item);
 }
 
-const gates = gateStates(new Map()).map(({ name, enabled }) => `${name}=${enabled}`);
+const gates = (release: Release) => gateStates(new Map(), release).map(({ name, enabled }) => `${name}=${enabled}`);
 
-const descriptions = `
+const descriptions = (release: Release) => `
 Member:
 name this member's name, unique in its cluster
 data-dir directory of all data
 wal-dir directory of the write-ahead log, if it is to be elsewhere
-snapshot-count entries applied between snapshots (deprecated)
+snapshot-count entries applied between snapshots
 snapshot-catchup-entries entries kept in memory for slow followers
-max-snapshots snapshot files to keep, 0 for all (deprecated)
+max-snapshots snapshot files to keep, 0 for all
 max-wals WAL files to keep, 0 for all
 heartbeat-interval milliseconds between heartbeats of the leader
 election-timeout milliseconds without a leader before an election
@@ -181,7 +186,7 @@ enable-log-rotation rotate the log file
 log-rotation-config-json how to rotate
 
 Features and dangers:
-feature-gates Name=true,Other=false; by default ${gates.join(',')}
+feature-gates Name=true,Other=false; by default ${gates(release).join(',')}
 v2-deprecation ignored
 unsafe-no-fsync never wait for the disk (loses data)
 `;

@@ -1,6 +1,7 @@
 /** Handles old flags: deprecated ones, experimental ones that now have a stable name or a feature gate, and those of etcd 3.4. */
+import type { Release } from '../../etcd/releases.ts';
 import type { EtcdFlags } from './environment.ts';
-import { type FeatureGate, gateEnabled, setGates } from './feature-gates.ts';
+import { type FeatureGate, gateEnabled } from './feature-gates.ts';
 import type { EtcdFlagValues, FlagName } from './flags.ts';
 import type { StartupLines } from './startup-line.ts';
 
@@ -67,11 +68,11 @@ export function migratedValues(flags: EtcdFlags): EtcdFlagValues {
   for (const name of renamed) {
     if (flags.set.has(`experimental-${name}`)) values[name] = flags.values[`experimental-${name}`];
   }
-  const gates = new Map<FeatureGate, boolean>();
+  const gates = new Map(flags.values['feature-gates']);
   for (const [flag, gate] of gatedPairs()) {
     if (flags.set.has(flag)) gates.set(gate, flags.values[flag]);
   }
-  values['feature-gates'] = setGates(flags.values['feature-gates'], gates);
+  values['feature-gates'] = gates;
   if (flags.set.has('log-output') && !flags.set.has('log-outputs')) values['log-outputs'] = flags.values['log-output'];
   if (flags.values.debug && !flags.set.has('log-level')) values['log-level'] = 'debug';
   return values as EtcdFlagValues; // each value moved to a flag of the same type
@@ -84,11 +85,10 @@ function gatedPairs(): readonly (readonly [keyof typeof gated, FeatureGate])[] {
 const decommissioned = 'and will be decommissioned in';
 
 /** etcd's warnings about deprecated flags, word for word: operators grep for them. */
-function deprecation(name: string): string | null {
+function deprecation(name: string, { deprecatedFlags }: Release): string | null {
+  if (Object.hasOwn(deprecatedFlags, name))
+    return `--${name} is deprecated in 3.6 ${decommissioned} ${deprecatedFlags[name]}.`;
   switch (name) {
-    case 'snapshot-count':
-    case 'max-snapshots':
-      return `--${name} is deprecated in 3.6 ${decommissioned} 3.7.`;
     case 'v2-deprecation':
       return '--v2-deprecation is deprecated and scheduled for removal in v3.8. The default value is enforced, ignoring user input.';
     case 'experimental-compact-hash-check-enabled':
@@ -129,9 +129,9 @@ const legacyEffects: Readonly<Partial<Record<FlagName, string>>> = {
 };
 
 /** Warns once for every deprecated flag that was given. */
-export function warnOfDeprecated(flags: EtcdFlags, lines: StartupLines): void {
+export function warnOfDeprecated(flags: EtcdFlags, lines: StartupLines, release: Release): void {
   for (const name of flags.set) {
-    const message = deprecation(name);
+    const message = deprecation(name, release);
     if (message !== null) lines.add('warn', 'config/migration.ts', message);
   }
   for (const [name, effect] of Object.entries(legacyEffects)) {

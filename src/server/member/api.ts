@@ -2,12 +2,14 @@
  * What the services need of their member: proposing, waiting for reads, and what it knows about itself and its cluster. The services decide
  * what to ask; the member decides how consensus answers.
  */
+
 import type { Caller } from '../../base/caller.ts';
 import type { Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
 import type { RpcError } from '../../etcd/grpc/status.ts';
 import type { LeaseTimeToLiveRequest } from '../../etcd/proto/etcdserverpb-lease.ts';
 import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';
+import type { Release } from '../../etcd/releases.ts';
 import type { AlarmEntry, ApplyResponse } from '../apply/response.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { LeasedKeys } from '../auth/check-request.ts';
@@ -94,6 +96,8 @@ export interface AddedMember {
 }
 
 export interface MemberApi {
+  /** The release of etcd that this member behaves like. */
+  readonly release: Release;
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly store: KvStore;

@@ -11,7 +11,6 @@ import { parseInitialCluster } from '../cluster/peer-urls.ts';
 import type { EtcdConfig } from '../config/config.ts';
 import type { Logger } from '../log/logger.ts';
 import type { BootstrapPeers } from './peers.ts';
-import { serverVersion } from './server-version.ts';
 
 /** The member's identity and the start of its log. */
 export interface Begun extends BootstrapIdentity {
@@ -47,19 +46,19 @@ export async function foundOrJoin(
     const ids = { 'cluster-id': formatId(clusterId), 'local-member-id': formatId(memberId) };
     logger.info('joining a running cluster that awaits this member', ids);
   }
-  return join(cluster.value, config.maxLearners, logger, peers);
+  return join(cluster.value, config, logger, peers);
 }
 
 async function join(
   { memberId, clusterId, members, remotes }: JoinedCluster,
-  maxLearners: number,
+  { maxLearners, release }: EtcdConfig,
   logger: Logger,
   peers: BootstrapPeers,
 ): Promise<Result<Begun, string>> {
   const others = members.filter(({ id }) => id !== memberId);
   const canAgree = othersAreQuorum(remotes, memberId);
   const warn = (message: string, fields: Readonly<Record<string, string>>): void => logger.warn(message, fields);
-  if (!(await isCompatible(serverVersion, others, canAgree, peers, warn)))
+  if (!(await isCompatible(release.version, others, canAgree, peers, warn)))
     return err('incompatible with current running cluster');
   if (remotes.filter(({ isLearner }) => isLearner).length > maxLearners)
     return err(membershipErrorText.tooManyLearners);

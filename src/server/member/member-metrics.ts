@@ -58,7 +58,12 @@ export interface PromotionCounters {
   failed(reason: string): void;
 }
 
+/** Is told of each request when it has its answer. `type` is its name in an InternalRaftRequest, or `readonlyTxn`. */
+export type ObserveRequest = (type: string, tookMs: number, succeeded: boolean) => void;
+
 export interface MemberMetrics {
+  /** Missing in a release that does not time requests. */
+  readonly requestEnded?: ObserveRequest | undefined;
   readonly apply: ApplyMetrics;
   readonly maintenance: MaintenanceMetrics;
   readonly leases: LeaseCounters;

@@ -2,11 +2,13 @@
  * One etcd member, as its services and peers see it. It joins three parts and decides nothing itself. Consensus agrees on a log, the state
  * is what the log leads to, and upkeep is what the member does without being asked.
  */
+
 import type { Caller } from '../../base/caller.ts';
 import { err, type Result } from '../../base/result.ts';
 import type { RpcError } from '../../etcd/grpc/status.ts';
 import type { AuthInfo } from '../../etcd/proto/raft-internal.ts';
 import type { Entry, Message } from '../../etcd/proto/raftpb.ts';
+import type { Release } from '../../etcd/releases.ts';
 import type { AlarmEntry, ApplyResponse } from '../apply/response.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { refuseAdminWith } from '../auth/token-owner.ts';
@@ -31,6 +33,7 @@ import { Upkeep } from './upkeep/upkeep.ts';
 
 /** The member that runs here. Whatever the cluster has on record about a member is a `Member` (cluster/member.ts). */
 export class LocalMember implements MemberApi {
+  readonly release: Release;
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly maxRequestBytes: number;
@@ -45,6 +48,7 @@ export class LocalMember implements MemberApi {
   #stopped = false;
 
   constructor(config: EtcdConfig, opened: OpenedMember, ports: MemberPorts) {
+    this.release = config.release;
     this.memberId = opened.memberId;
     this.clusterId = opened.clusterId;
     this.maxRequestBytes = config.maxRequestBytes;

@@ -199,20 +199,20 @@ async function openLog(
 ): Promise<Result<OpenedLog, string>> {
   const folder = walFolder(config);
   if (await walExists(disk, folder)) {
-    return reopen(disk, folder, dirname(databasePath(config)), logger, walOptions);
+    return reopen(config, disk, logger, walOptions);
   }
   return begin(config, disk, logger, folder, walOptions, peers);
 }
 
 async function reopen(
+  config: EtcdConfig,
   disk: Disk,
-  folder: string,
-  snapshotFolder: string,
   logger: Logger,
   options: WalOptions,
 ): Promise<Result<OpenedLog, string>> {
+  const [folder, snapshotFolder] = [walFolder(config), dirname(databasePath(config))];
   await removeCutOffFiles(disk, snapshotFolder);
-  const snapshot = await newestSnapshot(disk, folder, snapshotFolder, logger);
+  const snapshot = await newestSnapshot(config, disk, logger);
   if (!snapshot.ok) return snapshot;
   const { index, term } = snapshot.value?.metadata ?? { index: 0, term: 0 };
   const opened = await Wal.open(disk, folder, { index, term }, options);
@@ -271,12 +271,14 @@ async function standAlone(
 
 /** Returns the newest snapshot, or null if there is none. The log is then read from its beginning. */
 async function newestSnapshot(
+  config: EtcdConfig,
   disk: Disk,
-  folder: string,
-  snapshotFolder: string,
   logger: Logger,
 ): Promise<Result<Snapshot | null, string>> {
-  if (!(await disk.list(snapshotFolder)).some((name) => name.endsWith('.snap'))) return ok(null);
+  const [folder, snapshotFolder] = [walFolder(config), dirname(databasePath(config))];
+  const { startsWithoutSnapFile } = config.release;
+  if (!startsWithoutSnapFile && !(await disk.list(snapshotFolder)).some((name) => name.endsWith('.snap')))
+    return ok(null);
   const known = await validSnapshots(disk, folder);
   if (!known.ok) return err(known.error.message);
   const loaded = await loadNewestSnapshot(disk, snapshotFolder, ({ metadata }) =>
@@ -284,6 +286,12 @@ async function newestSnapshot(
   );
   for (const { path, reason } of loaded.broken) logger.warn('renamed a broken snapshot file', { path, error: reason });
   const { snapshot } = loaded;
+  // The record of index 0 has no configuration, and neither have those of 3.4.
+  const { index = 0, term = 0, confState = null } = known.value.at(-1) ?? {};
+  if (startsWithoutSnapFile && confState !== null && index > (snapshot?.metadata.index ?? 0)) {
+    logger.info('constructed a snapshot from WAL record', { 'snapshot-index': index });
+    return ok({ data: null, metadata: { index, term, confState } });
+  }
   if (snapshot === null) return ok(null);
   if (snapshot.data !== null && hasV2UserData(snapshot.data))
     return err('detected disallowed custom content in v2store for stage --v2-deprecation=write-only');

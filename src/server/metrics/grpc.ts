@@ -1,5 +1,7 @@
 /** The grpc_server_* metrics of go-grpc-prometheus. etcd's dashboards compute rates of requests and errors from them. */
+
 import { codeNames } from '../../etcd/grpc/status.ts';
+import type { Release } from '../../etcd/releases.ts';
 import type { Counter, Histogram, Registry } from './registry.ts';
 
 type StreamType = 'unary' | 'bidi_stream' | 'server_stream';
@@ -25,6 +27,8 @@ const announced: readonly Method[] = [
   ...unary('grpc.health.v1.Health', 'Check'),
   { service: 'grpc.health.v1.Health', name: 'Watch', type: 'server_stream' },
 ];
+
+const rangeStream: Method = { service: 'etcdserverpb.KV', name: 'RangeStream', type: 'server_stream' };
 
 const onUse: readonly Method[] = [
   ...unary('v3electionpb.Election', 'Campaign Leader Proclaim Resign'),
@@ -55,7 +59,8 @@ export interface GrpcMetrics {
 }
 
 /** Registers the families. The mode `extensive` adds latency histograms. */
-export function registerGrpcMetrics(registry: Registry, mode: 'basic' | 'extensive'): GrpcMetrics {
+export function registerGrpcMetrics(registry: Registry, mode: 'basic' | 'extensive', release: Release): GrpcMetrics {
+  const fromStart = release.hasRangeStream ? [...announced, rangeStream] : announced;
   const names = ['grpc_type', 'grpc_service', 'grpc_method'];
   const started = registry.counters('grpc_server_started_total', 'Calls that clients started, by method.', names);
   const received = registry.counters(
@@ -83,7 +88,7 @@ export function registerGrpcMetrics(registry: Registry, mode: 'basic' | 'extensi
           [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10],
         );
 
-  const known = new Map([...announced, ...onUse].map((method) => [`/${method.service}/${method.name}`, method]));
+  const known = new Map([...fromStart, ...onUse].map((method) => [`/${method.service}/${method.name}`, method]));
   const used = new Map<string, GrpcMethodMetrics>();
   const make = (method: Method): GrpcMethodMetrics => {
     const labels = [method.type, method.service, method.name];
@@ -116,7 +121,7 @@ export function registerGrpcMetrics(registry: Registry, mode: 'basic' | 'extensi
   registry.beforeScrape(() => {
     if (isAnnounced) return;
     isAnnounced = true;
-    for (const { service, name } of announced) {
+    for (const { service, name } of fromStart) {
       const handles = metrics.method(`/${service}/${name}`);
       for (const code of codeNames.keys()) handles?.handled(code);
     }

@@ -1,5 +1,6 @@
 /** Puts together everything that GET /metrics prints. */
 
+import { defaultRelease, type Release } from '../../etcd/releases.ts';
 import { type EtcdMetrics, registerEtcdMetrics } from './etcd.ts';
 import { expose } from './exposition.ts';
 import { type GrpcMetrics, registerGrpcMetrics } from './grpc.ts';
@@ -16,6 +17,8 @@ export interface AllMetrics {
 }
 
 export interface MetricsOptions {
+  /** Decides which families and methods there are. Default: 3.6. */
+  readonly release?: Release;
   /** The value of --metrics. */
   readonly mode: 'basic' | 'extensive';
   /** Every feature gate, for etcd_server_feature_enabled. */
@@ -24,9 +27,10 @@ export interface MetricsOptions {
 
 /** Creates all metrics of a process at 0; the subsystems update them. Observes the garbage collector from this call on. */
 export function createMetrics(options: MetricsOptions): AllMetrics {
+  const { release = defaultRelease } = options;
   const registry = new Registry();
-  const etcd = registerEtcdMetrics(registry);
-  const grpc = registerGrpcMetrics(registry, options.mode);
+  const etcd = registerEtcdMetrics(registry, release);
+  const grpc = registerGrpcMetrics(registry, options.mode, release);
   const { threads } = registerProcessMetrics(registry);
   registerRuntimeMetrics(registry, threads);
   for (const { name, stage, enabled } of options.features) {

@@ -49,6 +49,7 @@ const modules: Readonly<Record<string, object>> = {
 
 /** The methods that take or return a stream. */
 const streams: Readonly<Record<string, object>> = {
+  '/etcdserverpb.KV/RangeStream': { responseStream: true },
   '/etcdserverpb.Watch/Watch': { requestStream: true, responseStream: true },
   '/etcdserverpb.Lease/LeaseKeepAlive': { requestStream: true, responseStream: true },
   '/etcdserverpb.Maintenance/Snapshot': { responseStream: true },

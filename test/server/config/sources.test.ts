@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Duration } from '../../../src/base/duration.ts';
+import { defaultRelease } from '../../../src/etcd/releases.ts';
 import { type ParsedCommand, parseCommand } from '../../../src/server/config/command.ts';
 import type { EtcdConfig } from '../../../src/server/config/config.ts';
 import { startFields } from '../../../src/server/config/describe.ts';
@@ -59,14 +60,14 @@ describe('the flag table', () => {
   });
 
   test('help names every flag that does something', () => {
-    const help = flagHelp();
+    const help = flagHelp(defaultRelease);
     const hidden = /^(experimental-|version$|config-file$)/;
     const silent = Object.entries(etcdFlags).filter(([name, flag]) => flag.default !== null && !hidden.test(name));
     for (const [name] of silent) expect(help).toContain(`--${name}=`);
   });
 
   test('help says which flags have no effect, and what zeros and feature gates stand for', () => {
-    const lineOf = (name: string) => flagHelp().match(new RegExp(`^ *--${name}=.*`, 'm'))?.[0];
+    const lineOf = (name: string) => flagHelp(defaultRelease).match(new RegExp(`^ *--${name}=.*`, 'm'))?.[0];
     for (const name of notYetEffective) expect(lineOf(name)).toMatch(/\(no effect yet\)$/);
     expect(lineOf('discovery-srv')).toMatch(/\(not supported yet\)$/);
     expect(lineOf('compaction-batch-limit')).toMatch(/=0 .*, 0 for 1000$/);
@@ -241,7 +242,7 @@ test('the line of a starting member shows the settings as etcd does', async () =
   const { level, ts, caller, msg, ...theirs } = JSON.parse(line);
   const initialCluster = 'infra1=http://127.0.0.1:12380,infra2=http://127.0.0.1:22380,infra3=http://127.0.0.1:32380';
   const config = await configOf([...example, '--initial-cluster', initialCluster]);
-  const fields = startFields(config, { version: '3.6.5', memberInitialized: false, processors: 2 });
+  const fields = startFields(config, { memberInitialized: false, processors: 2 });
   const encoded = encodeRecord({ level: 'info', timeUs: 0, logger: '', caller, message: msg, fields }, 'json');
   const { level: _level, ts: _ts, caller: _caller, msg: _msg, ...ours } = JSON.parse(encoded);
   expect(Object.keys(ours)).toEqual(Object.keys(theirs));
@@ -253,7 +254,7 @@ test('the line of a starting member shows the settings as etcd does', async () =
 
 test('the first log line of a restart shows no initial cluster', async () => {
   const config = await configOf(['--auto-compaction-mode=revision', '--auto-compaction-retention=1000']);
-  expect(startFields(config, { version: '3.6.5', memberInitialized: true, processors: 2 })).toMatchObject({
+  expect(startFields(config, { memberInitialized: true, processors: 2 })).toMatchObject({
     'initial-cluster': '',
     'initial-cluster-token': '',
     'auto-compaction-retention': new Duration(1000n),

@@ -62,7 +62,9 @@ function begin(path: string, headers: Readonly<Record<string, string>> = {}, met
 
 describe('routes', () => {
   it('reach every method of etcd', () => {
-    const expected = Object.keys(methods).filter((path) => !path.startsWith('/grpc.health'));
+    const expected = Object.keys(methods).filter(
+      (path) => !path.startsWith('/grpc.health') && !path.endsWith('/RangeStream'),
+    );
     expect([...new Set(Object.values(routes))].sort()).toEqual(expected.sort());
   });
 

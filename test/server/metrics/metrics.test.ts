@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { defaultRelease } from '../../../src/etcd/releases.ts';
 import { gateStates } from '../../../src/server/config/feature-gates.ts';
 import { expose, formatFloat } from '../../../src/server/metrics/exposition.ts';
 import { childrenMax, exponentialBounds, Registry } from '../../../src/server/metrics/registry.ts';
@@ -44,7 +45,7 @@ const onFirstUse = [
 const missing: readonly string[] = [];
 
 function newMetrics(mode: 'basic' | 'extensive' = 'basic') {
-  return createMetrics({ mode, features: gateStates(new Map()) });
+  return createMetrics({ mode, features: gateStates(new Map(), defaultRelease) });
 }
 
 function bucketsOf(text: string, name: string): string[] {

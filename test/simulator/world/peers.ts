@@ -6,7 +6,6 @@ import type { FetchMembers } from '../../../src/server/cluster/bootstrap.ts';
 import type { KvHashReport } from '../../../src/server/member/api.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
 import type { PeerHashError, Peers, RemoteAnswer } from '../../../src/server/member/peers.ts';
-import { serverVersion } from '../../../src/server/member/server-version.ts';
 import type { LeaseAnswer } from '../../../src/server/member/state/lease-keeper.ts';
 import { type PeerNetwork, SimLinks } from './links.ts';
 import type { Machine } from './machine.ts';
@@ -47,7 +46,8 @@ export function peersOf(local: Machine, net: PeerNetwork): Peers {
     resolveHost: async () => err('there are no names here'),
     clusterVersion: ({ id }) => askMember(id, async (member) => member.clusterVersion()),
     isDowngrading: ({ id }) => askMember(id, async (member) => member.downgrade().enabled),
-    versions: (members) => Promise.all(members.map(({ id }) => askMember(id, async () => serverVersion))),
+    versions: (members) =>
+      Promise.all(members.map(({ id }) => askMember(id, async (member) => member.release.version))),
     hashes: (members, { revision, timeoutMs }) =>
       Promise.all(
         members.map(async ({ id, peerUrls }) => {

@@ -13,7 +13,7 @@ import {
 } from '../../../base/cobra/command.ts';
 import type { FlagTable } from '../../../base/cobra/flags.ts';
 import { goQuote } from '../../../base/go/quote.ts';
-import { serverVersion as version } from '../../../server/member/server-version.ts';
+import { defaultRelease } from '../../../etcd/releases.ts';
 import { apiVersion } from '../cobra/version.ts';
 
 const tabWidth = 8;
@@ -27,7 +27,7 @@ export function helpText(path: Path<unknown>): string {
   const sections = [
     section('NAME', `${name} - ${command.summary}`),
     section('USAGE', usageLine(path)),
-    isProgram ? section('VERSION', version) : '',
+    isProgram ? section('VERSION', defaultRelease.version) : '',
     hasCommands ? section('API VERSION', apiVersion) : '',
     command.examples === '' ? '' : section('Examples', command.examples),
     hasCommands ? section('COMMANDS', commandLines(command, '').join('\n')) : '',

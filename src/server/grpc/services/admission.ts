@@ -47,10 +47,15 @@ export class Admission {
 
   /** Admits the call, or returns why it is refused. `learnerMayAnswer` says that it is one of the few that a learner answers. */
   refuse(type: CallType, call: CallContext, learnerMayAnswer: boolean): RpcError | null {
+    const refusal = this.#refusalOf(type, call, learnerMayAnswer);
+    if (refusal === null || this.#member.release.countsRefusedCalls) call.admitted();
+    return refusal;
+  }
+
+  #refusalOf(type: CallType, call: CallContext, learnerMayAnswer: boolean): RpcError | null {
     if (!learnerMayAnswer && this.#member.isLearner()) return rpcErrors.learnerNotSupported;
     if (!this.#count(type, call.metadata)) return invalidClientVersion;
     if (this.#lacksLeader(type) && call.metadata.get('hasleader') === 'true') return rpcErrors.noLeader;
-    call.admitted();
     return null;
   }
 

@@ -2,6 +2,7 @@
  * etcdserverpb.Auth: users, roles and logins. Everything but AuthStatus goes through the log, also questions, and is checked when it is
  * applied. Passwords never get into the log, only their hashes.
  */
+
 import { invariant } from '../../../base/assert.ts';
 import type { Result } from '../../../base/result.ts';
 import type { RpcError } from '../../../etcd/grpc/status.ts';
@@ -48,6 +49,7 @@ import { refuseLongName } from '../../auth/names.ts';
 import type { MemberApi } from '../../member/api.ts';
 import type { UnaryCall } from '../unary-call.ts';
 import type { Admission } from './admission.ts';
+import type { Check } from './caller-rights.ts';
 import { ResponseHeaders } from './headers.ts';
 import { type InvalidLogin, logIn, type PasswordHasher } from './login.ts';
 import type { MethodRegistry } from './registry.ts';
@@ -123,12 +125,14 @@ export function registerAuth(
     if (refusal === null) call.respond(authStatusResponse.encode({ header: header(), enabled, authRevision }));
     else call.fail(refusal);
   };
+  const refuseStatus: Check = (permissions, requester) =>
+    member.release.authStatusIsFor === 'root' ? permissions.refuseAdmin(requester) : null;
   server.addUnary(
     '/etcdserverpb.Auth/AuthStatus',
     unary(admission, {
       decode: authStatusRequest.decode,
       answer: (_request, call) =>
-        member.linearizableRead((error) => answerStatus(call, error ?? admission.rights.refuseAllButRoot(call))),
+        member.linearizableRead((error) => answerStatus(call, error ?? admission.rights.refuse(call, refuseStatus))),
     }),
   );
   ask('UserGet', internalField.authUserGet, authUserGetRequest, (answer, header) =>

@@ -146,7 +146,7 @@ class KvService {
   #answerRange(request: RangeRequest, call: UnaryCall, begunMs: number): void {
     if (fail(call, this.#rights.refuseRead(call, request.key, request.rangeEnd))) return;
     this.#ranges.beginShort();
-    const few = readFew(this.#member.store, request);
+    const few = readFew(this.#member.store, request, this.#member.release);
     if (few !== null) {
       this.#ranges.endShort(few.ok);
       this.#slow.end('range', begunMs, few.ok ? null : few.error);
@@ -156,7 +156,7 @@ class KvService {
     const end = this.#ranges.beginLong();
     const { revision } = this.#member.auth;
     this.#member.read(
-      (store) => readMany(store, request),
+      (store) => readMany(store, request, this.#member.release),
       call,
       (result) => {
         end(result.ok);
@@ -240,7 +240,7 @@ class KvService {
   #answerReadOnlyTxn(request: TxnRequest, call: UnaryCall): void {
     if (fail(call, this.#refusalOfTxn(request, call))) return;
     const { revision } = this.#member.auth;
-    const begin = (store: KvStore) => readTxn(store, request);
+    const begin = (store: KvStore) => readTxn(store, request, this.#member.release);
     // As in etcd, the wait for a quorum does not count here.
     const begunMs = this.#slow.begin();
     this.#member.read(begin, call, (result) => {

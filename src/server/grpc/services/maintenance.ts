@@ -1,4 +1,5 @@
 /** etcdserverpb.Maintenance: this member's status, its hashes, and the cluster's alarms. */
+
 import { invariant } from '../../../base/assert.ts';
 import type { Caller } from '../../../base/caller.ts';
 import { err, type Result } from '../../../base/result.ts';
@@ -25,6 +26,7 @@ import {
 } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
 import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import { printText } from '../../../etcd/proto/text.ts';
+import { defaultQuotaBytes } from '../../apply/quota.ts';
 import type { ApplyResponse } from '../../apply/response.ts';
 import type { MemberApi } from '../../member/api.ts';
 import type { UnaryCall } from '../unary-call.ts';
@@ -48,11 +50,9 @@ const unheard: MaintenanceEvents = {
   sentSnapshot: () => {},
 };
 
-/** `serverVersion` is the etcd version that this member implements, such as "3.6.5". */
 export function registerMaintenance(
   server: MethodRegistry,
   member: MemberApi,
-  serverVersion: string,
   admission = new Admission(member),
   events = unheard,
 ): void {
@@ -63,11 +63,11 @@ export function registerMaintenance(
     '/etcdserverpb.Maintenance/Status',
     unary(admission, {
       decode: statusRequest.decode,
-      refuse,
+      refuse: member.release.statusIsFor === 'root' ? refuse : (call) => rights.refuseStranger(call),
       learnerMayAnswer: () => true,
       answer: (_request, call) => {
         const header = headers.header(member.store.revision);
-        call.respond(statusResponse.encode({ header, ...statusOf(member, serverVersion) }));
+        call.respond(statusResponse.encode({ header, ...statusOf(member) }));
       },
     }),
   );
@@ -197,7 +197,9 @@ async function changeDowngrade(
   }
 }
 
-function statusOf(member: MemberApi, version: string): Omit<StatusResponse, 'header'> {
+function statusOf(member: MemberApi): Omit<StatusResponse, 'header'> {
+  const { version, tellsDefaultQuota, padsAlarms } = member.release;
+  const alarms = member.alarms().map((alarm) => printText(alarmMember, alarm));
   const leader = member.leaderId();
   const size = member.databaseSize();
   return {
@@ -209,12 +211,12 @@ function statusOf(member: MemberApi, version: string): Omit<StatusResponse, 'hea
     raftAppliedIndex: member.appliedIndex(),
     errors: [
       ...(leader === 0n ? [rpcErrors.noLeader.message] : []),
-      ...member.alarms().map((alarm) => printText(alarmMember, alarm)),
+      ...(padsAlarms ? alarms : alarms.map((text) => text.trimEnd())),
     ],
     dbSizeInUse: size.inUse,
     isLearner: member.isLearner(),
     storageVersion: member.storageVersion(),
-    dbSizeQuota: size.quota,
+    dbSizeQuota: tellsDefaultQuota && size.quota === 0 ? defaultQuotaBytes : size.quota,
     downgradeInfo: member.downgrade(),
   };
 }

@@ -1,6 +1,6 @@
 /** Puts all services of a member together. The simulation and tests use the same wiring as the member that ships. */
+
 import type { MemberApi } from '../../member/api.ts';
-import { serverVersion } from '../../member/server-version.ts';
 import { LocalServices } from '../local-services.ts';
 import { Admission, type RequestCounters } from './admission.ts';
 import { registerAuth } from './auth.ts';
@@ -14,6 +14,7 @@ import { registerLease } from './lease.ts';
 import { registerLock } from './lock.ts';
 import type { InvalidLogin, PasswordHasher } from './login.ts';
 import { type MaintenanceEvents, registerMaintenance } from './maintenance.ts';
+import { rangeStream } from './range-stream.ts';
 import type { MethodRegistry } from './registry.ts';
 import { ServingStatus } from './serving-status.ts';
 import { registerWatch, type WatchPorts } from './watch.ts';
@@ -45,10 +46,14 @@ export function registerServices(server: MethodRegistry, member: MemberApi, port
     registerLease(registry, member, admitted, leaderLoss);
     registerWatch(registry, member, admitted, { ...ports, leaderLoss });
   }
+  if (member.release.hasRangeStream) {
+    const handler = rangeStream(member, admission, ports.readTimers.ranges);
+    server.addStream('/etcdserverpb.KV/RangeStream', handler, { endsByItself: true });
+  }
   registerLock(server, local, admission);
   registerElection(server, local, admission, leaderLoss);
   registerCluster(server, member, admission);
-  registerMaintenance(server, member, serverVersion, admission, ports.maintenanceEvents(status));
+  registerMaintenance(server, member, admission, ports.maintenanceEvents(status));
   registerAuth(server, member, admission, ports.passwords, ports.invalidLogin);
   registerHealth(server, member, admission, status);
   return local;

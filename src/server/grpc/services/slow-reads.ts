@@ -15,6 +15,8 @@ export interface SlowReadPorts {
   schedule(callback: () => void): void;
   /** Called for each read that took longer than the limit. */
   report(type: ReadType, tookMs: number, error: RpcError | null): void;
+  /** Called for every read. */
+  readonly timed?: ((type: ReadType, tookMs: number, succeeded: boolean) => void) | undefined;
 }
 
 export class SlowReads {
@@ -39,6 +41,7 @@ export class SlowReads {
 
   end(type: ReadType, begunMs: number, error: RpcError | null): void {
     const tookMs = this.begin() - begunMs;
+    this.#ports.timed?.(type, tookMs, error === null);
     if (tookMs > this.#slowMs) this.#ports.report(type, tookMs, error);
   }
 

@@ -1,6 +1,6 @@
 /** etcdserverpb.Watch: connects the stream of a client with its watchers. `src/server/watch` decides what they are told. */
 import { type Clock, type Random, type Timer, timerMsMax } from '../../../base/ports.ts';
-import { goErrorText } from '../../../etcd/grpc/status.ts';
+import { goErrorText, rpcErrors } from '../../../etcd/grpc/status.ts';
 import { watchRequest } from '../../../etcd/proto/etcdserverpb-watch.ts';
 import type { MemberApi } from '../../member/api.ts';
 import { WatchStream } from '../../watch/watch-stream.ts';
@@ -63,9 +63,11 @@ class WatchCall {
   readonly #call: StreamCall;
   readonly #ports: WatchPorts;
   readonly #stream: WatchStream;
+  readonly #refusesNegative: boolean;
   #progressTimer: Timer | null = null;
 
   constructor(member: MemberApi, rights: CallerRights, call: StreamCall, ports: WatchPorts) {
+    this.#refusesNegative = member.release.refusesNegativeWatch;
     this.#rights = rights;
     this.#call = call;
     this.#ports = ports;
@@ -102,9 +104,10 @@ class WatchCall {
     const stream = this.#stream;
     const { createRequest, cancelRequest, progressRequest } = watchRequest.decode(message);
     if (createRequest !== null) {
-      const { key, rangeEnd, progressNotify } = createRequest;
+      const { key, rangeEnd, progressNotify, startRevision } = createRequest;
       const refusal = this.#rights.refuseRead(call, key.length === 0 ? smallestKey : key, rangeEnd);
-      if (refusal !== null) stream.refuse(goErrorText(refusal));
+      if (this.#refusesNegative && startRevision < 0) stream.refuse(rpcErrors.compacted.message);
+      else if (refusal !== null) stream.refuse(goErrorText(refusal));
       else stream.create(createRequest);
       if (progressNotify) this.#notifyProgress();
     } else if (cancelRequest !== null) stream.cancel(cancelRequest.watchId);

@@ -71,11 +71,6 @@ export class Connections {
     return this.votersConnectedSince(sinceMs) >= quorumOf(this.#membership.votingMembers().length);
   }
 
-  /** Returns the same for all voters. */
-  allVotersConnectedSince(sinceMs: number): boolean {
-    return this.votersConnectedSince(sinceMs) === this.#membership.votingMembers().length;
-  }
-
   /** Returns how many voters have been connected since before `sinceMs`. This member counts as connected. */
   votersConnectedSince(sinceMs: number): number {
     const voters = this.#membership.votingMembers();

@@ -12,7 +12,6 @@ import type { EtcdConfig } from '../../config/config.ts';
 import type { MemoryStorage } from '../../raft/log/storage.ts';
 import type { PeerLinks } from '../peers.ts';
 import { at, type MemberPorts } from '../ports.ts';
-import { serverVersion } from '../server-version.ts';
 import type { ConsensusApi, ReplicatedState } from './api.ts';
 import { Connections } from './connections.ts';
 import { type DriverPorts, type LeaderChange, RaftDriver } from './driver.ts';
@@ -57,6 +56,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   readonly #lateHeartbeats: LateHeartbeats;
   readonly #stalledLog: StalledLog;
   #firstCommitTerm = 0;
+  readonly #serverVersion: string;
   /** The term of the last applied entry. */
   #appliedTerm: number;
   /** When this member last noticed that its leader was gone. */
@@ -74,7 +74,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   ) {
     const localId = log.memberId;
     const { membership, applied } = restored;
-    const { electionTimeoutMs, strictReconfigCheck } = config;
+    const { electionTimeoutMs } = config;
     const storage = raftStorage(log, restored);
     const { logger, random, raftLimits } = ports;
     const raft = raftConfig(localId, config, storage, applied.index, raftLogger(logger), random, raftLimits);
@@ -86,6 +86,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     const elections = new Elections(at(ports, 'member/consensus/elections.ts'), config, parts);
     const transferring = at(ports, 'member/consensus/leadership-transfer.ts');
     const reconfiguring = at(ports, 'member/consensus/reconfiguration.ts');
+    this.#serverVersion = config.release.version;
     this.memberId = localId;
     this.clusterId = log.clusterId;
     this.storage = storage;
@@ -95,7 +96,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     this.timeouts = timeouts;
     this.elections = elections;
     this.transfers = new LeadershipTransfer(transferring, electionTimeoutMs, { ...parts, elections });
-    this.reconfiguration = new Reconfiguration(reconfiguring, strictReconfigCheck, {
+    this.reconfiguration = new Reconfiguration(reconfiguring, config, {
       ...parts,
       hasAppliedInTerm: () => this.#appliedTerm === this.raftTerm(),
       whenCaughtUp: (timeoutMs, done) => this.state.whenCaughtUp(timeoutMs, done),
@@ -210,7 +211,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     const version = this.#membership.version();
     logger.info('starting etcd server', {
       'local-member-id': formatId(this.memberId),
-      'local-server-version': serverVersion,
+      'local-server-version': this.#serverVersion,
       'cluster-id': formatId(this.clusterId),
       'cluster-version': version === null ? 'to_be_decided' : shortVersion(version),
     });

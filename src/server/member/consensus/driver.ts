@@ -28,7 +28,7 @@ import { LogWriter, type WritableWal } from './log-writer.ts';
 import { QueuedProposals } from './queued-proposals.ts';
 
 /** etcd's limit for the committed entries that wait to be applied. */
-const unappliedMax = 5_000;
+const unappliedMax = { usual: 5_000, urgent: 10_000 };
 
 /** What the driver reports and asks for. Callbacks run during a pass. They may call the driver, which then runs again. */
 export interface DriverPorts {
@@ -139,11 +139,11 @@ export class RaftDriver {
    * Returns whether this member is so far behind that clients should come back later: with its disk, or with what it has to apply. A database
    * that is being defragmented applies nothing.
    */
-  isOverloaded(): boolean {
+  isOverloaded(request: keyof typeof unappliedMax = 'usual'): boolean {
     if (this.#ports.wal.isCongested()) return true;
     if (this.#heldApplies.length === 0) return false;
     const { applied, commit } = this.node.basicStatus();
-    return commit - applied > unappliedMax;
+    return commit - applied > unappliedMax[request];
   }
 
   /** Handles a message from another member. */

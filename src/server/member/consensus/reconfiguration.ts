@@ -2,14 +2,17 @@
  * Membership changes that clients ask for (etcd server/etcdserver/server.go: AddMember, RemoveMember, PromoteMember, UpdateMember). This
  * checks them, proposes them, and waits for their outcome.
  */
+
 import type { Caller } from '../../../base/caller.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import { type ConfChange, type ConfChangeType, confChangeType } from '../../../etcd/proto/raftpb.ts';
 import { confChange } from '../../../etcd/proto/raftpb-tables.ts';
+import type { Release } from '../../../etcd/releases.ts';
 import { formatId, memberId } from '../../cluster/ids.ts';
 import { type MemberRecord, memberJson, promotionJson } from '../../cluster/member.ts';
 import { type Membership, type MembershipError, membershipErrorText } from '../../cluster/membership.ts';
+import type { EtcdConfig } from '../../config/config.ts';
 import type { Environment } from '../ports.ts';
 import { type Connections, quorumOf } from './connections.ts';
 import type { RaftDriver } from './driver.ts';
@@ -64,6 +67,7 @@ interface ProposalOptions {
 export class Reconfiguration {
   readonly #environment: ReconfigurationEnvironment;
   readonly #isStrict: boolean;
+  readonly #addingNeeds: Release['addingNeeds'];
   readonly #ports: ReconfigurationPorts;
   /**
    * Those who wait for the outcome of a change, by its id. There is no time limit but that of the client, as in etcd. A change that nobody
@@ -74,10 +78,15 @@ export class Reconfiguration {
   readonly #unproposed = new Map<bigint, () => void>();
   #stopped = false;
 
-  /** `isStrict` is --strict-reconfig-check. It refuses changes that would leave the cluster without a quorum of started members. */
-  constructor(environment: ReconfigurationEnvironment, isStrict: boolean, ports: ReconfigurationPorts) {
+  /** --strict-reconfig-check refuses changes that would leave the cluster without a quorum of started members. */
+  constructor(
+    environment: ReconfigurationEnvironment,
+    config: Pick<EtcdConfig, 'strictReconfigCheck' | 'release'>,
+    ports: ReconfigurationPorts,
+  ) {
     this.#environment = environment;
-    this.#isStrict = isStrict;
+    this.#isStrict = config.strictReconfigCheck;
+    this.#addingNeeds = config.release.addingNeeds;
     this.#ports = ports;
   }
 
@@ -107,10 +116,14 @@ export class Reconfiguration {
       logger.warn('rejecting member add request; not enough healthy members', { ...fields, error: error.message });
       return error;
     }
-    if (!connections.allVotersConnectedSince(clock.monotonicMs() - healthIntervalMs)) {
+    const voters = membership.votingMembers().length;
+    // The new member counts as one that is down. A single voter may always get a second one.
+    const [needed, which] =
+      this.#addingNeeds === 'all' ? [voters, 'all'] : [Math.min(voters, quorumOf(voters + 1)), 'majority'];
+    if (connections.votersConnectedSince(clock.monotonicMs() - healthIntervalMs) < needed) {
       const error = rpcErrors.unhealthy;
       logger.warn(
-        'rejecting member add request; local member has not been connected to all peers, reconfigure breaks active quorum',
+        `rejecting member add request; local member has not been connected to ${which} peers, reconfigure breaks active quorum`,
         { ...fields, error: error.message },
       );
       return error;

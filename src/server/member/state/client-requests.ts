@@ -5,16 +5,18 @@
  *
  * Hot path: a request costs no more than its encoded entry and its place in Proposals.
  */
+
 import type { Caller } from '../../../base/caller.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
 import { err, type Result } from '../../../base/result.ts';
-import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
+import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';
 import { alarmType } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
 import {
   type AuthInfo,
   decodeInternalRequest,
   encodeInternalRequest,
+  internalField,
   requestIdOf,
 } from '../../../etcd/proto/raft-internal.ts';
 import type { Alarms } from '../../apply/alarms.ts';
@@ -23,6 +25,7 @@ import type { ApplyResponse } from '../../apply/response.ts';
 import type { AuthStore } from '../../auth/auth-store.ts';
 import { root } from '../../auth/permissions.ts';
 import type { EtcdConfig } from '../../config/config.ts';
+import { gateEnabled } from '../../config/feature-gates.ts';
 import type { Logger } from '../../log/logger.ts';
 import type { ConsensusApi } from '../consensus/api.ts';
 import type { RequestIds, RequestKey } from '../consensus/request-id.ts';
@@ -34,7 +37,12 @@ import { type ProposalDone, type ProposalPorts, Proposals } from './proposals.ts
 const pendingProposalsMax = 100_000;
 
 /** --max-request-bytes is the largest entry. --quota-backend-bytes is only logged. */
-export type ClientRequestSettings = Pick<EtcdConfig, 'maxRequestBytes' | 'quotaBackendBytes'>;
+export type ClientRequestSettings = Pick<EtcdConfig, 'maxRequestBytes' | 'quotaBackendBytes' | 'featureGates'>;
+
+const requestTypes = new Map(Object.entries(internalField).map(([type, field]) => [field, type]));
+
+/** The codes of the errors of requests that were not seen to be applied. */
+const unappliedCodes: readonly number[] = [statusCode.canceled, statusCode.deadlineExceeded, statusCode.unavailable];
 
 export interface ClientRequestPorts {
   readonly consensus: ProposalPorts & Pick<ConsensusApi, 'memberId' | 'requestIds'>;
@@ -48,6 +56,7 @@ export interface ClientRequestPorts {
 }
 
 export class ClientRequests {
+  readonly #environment: Pick<Environment, 'clock' | 'metrics'>;
   readonly #logger: Logger;
   readonly #settings: ClientRequestSettings;
   readonly #states: ClientRequestPorts['states'];
@@ -61,6 +70,7 @@ export class ClientRequests {
     settings: ClientRequestSettings,
     { consensus, states }: ClientRequestPorts,
   ) {
+    this.#environment = environment;
     this.#logger = environment.logger;
     this.#settings = settings;
     this.#states = states;
@@ -77,14 +87,27 @@ export class ClientRequests {
 
   /** See MemberApi. */
   propose(field: number, raw: Uint8Array, done: ProposalDone, caller?: Caller, requester?: AuthInfo): void {
-    if (this.#proposals.pending >= pendingProposalsMax || this.#driver.isOverloaded()) {
+    const isUrgent = field === internalField.leaseRevoke && gateEnabled(this.#settings.featureGates, 'PriorityRequest');
+    if (this.#proposals.pending >= pendingProposalsMax || this.#driver.isOverloaded(isUrgent ? 'urgent' : 'usual')) {
       done(err(rpcErrors.tooManyRequests));
       return;
     }
     const key = this.#ids.nextKey();
     const data = encodeInternalRequest(this.#ids.idOf(key), field, raw, requester);
     if (data.length > this.#settings.maxRequestBytes) done(err(rpcErrors.requestTooLarge));
-    else this.#proposals.propose(key, data, done, caller);
+    else this.#proposals.propose(key, data, this.#timed(field, done), caller);
+  }
+
+  #timed(field: number, done: ProposalDone): ProposalDone {
+    const { clock, metrics } = this.#environment;
+    const { requestEnded } = metrics;
+    if (requestEnded === undefined) return done;
+    const begunMs = clock.monotonicMs();
+    return (outcome) => {
+      const isApplied = outcome.ok || !unappliedCodes.includes(outcome.error.code);
+      requestEnded(requestTypes.get(field) ?? 'unknown', clock.monotonicMs() - begunMs, isApplied);
+      done(outcome);
+    };
   }
 
   /**
@@ -95,7 +118,8 @@ export class ClientRequests {
     const key = this.#ids.nextKey();
     const { auth } = this.#states.current;
     const requester = auth.isEnabled ? { username: root, authRevision: auth.revision } : undefined;
-    this.#proposals.proposeAsLeader(key, encodeInternalRequest(this.#ids.idOf(key), field, raw, requester), done);
+    const data = encodeInternalRequest(this.#ids.idOf(key), field, raw, requester);
+    this.#proposals.proposeAsLeader(key, data, this.#timed(field, done));
   }
 
   /** Returns whether a client still waits for an entry that was proposed here. False for an entry that another member has forwarded. */

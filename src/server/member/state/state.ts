@@ -2,8 +2,10 @@
  * Everything that committed entries change, and the database that holds it: the key-value store, the membership, the leases, the alarms,
  * and the schema's version. `restore` loads all of it from a database: at the start, and when the leader has sent another one.
  */
+
 import { invariant } from '../../../base/assert.ts';
 import { type ConfState, emptyConfState } from '../../../etcd/proto/raftpb.ts';
+import type { Release } from '../../../etcd/releases.ts';
 import { Alarms } from '../../apply/alarms.ts';
 import { ClusterBooks } from '../../apply/cluster-books.ts';
 import { Quota } from '../../apply/quota.ts';
@@ -32,6 +34,7 @@ import { electionTicks } from '../consensus/raft-config.ts';
 
 export type StateConfig = Pick<
   EtcdConfig,
+  | 'release'
   | 'maxLearners'
   | 'quotaBackendBytes'
   | 'compactionBatchLimit'
@@ -48,6 +51,7 @@ export interface CurrentState {
 }
 
 export class MemberState {
+  readonly release: Release;
   readonly store: KvStore;
   readonly membership: Membership;
   readonly cluster: ClusterBooks;
@@ -74,6 +78,7 @@ export class MemberState {
    */
   constructor(backend: Backend, clusterId: bigint, localId: bigint, config: StateConfig, membership?: Membership) {
     const { maxLearners, quotaBackendBytes, compactionBatchLimit } = config;
+    this.release = config.release;
     this.#current = backend;
     this.membership =
       membership ??

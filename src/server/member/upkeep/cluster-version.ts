@@ -9,7 +9,6 @@ import { isBefore } from '../../cluster/versions.ts';
 import type { ConsensusApi } from '../consensus/api.ts';
 import type { Peers } from '../peers.ts';
 import type { Environment } from '../ports.ts';
-import { serverVersion } from '../server-version.ts';
 import type { StateApi } from '../state/api.ts';
 import { Downgrade } from './downgrade.ts';
 import { proposeClusterVersion } from './publisher.ts';
@@ -48,7 +47,7 @@ export class ClusterVersion {
       consensus,
       membership,
       serverVersions: () => this.serverVersions(),
-      propose: (version) => proposeClusterVersion(environment, member, version),
+      propose: (version) => proposeClusterVersion(environment, member, version, state.current.release),
       endDowngrade: async () => {
         const error = await this.downgrades.end();
         return error === null ? ok(undefined) : err(error.message);
@@ -86,7 +85,8 @@ export class ClusterVersion {
   changed(version: string, previous: string | null): void {
     const { logger, soon } = this.#environment;
     const { consensus, state } = this.#ports;
-    invariant(!isBefore(serverVersion, version), tooNew(version, consensus.memberId));
+    const { release } = state.current;
+    invariant(!isBefore(release.version, version), tooNew(version, consensus.memberId, release));
     if (previous !== null && isBefore(version, previous)) {
       logger.info('Cluster version downgrade detected, forcing snapshot', {
         'prev-cluster-version': previous,
@@ -103,8 +103,8 @@ export class ClusterVersion {
 
   /** Returns the version of each member, this one first, or null for one that does not answer. */
   async serverVersions(): Promise<readonly (string | null)[]> {
-    const { consensus, peers } = this.#ports;
-    return [serverVersion, ...(await peers.versions(consensus.connections.others()))];
+    const { consensus, peers, state } = this.#ports;
+    return [state.current.release.version, ...(await peers.versions(consensus.connections.others()))];
   }
 
   #logVersion(): string | null {

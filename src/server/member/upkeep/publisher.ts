@@ -1,10 +1,12 @@
 /** What a member itself writes to the cluster's log: its name and client URLs and, as the leader, the cluster version. */
+
 import { Duration } from '../../../base/duration.ts';
 import type { Result } from '../../../base/result.ts';
 import type { RpcError } from '../../../etcd/grpc/status.ts';
 import { v2Request } from '../../../etcd/proto/etcdserverpb-v2.ts';
 import { clusterMemberAttrSetRequest, clusterVersionSetRequest } from '../../../etcd/proto/membershippb.ts';
 import { internalField } from '../../../etcd/proto/raft-internal.ts';
+import type { Release } from '../../../etcd/releases.ts';
 import type { ApplyResponse } from '../../apply/response.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { attributesJson } from '../../cluster/member.ts';
@@ -20,6 +22,9 @@ const retryMs = 100;
 
 /** The first version that understands cluster-wide requests of version 3. Older members exit when they receive one. */
 const v3PublishVersion = '3.5.0';
+
+/** The first version that skips v2 requests, and so would not learn a name from one. */
+const v2DroppingVersion = '3.7.0';
 
 export interface PublishingMember {
   readonly consensus: Pick<ConsensusApi, 'memberId' | 'clusterId' | 'leaderId' | 'timeouts' | 'elections'>;
@@ -39,7 +44,7 @@ export interface PublishPorts {
  */
 export async function publish(
   { clock, logger }: Pick<Environment, 'clock' | 'logger'>,
-  config: Pick<EtcdConfig, 'name' | 'advertiseClientUrls'>,
+  config: Pick<EtcdConfig, 'name' | 'advertiseClientUrls' | 'release'>,
   member: PublishingMember,
   ports: PublishPorts,
 ): Promise<void> {
@@ -50,7 +55,7 @@ export async function publish(
   const localId = { 'local-member-id': formatId(memberId) };
   const timeout = { 'publish-timeout': Duration.fromMs(timeouts.requestMs) };
   while (!ports.isStopped()) {
-    const speaksV3 = await everyMemberSpeaksV3(member, ports);
+    const speaksV3 = !config.release.writesV2Requests || (await everyMemberSpeaksV3(member, ports));
     if (ports.isStopped()) return;
     const outcome = await untilLost(member.consensus, (done) => {
       if (speaksV3) {
@@ -99,11 +104,13 @@ function untilLost(
   });
 }
 
-/** Returns whether all members understand version 3. One that does not answer may be an old one. All versions understand the old form. */
+/** Returns whether all members understand version 3. One that does not answer may be of 3.4, unless another is of 3.7. */
 async function everyMemberSpeaksV3(member: PublishingMember, { serverVersions }: PublishPorts): Promise<boolean> {
   const version = member.membership.version();
   if (version !== null && !isBefore(version, v3PublishVersion)) return true;
-  return (await serverVersions()).every((one) => one !== null && !isBefore(one, v3PublishVersion));
+  const versions = await serverVersions();
+  if (versions.some((one) => one !== null && !isBefore(one, v2DroppingVersion))) return true;
+  return versions.every((one) => one !== null && !isBefore(one, v3PublishVersion));
 }
 
 /** Encodes a write to the v2 store, as 3.4 does. */
@@ -134,9 +141,10 @@ export function proposeClusterVersion(
   { logger }: Pick<Environment, 'logger'>,
   member: Pick<PublishingMember, 'requests' | 'membership'>,
   version: string,
+  { writesV2Requests }: Release,
 ): void {
   const fields = { 'cluster-version': shortVersion(version) };
-  const api = isBefore(version, v3PublishVersion) ? 'v2' : 'v3';
+  const api = writesV2Requests && isBefore(version, v3PublishVersion) ? 'v2' : 'v3';
   if (member.membership.version() === null) logger.info(`setting up initial cluster version using ${api} API`, fields);
   else logger.info(`updating cluster version using ${api} API`, fields);
   const done = (outcome: Result<ApplyResponse, RpcError>): void => {

@@ -2,11 +2,12 @@
  * Keeps the version of the database's schema in line with the cluster version (etcd server/storage/schema). 3.6 records the version in the
  * database, and removes it when the cluster is downgraded, so that members of 3.5 can open the database.
  */
+
 import type { Timer } from '../../../base/ports.ts';
+import { parseRelease, type Release } from '../../../etcd/releases.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { isBefore, shortVersion } from '../../cluster/versions.ts';
 import type { Environment } from '../ports.ts';
-import { serverVersion } from '../server-version.ts';
 import type { CurrentState, MemberState } from '../state/state.ts';
 import { minClusterVersion } from './version-monitor.ts';
 
@@ -71,7 +72,7 @@ export class StorageVersion {
     if (enabled)
       logger.info('The server is ready to downgrade', {
         'target-version': targetVersion,
-        'server-version': serverVersion,
+        'server-version': state.release.version,
       });
   }
 
@@ -107,15 +108,23 @@ export function detectedVersion(state: Pick<MemberState, 'storageVersion' | 'app
 
 /** Returns why a member of this version must not run with this state, in etcd's words, or null if it may. */
 export function versionProblem(state: MemberState): string | null {
-  const { membership, storageVersion } = state;
-  if (isBefore(serverVersion, storageVersion)) return `version "${storageVersion}" is not supported`;
+  const { membership, storageVersion, release } = state;
+  if (isBefore(release.version, storageVersion))
+    return `version "${storageVersion}" is not supported${advice(storageVersion, release)}`;
   const version = membership.version();
-  if (version === null || !isBefore(serverVersion, version)) return null;
-  return tooNew(version, membership.localId);
+  if (version === null || !isBefore(release.version, version)) return null;
+  return tooNew(version, membership.localId, release);
 }
 
 /** Returns the error for a cluster version that is newer than this member. The member then exits, as in etcd. */
-export function tooNew(version: string, localId: bigint): string {
-  const own = `member ${formatId(localId)} is of version ${serverVersion}`;
-  return `invalid downgrade; server version is lower than determined cluster version: ${own}, the cluster of ${shortVersion(version)}`;
+export function tooNew(version: string, localId: bigint, release: Release): string {
+  const versions = `member ${formatId(localId)} is of version ${release.version}, the cluster of ${shortVersion(version)}`;
+  return `invalid downgrade; server version is lower than determined cluster version: ${versions}${advice(version, release)}`;
+}
+
+/** Says how to go on with data of a newer version, if this member can be of that version. */
+function advice(version: string, own: Release): string {
+  const newer = parseRelease(shortVersion(version));
+  if (!newer.ok) return '';
+  return `: start with --etcd-version ${newer.value.name}; to go back, first run etcdctl downgrade enable ${own.name} there`;
 }

@@ -4,6 +4,7 @@ import { err, ok, type Result } from '../../../../src/base/result.ts';
 import { type RpcError, rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import type { ConfChange } from '../../../../src/etcd/proto/raftpb.ts';
 import { confChange } from '../../../../src/etcd/proto/raftpb-tables.ts';
+import { defaultRelease, releases } from '../../../../src/etcd/releases.ts';
 import { Membership, type MembershipError } from '../../../../src/server/cluster/membership.ts';
 import { Connections } from '../../../../src/server/member/consensus/connections.ts';
 import { Reconfiguration } from '../../../../src/server/member/consensus/reconfiguration.ts';
@@ -60,35 +61,39 @@ function membershipOf(voters: readonly string[], learners: readonly string[]): M
   return new Membership({ clusterId: 9n, localId: 1n, members, removed: [], version: '3.6.0' });
 }
 
-function reconfiguration(isStrict = true): Reconfiguration {
+function reconfiguration(isStrict = true, release = defaultRelease): Reconfiguration {
   const connections = new Connections(1n, membership);
   const transport = { activeSince: (id: bigint) => connected.get(id) ?? null };
   Object.assign(connections, { transport });
   let nextId = 1n;
-  const made = new Reconfiguration({ clock, logger: silentLogger, metrics }, isStrict, {
-    localId: 1n,
-    membership,
-    connections,
-    driver: {
-      update: (change) =>
-        change({
-          status: () => ({ progress: matches }),
-          proposeConfChange: ({ change: { id, context } }: { change: ConfChange }) => {
-            proposals++;
-            proposed = Buffer.from(context ?? []).toString();
-            queueMicrotask(() => made.applied(id, applied));
-            return ok(undefined);
-          },
-        } as never), // only the parts of the Raft core that are needed here
+  const made = new Reconfiguration(
+    { clock, logger: silentLogger, metrics },
+    { strictReconfigCheck: isStrict, release },
+    {
+      localId: 1n,
+      membership,
+      connections,
+      driver: {
+        update: (change) =>
+          change({
+            status: () => ({ progress: matches }),
+            proposeConfChange: ({ change: { id, context } }: { change: ConfChange }) => {
+              proposals++;
+              proposed = Buffer.from(context ?? []).toString();
+              queueMicrotask(() => made.applied(id, applied));
+              return ok(undefined);
+            },
+          } as never), // only the parts of the Raft core that are needed here
+      },
+      requestIds: { nextId: () => nextId++ },
+      hasAppliedInTerm: () => hasAppliedInTerm,
+      whenCaughtUp: (timeoutMs, done) => {
+        expect(timeoutMs).toBe(1_000);
+        caughtUp?.();
+        done(caughtUp !== null);
+      },
     },
-    requestIds: { nextId: () => nextId++ },
-    hasAppliedInTerm: () => hasAppliedInTerm,
-    whenCaughtUp: (timeoutMs, done) => {
-      expect(timeoutMs).toBe(1_000);
-      caughtUp?.();
-      done(caughtUp !== null);
-    },
-  });
+  );
   return made;
 }
 
@@ -115,6 +120,17 @@ describe('adding a member', () => {
     expect(await refusal(reconfiguration().add(['http://m4'], false))).toBe(unhealthy);
     expect(await refusal(reconfiguration().add(['http://m4'], true))).toBe(unhealthy);
     expect(await refusal(reconfiguration(false).add(['http://m4'], false))).toBe(null);
+  });
+
+  it('needs only a quorum of the larger cluster to be connected in 3.7', async () => {
+    const add = () => refusal(reconfiguration(true, releases['3.7']).add(['http://m9'], false));
+    connected.delete(3n);
+    expect(await add()).toBe(unhealthy);
+    membership = membershipOf(['a', 'b', 'c', 'd'], []);
+    connected.set(4n, 0);
+    expect(await add()).toBe(null);
+    membership = membershipOf(['a'], []);
+    expect(await add()).toBe(null);
   });
 
   it('needs a quorum of started members, unless there is one member', async () => {
@@ -208,25 +224,29 @@ describe('a change that is not applied', () => {
     let nextId = 1n;
     proposed = [];
     hasLeader = true;
-    stuck = new Reconfiguration({ clock, logger: silentLogger, metrics }, false, {
-      localId: 1n,
-      membership,
-      connections: new Connections(1n, membership),
-      driver: {
-        update: (change) =>
-          change({
-            status: () => ({ progress: matches }),
-            proposeConfChange: (one: { change: ConfChange }) => {
-              if (!hasLeader) return err('dropped');
-              proposed.push(one.change);
-              return ok(undefined);
-            },
-          } as never), // as above
+    stuck = new Reconfiguration(
+      { clock, logger: silentLogger, metrics },
+      { strictReconfigCheck: false, release: defaultRelease },
+      {
+        localId: 1n,
+        membership,
+        connections: new Connections(1n, membership),
+        driver: {
+          update: (change) =>
+            change({
+              status: () => ({ progress: matches }),
+              proposeConfChange: (one: { change: ConfChange }) => {
+                if (!hasLeader) return err('dropped');
+                proposed.push(one.change);
+                return ok(undefined);
+              },
+            } as never), // as above
+        },
+        requestIds: { nextId: () => nextId++ },
+        hasAppliedInTerm: () => hasAppliedInTerm,
+        whenCaughtUp: (_timeoutMs, done) => done(true),
       },
-      requestIds: { nextId: () => nextId++ },
-      hasAppliedInTerm: () => hasAppliedInTerm,
-      whenCaughtUp: (_timeoutMs, done) => done(true),
-    });
+    );
   });
 
   it('is awaited until its client gives up', async () => {

@@ -25,7 +25,7 @@ function bench(maxRequestBytes = 1_000) {
   const load = { isTooHigh: false };
   const requests = new ClientRequests(
     { clock: new ManualClock(), logger: silentLogger, metrics: unmeasured },
-    { maxRequestBytes, quotaBackendBytes: 0 },
+    { maxRequestBytes, quotaBackendBytes: 0, featureGates: new Map() },
     {
       consensus: {
         memberId: localId,

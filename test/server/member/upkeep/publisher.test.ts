@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { err, ok, type Result } from '../../../../src/base/result.ts';
 import { type RpcError, rpcErrors } from '../../../../src/etcd/grpc/status.ts';
+import { defaultRelease } from '../../../../src/etcd/releases.ts';
 import type { ApplyResponse } from '../../../../src/server/apply/response.ts';
 import { publish } from '../../../../src/server/member/upkeep/publisher.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
@@ -15,7 +16,7 @@ function publishing(leader: bigint) {
   const clock = new ManualClock();
   const done = publish(
     { clock, logger: silentLogger },
-    { name: 'b', advertiseClientUrls: [] },
+    { name: 'b', advertiseClientUrls: [], release: defaultRelease },
     {
       consensus: {
         memberId: 2n,

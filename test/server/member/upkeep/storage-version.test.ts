@@ -104,7 +104,9 @@ describe('the version of the database', () => {
     state.cluster.setVersion('3.7.0');
     expect(versionProblem(state)).toContain('server version is lower than determined cluster version');
     state.setStorageVersion('3.7.0');
-    expect(versionProblem(state)).toBe('version "3.7.0" is not supported');
+    expect(versionProblem(state)).toMatch(/^version "3.7.0" is not supported: start with --etcd-version 3.7;/);
+    state.setStorageVersion('3.8.0');
+    expect(versionProblem(state)).toBe('version "3.8.0" is not supported');
   });
 });
 
