@@ -49,6 +49,7 @@ const slow = [
   'supervisor-attach',
   'supervisor-foreman',
   'supervisor-goreman',
+  'supervisor-lines',
   'supervisor-logs',
   'supervisor-terminal',
   'tour',

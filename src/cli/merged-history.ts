@@ -4,9 +4,13 @@ import { displayWidth } from '../base/display-width.ts';
 import { ClockSteps, orderAfter } from '../supervisor/history/clock-steps.ts';
 import type { HistoryRecord, HistoryStream } from '../supervisor/history/format.ts';
 import { HistoryReader } from '../supervisor/history/reader.ts';
+import { readUnfinished } from '../supervisor/history/unfinished.ts';
 import { linePrefix, type OutputStyle, prefixLines, prefixLinesForTerminal } from '../supervisor/output/line-format.ts';
+import { LinePattern } from '../supervisor/output/line-pattern.ts';
 import { clockText } from '../supervisor/output/log-mux.ts';
 import { eventRecord, lineRecords } from '../supervisor/output/ndjson-format.ts';
+import { restsAfterMs } from '../supervisor/output/pending-line.ts';
+import { complain } from './complain.ts';
 import type { Values } from './flags.ts';
 import { lineStyle, outputTaken, type StyleValues } from './output.ts';
 import type { lineFlags } from './shared-flags.ts';
@@ -22,12 +26,16 @@ export interface HistoryLine {
   readonly stream: HistoryStream;
   /** The line with its newline. */
   readonly bytes: Buffer;
+  /** The process has not printed that newline yet. The whole line follows when it has. */
+  readonly isUnfinished?: true;
 }
 
 export class MergedHistory {
   readonly #folder: string;
   readonly #readers = new Map<string, HistoryReader>();
   #hasBegun = false;
+  /** The unfinished lines that have been yielded, as the time at which each last changed, keyed by stream and name. */
+  readonly #unfinished = new Map<string, number>();
 
   constructor(folder: string) {
     this.#folder = folder;
@@ -49,8 +57,23 @@ export class MergedHistory {
     }
   }
 
-  /** Yields the new lines of all processes, a piece at a time. The first call yields everything that is kept. */
+  /**
+   * Yields the new lines of all processes, a piece at a time, and then the unfinished ones. The first call yields everything that is kept.
+   * Later calls leave out unfinished lines that still grow, such as progress bars.
+   */
   *lines(): Generator<HistoryLine, void> {
+    const untilMs = this.#hasBegun ? Date.now() - restsAfterMs : Number.POSITIVE_INFINITY;
+    yield* this.#wholeLines();
+    for (const name of this.#readers.keys()) {
+      for (const { timeMs, stream, block } of readUnfinished(this.#folder, name)) {
+        if (timeMs > untilMs || this.#unfinished.get(stream + name) === timeMs) continue;
+        this.#unfinished.set(stream + name, timeMs);
+        yield { timeMs, name, stream, bytes: block, isUnfinished: true };
+      }
+    }
+  }
+
+  *#wholeLines(): Generator<HistoryLine, void> {
     const heads: Head[] = [];
     for (const reader of this.#readers.values()) {
       // What is new later on comes a moment after it was written, and needs no second look.
@@ -141,7 +164,19 @@ function linesOf(name: string, { timeMs, stream, block }: HistoryRecord): Histor
 
 /** Returns a function that tells which lines `--grep` and `sinceMs` (since the Unix epoch) let through. */
 export function wantedLines(sinceMs: number, { grep }: LineValues): (line: HistoryLine) => boolean {
-  return ({ timeMs, bytes }) => timeMs >= sinceMs && (grep?.test(bytes.toString('utf8', 0, bytes.length - 1)) ?? true);
+  if (grep === null) return ({ timeMs }) => timeMs >= sinceMs;
+  const pattern = new LinePattern(grep);
+  let hasWarned = false;
+  return ({ timeMs, name, bytes }) => {
+    if (timeMs < sinceMs) return false;
+    const text = bytes.toString('utf8', 0, bytes.length - 1);
+    const found = pattern.test(text);
+    if (found === 'undecided' && !hasWarned) {
+      hasWarned = true;
+      complain(`warning: lines of ${name} are left out, because ${pattern.tooSlowOn(text)}`);
+    }
+    return found === 'match';
+  };
 }
 
 /** Returns the style of the output. The position of a name in `names` decides its colour. */
@@ -161,7 +196,11 @@ export function printLines(
   }
   const format = style.contained ? prefixLinesForTerminal : prefixLines;
   let prefix = '';
-  const text = lines.map(({ timeMs, name, bytes }, at) => {
+  const text = lines.map(({ timeMs, name, stream, bytes }, at) => {
+    if (style.isBare === true && stream === 'n') {
+      complain(`${name}: ${bytes.toString().trimEnd()}`);
+      return '';
+    }
     const before = lines[at - 1];
     if (before?.timeMs !== timeMs || before.name !== name) {
       prefix = linePrefix(name, names.indexOf(name), clockText(new Date(timeMs)), style);
@@ -172,8 +211,10 @@ export function printLines(
 }
 
 /** Returns the record that `start --output ndjson` would print, without what the files do not keep. */
-function recordOf({ timeMs, name, stream, bytes }: HistoryLine): Buffer {
+function recordOf({ timeMs, name, stream, bytes, isUnfinished }: HistoryLine): Buffer {
   const head = { time: new Date(timeMs), monotonicMs: null, process: name };
-  if (stream === 'n') return eventRecord(bytes.toString('utf8', 0, bytes.length - 1), head, { type: 'note' });
-  return lineRecords(bytes, head, null, stream === 'e' ? 'stderr' : 'stdout');
+  const kind = stream === 'e' ? 'stderr' : 'stdout';
+  if (stream !== 'n' && isUnfinished !== true) return lineRecords(bytes, head, null, kind);
+  const text = bytes.toString('utf8', 0, bytes.length - 1);
+  return eventRecord(text, head, stream === 'n' ? { type: 'note' } : { type: 'unfinished-line', stream: kind });
 }

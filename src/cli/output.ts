@@ -32,7 +32,7 @@ export function print(text: string): number {
 export function lineStyle(flags: StyleValues): Omit<OutputStyle, 'nameWidth'> | 'ndjson' {
   if (wantsJson(flags)) return 'ndjson';
   const colour = wantsColour(flags.color);
-  return { colour, contained: colour || isatty(1), timestamps: flags.timestamps ?? true };
+  return { colour, contained: colour || isatty(1), timestamps: flags.timestamps ?? true, isBare: !flags.prefix };
 }
 
 /** Whether to use colours. The flag decides, then FORCE_COLOR and NO_COLOR as Node ranks them, then whether a terminal shows the output. */

@@ -137,6 +137,7 @@ export const styleFlags = {
     aliases: ['logtime', 'timestamp'],
     spelling: 'logtime=false',
   },
+  prefix: { ...switchFlag('Print lines as they are, without time and name', true), spelling: 'prefix=false' },
 };
 
 /** How a run in this terminal is shown, and how it ends. */

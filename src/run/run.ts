@@ -132,7 +132,7 @@ export class Run {
     this.source = sourceOf(options);
     this.#files = new SourceFiles(options, specs, resources, { say, checkKeys });
     const nameWidth = Math.max(...specs.map((spec) => displayWidth(spec.name)));
-    this.#mux = new LogMux(output, style === 'ndjson' ? style : { ...style, nameWidth });
+    this.#mux = new LogMux(output, style === 'ndjson' ? style : { ...style, nameWidth }, say);
     this.#history = openHistory(this.source, options.history, say);
     this.observer = new Observer({
       colourIndexOf: (name) => this.#colourIndexOf(name),
@@ -271,7 +271,12 @@ export class Run {
     this.#exitListeners.push(listener);
   }
 
-  /** Returns what processes have printed without a line end. */
+  /** Returns everything that processes have printed after their last newline. */
+  allUnfinished(): readonly UnfinishedLine[] {
+    return this.#mux.allUnfinished();
+  }
+
+  /** Returns the ends of those that are worth showing, because nothing has followed them for a moment. */
   unfinished(): readonly UnfinishedLine[] {
     return this.#mux.unfinished();
   }

@@ -14,11 +14,11 @@ const target = 'procfile members basedir state-dir rpc-port control-tcp control-
 const envFiles = 'procfile members basedir env env-rules';
 const processes = `${envFiles} config formation base-port set-ports client-port etcd-flags etcd state-dir grace stop-signal`;
 const run = `${processes} fresh fabric links exit-on-any exit-on-error rpc-server control-tcp control-token-file history history-files history-size`;
-const lines = `${target} ${json} lines since grep timestamps color`;
+const lines = `${target} ${json} lines since grep timestamps prefix color`;
 
 /** The flags that have an effect on each form of a command. The flag to try stands in place of `%`, or else at the end. */
 const effective: Readonly<Record<string, string>> = {
-  start: `${run} ${json} rpc-port exit-on-stop exit-code tui color timestamps detach`,
+  start: `${run} ${json} rpc-port exit-on-stop exit-code tui color timestamps prefix detach`,
   'start --detach': `${run} ${json} rpc-port exit-on-stop exit-code deadline detach`,
   stop: `${target} ${json}`,
   'test % true': `${run} deadline keep`,
@@ -43,7 +43,7 @@ const effective: Readonly<Record<string, string>> = {
   check: `${envFiles} ${json} config formation base-port set-ports portable`,
   'check --portable': `${envFiles} ${json} base-port portable`,
   export: `${processes} ${json} app user log force`,
-  tour: 'lang color tui output timestamps exit-code',
+  tour: 'lang color tui output timestamps prefix exit-code',
   env: `${envFiles} ${json} explain`,
   'env --explain': `${envFiles} ${json} explain config formation base-port set-ports state-dir rpc-port exit-on-error grace color timestamps app user log`,
   mcp: `${target} read-only`,

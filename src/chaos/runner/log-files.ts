@@ -2,16 +2,19 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Run } from '../../run/run.ts';
-import { lastLinesOf } from './log-tail.ts';
-import { lastWords } from './program.ts';
+import { lastLinesOf, shortLine, textLines } from './log-tail.ts';
+
+const lastWordsLines = 3;
 
 export class LogFiles {
+  readonly #run: Pick<Run, 'allUnfinished'>;
   readonly #folder: string;
   readonly #files = new Map<string, number>();
   readonly #listening = new AbortController();
 
   /** `folder` exists. A log that cannot be written ends there, because the scenario is worth more. */
-  constructor(run: Pick<Run, 'listen'>, folder: string) {
+  constructor(run: Pick<Run, 'listen' | 'allUnfinished'>, folder: string) {
+    this.#run = run;
     this.#folder = folder;
     const write = (name: string, block: Buffer) => {
       const file = this.#files.get(name) ?? openSync(this.#pathOf(name), 'a');
@@ -29,12 +32,14 @@ export class LogFiles {
 
   /** Returns the last lines of a process, as one. Empty if it has printed nothing. */
   lastWords(name: string): string {
-    return this.#files.has(name) ? lastWords({ log: this.#pathOf(name), logStart: 0 }) : '';
+    return this.lastLines(name, lastWordsLines).join('\n').trim().replaceAll('\n', ' / ');
   }
 
   /** Returns the last lines of a process. There are none if it has printed nothing. */
   lastLines(name: string, count: number): readonly string[] {
-    return this.#files.has(name) ? lastLinesOf(this.#pathOf(name), count) : [];
+    const whole = this.#files.has(name) ? lastLinesOf(this.#pathOf(name), count) : [];
+    const unfinished = this.#run.allUnfinished().filter((line) => line.name === name);
+    return [...whole, ...unfinished.flatMap(({ bytes }) => textLines(bytes.toString()).map(shortLine))].slice(-count);
   }
 
   #pathOf(name: string): string {

@@ -1,4 +1,5 @@
 /** Looks for a line that processes must never print. */
+import { LinePattern } from '../../supervisor/output/line-pattern.ts';
 import type { Span } from '../evidence/result.ts';
 import { clockText } from '../evidence/time-scale.ts';
 import { isInstanceOf, type LogProbe } from '../scenario/scenario.ts';
@@ -10,12 +11,16 @@ export class LogWatch {
   readonly #probe: LogProbe;
   readonly #startMs: number;
   readonly #bad: Span[] = [];
+  readonly #pattern: LinePattern;
+  /** Why a line could not be judged. Null if all could. */
+  #undecided: string | null = null;
   #lines = 0;
   #matches = 0;
   #first: { readonly process: string; readonly line: string; readonly atMs: number } | null = null;
 
   constructor(probe: LogProbe, startMs: number) {
     this.#probe = probe;
+    this.#pattern = new LinePattern(probe.pattern);
     this.#startMs = startMs;
   }
 
@@ -28,7 +33,10 @@ export class LogWatch {
   hear(process: string, text: string, atMs: number): void {
     if (this.#probe.process !== null && !isInstanceOf(process, this.#probe.process)) return;
     const lines = textLines(text);
-    const matching = lines.filter((line) => this.#probe.pattern.test(line));
+    const found = this.#pattern.testAll(lines);
+    const matching = lines.filter((_, at) => found[at] === 'match');
+    const hard = lines[found.indexOf('undecided')];
+    if (hard !== undefined) this.#undecided ??= `in the output of ${process}, ${this.#pattern.tooSlowOn(hard)}`;
     this.#lines += lines.length;
     this.#matches += matching.length;
     const [line] = matching;
@@ -40,6 +48,8 @@ export class LogWatch {
   report(endMs: number): ProbeReport {
     const { name, pattern } = this.#probe;
     const result = { name, fromMs: this.#startMs, toMs: endMs, bad: this.#bad };
+    if (this.#first === null && this.#undecided !== null)
+      return { result, verdict: { outcome: 'inconclusive', detail: this.#undecided } };
     if (this.#first === null)
       return {
         result,

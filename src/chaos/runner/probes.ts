@@ -63,7 +63,7 @@ export class Probes {
 
   /** Returns a check for each probe that reads output. Silence proves nothing in a run that has ended early. */
   judgeOutput(): readonly CheckResult[] {
-    for (const { name, bytes } of this.#context.run.unfinished()) this.#hear(name, bytes);
+    for (const { name, bytes } of this.#context.run.allUnfinished()) this.#hear(name, bytes);
     const checks = this.#checksOf(this.#watches.map((watch) => watch.report(clockMs())));
     if (this.#hasStarted && !this.#interrupted.signal.aborted) return checks;
     return checks.map((one) =>

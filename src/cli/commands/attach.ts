@@ -65,8 +65,8 @@ async function attach(names: readonly string[], flags: OwnValues): Promise<numbe
 }
 
 /** Whether a flag says how to print lines, so that the user cannot have meant the terminal of the process. */
-function wantsLines({ lines, since, grep, timestamps, output, json }: OwnValues): boolean {
-  return json || [lines, since, grep, timestamps, output].some((value) => value !== null);
+function wantsLines({ lines, since, grep, timestamps, prefix, output, json }: OwnValues): boolean {
+  return json || !prefix || [lines, since, grep, timestamps, output].some((value) => value !== null);
 }
 
 /** Shows what is printed from now on, as the supervisor reports it, because there is no history. */
@@ -100,6 +100,6 @@ function lineOf(record: string): HistoryLine | null {
   const said = line ?? text;
   if (typeof time !== 'string' || typeof name !== 'string' || typeof said !== 'string') return null;
   const bytes = typeof base64 === 'string' ? Buffer.from(base64, 'base64') : Buffer.from(said);
-  const kind = line === undefined ? 'n' : stream === 'stderr' ? 'e' : 'o';
+  const kind = stream === undefined ? 'n' : stream === 'stderr' ? 'e' : 'o';
   return { timeMs: Date.parse(time), name, stream: kind, bytes: Buffer.concat([bytes, Buffer.of(0x0a)]) };
 }

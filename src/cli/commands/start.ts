@@ -33,7 +33,7 @@ Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
       --exit-code P      goreman (default: 0), or first or max of the processes'
       --control=false    No control; --control-tcp PORT, --control-token-file F
       --history=false    No logs; their size: --history-size, --history-files
-      --tui=false        Lines, no dashboard; --logtime=false: without the time
+      --tui=false        Lines, no dashboard; --logtime=false, --prefix=false
   -c, --color[=WHEN]     auto, always, never; --json: lines as JSON
 `;
 
@@ -54,7 +54,7 @@ export const command = defineCommand({
   supervises: true,
   ignores: (_, { detach }) =>
     detach
-      ? { form: 'start --detach', flags: ['tui', 'color', 'timestamps'] }
+      ? { form: 'start --detach', flags: ['tui', 'color', 'timestamps', 'prefix'] }
       : { form: 'start without --detach', flags: ['deadline'] },
   run({ words, flags, from }) {
     const task = detachedTask(flags.deadline);

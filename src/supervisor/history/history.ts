@@ -7,6 +7,7 @@ import { BlockPool } from '../output/text-blocks.ts';
 import { agesOf, defaultHistoryLimits, type HistoryLimits, historyFile, olderFile } from './files.ts';
 import { type HistoryStream, headerText } from './format.ts';
 import { endOfRecords } from './tail.ts';
+import { type ProcessStream, readUnfinished, removeUnfinished, writeUnfinished } from './unfinished.ts';
 
 const flushTimeoutMs = 1_000;
 /** How long output is gathered before it is written. Readers look less often than this, and a flood is cheaper in larger pieces. */
@@ -43,6 +44,20 @@ export class HistoryWriter {
     // Readers would take what comes next for the rest of a record that was cut short.
     if (this.#bytes < fstatSync(this.#descriptor).size) ftruncateSync(this.#descriptor, this.#bytes);
     this.#output = this.#open(null);
+    // A supervisor that was killed has left these.
+    for (const { timeMs, stream, block } of this.#bytes === 0 ? [] : readUnfinished(folder, name)) {
+      this.append(timeMs, stream, block);
+      if (stream !== 'n') this.dropUnfinished(stream);
+    }
+  }
+
+  /** Lets readers see a line that is not complete yet, until `dropUnfinished` is called. `block` is that line with a newline. */
+  keepUnfinished(timeMs: number, stream: ProcessStream, block: Buffer): void {
+    writeUnfinished(this.#folder, this.#name, { timeMs, stream, block });
+  }
+
+  dropUnfinished(stream: ProcessStream): void {
+    removeUnfinished(this.#folder, this.#name, stream);
   }
 
   /** Appends a block of whole lines. The caller may change the block afterwards. */

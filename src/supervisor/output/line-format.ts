@@ -14,6 +14,8 @@ export interface LineStyle {
   readonly timestamps: boolean;
   /** The columns of the widest name. Shorter ones are aligned right. */
   readonly nameWidth: number;
+  /** Lines have no prefix at all. What the supervisor says about a process then goes to standard error. */
+  readonly isBare?: boolean;
 }
 
 export interface OutputStyle extends LineStyle {
@@ -23,6 +25,7 @@ export interface OutputStyle extends LineStyle {
 
 /** Returns what stands before each line: `15:04:05 name | `, as in goreman. Its characters are bytes. `time` is the text of the clock. */
 export function linePrefix(name: string, colourIndex: number, time: string, style: LineStyle): string {
+  if (style.isBare === true) return '';
   const padding = ' '.repeat(Math.max(0, style.nameWidth - displayWidth(name)));
   const text = `${style.timestamps ? `${time} ` : ''}${padding}${name} | `;
   return asLatin1(style.colour ? `\x1b[${palette[colourIndex % palette.length] ?? palette[0]}m${text}\x1b[m` : text);

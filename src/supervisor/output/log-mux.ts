@@ -16,12 +16,15 @@ import {
 import { LineSplitter, lineBytesMax } from './line-splitter.ts';
 import { eventRecord, type LogEvent, lineRecords } from './ndjson-format.ts';
 import type { Output } from './output.ts';
+import { PendingLine } from './pending-line.ts';
 import { StreamReader } from './stream-reader.ts';
 import { type Unfinished, UnfinishedLines } from './unfinished-lines.ts';
 
 /** How long the output of an ended process may go on if something outside of the instance holds the pipe open. */
 const drainMs = 250;
 const unfinishedShownMax = 4 * 1024;
+/** Of a longer line, only this much of its end counts until it is complete. */
+const unfinishedBytesMax = 64 * 1024;
 
 /** The log of one process: its lines, and those of the supervisor about it. */
 export interface LogChannel {
@@ -29,6 +32,8 @@ export interface LogChannel {
   attach(stream: Readable, kind: 'stdout' | 'stderr', pid: number): void;
   /** Passes the lines of attached streams to `hear` as well, in whole blocks that it must not keep, until `signal` aborts. */
   listen(hear: (block: Buffer) => void, signal: AbortSignal): void;
+  /** The same for a line that stays unfinished, with a newline added. It may come again when it has grown, and `listen` gets it later. */
+  listenToUnfinished(hear: (block: Buffer) => void, signal: AbortSignal): void;
   /** Keeps its lines in this history from now on. */
   keepIn(history: HistoryWriter): void;
   /** Logs a line of the supervisor about the process. `event` says the same to programs. */
@@ -40,7 +45,6 @@ export interface LogChannel {
 /** What a process has printed without a line end. */
 export interface UnfinishedLine {
   readonly name: string;
-  /** At most the last 4 KiB of it. */
   readonly bytes: Buffer;
 }
 
@@ -58,8 +62,13 @@ export class LogMux {
   readonly #congested = new Set<Output | HistoryWriter>();
   /** Null if lines are printed as records. */
   readonly #unfinished: UnfinishedLines | null;
+  /** What each attached stream has printed after its last newline. */
+  readonly #lines = new Set<Unfinished>();
+  readonly #say: (message: string) => void;
 
-  constructor(output: Output, style: OutputStyle | 'ndjson') {
+  /** `say` gets the notes about processes if lines have no prefix. */
+  constructor(output: Output, style: OutputStyle | 'ndjson', say: (message: string) => void = () => {}) {
+    this.#say = say;
     this.#output = output;
     this.#style = style;
     const leave = () => output.writeLatin1('\n');
@@ -69,7 +78,12 @@ export class LogMux {
     output.onCongestion = (congested) => this.#setCongested(output, congested);
   }
 
-  /** Returns the lines that processes have left unfinished for now, while nobody reads the output as it comes. */
+  /** Returns everything that processes have printed after their last newline, however recently. */
+  allUnfinished(): readonly UnfinishedLine[] {
+    return [...this.#lines].flatMap((line) => (line.bytes() === 0 ? [] : { name: line.name, bytes: line.from(0) }));
+  }
+
+  /** Returns the last 4 KiB of the lines that processes have left unfinished for now, while nobody reads the output as it comes. */
   unfinished(): readonly UnfinishedLine[] {
     return [...(this.#unfinished?.kept ?? [])].map((line) => ({
       name: line.name,
@@ -91,6 +105,7 @@ export class LogMux {
     const head = (time: Date) => ({ time, monotonicMs: performance.now(), process: name });
     const prefixAt = prefixClock(name, colourIndex);
     const listeners = new Set<(block: Buffer) => void>();
+    const unfinishedListeners = new Set<(block: Buffer) => void>();
     const part = (piece: Buffer, prefix: string) =>
       style !== 'ndjson' && style.contained ? partForTerminal(piece, prefix) : piece.toString('latin1');
     const printText = (block: Buffer, line: Unfinished, now: Date, style: OutputStyle) => {
@@ -121,6 +136,7 @@ export class LogMux {
       history?.append(now.getTime(), 'n', block);
       if (this.#taps.size > 0) this.#tell(name, eventRecord(text, head(now), event));
       if (style === 'ndjson') this.#output.write(eventRecord(text, head(now), event));
+      else if (style.isBare === true) this.#say(`${name}: ${text}`);
       else {
         this.#unfinished?.makeRoom(null);
         this.#output.writeLatin1(format(block, prefixAt(now, style)));
@@ -131,15 +147,31 @@ export class LogMux {
       const prefix = prefixAt(new Date(), style);
       this.#output.writeLatin1(`${isFirst ? prefix : ''}${part(piece, prefix)}`);
     };
+    const pendingOf = (kind: 'stdout' | 'stderr', line: Unfinished) => {
+      const stream = kind === 'stdout' ? 'o' : 'e';
+      const end = () => line.from(Math.max(0, line.bytes() - unfinishedBytesMax));
+      return new PendingLine({
+        onCounts: () => {
+          const block = Buffer.concat([end(), Buffer.of(0x0a)]);
+          history?.keepUnfinished(Date.now(), stream, block);
+          for (const hear of unfinishedListeners) hear(block);
+        },
+        onRests: () => {
+          const record = eventRecord(end().toString(), head(new Date()), { type: 'unfinished-line', stream: kind });
+          if (style === 'ndjson') this.#output.write(record);
+          this.#tell(name, record);
+        },
+        onFinished: () => history?.dropUnfinished(stream),
+      });
+    };
     let streams: Attached[] = [];
     return {
       attach: (stream, kind, pid) => {
-        streams.push(this.#attach(stream, (block, line) => print(block, kind, pid, line), { name, show: showPart }));
+        const printOwn = (block: Buffer, line: Unfinished) => print(block, kind, pid, line);
+        streams.push(this.#attach(stream, printOwn, { name, show: showPart }, (line) => pendingOf(kind, line)));
       },
-      listen: (hear, signal) => {
-        listeners.add(hear);
-        signal.addEventListener('abort', () => listeners.delete(hear), { once: true });
-      },
+      listen: (hear, signal) => addUntil(listeners, hear, signal),
+      listenToUnfinished: (hear, signal) => addUntil(unfinishedListeners, hear, signal),
       keepIn: (writer) => {
         history = writer;
         writer.onCongestion = (congested) => this.#setCongested(writer, congested);
@@ -161,11 +193,17 @@ export class LogMux {
     from: Readable,
     print: (block: Buffer, line: Unfinished) => void,
     of: Pick<Unfinished, 'name' | 'show'>,
+    pendingOf: (line: Unfinished) => PendingLine,
   ): Attached {
     const hear = (chunk: Buffer) => {
       const block = splitter.push(chunk);
-      if (block !== null) print(block, line);
-      if (splitter.unfinishedBytes > 0) this.#unfinished?.grown(line);
+      if (block !== null) {
+        pending.finished();
+        print(block, line);
+      }
+      if (splitter.unfinishedBytes === 0) return;
+      pending.grown();
+      this.#unfinished?.grown(line);
     };
     const { stream, headroom } = this.#reader.read(from, hear);
     const splitter = new LineSplitter(lineBytesMax, headroom);
@@ -174,8 +212,12 @@ export class LogMux {
       from: (bytes) => splitter.unfinished(bytes),
       ...of,
     };
+    const pending = pendingOf(line);
     this.#open.add(stream);
+    this.#lines.add(line);
     const end = () => {
+      pending.finished();
+      this.#lines.delete(line);
       this.#open.delete(stream);
       const tail = splitter.end();
       if (tail !== null) print(tail, line);
@@ -220,6 +262,11 @@ interface Attached {
   readonly closed: Promise<void>;
   /** Prints what never got its newline. When called again there is nothing left to print. */
   end(): void;
+}
+
+function addUntil<T>(listeners: Set<T>, listener: T, signal: AbortSignal): void {
+  listeners.add(listener);
+  signal.addEventListener('abort', () => listeners.delete(listener), { once: true });
 }
 
 /** Returns a function that gives the prefix of a process. It is worked out once a second. */

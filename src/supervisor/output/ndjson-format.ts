@@ -15,6 +15,8 @@ export type LogEvent =
   | { readonly type: 'process-ready-again'; readonly afterMs: number }
   /** The restart policy will start the process again after a delay. */
   | { readonly type: 'restarting'; readonly delayMs: number }
+  /** The process has printed the text without a line end, and nothing since. The whole line follows when it is complete. */
+  | { readonly type: 'unfinished-line'; readonly stream: 'stdout' | 'stderr' }
   /** Anything else that the supervisor says about the process. */
   | { readonly type: 'note' };
 

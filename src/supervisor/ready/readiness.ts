@@ -56,7 +56,10 @@ export class Readiness {
     this.#ready = check.type === 'started';
     if (check.type === 'started' || check.type === 'finished') return;
     let lostMs = this.#startMs;
-    const listen: LogChannel['listen'] = (hear, signal) => this.#log.listen(hear, signal);
+    const listen: LogChannel['listen'] = (hear, signal) => {
+      this.#log.listen(hear, signal);
+      this.#log.listenToUnfinished(hear, signal);
+    };
     this.#watch = new ReadyWatch(
       check,
       { cwd, env: this.#env, listen },

@@ -1,5 +1,6 @@
 /** Watches a started process by its check: first until it is ready, then whether it stays so. */
 
+import { LinePattern } from '../output/line-pattern.ts';
 import { describeCheck, type ReadyCheck } from './check.ts';
 import type { CheckEnvironment } from './command-check.ts';
 import { type PolledCheck, probe } from './probes.ts';
@@ -14,7 +15,7 @@ const servesClients = 'ready to serve client requests';
 const failuresUntilLost = 2;
 
 export interface Watched extends CheckEnvironment {
-  /** Passes its output to `hear`, in blocks of whole lines, until `signal` aborts. */
+  /** Passes its output to `hear`, in blocks of lines, until `signal` aborts. */
   listen(hear: (block: Buffer) => void, signal: AbortSignal): void;
 }
 
@@ -104,12 +105,19 @@ export class ReadyWatch {
   }
 
   #listen(pattern: string, watched: Watched): void {
-    const expression = new RegExp(pattern, 'u');
+    const expression = new LinePattern(new RegExp(pattern, 'u'));
+    let hasWarned = false;
     const hear = (block: Buffer) => {
-      const lines = block.toString('utf8').split('\n');
-      if (!lines.slice(0, -1).some((line) => expression.test(line))) return;
-      this.#ready();
-      this.close();
+      const lines = block.toString('utf8').split('\n').slice(0, -1);
+      const found = expression.testAll(lines);
+      const hard = lines[found.indexOf('undecided')];
+      if (found.includes('match')) {
+        this.#ready();
+        this.close();
+      } else if (hard !== undefined && !hasWarned) {
+        hasWarned = true;
+        this.#events.onSlow(expression.tooSlowOn(hard));
+      }
     };
     watched.listen(hear, this.#abort.signal);
   }

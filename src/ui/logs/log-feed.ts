@@ -2,12 +2,13 @@
  * Feeds the view with what processes have written. It reads and searches the history on disk in steps that leave the thread to others, and
  * gives up patterns that take too long.
  */
+
+import { withTimeLimit } from '../../supervisor/output/time-limit.ts';
 import type { LogHistory } from '../source.ts';
 import type { LogView } from './log-view.ts';
 import { type MemberNames, memberNames, type NamedProcess } from './member-names.ts';
 import { PageCache } from './page-table.ts';
 import { ProcessHistory } from './process-history.ts';
-import { withTimeLimit } from './time-limit.ts';
 
 export interface FeedOptions {
   readonly history: LogHistory;

@@ -10,7 +10,7 @@ it('keeps the logs of processes whatever their names are', () => {
     for (const name of ['web/api', 'db']) if (!signal.aborted) hear(name, Buffer.from('up\n'));
   };
   try {
-    new LogFiles({ listen }, folder).close();
+    new LogFiles({ listen, allUnfinished: () => [] }, folder).close();
     expect(readdirSync(folder)).toEqual(['db.log', 'web%2Fapi.log']);
   } finally {
     rmSync(folder, { recursive: true });

@@ -5,7 +5,14 @@ import type { LogChannel } from '../../../src/supervisor/output/log-mux.ts';
 import { defaultTiming } from '../../../src/supervisor/ready/check.ts';
 import { Readiness } from '../../../src/supervisor/ready/readiness.ts';
 
-const log: LogChannel = { attach: () => {}, listen: () => {}, keepIn: () => {}, note: () => {}, drain: async () => {} };
+const log: LogChannel = {
+  attach: () => {},
+  listen: () => {},
+  listenToUnfinished: () => {},
+  keepIn: () => {},
+  note: () => {},
+  drain: async () => {},
+};
 
 it('follows another check while the process runs, whatever the check was before', async () => {
   const server = createServer((socket) => socket.destroy()).listen(0, 'localhost');

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { withTimeLimit } from '../../../src/supervisor/output/time-limit.ts';
 import { MarkLines, marksMax } from '../../../src/ui/logs/mark-lines.ts';
 import { Prompt, remember } from '../../../src/ui/logs/prompt.ts';
-import { withTimeLimit } from '../../../src/ui/logs/time-limit.ts';
 import { parseTime } from '../../../src/ui/logs/time-text.ts';
 import { plainText } from '../../../src/ui/terminal/ansi.ts';
 import { themeOf } from '../../../src/ui/theme.ts';

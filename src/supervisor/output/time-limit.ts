@@ -2,11 +2,11 @@
  * Runs code that may never end, such as a regular expression of the user's, in the only thread that there is. After a time limit the code
  * is interrupted wherever it is. A call costs 0.15 ms.
  */
-import { createContext, Script } from 'node:vm';
+import { type Context, createContext, Script } from 'node:vm';
 
 const context: { run: () => void } = { run: () => {} };
-const vm = createContext(context);
-const script = new Script('run()');
+/** Made at the first call, because that takes a millisecond. */
+let vm: { readonly context: Context; readonly script: Script } | null = null;
 
 /** Returns the result of `run`, or null if it was interrupted. So `run` itself must not return null. */
 export function withTimeLimit<T>(limitMs: number, run: () => T): T | null {
@@ -14,8 +14,9 @@ export function withTimeLimit<T>(limitMs: number, run: () => T): T | null {
   context.run = () => {
     result = run();
   };
+  vm ??= { context: createContext(context), script: new Script('run()') };
   try {
-    script.runInContext(vm, { timeout: limitMs });
+    vm.script.runInContext(vm.context, { timeout: limitMs });
     return result;
   } catch (error) {
     if (isTimeout(error)) return null;
