@@ -36,6 +36,7 @@ const slow = [
   'fault-leftovers',
   'fault-links',
   'fault-orders',
+  'fault-recovery',
   'grpc-golden',
   'load',
   'mcp',

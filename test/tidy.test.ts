@@ -203,7 +203,14 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base',
   ],
   // Faults that change a cluster tell etcd's errors apart.
-  'src/faults': [...aboutMembers, 'src/supervisor', 'src/etcd/client', 'src/etcd/grpc/status.ts', 'src/base'],
+  'src/faults': [
+    ...aboutMembers,
+    'src/server/restore/restore.ts',
+    'src/supervisor',
+    'src/etcd/client',
+    'src/etcd/grpc/status.ts',
+    'src/base',
+  ],
   'src/chaos': [...aboutMembers, 'src/faults', 'src/supervisor', 'src/etcd/client', 'src/base/files', 'src/base'],
   'src/chaos/check': ['src/base/files/problem.ts', 'src/base'],
   // Clients of etcd, which know nothing of the supervisor.

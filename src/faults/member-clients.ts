@@ -1,15 +1,19 @@
 /**
- * Reaches members over their client addresses. Faults get this among their tools, so that whoever only parses or offers faults, such as the
- * dashboard, does not bundle a client.
+ * Reaches members over their client addresses, and restores their data. Faults get this among their tools, so that whoever only parses or
+ * offers faults, such as the dashboard, bundles neither a client nor a database.
  */
+import { writeFile } from 'node:fs/promises';
+import { err, ok } from '../base/result.ts';
 import { environmentUser } from '../etcd/client/environment-user.ts';
 import { httpGet } from '../etcd/client/http-get.ts';
 import { targetOf } from '../etcd/client/member-socket.ts';
 import type { FaultTools } from './tools.ts';
 
 const metricsTimeoutMs = 2_000;
+/** Saving some gigabytes takes a while. */
+const snapshotTimeoutMs = 5 * 60_000;
 
-export const memberClients: Pick<FaultTools, 'connect' | 'metricsOf'> = {
+export const memberClients: Pick<FaultTools, 'connect' | 'metricsOf' | 'saveSnapshot' | 'restoreMember'> = {
   async connect(endpoints) {
     const { EtcdClient } = await import('../etcd/client/etcd-client.ts');
     const [first] = endpoints;
@@ -20,4 +24,16 @@ export const memberClients: Pick<FaultTools, 'connect' | 'metricsOf'> = {
     const page = await httpGet(endpoint, '/metrics', metricsTimeoutMs);
     return page.ok ? page.value.body : '';
   },
+  async saveSnapshot(client, path, signal) {
+    const { ServerStream } = await import('../etcd/client/server-stream.ts');
+    const options = { timeoutMs: snapshotTimeoutMs, signal };
+    const stream = new ServerStream(client, '/etcdserverpb.Maintenance/Snapshot', {}, options);
+    async function* blobs() {
+      for await (const { blob } of stream) yield blob;
+    }
+    await writeFile(path, blobs(), { mode: 0o600 });
+    if (signal.aborted) return err({ message: 'the snapshot was called off' });
+    return stream.failure === null ? ok(undefined) : err(stream.failure);
+  },
+  restoreMember: async (options) => (await import('../server/restore/restore.ts')).restoreMember(options),
 };

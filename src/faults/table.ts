@@ -21,6 +21,7 @@ import { rate } from './kinds/rate.ts';
 import { remove } from './kinds/remove.ts';
 import { replace } from './kinds/replace.ts';
 import { restart } from './kinds/restart.ts';
+import { restore, snapshot } from './kinds/restore.ts';
 import { rollingRestart } from './kinds/rolling-restart.ts';
 import { stop } from './kinds/stop.ts';
 import { throttle } from './kinds/throttle.ts';
@@ -47,6 +48,8 @@ const table = [
   alarm,
   compact,
   defrag,
+  snapshot,
+  restore,
   rollingRestart,
   elections,
   throttle,

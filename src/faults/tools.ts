@@ -4,6 +4,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import type { AdminClockRule, AdminStatus } from '../etcd/admin-protocol.ts';
 import type { EtcdClient } from '../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
+import type { RestoreOptions, RestoreProblem } from '../server/restore/restore.ts';
 import type { LinkBackend } from './link-backend.ts';
 import { type FaultProcess, type FaultProcesses, type GeneratedMember, notGenerated } from './processes.ts';
 
@@ -25,6 +26,14 @@ export interface FaultTools {
   connect(endpoints: readonly MemberEndpoint[]): Promise<EtcdClient>;
   /** Returns the page of a member's metrics, which is empty if it does not answer. */
   metricsOf(endpoint: MemberEndpoint): Promise<string>;
+  /** Writes a snapshot of the member that this client talks to into a file. Rejects if the file cannot be written. */
+  saveSnapshot(
+    client: EtcdClient,
+    path: string,
+    over: AbortSignal,
+  ): Promise<Result<void, { readonly message: string }>>;
+  /** Makes a data directory from a snapshot. */
+  restoreMember(options: RestoreOptions): Promise<Result<void, RestoreProblem>>;
   /** Returns who leads the cluster of these members, or null. */
   leaderOf(names: readonly string[]): Promise<string | null>;
   /** Resolves when the leadership has moved. */

@@ -110,6 +110,12 @@ export type ClusterChange =
   /** Moves leadership on, again and again. */
   | { readonly elections: Time }
   | { readonly defrag: Target }
+  /** Saves the state that `restore` goes back to. */
+  | 'snapshot'
+  /** Restores all members from that snapshot, so that revisions go back. */
+  | 'restore'
+  /** `bumpRevision` raises the revision instead. `force` restores even if nothing was written since the snapshot. */
+  | { readonly restore: { readonly bumpRevision?: number; readonly force?: boolean } }
   | 'compact'
   | 'rolling-restart';
 

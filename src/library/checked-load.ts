@@ -50,6 +50,11 @@ export class CheckedLoad implements Load {
     return { ok, failed, unknown };
   }
 
+  /** Keeps the clients away while the cluster is restored. */
+  restoring<T>(cluster: 'whole' | 'broken', restore: () => Promise<T>): Promise<T> {
+    return this.#load.restoring(cluster, restore);
+  }
+
   /** Ends the load and judges it. The cluster must be healed before. Without a limit, `writeGapMs` is null. */
   async check(writeGapMs: number | null): Promise<readonly PassedCheck[]> {
     try {

@@ -120,7 +120,10 @@ export function changeFault(change: ClusterChange, options: FaultOptions): Fault
 }
 
 function untimedChange(change: ClusterChange): FaultCommand {
+  if (change === 'restore') return untimedChange({ restore: {} });
   if (typeof change === 'string') return { type: change };
+  if ('restore' in change)
+    return { type: 'restore', bump: change.restore.bumpRevision ?? 0, isForced: change.restore.force === true };
   if ('replace' in change) {
     const { replace: target, learner = false, force = false } = change;
     return { type: 'replace', target, isLearnerFirst: learner, isForced: force };

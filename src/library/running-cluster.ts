@@ -189,7 +189,12 @@ export class RunningCluster implements Cluster {
   }
 
   async change(change: ClusterChange, options: FaultOptions = {}): Promise<Fault> {
-    return this.#inject(changeFault(change, options));
+    const command = changeFault(change, options);
+    const load = command.type === 'restore' ? await this.#load : null;
+    if (load === null) return this.#inject(command);
+    if (this.#isChecking) throw stillChecking();
+    const { faults } = await this.#execute({ type: 'list' });
+    return load.restoring(faults.length === 0 ? 'whole' : 'broken', () => this.#inject(command));
   }
 
   async heal(): Promise<void> {

@@ -79,6 +79,8 @@ describe('the words of a fault', () => {
     ['limit a --files', { type: 'limit', target: 'a', limit: { resource: 'files', more: 0 } }],
     ['limit a --files=5', { type: 'limit', target: 'a', limit: { resource: 'files', more: 5 } }],
     ['limit a --memory 2M', { type: 'limit', target: 'a', limit: { resource: 'memory', more: 2_097_152 } }],
+    ['snapshot', { type: 'snapshot' }],
+    ['restore --bump-revision 1000', { type: 'restore', bump: 1000, isForced: false }],
     ['outdate follower', { type: 'outdate', target: 'follower' }],
     ['partition --ring --flap 2s', { ...partition, partition: { type: 'ring' }, flapMs: 2_000 }],
     ['heal f1 f2 f1', { type: 'heal', ids: ['f1', 'f2'] }],

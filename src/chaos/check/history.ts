@@ -55,7 +55,26 @@ export class History {
   readonly refusalMs: number[] = [];
   /** When a client first asked for a lease without getting an answer. It may have chosen the id of one that had ended. */
   unknownGrantMs = Number.POSITIVE_INFINITY;
+  /**
+   * What clients saw before the cluster was restored from a snapshot, oldest first. A restore takes back acknowledged writes and revisions,
+   * so etcd's promises hold only within each of these parts.
+   */
+  earlier: readonly History[] = [];
+  /** When the restore that this part begins with was done. Null for the first part. */
+  restoredMs: number | null = null;
   #keyOrder: KeyOrder | null = null;
+
+  /** The earlier parts, and this one. */
+  get parts(): readonly History[] {
+    return [...this.earlier, this];
+  }
+
+  /** How many operations of each outcome there were in all parts. */
+  get allOutcomes(): History['outcomes'] {
+    const count = (outcome: keyof History['outcomes']) =>
+      this.parts.reduce((sum, one) => sum + one.outcomes[outcome], 0);
+    return { ok: count('ok'), failed: count('failed'), unknown: count('unknown') };
+  }
 
   /** Returns the place of a range in `ranges`. */
   numberOfRange(range: KeyRange): number {

@@ -22,16 +22,21 @@ export interface HistoryLimits {
 
 const defaultLimits: HistoryLimits = { operations: 4_000_000, steps: 12_000_000, characters: 128 * 1024 * 1024 };
 
+/** Each restore begins a part with tables of its own. */
+const restoresMax = 1_000;
+
 /** Reading stops after this many mistakes. */
 const problemsMax = 100;
 
 const readers = { ...operationReaders, ...sightingReaders };
-const types = Object.keys(readers);
+const types = [...Object.keys(readers), 'restore'];
 
 export class HistoryParser {
   readonly #file: string;
   readonly #limits: HistoryLimits;
-  readonly #history = new History();
+  #history = new History();
+  /** What the parts before the last restore hold. */
+  #earlierSize: HistoryLimits = { operations: 0, steps: 0, characters: 0 };
   readonly #problems: Problem[] = [];
   #line = 0;
   #isTooLarge = false;
@@ -60,9 +65,9 @@ export class HistoryParser {
 
   /** Returns the history, or everything that is wrong with it. */
   finish(): Result<History, readonly Problem[]> {
-    const { outcomes, messages, hashes } = this.#history;
-    const count = outcomes.ok + outcomes.failed + outcomes.unknown + messages.count + hashes.length;
-    if (this.#problems.length === 0 && count === 0) {
+    const isEmpty = ({ outcomes, messages, hashes }: History) =>
+      outcomes.ok + outcomes.failed + outcomes.unknown + messages.count + hashes.length === 0;
+    if (this.#problems.length === 0 && this.#history.parts.every(isEmpty)) {
       this.#line = 0;
       this.#complain('holds no operations');
     }
@@ -86,13 +91,25 @@ export class HistoryParser {
   #readLine(fields: Fields): void {
     const type = fields.text('type');
     const read = Object.hasOwn(readers, type) ? readers[type] : undefined;
-    if (read === undefined) {
+    if (read === undefined && type !== 'restore') {
       if (type !== '') fields.wrong('type', `there is no ${JSON.stringify(type)} (there are ${types.join(', ')})`);
       return;
     }
     fields.ignore('note');
-    read(this.#history, fields, this.#line);
+    if (read === undefined) this.#readRestore(fields);
+    else read(this.#history, fields, this.#line);
     fields.close();
+  }
+
+  /** Begins the next part, in which keys may have any value at first. */
+  #readRestore(fields: Fields): void {
+    const before = this.#history;
+    this.#earlierSize = this.#size();
+    this.#history = new History();
+    this.#history.earlier = before.parts;
+    before.earlier = [];
+    this.#history.setting = { ...before.setting, start: 'unknown' };
+    this.#history.restoredMs = fields.time('at');
   }
 
   /** Reads the first line. It may come again, so that files of several clients can be joined with `cat`. */
@@ -106,7 +123,9 @@ export class HistoryParser {
       this.#complain(`a history begins with the line {"version":${version}}`);
       return;
     }
+    const mistakes = this.#problems.length;
     const given = fields.whole('version');
+    if (this.#problems.length > mistakes) return;
     if (given !== version) {
       fields.wrong('version', `${given} is not known (this clusterctl reads version ${version})`);
       return;
@@ -121,12 +140,23 @@ export class HistoryParser {
     fields.close();
   }
 
-  #checkLimits(): void {
+  #size(): HistoryLimits {
     const { operations, steps, events, keys, values } = this.#history;
+    const earlier = this.#earlierSize;
+    return {
+      operations: earlier.operations + operations.count,
+      steps: earlier.steps + steps.count + events.count,
+      characters: earlier.characters + keys.characters + values.characters,
+    };
+  }
+
+  #checkLimits(): void {
+    const { operations, steps, characters } = this.#size();
     const limits = this.#limits;
-    if (operations.count > limits.operations) this.#refuse(`${limits.operations} operations`);
-    else if (steps.count + events.count > limits.steps) this.#refuse(`${limits.steps} keys read, written or watched`);
-    else if (keys.characters + values.characters > limits.characters)
+    if (operations > limits.operations) this.#refuse(`${limits.operations} operations`);
+    else if (steps > limits.steps) this.#refuse(`${limits.steps} keys read, written or watched`);
+    else if (this.#history.earlier.length > restoresMax) this.#refuse(`${restoresMax} restores`);
+    else if (characters > limits.characters)
       this.#refuse(`${limits.characters} characters of keys and values: write hashes of long values`);
   }
 

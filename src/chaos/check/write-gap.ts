@@ -1,47 +1,60 @@
-/** Finds the longest time in which no write was acknowledged, from the first write that a client asked for to the last. */
+/** Finds the longest time in which no write was acknowledged, from the first write that a client asked for to the last, also across restores. */
 import { Duration } from '../../base/duration.ts';
 import { witnessOf } from './describe.ts';
 import type { History } from './history.ts';
-import { nobody } from './revision-order.ts';
 import { sortedPlaces } from './sort-numbers.ts';
 import { operationFlag } from './tables.ts';
 import type { Verdict } from './verdict.ts';
 
-/** The time between two acknowledged writes. `nobody` stands for the beginning and the end, so it is both if there was no such write. */
+/** An acknowledged write. */
+interface Write {
+  readonly part: History;
+  readonly operation: number;
+}
+
+/** The time between two acknowledged writes. Null stands for the beginning and the end, so it is both if there was no such write. */
 interface Gap {
-  readonly after: number;
-  readonly before: number;
+  readonly after: Write | null;
+  readonly before: Write | null;
   readonly lengthMs: number;
 }
 
 /** Fails if there was a longer gap than `maxMs`; null allows any. Returns null if nobody asked for a write, nor for a limit. */
-export function checkWriteGap(history: History, maxMs: number | null): Verdict | null {
-  if (history.firstWriteMs > history.lastWriteMs)
+export function checkWriteGap(parts: readonly History[], maxMs: number | null): Verdict | null {
+  if (parts.every(({ firstWriteMs, lastWriteMs }) => firstWriteMs > lastWriteMs))
     return maxMs === null ? null : { type: 'undecided', text: 'no client asked for a write' };
-  const { after, before, lengthMs } = longestGap(history);
+  const { after, before, lengthMs } = longestGap(parts);
   const length = Duration.fromMs(Math.round(lengthMs * 10) / 10);
   const text = `at most ${length} without an acknowledged write`;
-  if (maxMs !== null && lengthMs > maxMs)
-    return { type: 'failed', code: 'write-gap', text, witness: witnessOf(history, [after, before]) };
-  const isAcknowledged = after !== nobody || before !== nobody;
-  return isAcknowledged ? { type: 'passed', text } : { type: 'undecided', text: 'no write was acknowledged' };
+  const ends = [after, before].filter((write) => write !== null);
+  if (maxMs !== null && lengthMs > maxMs) {
+    const witness = ends.flatMap(({ part, operation }) => witnessOf(part, [operation]));
+    return { type: 'failed', code: 'write-gap', text, witness: witness.sort((a, b) => a.callMs - b.callMs) };
+  }
+  return ends.length > 0 ? { type: 'passed', text } : { type: 'undecided', text: 'no write was acknowledged' };
 }
 
-function longestGap({ operations, firstWriteMs, lastWriteMs }: History): Gap {
-  // Everything else sorts behind the last write.
-  const returns = new Float64Array(operations.count).fill(Number.POSITIVE_INFINITY);
-  for (let operation = 0; operation < operations.count; operation++)
-    if (operations.has(operation, operationFlag.writeRequest)) returns[operation] = operations.returnOf(operation);
-  let longest: Gap = { after: nobody, before: nobody, lengthMs: Number.NEGATIVE_INFINITY };
-  let after = nobody;
-  let fromMs = firstWriteMs;
-  for (const operation of sortedPlaces(returns)) {
-    const toMs = returns[operation] as number;
-    if (toMs === Number.POSITIVE_INFINITY) break;
-    if (toMs - fromMs > longest.lengthMs) longest = { after, before: operation, lengthMs: toMs - fromMs };
-    after = operation;
-    fromMs = toMs;
+function longestGap(parts: readonly History[]): Gap {
+  let longest: Gap = { after: null, before: null, lengthMs: Number.NEGATIVE_INFINITY };
+  let after: Write | null = null;
+  let fromMs = Math.min(...parts.map(({ firstWriteMs }) => firstWriteMs));
+  for (const part of parts) {
+    const { operations } = part;
+    // Everything else sorts behind the last write.
+    const returns = new Float64Array(operations.count).fill(Number.POSITIVE_INFINITY);
+    for (let operation = 0; operation < operations.count; operation++)
+      if (operations.has(operation, operationFlag.writeRequest)) returns[operation] = operations.returnOf(operation);
+    for (const operation of sortedPlaces(returns)) {
+      const toMs = returns[operation] as number;
+      if (toMs === Number.POSITIVE_INFINITY) break;
+      const write = { part, operation };
+      if (toMs - fromMs > longest.lengthMs) longest = { after, before: write, lengthMs: toMs - fromMs };
+      after = write;
+      fromMs = toMs;
+    }
   }
-  const lengthMs = lastWriteMs - fromMs;
-  return lengthMs > longest.lengthMs ? { after, before: nobody, lengthMs } : longest;
+  // No write is possible during a restore, whether a client has asked for one or not.
+  const lengthMs =
+    Math.max(...parts.map(({ lastWriteMs, restoredMs }) => Math.max(lastWriteMs, restoredMs ?? lastWriteMs))) - fromMs;
+  return lengthMs > longest.lengthMs ? { after, before: null, lengthMs } : longest;
 }

@@ -64,6 +64,13 @@ export interface RunningLoad {
    * failed or is closed.
    */
   finish(): Promise<void>;
+  /** How often `restoring` was called. */
+  readonly restores: number;
+  /**
+   * Keeps the clients away while `restore` runs, and begins a new part of the history afterwards. If the cluster is `whole`, the part
+   * before ends with last reads and hashes. A failure of the load shows in `finish`.
+   */
+  restoring<T>(cluster: 'whole' | 'broken', restore: () => Promise<T>): Promise<T>;
   /** Ends everything at once. The history then has no last reads. */
   close(): Promise<void>;
 }

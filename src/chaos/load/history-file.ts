@@ -9,6 +9,7 @@ const bufferCharactersMax = 64 * 1024;
 export class HistoryFile {
   readonly #descriptor: number;
   #buffer = '';
+  #isClosed = false;
 
   /** Replaces the file. This and all methods throw the error of the system. */
   constructor(path: string) {
@@ -26,7 +27,10 @@ export class HistoryFile {
     for (let written = 0; written < bytes.length; ) written += writeSync(this.#descriptor, bytes, written);
   }
 
+  /** Safe to repeat. */
   close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.flush();
     closeSync(this.#descriptor);
   }

@@ -1,13 +1,13 @@
-/** Runs the clients of a load: starts operations when they are due, and does the last reads. */
+/** Runs the clients of a load: starts operations when they are due, and does the last reads. Each restore begins another such run. */
 import type { Timer } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
 import { errorText } from '../../etcd/client/call-failure.ts';
 import { environmentUser } from '../../etcd/client/environment-user.ts';
 import { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import type { LoadSpec, LoadTarget } from './api.ts';
-import { Choice, type Operation, type OperationKind } from './choice.ts';
+import type { Choice, Operation, OperationKind } from './choice.ts';
 import { readHashes, readKeys } from './final-reads.ts';
-import { HistoryFile } from './history-file.ts';
+import type { HistoryFile } from './history-file.ts';
 import { Journal } from './journal.ts';
 import { KeyClient } from './key-client.ts';
 import { allKeys } from './keys.ts';
@@ -30,6 +30,16 @@ const reconnectMs = 250;
 /** How long watches may take to get the rest of their events. Those that still get some then are ended. */
 const watchesMs = 60_000;
 
+/** What outlasts a restore. */
+export interface SharedByRuns {
+  readonly file: HistoryFile;
+  /** What to add to `performance.now()` for the clock of the history. */
+  readonly originMs: number;
+  readonly tally: Tally;
+  /** Never chooses a value twice, so a value that a snapshot brings back is not taken for a later one. */
+  readonly choice: Choice;
+}
+
 export class LoadRun {
   readonly #options: LoadSpec;
   readonly #tally: Tally;
@@ -48,14 +58,13 @@ export class LoadRun {
   #timers: readonly Timer[] = [];
   #next: Timer | null = null;
 
-  /** `originMs` is what to add to `performance.now()` for the clock of the history. Throws if the history cannot be written. */
-  constructor(options: LoadSpec, originMs: number, tally: Tally) {
-    const { plan, target, seed } = options;
+  constructor(options: LoadSpec, { file, originMs, tally, choice }: SharedByRuns) {
+    const { plan, target } = options;
     this.#options = options;
     this.#tally = tally;
-    this.#file = new HistoryFile(options.history);
+    this.#file = file;
     this.#journal = new Journal(this.#file, tally, originMs);
-    this.#choice = new Choice(plan, seed);
+    this.#choice = choice;
     this.#clients = Array.from({ length: plan.clients }, () => connect(target, target.endpoints));
     this.#values = new Values(plan.valueBytes);
     this.#keyClients = this.#clients.map((client, at) => this.#client(client, at + 1));
@@ -63,10 +72,7 @@ export class LoadRun {
 
   /** Resolves when the first operations start. Rejects if the cluster does not answer. */
   async start(): Promise<void> {
-    const [client] = this.#clients;
-    if (client === undefined) throw new Error('a load needs at least one client');
-    const request = { ...rangeMessage(allKeys), limit: 1 };
-    const answer = await client.call('/etcdserverpb.KV/Range', request, { timeoutMs: firstAnswerMs });
+    const answer = await this.#firstRead();
     if (!answer.ok)
       throw new Error(`the cluster did not answer within ${firstAnswerMs / 1000} s: ${errorText(answer.error)}`);
     const { electionTimeoutMs } = this.#options.target;
@@ -75,7 +81,34 @@ export class LoadRun {
       start: answer.value.count === 0 ? 'empty' : 'unknown',
       ...(electionTimeoutMs !== null && { electionTimeoutMs }),
     });
-    if (this.#options.plan.watchers > 0) await this.#watch((answer.value.header?.revision ?? 0) + 1);
+    await this.#startClients(answer.value.header?.revision ?? 0);
+  }
+
+  /** Begins the part after a restore, as soon as the cluster answers. Faults may keep it down for any time. */
+  async resume(): Promise<void> {
+    this.#journal.write({ type: 'restore', at: this.#journal.now() });
+    while (!this.#pause.isOver) {
+      const answer = await this.#firstRead();
+      if (answer.ok) return this.#startClients(answer.value.header?.revision ?? 0);
+      await this.#pause.take(reconnectMs);
+    }
+  }
+
+  get #firstClient(): EtcdClient {
+    const [client] = this.#clients;
+    if (client === undefined) throw new Error('a load needs at least one client');
+    return client;
+  }
+
+  #firstRead() {
+    const request = { ...rangeMessage(allKeys), limit: 1 };
+    return this.#firstClient.call('/etcdserverpb.KV/Range', request, { timeoutMs: firstAnswerMs });
+  }
+
+  async #startClients(revision: number): Promise<void> {
+    const client = this.#firstClient;
+    if (this.#options.plan.watchers > 0) await this.#watch(revision + 1);
+    if (this.#pause.isOver) return;
     const { puts, gets, deletes, swaps, txns, leases, locks, compactions } = this.#options.plan;
     const pace = new Pace<OperationKind>([
       { kind: 'put', perSecond: puts },
@@ -114,7 +147,6 @@ export class LoadRun {
     this.#watchPause.end();
     for (const client of this.#clients) client.close();
     await Promise.all([this.#settled(), ...this.#watches]);
-    this.#file.close();
   }
 
   /** `name` is that of the client in the history. */
@@ -158,7 +190,7 @@ export class LoadRun {
     const members = target.endpoints.map((endpoint) => connect(target, [endpoint]));
     const asksForProgress = await tellTrueProgress(members);
     for (const member of members) member.close();
-    for (let number = 1; number <= plan.watchers; number++) {
+    for (let number = 1; number <= plan.watchers && !this.#pause.isOver; number++) {
       const etcd = this.#clients[number % this.#clients.length];
       if (etcd === undefined) return;
       const random = seededRandom(seed + number);

@@ -1,5 +1,6 @@
 /** Starts a load in a thread of its own. */
 import { Worker } from 'node:worker_threads';
+import { Turns } from '../../base/turns.ts';
 import { hrtimeOriginMs } from '../clock.ts';
 import type { LoadSpec, LoadTally, RunningLoad } from './api.ts';
 import { Tally } from './tally.ts';
@@ -21,6 +22,8 @@ class LoadThread implements RunningLoad {
   readonly started: Promise<void>;
   readonly #worker: Worker;
   readonly #done: Promise<void>;
+  readonly #turns = new Turns();
+  #restores = 0;
   #isDone = false;
   #isClosed = false;
 
@@ -48,7 +51,28 @@ class LoadThread implements RunningLoad {
     else this.#worker.unref();
   }
 
+  get restores(): number {
+    return this.#restores;
+  }
+
+  restoring<T>(cluster: 'whole' | 'broken', restore: () => Promise<T>): Promise<T> {
+    this.#restores++;
+    return this.#turns.take(async () => {
+      // The thread tells nothing else at this time, except that it is over.
+      const told = new Promise((resolve) => this.#worker.once('message', resolve));
+      this.#order(cluster === 'whole' ? 'finish-part' : 'close-part');
+      await Promise.race([told, this.#done.catch(() => {})]);
+      try {
+        return await restore();
+      } finally {
+        this.#order('resume');
+        if (!this.#isClosed) this.hold(false);
+      }
+    });
+  }
+
   async finish(): Promise<void> {
+    await this.#turns.done;
     if (!this.#isClosed) this.#order('finish');
     await this.#done;
     if (this.#isClosed) throw new Error('the load was closed before its last reads');

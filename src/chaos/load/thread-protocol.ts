@@ -10,10 +10,13 @@ export interface LoadThreadData {
   readonly tally: SharedArrayBuffer;
 }
 
-export type LoadOrder = 'finish' | 'close';
+/** `finish-part` and `close-part` end the clients as `finish` and `close` do, but the thread then waits for `resume`. */
+export type LoadOrder = 'finish' | 'close' | 'finish-part' | 'close-part' | 'resume';
 
 export type LoadNews =
   | { readonly type: 'started' }
+  /** No client is connected any more. */
+  | { readonly type: 'suspended' }
   /** The history is complete. The thread then ends. */
   | { readonly type: 'done' }
   /** The load cannot do what it was asked for, for this reason. The thread then ends. */

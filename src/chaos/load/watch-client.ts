@@ -117,7 +117,8 @@ export class WatchClient {
     if (watch.compactRevision !== null) {
       journal.write({ type: 'canceled', watch: name, at: journal.now(), compactRevision: watch.compactRevision });
       this.#seenRevision = Math.max(this.#seenRevision, watch.compactRevision - 1);
-    }
+    } else if (pause.isOver && this.#lastRevision === null)
+      journal.write({ type: 'canceled', watch: name, at: journal.now() });
     if (watch.failure !== null) await pause.take(restartMs);
   }
 

@@ -2,6 +2,8 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { invariant } from '../../base/assert.ts';
 import { messageOf } from '../../base/thrown.ts';
+import { Choice } from './choice.ts';
+import { HistoryFile } from './history-file.ts';
 import { LoadRun } from './load-run.ts';
 import { Tally } from './tally.ts';
 import type { LoadNews, LoadOrder, LoadThreadData } from './thread-protocol.ts';
@@ -12,30 +14,33 @@ async function main(): Promise<void> {
   const { options, hrtimeOriginMs, tally }: LoadThreadData = workerData;
   const tell = (news: LoadNews) => port.postMessage(news);
   const originMs = hrtimeOriginMs + Number(process.hrtime.bigint()) / 1e6 - performance.now();
-  const run = new LoadRun(options, originMs, new Tally(tally));
+  const file = new HistoryFile(options.history);
+  const shared = { file, originMs, tally: new Tally(tally), choice: new Choice(options.plan, options.seed) };
+  let run = new LoadRun(options, shared);
   const end = async (work: () => Promise<void>) => {
     try {
-      await work();
+      await work().finally(() => file.close());
       tell({ type: 'done' });
     } catch (error) {
       tell({ type: 'failed', reason: messageOf(error) });
     }
     port.close();
   };
-  port.on('message', (order: LoadOrder) => {
-    if (order === 'finish') void end(() => run.finish());
+  const fail = (error: unknown) => end(() => run.close().then(() => Promise.reject(error)));
+  const suspended = () => tell({ type: 'suspended' });
+  const orders: Readonly<Record<LoadOrder, () => Promise<void>>> = {
+    finish: () => end(() => run.finish()),
     // Last reads that have begun would go on for a while.
-    else void end(() => run.close()).then(() => process.exit());
-  });
-  try {
-    await run.start();
-    tell({ type: 'started' });
-  } catch (error) {
-    await end(async () => {
-      await run.close();
-      throw error;
-    });
-  }
+    close: () => end(() => run.close()).then(() => process.exit()),
+    'finish-part': () => run.finish().then(suspended, fail),
+    'close-part': () => run.close().then(suspended, fail),
+    resume() {
+      run = new LoadRun(options, shared);
+      return run.resume().catch(fail);
+    },
+  };
+  port.on('message', (order: LoadOrder) => void orders[order]());
+  await run.start().then(() => tell({ type: 'started' }), fail);
 }
 
 void main();

@@ -15,7 +15,7 @@ import { allFlags } from '../../server/config/flags.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable, isMember } from '../../supervisor/etcd/endpoint.ts';
 import { isGenerable } from '../../supervisor/plan.ts';
-import { referenceComplaints, type Surroundings } from '../scenario/references.ts';
+import { type RunContents, referenceComplaints } from '../scenario/references.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { type ClusterFlags, runOptionsOf } from './run-options.ts';
 
@@ -40,7 +40,7 @@ export async function lintScenario(scenario: Scenario, file: string, flags: Clus
   const etcd = etcdProblem(plan.value);
   return [
     ...(etcd === null ? [] : ofKey('etcd', etcd)),
-    ...linesOf([...flagComplaints(scenario, options), ...referenceComplaints(scenario, surroundingsOf(plan.value))]),
+    ...linesOf([...flagComplaints(scenario, options), ...referenceComplaints(scenario, contentsOf(plan.value))]),
   ];
 }
 
@@ -82,7 +82,7 @@ function* flagComplaints({ cluster }: Scenario, { etcd }: RunOptions): Generator
   }
 }
 
-function surroundingsOf({ planned, config, options }: RunPlan): Surroundings {
+function contentsOf({ planned, config, options }: RunPlan): RunContents {
   const others = planned.specs.filter((spec) => spec !== planned.application);
   const settled = others.map((spec) => ({ spec, ...processSettings(spec, config, options) }));
   const hasEtcd = settled.some(({ spec, all }) => isMember(spec.command) || all.etcd.endpoint !== null);

@@ -6,6 +6,7 @@ import { firstCluster } from '../../run/first-cluster.ts';
 import { programsFolder } from '../../run/programs.ts';
 import { standingNow, untilReady } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
+import { isRestore } from '../../supervisor/observe/cluster-progress.ts';
 import { LeaderTimeline } from '../../supervisor/observe/leader-timeline.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
@@ -82,10 +83,12 @@ class ScenarioRun {
   readonly #leaders = new LeaderTimeline();
   /** Ends the listening to events of the cluster. */
   readonly #leave: () => void;
-  /** A load of the user has no tally. */
-  #load: (Pick<RunningLoad, 'finish' | 'close'> & Partial<Pick<RunningLoad, 'tally'>>) | null = null;
   /** The process that has failed before it was ready, if any. */
   #unstarted: SupervisedProcess | undefined;
+  /** A load of the user can only be ended. */
+  #load: (Pick<RunningLoad, 'finish' | 'close'> & Partial<RunningLoad>) | null = null;
+  /** How often the cluster was restored since the load began. */
+  #restores = 0;
 
   constructor(run: Run, stateDir: string, logs: LogFiles, request: ScenarioRequest, startMs: number) {
     this.#run = run;
@@ -100,9 +103,15 @@ class ScenarioRun {
       logs: join(request.folder, 'logs'),
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal]),
     });
-    this.#steps = new StepRunner(this.#context, request.progress);
+    this.#steps = new StepRunner(this.#context, request.progress, (restore) => {
+      const cluster = run.faults.faults().length === 0 ? 'whole' : 'broken';
+      return this.#load?.restoring?.(cluster, restore) ?? restore();
+    });
     this.#probes = new Probes(request.scenario.probes, this.#context, startMs);
-    this.#leave = run.observer.follow((event) => this.#leaders.hear(event));
+    this.#leave = run.observer.follow((event) => {
+      this.#leaders.hear(event);
+      if (this.#load !== null && isRestore(event)) this.#restores++;
+    });
   }
 
   async perform(): Promise<void> {
@@ -307,6 +316,10 @@ class ScenarioRun {
     for (const check of await this.#probes.judgeAnswers()) this.#check(check);
     if (expect.leaderlessMs !== null) this.#check(this.#leaderless(expect.leaderlessMs));
     if (this.#load === null) return;
+    if (this.#restores > (this.#load.restores ?? 0)) {
+      const said = 'the cluster was restored behind the back of the load: use the step fault: restore';
+      return this.#check(checkResult('load', 'inconclusive', said));
+    }
     progress.begin('read all keys once more, and check the history', 0);
     try {
       await this.#load.finish();

@@ -43,9 +43,13 @@ interface Done {
 
 type Single = Exclude<Task, { type: 'sequence' | 'parallel' }>;
 
+/** Carries out a restore, and keeps a load from judging across it. */
+export type AroundRestore = <T>(restore: () => Promise<T>) => Promise<T>;
+
 export class StepRunner {
   readonly #context: StepContext;
   readonly #progress: ProgressListener;
+  readonly #aroundRestore: AroundRestore;
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
   readonly #lasting = new Set<Promise<void>>();
@@ -53,7 +57,8 @@ export class StepRunner {
   readonly #chosen = new Set<string>();
   #hasStopped = false;
 
-  constructor(context: StepContext, progress: ProgressListener) {
+  constructor(context: StepContext, progress: ProgressListener, aroundRestore: AroundRestore = (restore) => restore()) {
+    this.#aroundRestore = aroundRestore;
     this.#context = context;
     this.#progress = progress;
   }
@@ -197,9 +202,9 @@ export class StepRunner {
     const chosen = names.slice(0, targetsOf(command).filter((target) => target === 'random').length);
     for (const name of chosen) this.#chosen.add(name);
     // If too few members run, `random` stays, and the fault says what is wrong.
-    const done = await run.faults.execute(
-      retarget(command, (target) => (target === 'random' ? (names.shift() ?? target) : target)),
-    );
+    const aimed = retarget(command, (target) => (target === 'random' ? (names.shift() ?? target) : target));
+    const execute = () => run.faults.execute(aimed);
+    const done = await (command.type === 'restore' ? this.#aroundRestore(execute) : execute());
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
     const [fault] = done.value.faults;

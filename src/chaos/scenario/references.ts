@@ -14,7 +14,7 @@ import {
 } from './scenario.ts';
 
 /** What the run of a scenario will have. */
-export interface Surroundings {
+export interface RunContents {
   /** The names of its processes. */
   readonly names: readonly string[];
   /** The entries that they are instances of. */
@@ -38,39 +38,40 @@ const operationsOf: Readonly<Partial<Record<PromiseName | 'writeGap', readonly (
 };
 
 /** Returns a complaint for each such place. */
-export function referenceComplaints(scenario: Scenario, around: Surroundings): readonly Complaint[] {
+export function referenceComplaints(scenario: Scenario, run: RunContents): readonly Complaint[] {
   const { app, setup, steps, expect } = scenario;
   return [
-    ...Object.entries(app?.env ?? {}).flatMap(([name, value]) => unknownVariables(value, ['run', 'env', name], around)),
-    ...unknownVariables(app?.ready ?? '', ['run', 'ready'], around),
-    ...scenario.probes.flatMap((probe) => probeReferences(probe, around)),
-    ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, around)]),
-    ...expectComplaints(expect, ['expect'], around),
-    ...(around.hasEtcd ? untestedChecks(scenario) : checksOfEtcd(scenario)),
+    ...Object.entries(app?.env ?? {}).flatMap(([name, value]) => unknownVariables(value, ['run', 'env', name], run)),
+    ...unknownVariables(app?.ready ?? '', ['run', 'ready'], run),
+    ...scenario.probes.flatMap((probe) => probeReferences(probe, run)),
+    ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
+    ...restoreComplaints(scenario, run),
+    ...expectComplaints(expect, ['expect'], run),
+    ...(run.hasEtcd ? untestedChecks(scenario) : checksOfEtcd(scenario)),
   ];
 }
 
-function probeReferences(probe: Probe, around: Surroundings): readonly Complaint[] {
+function probeReferences(probe: Probe, run: RunContents): readonly Complaint[] {
   const path = ['probes', probe.name];
   if (probe.type === 'polled') {
     const { question } = probe;
-    return question.type === 'command' ? [] : unknownVariables(question.address, [...path, question.type], around);
+    return question.type === 'command' ? [] : unknownVariables(question.address, [...path, question.type], run);
   }
   const { process } = probe;
-  if (process === null || around.names.some((name) => isInstanceOf(name, process))) return [];
-  const hint = `there are ${around.names.join(', ')}`;
+  if (process === null || run.names.some((name) => isInstanceOf(name, process))) return [];
+  const hint = `there are ${run.names.join(', ')}`;
   return [{ path: [...path, 'in'], target: 'value', message: `there is no process ${process}`, hint }];
 }
 
-function* stepComplaints({ action, expect, path }: Step, around: Surroundings): Generator<Complaint> {
-  if ('steps' in action) for (const step of action.steps) yield* stepComplaints(step, around);
+function* stepComplaints({ action, expect, path }: Step, run: RunContents): Generator<Complaint> {
+  if ('steps' in action) for (const step of action.steps) yield* stepComplaints(step, run);
   if (action.type === 'fault') {
-    const roles = around.hasEtcd ? roleTargets : ['random'];
-    const known = [...around.names, ...roles];
-    const groups = isOnLinks(action.command) ? [...around.entries, ...(around.hasEtcd ? ['etcd'] : [])] : [];
+    const roles = run.hasEtcd ? roleTargets : ['random'];
+    const known = [...run.names, ...roles];
+    const groups = isOnLinks(action.command) ? [...run.entries, ...(run.hasEtcd ? ['etcd'] : [])] : [];
     const unknown = targetsOf(action.command).flatMap((target) => {
       const user = userIn(target);
-      const isKnown = user === null ? [...known, ...groups].includes(target) : around.names.includes(user);
+      const isKnown = user === null ? [...known, ...groups].includes(target) : run.names.includes(user);
       return isKnown ? [] : [user ?? target];
     });
     for (const target of new Set(unknown)) {
@@ -79,17 +80,40 @@ function* stepComplaints({ action, expect, path }: Step, around: Surroundings): 
     }
   }
   const isLeaderWait = action.type === 'wait' && (action.until === 'leader' || action.until === 'new-leader');
-  if (isLeaderWait && !around.hasEtcd) yield needsEtcd([...path, 'wait']);
-  yield* expectComplaints(expect, [...path, 'expect'], around);
+  if (isLeaderWait && !run.hasEtcd) yield needsEtcd([...path, 'wait']);
+  yield* expectComplaints(expect, [...path, 'expect'], run);
 }
 
-function* expectComplaints(expect: StepExpectations, path: YamlPath, around: Surroundings): Generator<Complaint> {
-  for (const url of expect.http.keys()) yield* unknownVariables(url, [...path, 'http', url], around);
+function* restoreComplaints({ setup, steps, load }: Scenario, { hasEtcd }: RunContents): Generator<Complaint> {
+  let hasSnapshot = false;
+  for (const { action, path } of leavesOf([...setup, ...steps])) {
+    // A command may save the snapshot with `clusterctl fault`.
+    hasSnapshot ||= action.type === 'run' && /\bfault\s+snapshot\b/.test(action.command);
+    if (action.type !== 'fault' || !['snapshot', 'restore'].includes(action.command.type)) continue;
+    const at = { path: [...path, 'fault'], target: 'value' } as const;
+    if (!hasEtcd) yield needsEtcd(at.path);
+    else if (action.command.type === 'snapshot') hasSnapshot = true;
+    else if (!hasSnapshot)
+      yield { ...at, message: 'there is no snapshot to restore', hint: 'add the step fault: snapshot before' };
+    else if (load.type === 'command' && path[0] === 'steps') {
+      const message = 'the history of load.command cannot be checked across a restore';
+      yield { ...at, message, hint: 'use the built-in load, or start your program with run' };
+    }
+  }
+}
+
+/** Returns the steps that have no others within them, in the order of the file. */
+function leavesOf(steps: readonly Step[]): readonly Step[] {
+  return steps.flatMap((step) => ('steps' in step.action ? leavesOf(step.action.steps) : [step]));
+}
+
+function* expectComplaints(expect: StepExpectations, path: YamlPath, run: RunContents): Generator<Complaint> {
+  for (const url of expect.http.keys()) yield* unknownVariables(url, [...path, 'http', url], run);
   for (const side of ['majority', 'minority'] as const)
-    if (expect[side] !== null && !around.hasEtcd) yield needsEtcd([...path, side]);
+    if (expect[side] !== null && !run.hasEtcd) yield needsEtcd([...path, side]);
 }
 
-function unknownVariables(text: string, path: YamlPath, { variables, variablesIn }: Surroundings): Complaint[] {
+function unknownVariables(text: string, path: YamlPath, { variables, variablesIn }: RunContents): Complaint[] {
   const hint = `there are ${variables.map((name) => `$${name}`).join(', ')}`;
   return variablesIn(text)
     .filter((name) => !variables.includes(name))

@@ -59,7 +59,7 @@ function reportOn(name: string, writeGapMs: number | null): Report {
   if (!history.ok) return { file, outcome: 'invalid', problems: history.error };
   const findings = checkHistory(history.value, { writeGapMs });
   const outcome = worst(findings.map(({ verdict }) => verdict.type));
-  return { file, outcome, operations: history.value.outcomes, findings };
+  return { file, outcome, operations: history.value.allOutcomes, findings };
 }
 
 function worst(outcomes: readonly CheckOutcome[]): CheckOutcome {

@@ -10,7 +10,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { releasePort } from '../ports/claims.ts';
 import { allocate, allocateFrom, checkPorts, claimProblem, firstPort, portProblem } from './cluster-ports.ts';
 import { type Clusters, hasClusters, readClusters, writeClusters } from './clusters-file.ts';
-import { dropFaultNote, removeAlarmNote } from './fault-notes.ts';
+import { dropFaultNote, removeAlarmNote, snapshotFolder } from './fault-notes.ts';
 import { otherStateFolders, rememberStateFolder } from './known-clusters.ts';
 import type { GeneratedCluster, MemberAddress, PeerLinks } from './members.ts';
 
@@ -106,6 +106,7 @@ export async function renewCluster(
   for (const name of names) {
     dropFaultNote(memberDataDir(stateDir, name));
     removeAlarmNote(memberDataDir(stateDir, name));
+    rmSync(snapshotFolder(memberDataDir(stateDir, name)), { recursive: true, force: true });
   }
   return writeClusters(stateDir, { ...others, [cluster]: { token: newToken(cluster), members: members.value, peers } });
 }

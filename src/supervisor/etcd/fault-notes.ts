@@ -28,6 +28,11 @@ export function takenAway(dataDir: string): string {
   return `${dataDir}.taken`;
 }
 
+/** Returns the folder for the snapshot of a cluster. `dataDir` is that of its first member. */
+export function snapshotFolder(dataDir: string): string {
+  return `${dataDir}.snapshot`;
+}
+
 export function readFaultNote(dataDir: string): FaultNote | null {
   const text = readIfThere(noteOf(dataDir));
   try {

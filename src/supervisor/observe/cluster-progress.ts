@@ -1,5 +1,5 @@
 /** Tells how far the clusters of a run have come: whether a quorum follows a living leader, and who has caught up. Pure. */
-import type { FaultFacts, MemberFacts, Observation, ProcessFacts } from './model.ts';
+import type { FaultFacts, MemberFacts, Observation, ProcessFacts, RunEvent } from './model.ts';
 
 export type Etcd = ProcessFacts & { readonly member: MemberFacts };
 
@@ -75,8 +75,15 @@ export function termAtLastFault({ events }: Observation): number {
   // A fault is reported when it is complete. If that takes long, somebody else may lead by then in place of the member that it has killed.
   const isEffect = ({ from, atMs }: { readonly from: string | null; readonly atMs: number }) =>
     from !== null && targets.includes(from) && atMs > injectedMs;
-  const before = events.slice(Math.max(0, at - eventsLookedAt), at);
+  const recent = events.slice(Math.max(0, at - eventsLookedAt), at + 1);
+  // A restore makes the terms begin anew.
+  const before = recent.slice(recent.findLastIndex(isRestore) + 1);
   return Math.max(0, ...before.map((event) => (event.type === 'leader-changed' && !isEffect(event) ? event.term : 0)));
+}
+
+/** Whether the event tells that a cluster is being restored from a snapshot. */
+export function isRestore(event: RunEvent): boolean {
+  return event.type === 'fault-injected' && event.fault.type === 'restore';
 }
 
 /** How many events before the fault are searched. The last ones have the newest term, because terms only grow. */

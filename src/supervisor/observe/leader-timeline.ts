@@ -49,7 +49,10 @@ export class LeaderTimeline {
       this.#lostMs.set(cluster, this.#lostMs.get(cluster) ?? atMs);
       return;
     }
-    const { to: leader, term, downtimeMs } = event;
+    const { to: leader, term } = event;
+    const lostMs = this.#lostMs.get(cluster);
+    // The first leader after a restore has no predecessor, but the cluster was without one all the same.
+    const downtimeMs = event.downtimeMs ?? (lostMs === undefined ? null : atMs - lostMs);
     this.#lostMs.delete(cluster);
     this.#open.set(cluster, this.#periods.push({ cluster, leader, term, fromMs: atMs, toMs: null, downtimeMs }) - 1);
   }

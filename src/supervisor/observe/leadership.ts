@@ -41,6 +41,8 @@ export type LeadershipInput =
       readonly targets: readonly string[];
       readonly atMs: number;
     }
+  /** These processes get the data of a snapshot when all of them are down, unless the fault is over before. Their terms then begin anew. */
+  | { readonly type: 'restoring'; readonly id: string; readonly targets: readonly string[] }
   | { readonly type: 'fault-healed'; readonly id: string };
 
 export type LeadershipEvent = Extract<RunEvent, { type: 'leader-changed' | 'leader-lost' | 'election' }>;
@@ -54,6 +56,8 @@ export interface Leadership {
   readonly paused: ReadonlySet<string>;
   /** Processes that have started and not said yet which member they are. One of them may be a leader whose name is not known. */
   readonly unidentified: ReadonlySet<string>;
+  /** The restore that waits for its processes to end, if any. */
+  readonly restore?: Omit<Fault, 'atMs'> | undefined;
 }
 
 interface Fault {
@@ -145,8 +149,12 @@ export function stepLeadership(state: Leadership, input: LeadershipInput): Leade
       const unidentified = new Set(state.unidentified).add(input.process);
       return { state: { ...withoutVoice(state, input.process), down, paused, unidentified }, events: [] };
     }
-    case 'exited':
-      return onExited(state, input.process, input.atMs);
+    case 'exited': {
+      const exited = onExited(state, input.process, input.atMs);
+      return { ...exited, state: afterRestore(exited.state) };
+    }
+    case 'restoring':
+      return { state: afterRestore({ ...state, restore: input }), events: [] };
     case 'paused':
     case 'resumed':
       return onPause(state, input);
@@ -154,9 +162,22 @@ export function stepLeadership(state: Leadership, input: LeadershipInput): Leade
       const { id, targets, atMs } = input;
       return { state: { ...state, faults: [...state.faults, { id, targets, atMs }] }, events: [] };
     }
-    case 'fault-healed':
-      return { state: { ...state, faults: state.faults.filter((fault) => fault.id !== input.id) }, events: [] };
+    case 'fault-healed': {
+      const restore = state.restore?.id === input.id ? undefined : state.restore;
+      return {
+        state: { ...state, restore, faults: state.faults.filter((fault) => fault.id !== input.id) },
+        events: [],
+      };
+    }
   }
+}
+
+/** Forgets the cluster that is being restored, once all its processes are down. It may come back with the very terms that it has had. */
+function afterRestore(state: Leadership): Leadership {
+  const { restore, down } = state;
+  if (restore === undefined || !restore.targets.every((name) => down.has(name))) return state;
+  const isOther = ({ members }: Cluster) => ![...members.values()].some((one) => restore.targets.includes(one.process));
+  return { ...state, restore: undefined, clusters: new Map([...state.clusters].filter(([, one]) => isOther(one))) };
 }
 
 /** Returns the name of the process that leads the cluster now, or null if none is known to. */

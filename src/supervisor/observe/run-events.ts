@@ -59,6 +59,7 @@ export class RunEvents {
     if (event.type === 'fault-injected') {
       const { id, injectedMs } = event.fault;
       this.step({ type: 'fault-injected', id, targets: deposedBy(event.fault), atMs: injectedMs });
+      if (event.fault.type === 'restore') this.step({ type: 'restoring', id, targets: event.fault.targets });
     }
     if (event.type === 'fault-healed') this.step({ type: 'fault-healed', id: event.id });
     this.add(event);

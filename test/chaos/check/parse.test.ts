@@ -20,7 +20,7 @@ describe('a history', () => {
     ['[]', 'h:2: expected a JSON object'],
     [
       '{"type":"putt"}',
-      'h:2: type: there is no "putt" (there are put, get, delete, txn, grant, keepAlive, revoke, lock, unlock, watch, events, progress, waited, canceled, compact, hash, leader)',
+      'h:2: type: there is no "putt" (there are put, get, delete, txn, grant, keepAlive, revoke, lock, unlock, watch, events, progress, waited, canceled, compact, hash, leader, restore)',
     ],
     [
       `{"type":"put",${done},"key":"x","value":"1","modrevision":3}`,

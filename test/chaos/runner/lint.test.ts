@@ -34,6 +34,11 @@ it.each([
     'steps:\n  - do: [{ fault: kill leeder }]',
     'a.yaml:2:19: there is no process leeder (there are etcd1, etcd2, etcd3, leader,',
   ],
+  ['steps: [{ fault: restore }, { fault: snapshot }]', 'a.yaml:1:18: there is no snapshot to restore'],
+  [
+    'load: { command: a }\nsteps: [{ fault: snapshot }, { fault: restore }]',
+    'a.yaml:2:39: the history of load.command',
+  ],
   [`setup: [{ fault: partition --link etcd1=etcd4 }]\n${wait}`, 'a.yaml:1:18: there is no process etcd4'],
   [
     `${wait}\nexpect: { locks: true }`,

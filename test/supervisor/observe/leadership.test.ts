@@ -55,6 +55,18 @@ describe('leadership', () => {
     expect(leader).toBe('a');
   });
 
+  it.each([2, 5])('finds the leader after a restore in term %i, while a member stays down', (term) => {
+    const { leader } = run([
+      ...['a', 'b', 'c'].map((process) => says(process, term, process === 'a' ? 'leader' : 'follower', 'a')),
+      { type: 'restoring', id: 'f1', targets: ['a', 'b', 'c'] },
+      ...['c', 'b', 'a'].map((process): LeadershipInput => ({ type: 'exited', process, atMs: 0 })),
+      ...['a', 'b'].map((process): LeadershipInput => ({ type: 'started', process })),
+      says('b', 2, 'leader', 'b'),
+      says('a', 2, 'follower', 'b'),
+    ]);
+    expect(leader).toBe('b');
+  });
+
   it('is reported by the name of its process, even if others name it before it has said who it is', () => {
     const started = (process: string): LeadershipInput => ({ type: 'started', process });
     const identity = (process: string): LeadershipInput => ({
