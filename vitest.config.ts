@@ -53,6 +53,8 @@ const slow = [
   'supervisor-lines',
   'supervisor-logs',
   'supervisor-terminal',
+  'tap',
+  'tap-launcher',
   'tour',
 ].map((name) => `test/e2e/${name}.test.ts`);
 const areFilesNamed = process.argv.some((word) => word.includes('test/'));

@@ -25,7 +25,7 @@ export interface LinkRule {
    * types and any number with them. All rules that match a message apply to it. Only for backends that tell messages apart.
    */
   readonly messages?: readonly string[];
-  /** One end is no member. The relay carries such a link, and the rule is about its bytes. */
+  /** The relay carries the link, and the rule is about its bytes. */
   readonly isRelayed?: true;
   /** The cut resets open connections, and new ones are refused. Only for the relay. */
   readonly refuses?: true;
@@ -64,6 +64,6 @@ export interface LinkBackend {
   probe?(links: readonly { readonly from: string; readonly to: string }[]): Promise<void>;
   /** Whether `probe` can send from this member. If absent, it can from all. */
   probesFrom?(name: string): boolean;
-  /** Whether a connection between the ends of this link has ever passed the relay. Absent without a relay. */
-  wasUsed?(link: { readonly from: string; readonly to: string }): boolean;
+  /** Says why no connection on any of these links has ever passed the relay, or returns null if one has. Absent without a relay. */
+  whyUnused?(links: readonly { readonly from: string; readonly to: string }[]): string | null;
 }

@@ -11,7 +11,7 @@ import type { ProcessView } from './view.ts';
 export interface Link {
   readonly from: string;
   readonly to: string;
-  /** One end is no member, so the relay carries the link. */
+  /** The relay carries the link. */
   readonly isRelayed?: true;
 }
 
@@ -55,10 +55,9 @@ export function rulesOn(
 function chosenLinks(choice: LinkChoice, resolver: TargetResolver): Result<ChosenLinks, string> {
   switch (choice.type) {
     case 'all': {
-      const cluster = resolver.cluster();
-      if (!cluster.ok) return cluster;
-      const names = namesOf(cluster.value);
-      return names.length < 2 ? noLinks : ok({ links: meshOf(names), choice, where: 'all links' });
+      const names = allPeers(resolver);
+      if (!names.ok) return names;
+      return names.value.length < 2 ? noLinks : ok({ links: meshOf(names.value), choice, where: 'all links' });
     }
     case 'member': {
       const around = linksAround(choice.target, resolver);
@@ -71,6 +70,43 @@ function chosenLinks(choice: LinkChoice, resolver: TargetResolver): Result<Chose
     default:
       return unreachable(choice);
   }
+}
+
+/** Returns among whom a fault applies that names nobody: the members of the only cluster, or all processes if none is a member. */
+export function allPeers(resolver: TargetResolver): Result<readonly string[], string> {
+  if (resolver.members().length === 0) return peersOf(resolver.everybody, resolver);
+  const cluster = resolver.cluster();
+  return cluster.ok ? ok(namesOf(cluster.value)) : cluster;
+}
+
+/** Returns among whom a fault applies that names this group: its cluster if it has only members of one, or else everybody. */
+export function peersOf(group: readonly ProcessView[], resolver: TargetResolver): Result<readonly string[], string> {
+  const [first] = group;
+  const stranger = group.find(({ member }) => member === null);
+  if (stranger !== undefined)
+    return stranger.relay === undefined ? withoutRelay(stranger.name) : ok(namesOf(resolver.everybody));
+  const cluster = resolver.clusterOf(first?.name ?? '');
+  const other = group.find((one) => !cluster.includes(one));
+  if (other === undefined) return ok(namesOf(cluster));
+  return group.some(isTapped)
+    ? ok(namesOf(resolver.everybody))
+    : err(`${first?.name} and ${other.name} are members of two clusters`);
+}
+
+/** Returns the rules for the links that exist, and marks those that the relay carries. Members under the tap have no other way. */
+export function routed(rules: readonly LinkRule[], resolver: TargetResolver): LinkRule[] {
+  const views = new Map(resolver.everybody.map((view) => [view.name, view]));
+  return rules.flatMap((rule) => {
+    const [a, b] = [views.get(rule.from), views.get(rule.to)];
+    if (a === undefined || b === undefined) return [];
+    if (isTapped(a) && isTapped(b)) return [{ ...rule, isRelayed: true }];
+    const link = linkBetween(a, b, resolver);
+    return link.ok ? [{ ...rule, ...link.value }] : [];
+  });
+}
+
+function isTapped({ relay }: ProcessView): boolean {
+  return relay?.isTapped === true;
 }
 
 export const noLinks = err('a cluster of one member has no links');
@@ -100,10 +136,10 @@ export function specifiedLinks(
 
 function linkBetween(a: ProcessView, b: ProcessView, resolver: TargetResolver): Result<Link, string> {
   const [from, to] = [a.name, b.name];
-  if (a.member !== null && b.member !== null)
-    return resolver.clusterOf(from).includes(b)
-      ? ok({ from, to })
-      : err(`${from} and ${to} are members of two clusters`);
+  if (a.member !== null && b.member !== null) {
+    if (resolver.clusterOf(from).includes(b)) return ok({ from, to });
+    if (!areRelayed(a, b)) return err(`${from} and ${to} are members of two clusters`);
+  }
   if (a.relay === undefined) return withoutRelay(a.member === null ? from : to);
   return areRelayed(a, b)
     ? ok({ from, to, isRelayed: true })

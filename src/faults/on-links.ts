@@ -52,8 +52,7 @@ function lackingInRelay({ messages, loss, cut, mode }: LinkRule): string | null 
 
 function hint({ links: rules = [] }: Plan, { links }: FaultTools): string | null {
   const relayed = rules.filter(({ isRelayed }) => isRelayed);
-  if (relayed.length === 0 || relayed.some((rule) => links.wasUsed?.(rule))) return null;
-  return `no connection on these links has passed the relay: a process goes past it unless it takes its addresses from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME`;
+  return relayed.length === 0 ? null : (links.whyUnused?.(relayed) ?? null);
 }
 
 function setLinks(_: Plan, { links }: FaultTools, active: readonly Plan[]): Promise<Outcome> {

@@ -1,7 +1,8 @@
 /** Decides what a fault does and whom it hits, given who runs and who leads now. Pure. */
 import type { Random } from '../base/ports.ts';
-import { ok, type Result } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import type { Plan } from './kind.ts';
+import { routed } from './links.ts';
 import { type FaultCommand, type Injection, isInjection, kindOf, verbOf } from './table.ts';
 import { type Target, TargetResolver, userIn } from './target-resolver.ts';
 import type { ProcessView } from './view.ts';
@@ -15,13 +16,18 @@ export function planFault(
   processes: readonly ProcessView[],
   random: Random,
 ): Result<FaultPlan, string> {
-  const plan = kindOf(command).plan(command, new TargetResolver(processes, random));
+  const resolver = new TargetResolver(processes, random);
+  const plan = kindOf(command).plan(command, resolver);
   if (!plan.ok) return plan;
+  const links = plan.value.links && routed(plan.value.links, resolver);
+  if (links?.length === 0)
+    return err('these processes have no addresses for each other in their CLUSTERCTL_ variables');
   const { forMs, flapMs } = command;
   const flap = flapMs === undefined ? '' : `, on and off every ${formatMs(flapMs)}`;
   const time = forMs === undefined ? '' : ` for ${formatMs(forMs)}`;
   return ok({
     ...plan.value,
+    ...(links && { links }),
     command: { ...command, ...plan.value.command },
     text: `${plan.value.text}${flap}${time}`,
   });
@@ -47,9 +53,11 @@ export function isOnLinks(command: FaultCommand): boolean {
   return verbOf(command).flaps === true;
 }
 
-/** Returns the targets whose links a command needs. It needs the relay if one of them is no member. */
+/** Returns the targets whose links a command needs. Without a target, that is `etcd` for all members. */
 export function linkEndsOf(command: FaultCommand): readonly Target[] {
-  return targetsOf(command).flatMap((target) => userIn(target) ?? (isOnLinks(command) ? target : []));
+  const targets = targetsOf(command);
+  if (targets.length === 0 && isOnLinks(command)) return ['etcd'];
+  return targets.flatMap((target) => userIn(target) ?? (isOnLinks(command) ? target : []));
 }
 
 /** Whether a command can be planned only while a member leads. `resume leader` is not planned: it means whoever was paused as the leader. */

@@ -56,7 +56,8 @@ export function newRunFaults({ supervisor, observer, fabric, relay, onEvent }: R
   const leaderOf = async (names: readonly string[]) =>
     (await views()).find(({ name, member }) => member?.leads === true && names.includes(name))?.name ?? null;
   const ofMembers = new AllLinks(admin, fabric);
-  const relayed = relay === null ? null : new RelayedLinks(ofMembers, relay);
+  const tapped = () => supervisor.processes.flatMap(({ spec }) => (spec.launcher === undefined ? [] : [spec.name]));
+  const relayed = relay === null ? null : new RelayedLinks(ofMembers, relay, tapped);
   const tools = {
     ...memberClients,
     processes,

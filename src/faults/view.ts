@@ -18,10 +18,12 @@ export interface ProcessView {
 
 /** Whom a process calls through the relay. */
 export interface RelayView {
-  /** The processes for which it has addresses of its own. */
+  /** The processes that it would reach through the relay. */
   readonly servers: readonly string[];
   /** Those to which it has open connections, the busiest first. */
   readonly used: readonly string[];
+  /** It runs under the tap, so all its connections to other processes pass the relay. */
+  readonly isTapped?: true;
 }
 
 /** What an etcd last reported about itself. */

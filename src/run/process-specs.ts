@@ -4,6 +4,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { adminSocketVariable } from '../etcd/admin-protocol.ts';
 import type { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
 import type { RelayPorts } from '../faults/relay/relay-ports.ts';
+import type { Tap } from '../faults/tap/tap.ts';
 import { dependenciesOf, restartPolicy, type Settings } from '../supervisor/config/settings.ts';
 import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
@@ -43,6 +44,8 @@ export interface RunResources {
   readonly fabric: ClusterFabric;
   /** Null if processes reach each other directly. */
   readonly relay: RelayPorts | null;
+  /** Null if there is no relay, or if processes get addresses of their own that lead through it. */
+  readonly tap: Tap | null;
   /** The ports that this process may have claimed for the run. */
   readonly ports: Set<number>;
 }
@@ -61,7 +64,7 @@ export async function prepare(
   const stateDir = stateDirOf(options);
   const clusters = await clustersFor(options, specs, starting, resources);
   if (!clusters.ok) return clusters;
-  const { relay } = resources;
+  const relay = resources.tap === null ? resources.relay : null;
   const prepared: Prepared[] = [];
   for (const spec of specs) {
     const others = prepared.map((one) => one.process);
@@ -75,7 +78,7 @@ export async function prepare(
           )
         : await processSpec(spec, plan, { ...resources, clusters: clusters.value, stateDir, specs });
     if (!process.ok) return err(`${spec.name}.${process.error}`);
-    prepared.push({ spec, process: process.value });
+    prepared.push({ spec, process: underTap(process.value, resources) });
   }
   const all = prepared.map(({ process }) => process);
   const added = neighbourEnv(all, process.env[endpointsVariable]);
@@ -86,6 +89,13 @@ export async function prepare(
   return ok(
     await Promise.all(prepared.map(async ({ spec, process }) => ({ spec, process: await withAddresses(process) }))),
   );
+}
+
+/** Returns the process with the tap's launcher, if there is one. Bundled members and those on the fabric have their own ways. */
+function underTap(process: ProcessSpec, { tap, fabric }: RunResources): ProcessSpec {
+  const { name, adminSocket } = process;
+  if (tap === null || adminSocket !== null || fabric.supports(name).ok) return process;
+  return { ...process, launcher: tap.launcherOf(name) };
 }
 
 /** Returns the generated clusters of these specs. Their ports are claimed, and the fabric and the certificates are there. */

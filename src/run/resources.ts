@@ -5,7 +5,7 @@ import { within } from '../base/within.ts';
 import { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
 import { type AdminFolder, openAdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
-import { programOf } from '../supervisor/plan.ts';
+import { programOf, programWord, type Spec } from '../supervisor/plan.ts';
 import { releasePort } from '../supervisor/ports/claims.ts';
 import { Etcds } from './etcds.ts';
 import type { RunPlan } from './plan.ts';
@@ -28,20 +28,25 @@ export async function openResources(plan: RunPlan, say: Say): Promise<Result<Ope
   const opened = Etcds.open(plan, needsEtcd || options.etcd !== null);
   if (!opened.ok) return opened;
   const etcds = opened.value;
+  const links = wantsRelay(plan, etcds) ? await (await import('./open-relay.ts')).openRelay(say) : ok(null);
+  if (!links.ok) {
+    etcds.close();
+    return links;
+  }
   // In a run for a program, a member may be changed to the bundled etcd later.
   const admin = etcds.haveBundled || options.isIsolated ? adminFolder(say) : null;
   const fabric = new ClusterFabric(options.fabric, etcds.haveReal, join(programsFolder, 'fabric.js'), say);
-  const relay = wantsRelay(plan) ? new (await import('../faults/relay/relay-ports.ts')).RelayPorts(say) : null;
   const ports = new Set<number>();
   return ok({
     etcds,
     admin,
     fabric,
-    relay,
+    relay: links.value?.ports ?? null,
+    tap: links.value?.tap ?? null,
     ports,
     close: async () => {
       await within(fabric.close(), farewellMs);
-      await relay?.close();
+      await links.value?.close();
       await Promise.all([...ports].map(releasePort));
       admin?.close();
       etcds.close();
@@ -49,16 +54,22 @@ export async function openResources(plan: RunPlan, say: Say): Promise<Result<Ope
   });
 }
 
-function wantsRelay({ options, planned, config }: RunPlan): boolean {
+function wantsRelay({ options, planned, config }: RunPlan, etcds: Etcds): boolean {
   const { links } = options;
   if (typeof links === 'boolean') return links;
-  return planned.specs
-    .filter(({ name, entry }) => links.includes(name) || links.includes(entry))
-    .some(
-      (spec) =>
-        spec === planned.application ||
-        (!isMember(spec.command) && processSettings(spec, config, options).all.etcd.endpoint === null),
-    );
+  const { specs, application } = planned;
+  const isEtcd = (spec: Spec) =>
+    spec !== application &&
+    (isMember(spec.command) || processSettings(spec, config, options).all.etcd.endpoint !== null);
+  // Bundled members cut their links themselves, and generated ones have the fabric.
+  const hasOtherWay = ({ name, command, cluster }: Spec) =>
+    cluster !== null || (etcds.of(name).isBundled && programWord(command) === 'etcd');
+  const meantBy = (target: string) => {
+    const named = specs.filter(({ name, entry }) => name === target || entry === target);
+    if (named.length > 0) return named;
+    return specs.some(isEtcd) ? specs.filter(isEtcd) : specs;
+  };
+  return links.flatMap(meantBy).some((spec) => !isEtcd(spec) || !hasOtherWay(spec));
 }
 
 /** Creates the folder for admin sockets. If that fails, says why and returns null: the members run without them. */

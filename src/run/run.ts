@@ -310,11 +310,13 @@ export class Run {
 
   #started(spec: ProcessSpec, pid: number): void {
     void this.#resources.relay?.setRunning(spec.name, true);
+    this.#resources.tap?.started(spec.name, pid);
     this.observer.started(spec, pid);
   }
 
   #exited(spec: ProcessSpec, exit: Exit): void {
     void this.#resources.relay?.setRunning(spec.name, false);
+    this.#resources.tap?.exited(spec.name);
     this.observer.exited(spec, exit);
     const process = this.supervisor.processes.find((one) => one.spec === spec);
     if (process !== undefined) for (const listener of this.#exitListeners) listener(process, exit);

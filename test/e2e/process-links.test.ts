@@ -1,4 +1,4 @@
-/** Faults on the links of processes that are no members, through the library, the command line and a scenario. */
+/** Faults on the links of processes that have addresses of their own instead of the tap, through the library, the command line and a scenario. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -14,6 +14,7 @@ const program = join(dist, '../bin/clusterctl');
 const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-links-'));
 afterAll(() => rmSync(cwd, { recursive: true, force: true }));
 
+const withoutTap = { CLUSTERCTL_TAP: 'off' };
 const files = {
   'db.cjs': `require('net').createServer((s) => s.on('error', () => {}).pipe(s)).listen(process.env.PORT, '127.0.0.1');`,
   'web.cjs': `(function ask() {
@@ -32,7 +33,7 @@ steps:
 for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
 
 function clusterctl(...words: string[]) {
-  return execa(program, words, { cwd, env: { TMPDIR: cwd }, reject: false, all: true });
+  return execa(program, words, { cwd, env: { TMPDIR: cwd, ...withoutTap }, reject: false, all: true });
 }
 
 it('cuts one named client off under TLS, while another goes on', async () => {
@@ -60,7 +61,7 @@ it('cuts one named client off under TLS, while another goes on', async () => {
 
 it('resets the connections of a process, but never those of its ready check', async () => {
   const check = `node -e "require('net').connect(process.env.CLUSTERCTL_PORT_DB, '127.0.0.1').end('x').on('data', () => process.exit(0)); process.exitCode = 1"`;
-  const options = { links: true, procfile: join(cwd, 'Procfile') };
+  const options = { links: true, procfile: join(cwd, 'Procfile'), env: withoutTap };
   writeFileSync(join(cwd, 'clusterctl.yaml'), JSON.stringify({ processes: { web: { ready: { exec: check } } } }));
   onTestFinished(() => rmSync(join(cwd, 'clusterctl.yaml')));
   const cluster = await startCluster(options);

@@ -62,7 +62,7 @@ export class ClusterFabric implements LinkBackend {
     return err(
       this.#direct.has(name)
         ? `${name} belongs to a cluster without a fault fabric, and its members remember each other's addresses: start a new one of real etcd with --etcd system --fabric socks and another --state-dir`
-        : `the command line of ${name} says where its peers are, so nothing can stand between them: let the cluster be generated from an entry without addresses, with -m etcd=3 --etcd system`,
+        : `the command line of ${name} says where its peers are, so only the tap can stand between them: start the run with --links on Linux, or let the cluster be generated from an entry without addresses, with -m etcd=3 --etcd system`,
     );
   }
 

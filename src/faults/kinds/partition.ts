@@ -15,6 +15,7 @@ import {
   scopeFlags,
 } from '../link-words.ts';
 import {
+  allPeers,
   between,
   endsOf,
   hitBy,
@@ -24,11 +25,13 @@ import {
   namesOf,
   noLinks,
   othersThan,
+  peersOf,
   rulesOn,
   specifiedLinks,
 } from '../links.ts';
 import { onLinks } from '../on-links.ts';
 import type { Target, TargetResolver } from '../target-resolver.ts';
+import type { ProcessView } from '../view.ts';
 import { type Flags, flagValue, flagWords, targetField } from '../words.ts';
 
 type Shape =
@@ -58,7 +61,7 @@ interface Cut {
 
 const shapeFlags: Flags = {
   isolate: { takes: 'value', summary: 'Cut this process off from all others', values: 'targets' },
-  halves: { takes: 'optional', summary: 'Cut these members off from the rest' },
+  halves: { takes: 'optional', summary: 'Cut these processes off from the rest' },
   bridge: { takes: 'value', summary: 'Two halves, connected only through this member', values: 'targets' },
   ring: { summary: 'Connect each member only to two neighbours' },
   link: scopeFlags.link,
@@ -195,23 +198,20 @@ function cutOf(partition: Shape, resolver: TargetResolver): Result<Cut, string> 
 
 function cutHalves(group: readonly Target[] | null, resolver: TargetResolver): Result<Cut, string> {
   if (group === null) {
-    const cluster = resolver.cluster();
-    if (!cluster.ok) return cluster;
-    const names = namesOf(cluster.value);
-    return halves(names.slice(0, Math.ceil(names.length / 2)), names);
+    const names = allPeers(resolver);
+    return names.ok ? halves(names.value.slice(0, Math.ceil(names.value.length / 2)), names.value) : names;
   }
-  const chosen: string[] = [];
+  const chosen: ProcessView[] = [];
   for (const target of group) {
-    const found = resolver.member(target);
+    const found = resolver.ends(target);
     if (!found.ok) return found;
-    chosen.push(found.value.name);
+    chosen.push(...found.value);
   }
-  const names = namesOf(resolver.clusterOf(chosen[0] ?? ''));
-  const stranger = chosen.find((name) => !names.includes(name));
-  if (stranger !== undefined) return err(`${chosen[0]} and ${stranger} are members of two clusters`);
+  const names = peersOf(chosen, resolver);
+  if (!names.ok) return names;
   return halves(
-    names.filter((name) => chosen.includes(name)),
-    names,
+    names.value.filter((name) => namesOf(chosen).includes(name)),
+    names.value,
   );
 }
 
@@ -227,10 +227,12 @@ function halves(group: readonly string[], names: readonly string[]): Result<Cut,
 }
 
 function cutBridge(target: Target, resolver: TargetResolver): Result<Cut, string> {
-  const found = resolver.member(target);
+  const found = resolver.process(target);
   if (!found.ok) return found;
   const { name } = found.value;
-  const names = namesOf(resolver.clusterOf(name));
+  const peers = peersOf([found.value], resolver);
+  if (!peers.ok) return peers;
+  const names = peers.value;
   const others = othersThan([name], names);
   if (others.length < 2) return err('a bridge needs three members or more');
   const left = others.slice(0, Math.ceil(others.length / 2));
@@ -244,9 +246,9 @@ function cutBridge(target: Target, resolver: TargetResolver): Result<Cut, string
 }
 
 function cutRing(resolver: TargetResolver): Result<Cut, string> {
-  const cluster = resolver.cluster();
-  if (!cluster.ok) return cluster;
-  const names = namesOf(cluster.value);
+  const peers = allPeers(resolver);
+  if (!peers.ok) return peers;
+  const names = peers.value;
   const size = names.length;
   if (size < 4) return err('a ring needs four members or more: in a smaller one everybody is a neighbour');
   const links = meshOf(names).filter(({ from, to }) => {

@@ -40,7 +40,7 @@ export class Relay {
     this.#rules = new Map(rules.map((rule) => [keyOf(rule.from, rule.to), rule]));
     for (const route of this.#routes.values()) {
       // The kernel refuses connections without telling us, so a refusal counts on every link that has been in use.
-      for (const rule of Object.values(this.#rulesOf(route))) if (rule.refuses) this.#count(rule, 'hit');
+      this.#countRefusal(route);
       for (const connection of route.connections) connection.apply();
     }
   }
@@ -49,6 +49,12 @@ export class Relay {
   refuses(call: Call, isServerUp: boolean): boolean {
     const { up, down } = this.#rulesOf(call);
     return up.refuses === true || down.refuses === true || (!isServerUp && !up.cut && !down.cut);
+  }
+
+  /** Call this when a rule has made a connection fail before it could be handed in. */
+  refused(call: Call): void {
+    this.#routeOf(call);
+    this.#countRefusal(call);
   }
 
   /** Carries a new connection. `server` may still be connecting. Both sockets must allow half-open connections. */
@@ -111,6 +117,10 @@ export class Relay {
   #rulesOf({ caller, server }: Call): ConnectionRules {
     const ruleOf = (from: string, to: string) => this.#rules.get(keyOf(from, to)) ?? wholeLink(from, to);
     return { up: ruleOf(caller, server), down: ruleOf(server, caller) };
+  }
+
+  #countRefusal(call: Call): void {
+    for (const rule of Object.values(this.#rulesOf(call))) if (rule.refuses) this.#count(rule, 'hit');
   }
 
   #count({ from, to }: LinkRule, fate: 'passed' | 'hit'): void {

@@ -41,6 +41,11 @@ export function directCommand(command: string, cwd: string, path: string | undef
   return { file, argv };
 }
 
+/** Returns how to start any command. */
+export function inShell(command: string): DirectCommand {
+  return { file: '/bin/sh', argv: ['/bin/sh', '-c', command] };
+}
+
 /** Whether the file is a script without `#!`. The kernel refuses it, and not every C library then passes it to the shell, as musl shows. */
 function isForShell(file: string): boolean {
   const start = startOf(file, 2);

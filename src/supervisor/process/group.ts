@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { trySignal } from './alive.ts';
+import { commandOf, type Program } from './launcher.ts';
 import type { GroupLeader, TerminalSize } from './leader.ts';
 import type { Exit, Signal } from './machine.ts';
 import { startOnPipes } from './on-pipes.ts';
@@ -29,21 +30,23 @@ export type Streams = { readonly terminal: TerminalSize } | { readonly pipes: Pi
 
 /** Starts a command as the leader of a new group. If that fails, returns null, and calls `failed` with the exit, now or a little later. */
 export function startGroup(
-  { command, cwd }: Pick<ProcessSpec, 'command' | 'cwd'>,
+  program: Program,
   env: ProcessSpec['env'],
   streams: Streams,
   failed: (exit: Exit) => void,
 ): ProcessGroup | null {
+  const { cwd, launcher } = program;
+  const idOf = ({ pid }: { readonly pid: number }) => (launcher === undefined ? pid : commandOf(pid));
   try {
     if ('terminal' in streams) {
-      const leader = startOnTerminal(command, cwd, env, streams.terminal);
-      return new ProcessGroup(leader, leader.pid, leader, []);
+      const leader = startOnTerminal(program, env, streams.terminal);
+      return new ProcessGroup(leader, idOf(leader), leader, []);
     }
     const { pipes } = streams;
-    const leader = startOnPipes(command, cwd, env, pipes, (error) => failed(exitOf(error, cwd)));
+    const leader = startOnPipes(program, env, pipes, (error) => failed(exitOf(error, cwd)));
     if (leader === null) return null;
     // The sockets are looked up before the process can choose other outputs.
-    return new ProcessGroup(leader, leader.pid, null, pipes === null ? outputsOf(leader.pid) : [pipes.id]);
+    return new ProcessGroup(leader, idOf(leader), null, pipes === null ? outputsOf(leader.pid) : [pipes.id]);
   } catch (error) {
     failed(exitOf(error, cwd));
     return null;

@@ -4,7 +4,8 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
-import { directCommand } from './direct-command.ts';
+import { directCommand, inShell } from './direct-command.ts';
+import { type Program, underLauncher } from './launcher.ts';
 import type { GroupLeader } from './leader.ts';
 import { closeEnds, type Pipes } from './pipes.ts';
 import type { ProcessSpec } from './spec.ts';
@@ -14,15 +15,14 @@ import type { ProcessSpec } from './spec.ts';
  * throws an error, or returns null and calls `failed` a little later.
  */
 export function startOnPipes(
-  command: string,
-  cwd: string,
+  program: Program,
   env: ProcessSpec['env'],
   pipes: Pipes | null,
   failed: (error: Error) => void,
 ): (GroupLeader & { readonly pid: number }) | null {
   let pid: number | undefined;
   try {
-    const child = spawnLeader(command, cwd, env, pipes);
+    const child = spawnLeader(program, env, pipes);
     pid = child.pid;
     // Once the process runs, only kill() could report an error here, and nobody calls it.
     child.on('error', (error) => pid === undefined && failed(error));
@@ -40,9 +40,9 @@ export function startOnPipes(
   }
 }
 
-function spawnLeader(command: string, cwd: string, env: ProcessSpec['env'], pipes: Pipes | null): ChildProcess {
+function spawnLeader({ command, cwd, launcher }: Program, env: ProcessSpec['env'], pipes: Pipes | null): ChildProcess {
   const direct = directCommand(command, cwd, env['PATH']);
-  const { file, argv } = direct ?? { file: '/bin/sh', argv: ['/bin/sh', '-c', command] };
+  const { file, argv } = underLauncher(launcher, direct ?? inShell(command));
   const [argv0 = file, ...args] = argv;
   return spawn(file, args, {
     argv0,

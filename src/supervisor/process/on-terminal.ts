@@ -8,6 +8,8 @@ import { Readable } from 'node:stream';
 import type { IPty } from '@lydell/node-pty';
 import { err, ok, type Result } from '../../base/result.ts';
 import { isAlive } from './alive.ts';
+import { inShell } from './direct-command.ts';
+import { type Program, underLauncher } from './launcher.ts';
 import type { GroupLeader, TerminalSize, TerminalViewer } from './leader.ts';
 import { LineEnds } from './line-ends.ts';
 import type { ProcessSpec } from './spec.ts';
@@ -40,8 +42,7 @@ export async function loadTerminals(): Promise<Result<null, string>> {
 
 /** Starts the command as the leader of a session. Throws an error if that fails. */
 export function startOnTerminal(
-  command: string,
-  cwd: string,
+  { command, cwd, launcher }: Program,
   env: ProcessSpec['env'],
   { columns: cols, rows }: TerminalSize,
 ): TerminalLeader {
@@ -49,8 +50,9 @@ export function startOnTerminal(
   accessSync(cwd);
   const variables = Object.entries(env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]));
   const term = env['TERM'] === undefined || env['TERM'] === 'dumb' ? 'xterm-256color' : env['TERM'];
+  const { file, argv } = underLauncher(launcher, inShell(command));
   return new TerminalLeader(
-    library.spawn('/bin/sh', ['-c', command], {
+    library.spawn(file, argv.slice(1), {
       cols,
       rows,
       name: term,

@@ -10,6 +10,8 @@ export interface ProcessSpec {
   readonly name: string;
   /** The command line for `/bin/sh -c`. */
   readonly command: string;
+  /** The program that starts the command, with its first arguments: see launcher.ts. Absent if the supervisor does that itself. */
+  readonly launcher?: readonly string[];
   readonly cwd: string;
   /** The whole environment. The tag of the instance is added to it. */
   readonly env: EnvironmentVariables;

@@ -1,12 +1,13 @@
 /** The relay between real sockets: a caller `web`, and a server `db` whose side of each connection the test holds. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { laneBytesMax } from '../../../src/faults/fabric/lane.ts';
 import { wholeLink } from '../../../src/faults/fabric/link-policy.ts';
 import type { LinkRule } from '../../../src/faults/link-backend.ts';
 import { Relay } from '../../../src/faults/relay/relay.ts';
 import { RelayPorts } from '../../../src/faults/relay/relay-ports.ts';
+import { watchListeners } from '../../support/tap.ts';
 import { settled, until } from '../../support/until.ts';
 
 const host = '127.0.0.1';
@@ -168,6 +169,29 @@ it('stops reading when a held direction is full, and loses nothing', async () =>
   expect(web.socket.writableLength).toBeGreaterThan(0);
   await ports.setRules([]);
   expect([await fateOf(db), db.text.length]).toEqual(['ended', size]);
+});
+
+it.each([
+  ['behind a cut', [up({ cut: true })]],
+  ['under a delay', [up({ delayMs: 60_000 })]],
+  ['under a rate limit', [up({ bytesPerSecond: 1 })]],
+  ['for a server that does not read', []],
+])('keeps little more than a MiB of a flood %s', async (_, rules) => {
+  const carry = vi.spyOn(ports.relay, 'carry');
+  const { web, db } = await pair();
+  const [, source, target] = carry.mock.calls[0] ?? expect.fail('nothing is carried');
+  db.socket.pause();
+  await ports.setRules(rules);
+  web.socket.write(Buffer.alloc(64 * laneBytesMax));
+  await until(() => source.isPaused());
+  const kept = await settled(() => source.bytesRead - target.bytesWritten + target.writableLength);
+  expect(kept).toBeLessThan(1.25 * laneBytesMax);
+});
+
+it('listens only on loopback', async () => {
+  const listeningAt = watchListeners();
+  await ports.portFor(call, { host: '0.0.0.0', port: addressOf(server).port });
+  expect(listeningAt()).toEqual([host]);
 });
 
 it('resets a connection beyond the limit, unless an abandoned one can make room', async () => {

@@ -42,14 +42,19 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
   it('can open /dev/stdout and /dev/stderr', async () => {
     const stock = new PipePool();
     const command = 'echo a > /dev/stdout; echo b > /dev/stderr; echo c | tee /dev/stderr';
-    const leader = startOnPipes(command, '/', process.env, await taken(stock), () => {});
+    const leader = startOnPipes({ command, cwd: '/' }, process.env, await taken(stock), () => {});
     expect(await outputOf(leader)).toEqual(['a\nc\n', 'b\nc\n']);
     stock.close();
   });
 
   it('reads nothing, and no end, from its standard input', async () => {
     const stock = new PipePool();
-    const leader = startOnPipes('read line; echo "read $?"', '/', process.env, await taken(stock), () => {});
+    const leader = startOnPipes(
+      { command: 'read line; echo "read $?"', cwd: '/' },
+      process.env,
+      await taken(stock),
+      () => {},
+    );
     const output = outputOf(leader);
     const isOver = await Promise.race([output.then(() => true), new Promise((r) => setTimeout(r, 100, false))]);
     expect(isOver).toBe(false);
@@ -115,9 +120,13 @@ describe.runIf(process.platform === 'linux')('a process on pipes', () => {
     await expect.poll(openEnds).toBe(0);
     const stock = new PipePool();
     stock.prepare(programs(4));
-    expect(await outputOf(startOnPipes('true', '/', process.env, await taken(stock), () => {}))).toEqual(['', '']);
+    expect(
+      await outputOf(startOnPipes({ command: 'true', cwd: '/' }, process.env, await taken(stock), () => {})),
+    ).toEqual(['', '']);
     const pipes = await taken(stock);
-    const error = await new Promise((resolve) => startOnPipes('true', '/no such folder', process.env, pipes, resolve));
+    const error = await new Promise((resolve) =>
+      startOnPipes({ command: 'true', cwd: '/no such folder' }, process.env, pipes, resolve),
+    );
     expect(error).toMatchObject({ code: 'ENOENT' });
     stock.prepare(programs(4));
     stock.close(); // before more are being made

@@ -1,0 +1,46 @@
+/**
+ * A launcher is a program between the supervisor and a command. It starts the command as the leader of a session, puts the command's pid
+ * into its own name, as in `tap:123`, and ends in the same way as the command. Only Linux has one.
+ */
+import { readFileSync } from 'node:fs';
+import { trySignal } from './alive.ts';
+import type { DirectCommand } from './direct-command.ts';
+import type { ProcessSpec } from './spec.ts';
+
+/** What a process runs, and where. */
+export type Program = Pick<ProcessSpec, 'command' | 'cwd' | 'launcher'>;
+
+/** A launcher needs about a millisecond to name its command. After this time it is killed. */
+const timeoutMs = 10_000;
+const pollMs = 0.2;
+
+/** Returns how to start a program under a launcher, which is given by its path and its first arguments. */
+export function underLauncher(launcher: readonly string[] | undefined, program: DirectCommand): DirectCommand {
+  const [file] = launcher ?? [];
+  if (launcher === undefined || file === undefined) return program;
+  return { file, argv: [...launcher, program.file, ...program.argv] };
+}
+
+/**
+ * Returns the pid of a launcher's command, or the launcher's own if it has ended without naming one. Like `spawn`, this blocks until the
+ * process is there, so that no signal can come too early. Throws if the launcher hangs.
+ */
+export function commandOf(launcherPid: number): number {
+  const sleeper = new Int32Array(new SharedArrayBuffer(4));
+  for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; Atomics.wait(sleeper, 0, 0, pollMs)) {
+    const stat = statOf(launcherPid);
+    const [, pid] = /^\d+ \(\w+:(\d+)\)/.exec(stat) ?? [];
+    if (pid !== undefined) return Number(pid);
+    if (stat === '' || stat.includes(') Z ')) return launcherPid;
+  }
+  trySignal(launcherPid, 'SIGKILL');
+  throw new Error(`its launcher has not started it within ${timeoutMs / 1_000} s`);
+}
+
+function statOf(pid: number): string {
+  try {
+    return readFileSync(`/proc/${pid}/stat`, 'latin1');
+  } catch {
+    return ''; // it has ended
+  }
+}
