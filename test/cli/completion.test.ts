@@ -31,7 +31,7 @@ describe('completion', () => {
     [['st'], ['words', 'start', 'stop', 'status']],
     [
       ['fault', 're'],
-      ['words', 'restart', 'resume', 'replace', 'remove'],
+      ['words', 'restart', 'resume', 'replace', 'remove', 'restore'],
     ],
     [
       ['fault', 'kill', ''],
