@@ -114,6 +114,19 @@ tools() {
   [ -x "$REAL_ETCD_DIR/etcdctl" ]
 }
 
+# conda NAME PACKAGE…: installs programs from conda-forge, once, and puts them at the end of the PATH. Without micromamba, the tests that need
+# them are skipped.
+conda() {
+  local folder=$HOME/.cache/clusterctl/$1
+  PATH=$PATH:$folder/bin
+  [ -d "$folder/bin" ] || ! command -v micromamba > /dev/null || micromamba create -y -q -p "$folder" -c conda-forge "${@:2}"
+}
+
+# apt PACKAGE…: installs those of Debian's packages that are missing.
+apt() {
+  dpkg -s "$@" > /dev/null 2>&1 || { apt-get update -q > /dev/null && apt-get install -y -q "$@" > /dev/null; }
+}
+
 # Names what has failed, prints the counts, and fails if anything has.
 tally() {
   node .ci/tally.mjs "$reports" "$passed_gates" "$failed_gates"

@@ -284,6 +284,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/supervisor',
     'src/base',
   ],
+  'src/cli/export/snapshot.ts': ['src/server/restore/restore.ts', 'src/base'],
   'src/cli': [
     'src/base/launch',
     ...aboutMembers,
@@ -396,15 +397,9 @@ const pureFolders = [
   ].map((file) => `src/faults/${file}.ts`),
 ];
 /** The parts of `src/base` that use Node's clock, files or processes, or a package. */
-const impureParts = [
-  'certificates',
-  'files',
-  'launch',
-  'display-width.ts',
-  'node-ports.ts',
-  'pause.ts',
-  'within.ts',
-].map((part) => `src/base/${part}`);
+const impureParts = ['certificates', 'files', 'launch', 'display-width.ts', 'node-ports.ts', 'pause.ts', 'within.ts']
+  .map((part) => `src/base/${part}`)
+  .concat('src/supervisor/export/yaml-file.ts');
 const impure =
   /\b(?:setTimeout|setInterval|setImmediate|queueMicrotask|Math\.random|Date\.now|new Date|performance\.now|process\.(?:env|hrtime|nextTick))\b/;
 

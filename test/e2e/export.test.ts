@@ -251,9 +251,12 @@ describe('clusterctl export', () => {
   });
 
   it.each([
-    [[], 'export needs a format (systemd, upstart, supervisord, launchd) and a folder to write to'],
+    [
+      [],
+      'export needs a format (systemd, upstart, supervisord, launchd, compose, kubernetes) and a folder to write to',
+    ],
     [['sistemd', 'out'], 'no format sistemd: did you mean systemd?'],
-    [['runit', 'out'], 'no format runit: choose among systemd, upstart, supervisord, launchd'],
+    [['runit', 'out'], 'no format runit: choose among systemd, upstart, supervisord, launchd, compose, kubernetes'],
     [['systemd'], 'export systemd needs a folder to write to'],
     [['systemd', 'o', '-a', 'a/b'], '--app "a/b": expected letters and digits, with single . _ - between them'],
     [['systemd', 'o', '-u', 'a b'], '--user "a b" is not a valid user name'],

@@ -21,6 +21,12 @@ export function debianEtcd(): string | null {
   return existsSync('/usr/bin/etcd') ? '/usr/bin/etcd' : null;
 }
 
+/** Returns the path of a program on the PATH, or null. */
+export function programOnPath(name: string): string | null {
+  const paths = (process.env['PATH'] ?? '').split(':').map((one) => join(one, name));
+  return paths.find((path) => existsSync(path)) ?? null;
+}
+
 export interface Run {
   readonly code: number;
   readonly stdout: string;

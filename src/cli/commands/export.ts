@@ -1,66 +1,46 @@
-/** `clusterctl export FORMAT LOCATION` writes the files with which another init system runs the Procfile. */
-import {
-  closeSync,
-  type Dirent,
-  openSync,
-  readdirSync,
-  readSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
+/** `clusterctl export FORMAT LOCATION` writes the files with which an init system or an engine for containers runs the Procfile. */
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { suggest } from '../../base/suggest.ts';
 import { messageOf } from '../../base/thrown.ts';
-import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
-import { generatedEnv } from '../../run/certificates.ts';
-import { bundledFolders, etcdFolder } from '../../run/etcd-choice.ts';
-import { procfileOf, type RunOptions, stateDirOf } from '../../run/options.ts';
-import { clustersOf, planAll, portOptions } from '../../run/planned-specs.ts';
-import { endpointOf } from '../../run/process-endpoint.ts';
-import { processSettings } from '../../run/process-settings.ts';
+import { procfileOf } from '../../run/options.ts';
+import { planAll } from '../../run/planned-specs.ts';
 import { configFile, readConfig } from '../../run/read-config.ts';
 import { envFilesOf, readEnvFiles } from '../../run/read-env.ts';
-import { type Config, dependenciesOf, restartPolicy } from '../../supervisor/config/settings.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
-import { neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
-import type { GeneratedCluster } from '../../supervisor/etcd/members.ts';
+import { applicationName, type ExportFile, exportMode } from '../../supervisor/export/application.ts';
 import {
-  applicationName,
-  type ExportFile,
-  exportMode,
-  signature,
-  type Unit,
-} from '../../supervisor/export/application.ts';
-import {
+  type Engine,
   type ExportFormat,
+  engineNames,
   exportFormats,
   generate,
   leftOut,
   neededLogFolder,
 } from '../../supervisor/export/generate.ts';
-import { makeFolder } from '../../supervisor/make-folder.ts';
-import type { Spec } from '../../supervisor/plan.ts';
-import { isProgram } from '../../supervisor/process/direct-command.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { defineCommand, type Invocation } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
-import { oneOf } from '../completion/wanted.ts';
+import { files, oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
-import { switchFlag } from '../flags.ts';
+import { type Exported, localUnits, portableUnit, systemPath } from '../export/units.ts';
+import { writeExport } from '../export/write.ts';
+import { switchFlag, textFlag } from '../flags.ts';
 import { makeLogFolder } from '../log-folder.ts';
 import { printResult } from '../output.ts';
 import { runOptions } from '../run-options.ts';
 import { applicationFlags, outputFlags, processFlags } from '../shared-flags.ts';
 
 const help = `Usage: clusterctl export FORMAT DIR [NAME…] [flags]
-Writes files for systemd, upstart, supervisord or launchd, which then run the
-Procfile as start does: commands, PORT, PS, env files, folder, grace period.
+Writes files for systemd, upstart, supervisord, launchd, compose or kubernetes,
+which then run the Procfile as start does: commands, PORT, env files, order.
       --app NAME         The files' names begin with it (default app)
       --user USER        Runs the processes (default the app; '' for none)
       --log DIR          Folder for logs (default the journal, or /var/log/APP)
+      --image IMAGE      Containers: runs every entry but etcd
+      --etcd-image IMAGE Containers: runs the members (default etcd's own)
+      --snapshot FILE    Containers: the cluster begins with these data
       --force            Replace files that no export of this app wrote
   -f, --procfile FILE    The Procfile (default Procfile)
   -d, --basedir DIR      Change to this folder first; DIR above is not in it
@@ -81,79 +61,135 @@ const ownFlags = {
   app: { ...applicationFlags.app, localAliases: ['a'] },
   user: { ...applicationFlags.user, localAliases: ['u'] },
   log: { ...applicationFlags.log, localAliases: ['l'] },
+  image: textFlag('Image that runs every entry but etcd'),
+  'etcd-image': textFlag("Image that runs the members (default etcd's own)"),
+  snapshot: textFlag('The cluster begins with the data of this snapshot', files),
   force: switchFlag('Replace files that no export wrote'),
   ...outputFlags,
 };
+type OwnInvocation = Invocation<typeof ownFlags>;
+
+const formats = [...exportFormats, ...engineNames];
+const etcdImage = 'gcr.io/etcd-development/etcd:v3.6.5';
 
 export const command = defineCommand({
-  summary: 'Write files for systemd, upstart, supervisord or launchd',
+  summary: 'Write files for an init system, Compose or Kubernetes',
   usage: 'FORMAT DIR',
   help,
-  operands: [oneOf(...exportFormats), { type: 'folders' }, { type: 'entries' }],
+  operands: [oneOf(...formats), { type: 'folders' }, { type: 'entries' }],
   flags: ownFlags,
+  ignores: ([format = '']) => ({
+    form: `export ${format}`,
+    flags: isEngine(format) ? ['user', 'log', 'etcd', 'client-port', 'state-dir'] : ['image', 'etcd-image', 'snapshot'],
+  }),
   run: exportFiles,
 });
 
-/** One of our own files has its signature within this many bytes. */
-const signatureWithin = 1024;
-/** The PATH that init systems give a service, at most. */
-const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+interface Generated {
+  readonly files: readonly ExportFile[];
+  readonly warnings: readonly string[];
+  /** Prepares what else the files need, once they are written. */
+  prepare?(): void;
+}
 
-/** The location and `--log` are relative to the folder that the user is in, not to that of `--basedir`. */
-async function exportFiles({ words, flags, from }: Invocation<typeof ownFlags>): Promise<number> {
-  const [format, location, ...names] = words;
-  const known = exportFormats.find((one) => one === format);
-  if (known === undefined || location === undefined) return usage(format, location);
-  const name = flags.app ?? 'app';
-  if (!applicationName.test(name))
-    return misused(`--app ${JSON.stringify(name)}: expected letters and digits, with single . _ - between them`);
-  const user = flags.user ?? name;
-  if (!/^(?:[A-Za-z0-9_][\w.-]*)?$/.test(user))
-    return misused(`--user ${JSON.stringify(user)} is not a valid user name`);
+/** The location, `--log` and `--snapshot` are relative to the folder that the user is in, not to that of `--basedir`. */
+async function exportFiles(invocation: OwnInvocation): Promise<number> {
+  const { words, flags, from } = invocation;
+  const [word, location, ...names] = words;
+  const format = formats.find((one) => one === word);
+  if (format === undefined || location === undefined) return usage(word, location);
+  const app = flags.app ?? 'app';
+  const mistake = flagMistake(app, flags);
+  if (mistake !== null) return misused(mistake);
 
-  const run = runOptions(flags, names);
+  const options = runOptions(flags, names);
   // The init system has none of the variables of this shell, but a PATH.
-  const variables = readEnvFiles(run, complain, { PATH: systemPath });
+  const variables = readEnvFiles(options, complain, { PATH: systemPath });
   if (!variables.ok) return exitCode[variables.error];
   const added = effective(variables.value);
-  const planned = planAll(run, added, complain);
+  const planned = planAll(options, added, complain);
   if (!planned.ok) return exitCode[planned.error];
   const { entries, specs, all } = planned.value;
-  const reader = { say: complain, checkKeys: keyProblems };
-  const config = await readConfig(run, { entries, specs: all }, reader);
+  const config = await readConfig(options, { entries, specs: all }, { say: complain, checkKeys: keyProblems });
   if (!config.ok) return exitCode[config.error];
-  const units = await unitsOf(specs, config.value, added, run);
-  if (!units.ok) return failed(units.error);
+  const exported = { specs, config: config.value, added, options };
+  const generated = await (isEngine(format)
+    ? forEngine(format, app, exported, invocation)
+    : forInitSystem(format, app, exported, invocation));
+  if (!generated.ok) return failedAll(generated.error);
+  for (const message of generated.value.warnings) complain(`warning: ${message}`);
 
-  const app = {
-    name,
-    user: user === '' ? null : user,
-    log: flags.log === null ? null : resolve(from, flags.log),
-    units: units.value,
-  };
-  const files = generate(known, app);
-  if (!files.ok) return failedAll(files.error);
-  for (const message of leftOut(known, app)) complain(`warning: ${message}`);
-  const mode = exportMode([...envFilesOf(run), procfileOf(run), configFile(run)].flatMap(modeOf));
+  const mode = exportMode([...envFilesOf(options), procfileOf(options), configFile(options)].flatMap(modeOf));
   const folder = resolve(from, location);
   try {
-    const changed = write(folder, files.value, { format: known, app: name, force: flags.force, mode });
+    const changed = writeExport(folder, generated.value.files, { format, app, force: flags.force, mode });
     if (!changed.ok) return failedAll(changed.error);
     const { written, removed } = changed.value;
     printResult(flags, { version: 1, written, removed }, [
       ...written.map((file) => `writing ${file}`),
       ...removed.map((file) => `removing ${file}`),
     ]);
-    const logs = neededLogFolder(known, app);
-    // Only with upstart, the shell of a job opens its log, as the user of the job.
-    const made = logs === null ? null : makeLogFolder(logs, known === 'upstart' ? app.user : null);
-    if (made?.ok === false)
-      complain(`warning: before ${known} starts this, prepare the folder for its logs: ${made.error}`);
+    generated.value.prepare?.();
     return exitCode.ok;
   } catch (error) {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     return failed(`cannot write to ${folder}: choose a folder that you can write to (${messageOf(error)})`);
   }
+}
+
+function isEngine(format: string): format is Engine {
+  return engineNames.some((one) => one === format);
+}
+
+function flagMistake(app: string, flags: OwnInvocation['flags']): string | null {
+  if (!applicationName.test(app))
+    return `--app ${JSON.stringify(app)}: expected letters and digits, with single . _ - between them`;
+  if (!/^(?:[A-Za-z0-9_][\w.-]*)?$/.test(flags.user ?? app))
+    return `--user ${JSON.stringify(flags.user)} is not a valid user name`;
+  const wrong = (['image', 'etcd-image'] as const).find((flag) => !/^\w[\w.:/@-]*$/.test(flags[flag] ?? etcdImage));
+  return wrong === undefined ? null : `--${wrong} ${JSON.stringify(flags[wrong])}: expected a name such as shop:1.4`;
+}
+
+async function forInitSystem(
+  format: ExportFormat,
+  name: string,
+  exported: Exported,
+  { flags, from }: OwnInvocation,
+): Promise<Result<Generated, string[]>> {
+  const units = await localUnits(exported);
+  if (!units.ok) return err([units.error]);
+  const user = flags.user === '' ? null : (flags.user ?? name);
+  const app = { name, user, log: flags.log === null ? null : resolve(from, flags.log), units: units.value };
+  const generated = generate(format, app);
+  if (!generated.ok) return generated;
+  const prepare = () => {
+    const logs = neededLogFolder(format, app);
+    // Only with upstart, the shell of a job opens its log, as the user of the job.
+    const made = logs === null ? null : makeLogFolder(logs, format === 'upstart' ? user : null);
+    if (made?.ok === false)
+      complain(`warning: before ${format} starts this, prepare the folder for its logs: ${made.error}`);
+  };
+  return ok({ files: generated.value, warnings: leftOut(format, app), prepare });
+}
+
+async function forEngine(
+  engine: Engine,
+  app: string,
+  exported: Exported,
+  { flags, from }: OwnInvocation,
+): Promise<Result<Generated, string[]>> {
+  const { packSnapshot } = await import('../export/snapshot.ts');
+  const snapshot = flags.snapshot === null ? ok(null) : await packSnapshot(resolve(from, flags.snapshot));
+  if (!snapshot.ok) return err([`--snapshot ${flags.snapshot}: ${snapshot.error}`]);
+  const { handOver } = await import('../../supervisor/export/hand-over.ts');
+  return handOver(engine, {
+    app,
+    units: exported.specs.map((spec) => portableUnit(spec, exported)),
+    root: process.cwd(),
+    image: flags.image,
+    etcdImage: flags['etcd-image'] ?? etcdImage,
+    snapshot: snapshot.value,
+  });
 }
 
 /** Returns the mode of a file in a list, which is empty if the file does not exist. */
@@ -162,167 +198,12 @@ function modeOf(file: string): number[] {
   return stat === undefined ? [] : [stat.mode];
 }
 
-async function unitsOf(
-  specs: readonly Spec[],
-  config: Config,
-  added: Readonly<Record<string, string>>,
-  options: RunOptions,
-): Promise<Result<readonly Unit[], string>> {
-  const mentionsEtcd = (spec: Spec) => /\betcd(?:ctl|utl)?\b/.test(spec.command);
-  const etcd = specs.some(mentionsEtcd) ? etcdFolder(options) : ok(null);
-  if (!etcd.ok) return etcd;
-  const stateDir = stateDirOf(options);
-  // This starts nothing, so the cluster may be running.
-  const clusters = await clustersOf(specs, stateDir, [], { route: 'direct', tls: false }, portOptions(options));
-  if (!clusters.ok) return clusters;
-  for (const [name, { peers }] of clusters.value) {
-    if (peers.route === 'fabric') {
-      return err(
-        `the members of ${name} in ${stateDir} reach each other through the fault fabric, which is part of clusterctl start: ` +
-          'export a cluster of another --state-dir',
-      );
-    }
-  }
-  // The bundled etcd is a script, and needs the node that runs this process.
-  const pathFor = (spec: Spec): string | null => {
-    const found = added['PATH'] ?? servicePath(spec.command, process.env['PATH'] ?? '');
-    if (!mentionsEtcd(spec) || etcd.value === null) return found;
-    return [etcd.value, dirname(process.execPath), found ?? systemPath, bundledFolders.last].join(delimiter);
-  };
-  // An init system has no signal of its own that could be passed on.
-  const ofAll = options.stopSignal === null || options.stopSignal === 'same' ? 'SIGTERM' : options.stopSignal;
-  const finishes = (spec: Spec) => processSettings(spec, config, options).all.ready?.type === 'finished';
-  const units: Unit[] = [];
-  const endpoints: (MemberEndpoint | null)[] = [];
-  for (const spec of specs) {
-    const { all, cwd, graceMs, stopSignal } = processSettings(spec, config, options);
-    const needed = dependenciesOf(config, spec, specs);
-    const path = pathFor(spec);
-    const env = {
-      ...added,
-      ...(path !== null && { PATH: path }),
-      ...spec.env,
-      ...all.env,
-      ...(spec.cluster !== null && memberOf(clusters.value, spec.name, stateDir)),
-    };
-    const endpoint = await endpointOf(
-      { command: spec.command, env, cwd, port: spec.port, settings: all.etcd },
-      options,
-    );
-    if (!endpoint.ok) return err(`${spec.name}.${endpoint.error}`);
-    endpoints.push(endpoint.value);
-    units.push({
-      entry: spec.entry,
-      instance: spec.instance,
-      command: spec.command,
-      env,
-      cwd,
-      stopSignal: stopSignal ?? ofAll,
-      graceMs,
-      restart: restartPolicy(all),
-      tty: all.tty ?? false,
-      finishes: finishes(spec),
-      dependsOn: specs
-        .filter((one) => needed.includes(one.name))
-        .map((one) => ({ entry: one.entry, instance: one.instance, finishes: finishes(one) })),
-    });
-  }
-  const told = neighbourEnv(
-    endpoints.map((endpoint) => ({ endpoint })),
-    undefined,
-  );
-  return ok(
-    units.map((unit, at) => ({
-      ...unit,
-      env: { ...unit.env, ...told({ endpoint: endpoints[at] ?? null, env: unit.env }) },
-    })),
-  );
-}
-
-/**
- * Returns `ours` if the command mentions a program that is only there, such as one of nvm, rbenv or node_modules/.bin. Such a program may
- * need others from there. Returns null if the PATH of the system is enough.
- */
-function servicePath(command: string, ours: string): string | null {
-  const words = new Set(command.split(/[\s;&|()]+/).filter((word) => /^[\w.+-]+$/.test(word)));
-  return [...words].some((word) => isOn(ours, word) && !isOn(systemPath, word)) ? ours : null;
-}
-
-function isOn(path: string, program: string): boolean {
-  return path.split(delimiter).some((folder) => isAbsolute(folder) && isProgram(join(folder, program)));
-}
-
-function memberOf(
-  clusters: ReadonlyMap<string, GeneratedCluster>,
-  name: string,
-  stateDir: string,
-): Record<string, string> {
-  for (const cluster of clusters.values()) {
-    const member = cluster.members.find((one) => one.name === name);
-    if (member !== undefined) return generatedEnv(cluster, member, stateDir);
-  }
-  return {};
-}
-
-interface WriteOptions {
-  readonly format: ExportFormat;
-  readonly app: string;
-  /** True allows replacing files that are not ours. */
-  readonly force: boolean;
-  readonly mode: number;
-}
-
-/** Writes all files or none, as far as the disk allows, and removes those that an earlier export left over. The errors name files. */
-function write(
-  folder: string,
-  files: readonly ExportFile[],
-  { format, app, force, mode }: WriteOptions,
-): Result<{ readonly written: readonly string[]; readonly removed: readonly string[] }, string[]> {
-  makeFolder(folder);
-  const ours = signature(format, app);
-  const present = readdirSync(folder, { withFileTypes: true });
-  const isOurs = (entry: Dirent) =>
-    entry.isFile() && readStart(join(folder, entry.name), signatureWithin).includes(ours);
-  const names = new Set(files.map((file) => file.name));
-  const foreign = present.filter((entry) => names.has(entry.name) && !isOurs(entry));
-  const unreplaceable = force ? foreign.filter((entry) => entry.isDirectory()) : foreign;
-  if (unreplaceable.length > 0) {
-    return err(
-      unreplaceable.map((one) => {
-        const hint = one.isDirectory() ? 'choose another --app' : 'remove it, choose another --app, or give --force';
-        return `${join(folder, one.name)} was not written by this export: ${hint}`;
-      }),
-    );
-  }
-
-  for (const { name, text } of files) {
-    const fresh = join(folder, `.${name}.${process.pid}`);
-    writeFileSync(fresh, text, { flag: 'wx', mode });
-    renameSync(fresh, join(folder, name));
-  }
-  const leftOver = present.filter((entry) => !names.has(entry.name) && entry.name.startsWith(app) && isOurs(entry));
-  const removed = leftOver.map(({ name }) => join(folder, name));
-  for (const file of removed) rmSync(file);
-  return ok({ written: files.map(({ name }) => join(folder, name)), removed });
-}
-
-/** Returns no more than the first bytes of a file, because the folder may contain files of any kind and size. */
-function readStart(file: string, bytes: number): Buffer {
-  const descriptor = openSync(file, 'r');
-  try {
-    const start = Buffer.alloc(bytes);
-    return start.subarray(0, readSync(descriptor, start));
-  } finally {
-    closeSync(descriptor);
-  }
-}
-
 function usage(format: string | undefined, location: string | undefined): number {
-  const formats = exportFormats.join(', ');
-  if (format === undefined) return misused(`export needs a format (${formats}) and a folder to write to`);
+  const all = formats.join(', ');
+  if (format === undefined) return misused(`export needs a format (${all}) and a folder to write to`);
   if (location === undefined) return misused(`export ${format} needs a folder to write to`);
-  const near = suggest(format, exportFormats);
-  return misused(`no format ${format}: ${near === null ? `choose among ${formats}` : `did you mean ${near}?`}`);
+  const near = format === 'k8s' ? 'kubernetes' : format.startsWith('docker') ? 'compose' : suggest(format, formats);
+  return misused(`no format ${format}: ${near === null ? `choose among ${all}` : `did you mean ${near}?`}`);
 }
 
 function failedAll(messages: readonly string[]): number {

@@ -117,7 +117,7 @@ const hashBytes = 32;
 const sectorBytes = 512;
 
 /** Checks the hash at the end of a snapshot. Resolves to the size of the database before it. */
-async function databaseBytes(path: string, skipsHash: boolean): Promise<Result<number, string>> {
+export async function databaseBytes(path: string, skipsHash: boolean): Promise<Result<number, string>> {
   try {
     const { size } = await stat(path);
     if (size < hashBytes) return err(`seek ${path}: invalid argument`);

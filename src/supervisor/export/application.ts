@@ -1,5 +1,6 @@
 /** The application that is exported: instances, each a command in an environment. The wording that all formats share is here too. Pure. */
 
+import type { ReadySetting } from '../config/settings.ts';
 import type { Signal } from '../process/machine.ts';
 import type { RestartPolicy } from '../process/restart-policy.ts';
 
@@ -12,6 +13,8 @@ export interface Unit {
   readonly command: string;
   /** All variables that the init system does not set itself, including PORT and PS. */
   readonly env: Readonly<Record<string, string>>;
+  /** The names of those whose values come from env files. */
+  readonly fromEnvFiles: readonly string[];
   /** An absolute path. */
   readonly cwd: string;
   readonly stopSignal: Signal;
@@ -21,6 +24,7 @@ export interface Unit {
   readonly restart: RestartPolicy | null;
   /** Whether it wants a terminal, which no init system gives it. */
   readonly tty: boolean;
+  readonly ready: ReadySetting | null;
   /** True for a task that is done once. It is ready when it has ended with code 0. */
   readonly finishes: boolean;
   /** The instances that start before this one. */
@@ -41,6 +45,8 @@ export interface ExportFile {
   /** The name of the file without its folder. */
   readonly name: string;
   readonly text: string;
+  /** True if only its owner may read it, whoever may read its sources. */
+  readonly isSecret?: boolean;
 }
 
 /** Returns the mode for a file that is made from others. A user who may not read a value in its source cannot read it here either. */

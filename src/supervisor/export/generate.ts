@@ -10,6 +10,11 @@ export const exportFormats = ['systemd', 'upstart', 'supervisord', 'launchd'] as
 
 export type ExportFormat = (typeof exportFormats)[number];
 
+/** These run containers. `hand-over.ts` generates their files. */
+export const engineNames = ['compose', 'kubernetes'] as const;
+
+export type Engine = (typeof engineNames)[number];
+
 interface Exporter {
   files(app: Application): readonly ExportFile[];
   /** Matches characters that a command or a value cannot have in this format, however it is quoted. */
@@ -80,7 +85,7 @@ export function leftOut(format: ExportFormat, { units }: Application): string[] 
   return left;
 }
 
-function repeated(names: readonly string[]): string[] {
+export function repeated(names: readonly string[]): string[] {
   return names.filter((name, at) => names.indexOf(name) !== at);
 }
 

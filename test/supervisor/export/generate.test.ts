@@ -5,25 +5,9 @@ import { type Application, applicationName, type Unit } from '../../../src/super
 import { type ExportFormat, exportFormats, generate, leftOut } from '../../../src/supervisor/export/generate.ts';
 import { defaultRestart } from '../../../src/supervisor/process/restart-policy.ts';
 import { type Decoded, decode } from './decode.ts';
+import { unit } from './unit.ts';
 
 const goldens = fileURLToPath(new URL('../../testdata/export', import.meta.url));
-
-function unit(part: Partial<Unit>): Unit {
-  return {
-    entry: 'web',
-    instance: 1,
-    command: 'true',
-    env: {},
-    cwd: '/srv/app',
-    stopSignal: 'SIGTERM',
-    graceMs: 10_000,
-    restart: null,
-    tty: false,
-    finishes: false,
-    dependsOn: [],
-    ...part,
-  };
-}
 
 function application(units: readonly Unit[], part: Partial<Application> = {}): Application {
   return {

@@ -1,0 +1,133 @@
+/** Works out what an export runs: first what holds on any machine, then what an init system on this one needs as well. */
+import { delimiter, dirname, isAbsolute, join } from 'node:path';
+import { err, ok, type Result } from '../../base/result.ts';
+import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import { generatedEnv } from '../../run/certificates.ts';
+import { bundledFolders, etcdFolder } from '../../run/etcd-choice.ts';
+import { type RunOptions, stateDirOf } from '../../run/options.ts';
+import { clustersOf, portOptions } from '../../run/planned-specs.ts';
+import { endpointOf } from '../../run/process-endpoint.ts';
+import { processSettings } from '../../run/process-settings.ts';
+import { type Config, dependenciesOf, restartPolicy } from '../../supervisor/config/settings.ts';
+import { neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
+import type { GeneratedCluster } from '../../supervisor/etcd/members.ts';
+import type { Unit } from '../../supervisor/export/application.ts';
+import type { Spec } from '../../supervisor/plan.ts';
+import { isProgram } from '../../supervisor/process/direct-command.ts';
+
+/** The PATH that init systems give a service, at most. */
+export const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+
+/** What the user's files and flags say. */
+export interface Exported {
+  readonly specs: readonly Spec[];
+  readonly config: Config;
+  /** The variables of env files. */
+  readonly added: Readonly<Record<string, string>>;
+  readonly options: RunOptions;
+}
+
+/** Returns an instance without the paths and addresses of this machine. */
+export function portableUnit(spec: Spec, { specs, config, added, options }: Exported): Unit {
+  const { all, cwd, graceMs, stopSignal } = processSettings(spec, config, options);
+  // An init system has no signal of its own that could be passed on.
+  const ofAll = options.stopSignal === null || options.stopSignal === 'same' ? 'SIGTERM' : options.stopSignal;
+  const finishes = (one: Spec) => processSettings(one, config, options).all.ready?.type === 'finished';
+  const needed = dependenciesOf(config, spec, specs);
+  const own = { ...spec.env, ...all.env };
+  return {
+    entry: spec.entry,
+    instance: spec.instance,
+    command: spec.command,
+    env: { ...added, ...own },
+    fromEnvFiles: Object.keys(added).filter((key) => !Object.hasOwn(own, key)),
+    cwd,
+    stopSignal: stopSignal ?? ofAll,
+    graceMs,
+    restart: restartPolicy(all),
+    tty: all.tty ?? false,
+    ready: all.ready,
+    finishes: finishes(spec),
+    dependsOn: specs
+      .filter((one) => needed.includes(one.name))
+      .map((one) => ({ entry: one.entry, instance: one.instance, finishes: finishes(one) })),
+  };
+}
+
+/** Resolves to all instances, with the PATH, the data folders and the addresses that they need on this machine. */
+export async function localUnits(exported: Exported): Promise<Result<readonly Unit[], string>> {
+  const { specs, config, added, options } = exported;
+  const mentionsEtcd = (spec: Spec) => /\betcd(?:ctl|utl)?\b/.test(spec.command);
+  const etcd = specs.some(mentionsEtcd) ? etcdFolder(options) : ok(null);
+  if (!etcd.ok) return etcd;
+  const stateDir = stateDirOf(options);
+  // This starts nothing, so the cluster may be running.
+  const clusters = await clustersOf(specs, stateDir, [], { route: 'direct', tls: false }, portOptions(options));
+  if (!clusters.ok) return clusters;
+  for (const [name, { peers }] of clusters.value) {
+    if (peers.route === 'fabric') {
+      return err(
+        `the members of ${name} in ${stateDir} reach each other through the fault fabric, which is part of clusterctl start: ` +
+          'export a cluster of another --state-dir',
+      );
+    }
+  }
+  // The bundled etcd is a script, and needs the node that runs this process.
+  const pathFor = (spec: Spec): string | null => {
+    const found = added['PATH'] ?? servicePath(spec.command, process.env['PATH'] ?? '');
+    if (!mentionsEtcd(spec) || etcd.value === null) return found;
+    return [etcd.value, dirname(process.execPath), found ?? systemPath, bundledFolders.last].join(delimiter);
+  };
+  const units: Unit[] = [];
+  const endpoints: (MemberEndpoint | null)[] = [];
+  for (const spec of specs) {
+    const unit = portableUnit(spec, exported);
+    const { all } = processSettings(spec, config, options);
+    const path = pathFor(spec);
+    const env = {
+      ...unit.env,
+      ...(path !== null && all.env['PATH'] === undefined && { PATH: path }),
+      ...(spec.cluster !== null && memberOf(clusters.value, spec.name, stateDir)),
+    };
+    const source = { command: spec.command, env, cwd: unit.cwd, port: spec.port, settings: all.etcd };
+    const endpoint = await endpointOf(source, options);
+    if (!endpoint.ok) return err(`${spec.name}.${endpoint.error}`);
+    endpoints.push(endpoint.value);
+    units.push({ ...unit, env });
+  }
+  const told = neighbourEnv(
+    endpoints.map((endpoint) => ({ endpoint })),
+    undefined,
+  );
+  return ok(
+    units.map((unit, at) => ({
+      ...unit,
+      env: { ...unit.env, ...told({ endpoint: endpoints[at] ?? null, env: unit.env }) },
+    })),
+  );
+}
+
+/**
+ * Returns `ours` if the command mentions a program that is only there, such as one of nvm, rbenv or node_modules/.bin. Such a program may
+ * need others from there. Returns null if the PATH of the system is enough.
+ */
+function servicePath(command: string, ours: string): string | null {
+  const words = new Set(command.split(/[\s;&|()]+/).filter((word) => /^[\w.+-]+$/.test(word)));
+  return [...words].some((word) => isOn(ours, word) && !isOn(systemPath, word)) ? ours : null;
+}
+
+function isOn(path: string, program: string): boolean {
+  return path.split(delimiter).some((folder) => isAbsolute(folder) && isProgram(join(folder, program)));
+}
+
+function memberOf(
+  clusters: ReadonlyMap<string, GeneratedCluster>,
+  name: string,
+  stateDir: string,
+): Record<string, string> {
+  for (const cluster of clusters.values()) {
+    const member = cluster.members.find((one) => one.name === name);
+    if (member !== undefined) return generatedEnv(cluster, member, stateDir);
+  }
+  return {};
+}

@@ -1,0 +1,62 @@
+/** Writes the files of an export into a folder that may hold those of an earlier export, and those of other people. */
+import { closeSync, type Dirent, openSync, readdirSync, readSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { err, ok, type Result } from '../../base/result.ts';
+import { type ExportFile, signature } from '../../supervisor/export/application.ts';
+import { makeFolder } from '../../supervisor/make-folder.ts';
+
+/** One of our own files has its signature within this many bytes. */
+const signatureWithin = 1024;
+
+interface WriteOptions {
+  readonly format: string;
+  readonly app: string;
+  /** True allows replacing files that are not ours. */
+  readonly force: boolean;
+  readonly mode: number;
+}
+
+/** Writes all files or none, as far as the disk allows, and removes those that an earlier export left over. The errors name files. */
+export function writeExport(
+  folder: string,
+  files: readonly ExportFile[],
+  { format, app, force, mode }: WriteOptions,
+): Result<{ readonly written: readonly string[]; readonly removed: readonly string[] }, string[]> {
+  makeFolder(folder);
+  const ours = signature(format, app);
+  const present = readdirSync(folder, { withFileTypes: true });
+  const isOurs = (entry: Dirent) =>
+    entry.isFile() && readStart(join(folder, entry.name), signatureWithin).includes(ours);
+  const names = new Set(files.map((file) => file.name));
+  const foreign = present.filter((entry) => names.has(entry.name) && !isOurs(entry));
+  const unreplaceable = force ? foreign.filter((entry) => entry.isDirectory()) : foreign;
+  if (unreplaceable.length > 0) {
+    return err(
+      unreplaceable.map((one) => {
+        const hint = one.isDirectory() ? 'choose another --app' : 'remove it, choose another --app, or give --force';
+        return `${join(folder, one.name)} was not written by this export: ${hint}`;
+      }),
+    );
+  }
+
+  for (const { name, text, isSecret } of files) {
+    const fresh = join(folder, `.${name}.${process.pid}`);
+    writeFileSync(fresh, text, { flag: 'wx', mode: isSecret === true ? 0o600 : mode });
+    renameSync(fresh, join(folder, name));
+  }
+  const leftOver = present.filter((entry) => !names.has(entry.name) && entry.name.startsWith(app) && isOurs(entry));
+  const removed = leftOver.map(({ name }) => join(folder, name));
+  for (const file of removed) rmSync(file);
+  return ok({ written: files.map(({ name }) => join(folder, name)), removed });
+}
+
+/** Returns no more than the first bytes of a file, because the folder may contain files of any kind and size. */
+function readStart(file: string, bytes: number): Buffer {
+  const descriptor = openSync(file, 'r');
+  try {
+    const start = Buffer.alloc(bytes);
+    return start.subarray(0, readSync(descriptor, start));
+  } finally {
+    closeSync(descriptor);
+  }
+}

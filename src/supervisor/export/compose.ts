@@ -1,0 +1,161 @@
+/** Docker Compose: one service for each entry, and one for each member (the Compose Specification). Pure. */
+import { shellWord } from '../../base/shell-word.ts';
+import type { ReadyCheck } from '../ready/check.ts';
+import { type ExportFile, graceSeconds, restartsWhen, signature, wholeSeconds } from './application.ts';
+import { type Cluster, dnsLabel, hasSecrets, type Service, type Workload } from './containers.ts';
+import {
+  addressVariables,
+  clientPort,
+  type Deployment,
+  literal,
+  type MemberPlace,
+  mapValues,
+  memberCommand,
+  seedCommand,
+  shellCopy,
+  volumePath,
+} from './engine.ts';
+import { yamlFile } from './yaml-file.ts';
+
+/** A check that fails this often, a second apart, ends `docker compose up` for those that wait for it. */
+const retries = 120;
+const toolsVolume = 'tools';
+const copyService = 'copy-shell';
+
+export function compose(deployment: Deployment): readonly ExportFile[] {
+  const { app, clusters, services, snapshot } = deployment;
+  const volumes = [...clusters.flatMap(membersOf).map(({ name }) => name), ...(snapshot === null ? [] : [toolsVolume])];
+  const file = {
+    name: dnsLabel(app),
+    services: Object.fromEntries([
+      ...(snapshot === null ? [] : [[copyService, { ...shellCopy, volumes: [`${toolsVolume}:/tools`] }]]),
+      ...clusters.flatMap((cluster) => memberServices(deployment, cluster)),
+      ...services.map((service) => [service.name, entryService(deployment, service)]),
+    ]),
+    ...(volumes.length > 0 && { volumes: Object.fromEntries(volumes.map((name) => [name, {}])) }),
+  };
+  const secret = (name: string, lines: readonly string[]): ExportFile => ({
+    name,
+    text: [`# ${signature('compose', app)}`, ...lines, ''].join('\n'),
+    isSecret: true,
+  });
+  return [
+    ...[...clusters, ...services].filter(hasSecrets).map((one) => secret(envFile(app, one), envLines(one))),
+    ...(snapshot === null ? [] : [secret(`${app}.snapshot`, snapshot.match(/.{1,76}/g) ?? [])]),
+    { name: 'compose.yaml', text: yamlFile('compose', app, [file]) },
+  ];
+}
+
+/** Returns the names of all services, which must differ. */
+export function composeNames({ clusters, services, snapshot }: Deployment): string[] {
+  const members = clusters.flatMap(membersOf).map(({ name }) => name);
+  const seeds = snapshot === null ? [] : [copyService, ...members.map((name) => `${name}-seed`)];
+  return [...members, ...seeds, ...services.map(({ name }) => name)];
+}
+
+function membersOf({ name, replicas }: Workload): MemberPlace[] {
+  return Array.from({ length: replicas }, (_, at) => ({ name: `${name}${at + 1}`, host: `${name}${at + 1}` }));
+}
+
+function memberServices(deployment: Deployment, cluster: Cluster): (readonly [string, object])[] {
+  const { app, etcdImage: image, snapshot } = deployment;
+  const all = membersOf(cluster);
+  const token = `${dnsLabel(app)}-${cluster.name}`;
+  return all.flatMap((member) => {
+    const data = `${member.name}:${volumePath}`;
+    const seed = {
+      image,
+      entrypoint: seedCommand(member, all, token),
+      volumes: [data, `${toolsVolume}:/tools:ro`, `./${app}.snapshot:/snapshot/all:ro`],
+      depends_on: { [copyService]: { condition: 'service_completed_successfully' } },
+    };
+    const afterSeed = { [`${member.name}-seed`]: { condition: 'service_completed_successfully' } };
+    const service = {
+      image,
+      entrypoint: [...memberCommand(member, all, token), ...cluster.flags.map(literal)],
+      ...shared(deployment, cluster, {}, snapshot === null ? {} : afterSeed),
+      volumes: [data],
+      ports: [`127.0.0.1::${clientPort}`],
+      healthcheck: { test: ['CMD', '/usr/local/bin/etcdctl', 'endpoint', 'health'], interval: '2s', retries },
+    };
+    return [...(snapshot === null ? [] : [[`${member.name}-seed`, seed] as const]), [member.name, service] as const];
+  });
+}
+
+function entryService(deployment: Deployment, service: Service): object {
+  const { unit, script, ready, port, replicas } = service;
+  const addresses = addressVariables(deployment, deployment.clusters.flatMap(membersOf), (name) => name);
+  const healthcheck = healthcheckOf(ready);
+  return {
+    image: literal(deployment.image),
+    entrypoint: ['/bin/sh', '-c', literal(script)],
+    init: true,
+    ...(replicas > 1 && { deploy: { replicas } }),
+    ...shared(deployment, service, addresses, {}),
+    stop_signal: unit.stopSignal,
+    ...(unit.tty && { tty: true, stdin_open: true }),
+    // Replicas cannot share a port of the host, so the engine chooses theirs.
+    ...(port !== null && !unit.finishes && { ports: [`127.0.0.1:${replicas > 1 ? '' : port}:${port}`] }),
+    ...(healthcheck !== null && { healthcheck }),
+  };
+}
+
+function shared(deployment: Deployment, workload: Workload, addresses: Record<string, string>, first: object): object {
+  const { unit, env, secrets } = workload;
+  // `environment` wins over an env file, but what the user has set must win over the addresses.
+  const environment = Object.fromEntries(Object.entries({ ...addresses, ...env }).filter(([key]) => !(key in secrets)));
+  const dependencies = { ...first, ...dependenciesOf(deployment, workload) };
+  return {
+    ...(Object.keys(environment).length > 0 && { environment: mapValues(environment, literal) }),
+    ...(hasSecrets(workload) && { env_file: [envFile(deployment.app, workload)] }),
+    ...(Object.keys(dependencies).length > 0 && { depends_on: dependencies }),
+    restart: restartsWhen(unit) === 'always' ? 'unless-stopped' : restartsWhen(unit),
+    stop_grace_period: `${graceSeconds(unit)}s`,
+  };
+}
+
+function dependenciesOf({ clusters, services }: Deployment, { dependsOn }: Workload): object {
+  const members = clusters.filter(({ name }) => dependsOn.includes(name)).flatMap(membersOf);
+  const others = services.filter(({ name }) => dependsOn.includes(name));
+  const conditionOf = ({ unit: { finishes }, ready }: Service) => {
+    if (finishes) return 'service_completed_successfully';
+    return healthcheckOf(ready) === null ? 'service_started' : 'service_healthy';
+  };
+  return Object.fromEntries([
+    ...members.map(({ name }) => [name, { condition: 'service_healthy' }]),
+    ...others.map((one) => [one.name, { condition: conditionOf(one) }]),
+  ]);
+}
+
+function healthcheckOf(ready: ReadyCheck): object | null {
+  if (ready.type !== 'exec' && ready.type !== 'port' && ready.type !== 'http') return null;
+  const [interval, timeout] = [ready.intervalMs, ready.timeoutMs].map((ms) => `${wholeSeconds(ms)}s`);
+  return { test: ['CMD-SHELL', literal(checkScript(ready))], interval, timeout, retries };
+}
+
+/** Compose can only run commands in the user's image. Debian's slim images have nothing for this but bash, and Alpine has nc and wget. */
+function checkScript(ready: Extract<ReadyCheck, { type: 'exec' | 'port' | 'http' }>): string {
+  if (ready.type === 'exec') return ready.command;
+  if (ready.type === 'port') return `bash -c ': < /dev/tcp/localhost/${ready.port}' || nc -z 127.0.0.1 ${ready.port}`;
+  const { href, host, hostname, port, pathname, search, protocol } = new URL(ready.url);
+  const request =
+    'exec 3<> "/dev/tcp/$1/$2" && printf "GET %s HTTP/1.0\\r\\nHost: %s\\r\\n\\r\\n" "$3" "$4" >&3 && head -1 <&3';
+  const words = [request, 'check', hostname.replace(/[[\]]/g, ''), port || '80', pathname + search, host];
+  const ways = [
+    ...(protocol === 'http:' ? [`bash -c ${words.map(shellWord).join(' ')}`] : []),
+    `curl -gksi ${shellWord(href)}`,
+    `wget -S -O /dev/null --no-check-certificate ${shellWord(href)}`,
+  ];
+  return `{ ${ways.join(' || ')}; } 2>&1 | grep -m 1 '^ *HTTP/' | grep -q '^ *HTTP/[0-9.]* ${ready.status}'`;
+}
+
+function envFile(app: string, { name }: Workload): string {
+  return `${app}-${name}.env`;
+}
+
+function envLines({ secrets }: Workload): string[] {
+  const escapes: Readonly<Record<string, string>> = { '\\': '\\\\', '"': '\\"', $: '$$', '\n': '\\n', '\r': '\\r' };
+  return Object.entries(secrets).map(
+    ([key, text]) => `${key}="${text.replace(/[\\"$\n\r]/g, (one) => escapes[one] ?? one)}"`,
+  );
+}

@@ -1,0 +1,86 @@
+/** What the files for Docker Compose and for Kubernetes share: images, addresses, and the command lines of members. Pure. */
+import { endpointsValue, endpointsVariable } from '../etcd/endpoint.ts';
+import type { Containers } from './containers.ts';
+
+export interface Deployment extends Containers {
+  readonly app: string;
+  /** The image of all services. */
+  readonly image: string;
+  readonly etcdImage: string;
+  /** The data with which the only cluster begins: a snapshot, gzipped and in base64. */
+  readonly snapshot: string | null;
+}
+
+/** Members keep their data below the root of their volume, which may have a folder lost+found. */
+export const volumePath = '/var/lib/etcd';
+export const clientPort = 2379;
+export const peerPort = 2380;
+
+export interface MemberPlace {
+  readonly name: string;
+  readonly host: string;
+}
+
+/** Returns the command line of a member. */
+export function memberCommand(member: MemberPlace, all: readonly MemberPlace[], token: string): string[] {
+  return [
+    '/usr/local/bin/etcd',
+    `--data-dir=${volumePath}/data`,
+    `--listen-client-urls=http://0.0.0.0:${clientPort}`,
+    `--listen-peer-urls=http://0.0.0.0:${peerPort}`,
+    `--advertise-client-urls=http://${member.host}:${clientPort}`,
+    ...identityFlags(member, all, token),
+  ];
+}
+
+function identityFlags({ name, host }: MemberPlace, all: readonly MemberPlace[], token: string): string[] {
+  return [
+    `--name=${name}`,
+    `--initial-advertise-peer-urls=http://${host}:${peerPort}`,
+    `--initial-cluster=${all.map((one) => `${one.name}=http://${one.host}:${peerPort}`).join(',')}`,
+    `--initial-cluster-token=${token}`,
+  ];
+}
+
+/** etcd's image has no shell, and restoring needs one. This container copies a static one to a volume. */
+export const shellCopy = { image: 'busybox:1.37-musl', command: ['cp', '-f', '/bin/busybox', '/tools/busybox'] };
+
+/** Restores the snapshot unless the member has data. The folder gets its name last, so a restore that was interrupted begins again. */
+const seedScript = [
+  `set -e; cd ${volumePath}; [ ! -d data ] || exit 0; b=/tools/busybox; $b rm -rf seed`,
+  "$b grep -hv '^#' /snapshot/* | $b base64 -d | $b gunzip > seed.db",
+  '/usr/local/bin/etcdutl snapshot restore seed.db --data-dir=seed "$@"',
+  '$b rm seed.db; $b mv seed data; $b sync',
+].join('; ');
+
+/** Returns the command line that gives a member the data of the files in /snapshot. */
+export function seedCommand(member: MemberPlace, all: readonly MemberPlace[], token: string): string[] {
+  return ['/tools/busybox', 'sh', '-c', literal(seedScript), 'seed', ...identityFlags(member, all, token)];
+}
+
+/** Returns the variables by which services find members and each other. `hostOf` turns the name of a service into its host. */
+export function addressVariables(
+  { services }: Containers,
+  members: readonly MemberPlace[],
+  hostOf: (name: string) => string,
+): Record<string, string> {
+  const urls = members.map(({ host }) => `http://${host}:${clientPort}`);
+  const others = services.flatMap(({ name, unit: { entry, env, finishes }, port }) => {
+    if (port === null || finishes) return [];
+    const suffix = entry.toUpperCase().replace(/[^A-Z0-9]/g, '_');
+    return [
+      [`CLUSTERCTL_HOST_${suffix}`, hostOf(name)],
+      [`CLUSTERCTL_PORT_${suffix}`, env['PORT'] ?? String(port)],
+    ];
+  });
+  return { ...(urls.length > 0 && { [endpointsVariable]: endpointsValue(urls) }), ...Object.fromEntries(others) };
+}
+
+/** Protects a text from both engines, which replace `${NAME}` or `$(NAME)`, and read `$$` as `$`. */
+export function literal(text: string): string {
+  return text.replaceAll('$', () => '$$');
+}
+
+export function mapValues<T>(record: Readonly<Record<string, string>>, change: (text: string) => T): Record<string, T> {
+  return Object.fromEntries(Object.entries(record).map(([key, value]) => [key, change(value)]));
+}
