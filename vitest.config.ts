@@ -37,6 +37,7 @@ const slow = [
   'fault-links',
   'fault-orders',
   'fault-recovery',
+  'first-minutes',
   'grpc-golden',
   'load',
   'mcp',

@@ -35,6 +35,7 @@ for (const folder of ['shims', 'path-first']) await mkdir(join(dist, folder), { 
 const late = {
   config: 'src/supervisor/config/parse.ts',
   settings: 'src/cli/settings-file.ts',
+  'folder-cluster': 'src/cli/folder-cluster.ts',
   chaos: 'src/cli/commands/chaos-table.ts',
   recording: 'src/chaos/recording/read.ts',
   judge: 'src/chaos/runner/judge.ts',

@@ -248,6 +248,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...aboutMembers,
     'src/base/launch',
     'src/base/certificates',
+    'src/server/restore/restore.ts',
     'src/faults',
     'src/supervisor',
     'src/etcd/client',
@@ -279,7 +280,6 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/library/host.ts': [
     'src/library/api.ts',
     'src/library/host-protocol.ts',
-    'src/server/restore/restore.ts',
     'src/run',
     'src/supervisor',
     'src/base',

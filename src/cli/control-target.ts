@@ -4,20 +4,20 @@ import { isAbsolute, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { err, ok, type Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
-import { tokenFileOf } from '../run/control.ts';
 import { defaultOptions, defaultProcfile, procfileOf, sourceOf, stateDirOf } from '../run/options.ts';
 import { runVariable } from '../run/variables.ts';
 import { askSupervisor, type ControlAddress, mayListen } from '../supervisor/control/client.ts';
+import { type Origin, startedFrom } from '../supervisor/control/origin.ts';
 import { controlFolder, type Source, socketPath, socketsIn, sourceText } from '../supervisor/control/path.ts';
 import type { ProcessStatus, RunStatus } from '../supervisor/control/protocol.ts';
-import { readToken } from '../supervisor/control/token.ts';
+import { readToken, tokenFileOf } from '../supervisor/control/token.ts';
 import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
 import { complain } from './complain.ts';
-import type { Values } from './flags.ts';
+import { type Values, valuesOf } from './flags.ts';
 import { settingsFiles } from './read-settings.ts';
 import { runOptions } from './run-options.ts';
-import type { targetFlags } from './shared-flags.ts';
+import { targetFlags } from './shared-flags.ts';
 
 export type TargetValues = Values<typeof targetFlags>;
 /** The flags that name a run, without those that reach it over TCP. */
@@ -29,8 +29,9 @@ export interface ControlTarget {
 }
 
 /**
- * Returns the supervisor that flags name, or else the one of this folder's Procfile or generated cluster. It never returns another one:
- * what a command changes must be what its user means. The error lists what runs instead, with the words that choose it.
+ * Returns the supervisor that flags name, or else the one of this folder's Procfile or generated cluster, or else the only one that was
+ * started from this folder. It never returns another one: what a command changes must be what its user means. The error lists what runs
+ * instead, with the words that choose it.
  */
 export async function findSupervisor(flags: TargetValues): Promise<Result<ControlTarget, string>> {
   const found = await search(flags);
@@ -69,11 +70,20 @@ async function search(flags: TargetValues): Promise<Search> {
   if (!folder.ok) return missing(folder.error);
   const here = await findRunHere(flags);
   if (here !== null) return { type: 'found', target: here };
+  const several = await severalRunsProblem(flags);
+  if (several !== null) return missing(several);
   const all = await Promise.all(socketsIn(folder.value).map(targetAt));
   const others = all.filter((target) => target !== null);
   const list = others.map(({ status }) => `\n  ${wordsFor(status.source)}   (process ${status.pid})`).join('');
   const advice = others.length === 0 ? '' : `; to mean one that runs elsewhere, add:${list}`;
   return missing(`no supervisor runs ${sourcesHere(flags).slice(0, 1).map(sourceText)}${advice}`, others);
+}
+
+/** Says how to choose if several runs were started from this folder. Otherwise returns null. */
+export async function severalRunsProblem(flags: RunName): Promise<string | null> {
+  const origins = await livingOrigins(flags);
+  const list = origins.map(({ source, pid }) => `\n  ${wordsFor(nearby(sourceText(source)))}   (process ${pid})`);
+  return origins.length < 2 ? null : `several runs were started from this folder; to mean one, add:${list.join('')}`;
 }
 
 /** Returns the words that choose a run on the command line. `source` is what its status reports. */
@@ -115,16 +125,50 @@ export async function findRunHere(flags: RunName): Promise<ControlTarget | null>
     const target = await findRunOf(source);
     if (target !== null) return target;
   }
-  return null;
+  const [only, ...others] = await livingOrigins(flags);
+  // A suspended run does not answer, but is still the one that is meant.
+  if (only === undefined || others.length > 0 || (await anyListens(sourcesHere(flags)))) return null;
+  const target = await findRunOf(only.source);
+  return target?.status.pid === only.pid ? target : null;
+}
+
+/** Returns the other runs that were started from this folder, also those that have ended. None if the command names a run. */
+function originsHere(flags: RunName): Origin[] {
+  const folder = controlFolder();
+  const isChosen = isNamed(flags) || (process.env[runVariable] ?? '') !== '';
+  return isChosen || !folder.ok ? [] : startedFrom(folder.value, process.cwd());
+}
+
+async function livingOrigins(flags: RunName): Promise<Origin[]> {
+  const origins = originsHere(flags).filter(({ pid }) => isAlive(pid));
+  const listen = await Promise.all(origins.map(({ source }) => anyListens([source])));
+  return origins.filter((_, at) => listen[at]);
+}
+
+/** Returns every source that the command may mean once its run has ended. */
+export function pastSourcesHere(flags: RunName): Source[] {
+  return [...sourcesHere(flags), ...originsHere(flags).map(({ source }) => source)];
+}
+
+/** Returns the folders that a run has to note, so that commands there find it. `from` is where it is started, before `--basedir`. */
+export function foldersToNote(source: Source, from: string): string[] {
+  const usual = sourcesHere(valuesOf(targetFlags, new Map())).map(sourceText);
+  return [...new Set([from, process.cwd()])].filter(
+    (one) => one !== process.cwd() || !usual.includes(sourceText(source)),
+  );
 }
 
 /** Returns whether the run that the command means may be alive, although `findSupervisor` does not find it. */
 export async function mayRun(flags: TargetValues): Promise<boolean> {
   const tcp = flags['control-tcp'];
   if (tcp !== null) return mayListen(tcp);
+  return (await anyListens(sourcesHere(flags))) || (await livingOrigins(flags)).length > 0;
+}
+
+async function anyListens(sources: readonly Source[]): Promise<boolean> {
   const folder = controlFolder();
   if (!folder.ok) return false;
-  const sockets = sourcesHere(flags).map((source) => socketPath(folder.value, source));
+  const sockets = sources.map((source) => socketPath(folder.value, source));
   return (await Promise.all(sockets.map(mayListen))).includes(true);
 }
 
@@ -158,7 +202,7 @@ function clientToken(flags: TargetValues): Result<string, string> {
   const folder = controlFolder();
   if (!folder.ok) return folder;
   // Tokens outlive their runs: the newest is that of the last run here.
-  const [file] = sourcesHere(flags)
+  const [file] = pastSourcesHere(flags)
     .flatMap((source) => {
       const file = tokenFileOf(source);
       return file.ok && existsSync(file.value) ? [file.value] : [];

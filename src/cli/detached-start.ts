@@ -7,16 +7,19 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { closedDebuggerFlags, nodeFlags } from '../base/launch/debugger.ts';
 import { launch } from '../base/launch/handover.ts';
+import { plainText } from '../base/plain-text.ts';
 import { err } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { messageOf } from '../base/thrown.ts';
+import { madeCertificatesEnv } from '../run/certificates.ts';
 import { sourceOf } from '../run/options.ts';
 import { readyTimeoutMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
 import { controlFolder, socketPath, sourceText } from '../supervisor/control/path.ts';
+import { endpointsValue } from '../supervisor/etcd/endpoint.ts';
 import { readIfThere, removeIfThere } from '../supervisor/small-files.ts';
 import { complain, detachedVariable, failed, misused } from './complain.ts';
-import { findRunOf } from './control-target.ts';
+import { findRunOf, nearby } from './control-target.ts';
 import { exitCode, signalCode } from './exit-codes.ts';
 import type { Values } from './flags.ts';
 import { printResult } from './output.ts';
@@ -29,6 +32,10 @@ type StartValues = Values<typeof runFlags & typeof outputFlags>;
 /** The message of the other process when all is ready. */
 interface Ready {
   readonly processes: number;
+  /** The client URLs of the etcds. */
+  readonly endpoints: readonly string[];
+  /** The variables that name the certificates for clients. Empty without TLS. */
+  readonly certificates: Readonly<Record<string, string>>;
 }
 
 /** Starts the other process and waits for it. `from` is the folder in which the command was given. */
@@ -61,11 +68,15 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
   if (typeof outcome === 'number') {
     removeIfThere(file);
     if (outcome !== exitCode.ok) return outcome;
-    return printResult(flags, { version: 1, pid: null, processes: 0 }, ['everything has ended already']);
+    return printResult(flags, { version: 1, pid: null, processes: 0, endpoints: [] }, ['everything has ended already']);
   }
   const processes = outcome.processes === 1 ? '1 process is' : `${outcome.processes} processes are`;
-  return printResult(flags, { version: 1, pid: child.pid, processes: outcome.processes }, [
+  const { endpoints, certificates } = outcome;
+  const files = Object.entries(certificates).map(([name, file]) => `${name}=${shellWord(nearby(file))}`);
+  return printResult(flags, { version: 1, pid: child.pid, processes: outcome.processes, endpoints }, [
     `${processes} ready under supervisor ${child.pid}; clusterctl stop${choiceOf(flags)} ends the run`,
+    ...(endpoints.length === 0 ? [] : [`clients connect to ${plainText(endpointsValue(endpoints))}`]),
+    ...(files.length === 0 ? [] : [`with ${files.join(' ')}`]),
   ]);
 }
 
@@ -124,7 +135,9 @@ class DetachedTask implements RunTask {
     // If there is no control, the reason has been reported already.
     const became = run.hasControl ? await becomeReady(run, this.#timeoutMs) : err(exitCode.failed);
     process.off('disconnect', left);
-    const ready: Ready = { processes: run.supervisor.processes.length };
+    const specs = run.supervisor.processes.map(({ spec }) => spec);
+    const endpoints = specs.flatMap(({ endpoint }) => endpoint?.url ?? []);
+    const ready: Ready = { processes: specs.length, endpoints, certificates: madeCertificatesEnv(specs) };
     if (became.ok && process.connected) {
       await new Promise<void>((resolve) => process.send?.(ready, undefined, undefined, () => resolve()));
       if (process.connected) process.disconnect();

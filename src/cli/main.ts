@@ -1,5 +1,6 @@
 /** The `clusterctl` command: reads the command line, then loads only what the command needs. */
 
+import { ok } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { type CommandLine, flagWarnings, parseArguments } from './arguments.ts';
 import { type Command, loadCommand, namesIn } from './command.ts';
@@ -7,8 +8,8 @@ import { commands } from './command-table.ts';
 import { complain, detachedVariable, failed, misused } from './complain.ts';
 import { valuesOf } from './flags.ts';
 import { endWithOutput } from './output.ts';
-import { settle, withSettingsFiles } from './read-settings.ts';
-import { commonFlags, projectFlags } from './shared-flags.ts';
+import { settle, withOvermind, withSettingsFiles } from './read-settings.ts';
+import { commonFlags, fileFlags } from './shared-flags.ts';
 
 async function main(argv: readonly string[]): Promise<number> {
   const parsed = await parseArguments(commands, argv);
@@ -36,12 +37,16 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   const hasProject = 'basedir' in command.flags;
   const read = hasProject ? await withSettingsFiles(line.given) : null;
   if (read?.ok === false) return read.error;
-  const { given, fileDefaults, settings } = read?.value ?? settle(line.given, []);
+  const ofFiles = read?.value ?? settle(line.given, []);
+  const from = process.cwd();
+  const { basedir, 'env-rules': rules } = valuesOf(fileFlags, ofFiles.given);
+  if (hasProject && basedir !== null && basedir !== '') process.chdir(basedir);
+  const settled =
+    'env-rules' in command.flags && rules === 'overmind' ? await withOvermind(line.given, ofFiles) : ok(ofFiles);
+  if (!settled.ok) return settled.error;
+  const { given, fileDefaults, settings } = settled.value;
   const flags = valuesOf(command.flags, given, fileDefaults);
   if (process.env[detachedVariable] === undefined) for (const warning of flagWarnings(line, flags)) complain(warning);
-  const from = process.cwd();
-  const { basedir } = valuesOf(projectFlags, given);
-  if (hasProject && basedir !== null && basedir !== '') process.chdir(basedir);
   const code = await command.run({ words, flags, from, settings, commands });
   // A finished run must not stay alive because a terminal takes no output, or because some stray process holds a pipe.
   return command.supervises === true ? process.exit(code) : code;

@@ -5,11 +5,12 @@ import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { checkTrust } from '../run/file-trust.ts';
 import { sayProblems } from '../run/say.ts';
-import { complain } from './complain.ts';
+import { complain, detachedVariable } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
 import { type FileDefaults, valuesOf } from './flags.ts';
+import { runOptions } from './run-options.ts';
 import type { FileSetting } from './settings-file.ts';
-import { projectFlags } from './shared-flags.ts';
+import { fileFlags, projectFlags } from './shared-flags.ts';
 
 /** The values of flags, keyed by their long names. */
 type Given = ReadonlyMap<string, unknown>;
@@ -49,6 +50,21 @@ export async function withSettingsFiles(given: Given): Promise<Result<Settled, n
     found.push(...settings);
   }
   return ok(settle(given, found));
+}
+
+/** Adds what overmind's variables set, which wins over the other files. Call this in the folder of `--basedir`, where the env files are. */
+export async function withOvermind(typed: Given, settled: Settled): Promise<Result<Settled, number>> {
+  const [{ readEnvFiles }, { overmindSettings }] = [
+    await import('../run/read-env.ts'),
+    await import('./overmind-settings.ts'),
+  ];
+  const options = runOptions(valuesOf(fileFlags, settled.given, settled.fileDefaults));
+  const variables = readEnvFiles(options, () => {}); // the command reads them again, and says what is wrong
+  const { settings, problems } = overmindSettings(variables.ok ? variables.value : [], process.env);
+  // The parent of a detached run would say the same.
+  if (process.env[detachedVariable] === undefined) sayProblems(problems, complain);
+  if (problems.some((problem) => problem.severity === 'error')) return err(exitCode.usage);
+  return ok(settle(typed, [...settings, ...settled.settings]));
 }
 
 /** Decides which settings are used. Pure. */

@@ -10,6 +10,7 @@ import type { DashboardConfig } from '../supervisor/config/settings.ts';
 import { flushToReader } from '../supervisor/output/flush-to-reader.ts';
 import { describeExit } from '../supervisor/process/machine.ts';
 import { keyProblems } from '../ui/input/keymap.ts';
+import { checkClusterFlags, restoreSnapshot } from './cluster-flags.ts';
 import { complain, failed } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
 import { exitCodeOf, startedNothing } from './exit-policy.ts';
@@ -42,6 +43,8 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
   const reader = { say: complain, checkKeys: keyProblems };
   const plan = await planRun(options, reader);
   if (!plan.ok) return exitCode[plan.error];
+  const checked = await checkClusterFlags(plan.value);
+  if (!checked.ok) return checked.error;
   const shown = await screenFor(plan.value.config.dashboard);
   if (!shown.ok) return failed(shown.error);
   const screen = shown.value;
@@ -86,6 +89,13 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
     () => void run.supervisor.reload(),
   );
   try {
+    const restored = await restoreSnapshot(run, plan.value);
+    if (!restored.ok) {
+      complain(restored.error);
+      screen.close();
+      await screen.flush(flushTimeoutMs);
+      return exitCode.failed;
+    }
     // The processes start while the dashboard is still loading.
     await run.start();
     const done = task?.begin(run).then((code) => {

@@ -42,7 +42,7 @@ export const fileFlags = {
   ...projectFlags,
   config: textFlag('Settings of processes (default clusterctl.yaml)', files),
   env: { ...textFlag('Env files, separated by commas (default .env)', files), aliases: ['e'] },
-  'env-rules': choiceFlag('How env files are read', 'goreman', 'foreman'),
+  'env-rules': choiceFlag('How env files are read', 'goreman', 'foreman', 'overmind'),
 };
 
 /** How many instances there are, and which PORT each gets. */
@@ -83,6 +83,8 @@ export const scenarioFlags = {
 export const runFlags = {
   ...processFlags,
   fresh: switchFlag('Delete the data of generated clusters first'),
+  tls: switchFlag('Give generated clusters certificates'),
+  snapshot: textFlag('Snapshot with which generated clusters begin', files),
   fabric: choiceFlag('Proxy between real members, for faults of their links', 'auto', 'off', 'socks'),
   links: switchFlag('Relay between all processes, for faults of their links'),
   'exit-on-any': switchFlag('Stop everything when one process ends, even with 0'),
@@ -170,7 +172,7 @@ export const applicationFlags = {
   log: textFlag('Folder for logs', folders),
 };
 
-/** The flags that `.goreman` and `.foreman` can set. */
+/** The flags that `.goreman`, `.foreman` and the variables of overmind can set. */
 export const settingsFlags = {
   ...applicationFlags,
   procfile: runFlags.procfile,
@@ -178,6 +180,7 @@ export const settingsFlags = {
   env: runFlags.env,
   formation: runFlags.formation,
   'base-port': runFlags['base-port'],
+  'set-ports': runFlags['set-ports'],
   'rpc-port': runFlags['rpc-port'],
   'exit-on-error': runFlags['exit-on-error'],
   grace: runFlags.grace,

@@ -9,8 +9,8 @@ import { closeQuickly, withHeadlessRun } from '../run/headless.ts';
 import { etcdOptionOf } from '../run/process-endpoint.ts';
 import { untilReady } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
+import { notRestorable, restoreMembers } from '../run/snapshot.ts';
 import { besideRunEnv } from '../run/variables.ts';
-import type { RestoreProblem } from '../server/restore/restore.ts';
 import { controlFolder, socketPath } from '../supervisor/control/path.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -86,13 +86,14 @@ async function becomeReady(
   { snapshot, readyWithinMs }: ClusterRequest,
   stateDir: string,
 ): Promise<Result<Omit<HostReady, 'warnings'>, ClusterErrorCode>> {
-  const restored = snapshot === null ? ok(undefined) : await restoreCluster(run, snapshot);
+  const specs = run.supervisor.processes.map(({ spec }) => spec);
+  const restored = snapshot === null ? ok(undefined) : await restoreMembers(specs, snapshot);
   if (!restored.ok && restored.error.type === 'data') {
     say(`${stateDir} has data already: leave out snapshot, or choose another stateDir (${restored.error.text})`);
     return err('not-ready');
   }
   if (!restored.ok) {
-    say(`${snapshot} cannot be restored (${restored.error.text}): name a file that etcdctl snapshot save has written`);
+    say(notRestorable(snapshot ?? '', restored.error.text));
     return err('bad-snapshot');
   }
   await run.start();
@@ -100,28 +101,6 @@ async function becomeReady(
   if (!ready.ok) say(`${ready.error.reason}\n${ready.error.words}`);
   else if (run.hasControl) return ok(await readyMessage(run, stateDir));
   return err('not-ready');
-}
-
-/** Gives a generated cluster the state of a file that `etcdctl snapshot save` has written, before it starts for the first time. */
-async function restoreCluster({ supervisor }: Run, snapshot: string): Promise<Result<void, RestoreProblem>> {
-  const { restoreMember } = await import('../server/restore/restore.ts');
-  const restored = await Promise.all(
-    supervisor.processes.map(({ spec: { env } }) => {
-      const told = (flag: string) => env[`ETCD_${flag}`] ?? '';
-      return restoreMember({
-        snapshot,
-        skipsHash: false,
-        dataDir: told('DATA_DIR'),
-        walDir: told('WAL_DIR'),
-        name: told('NAME'),
-        initialCluster: told('INITIAL_CLUSTER'),
-        initialClusterToken: told('INITIAL_CLUSTER_TOKEN'),
-        initialAdvertisePeerUrls: told('INITIAL_ADVERTISE_PEER_URLS'),
-        bump: 0,
-      });
-    }),
-  );
-  return restored.find((one) => !one.ok) ?? ok(undefined);
 }
 
 async function readyMessage(run: Run, stateDir: string): Promise<Omit<HostReady, 'warnings'>> {

@@ -2,6 +2,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { newAuthority } from '../base/certificates/authority.ts';
+import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import { fabricHostPrefix, type GeneratedCluster, type MemberAddress, memberEnv } from '../supervisor/etcd/members.ts';
 import { makeFolder } from '../supervisor/make-folder.ts';
@@ -32,6 +33,32 @@ const memberHosts = [
 export function keptCertificates(stateDir: string): ClusterCertificates | null {
   const paths = pathsIn(stateDir);
   return existsSync(paths.client.cacert) ? paths : null; // this file is written last
+}
+
+/** Returns the files with which clients reach a member, as far as they are known. Null if it has no TLS. */
+export function clientCertificates({
+  url,
+  cacert,
+  cert,
+  key,
+}: MemberEndpoint): Pick<MemberEndpoint, keyof Certificates> | null {
+  if (!/^(?:https|unixs):/.test(url)) return null;
+  const made = madeWith(cert);
+  return made !== null && cacert === null ? made : { cacert, cert, key };
+}
+
+/** Returns the same as variables for etcdctl, if the run has made the certificates of these etcds. Otherwise there are none. */
+export function madeCertificatesEnv(
+  etcds: readonly { readonly endpoint: MemberEndpoint | null }[],
+): Record<string, string> {
+  const made = madeWith(etcds.find(({ endpoint }) => endpoint !== null)?.endpoint?.cert ?? null);
+  return made === null ? {} : clientEnv(made);
+}
+
+/** Returns all files for clients if this is the client certificate that a run has made. */
+function madeWith(cert: string | null): Certificates | null {
+  const client = cert === null ? undefined : keptCertificates(dirname(dirname(cert)))?.client;
+  return client?.cert === cert ? client : null;
 }
 
 /** Makes the certificates unless there are some. Throws the error of the system. */

@@ -3,6 +3,7 @@
  * the user logs out. So the run checks now and then whether it has to listen again.
  */
 import type { Handler } from '../supervisor/control/connection.ts';
+import { noteOrigin } from '../supervisor/control/origin.ts';
 import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
@@ -10,6 +11,7 @@ import type { Say } from './say.ts';
 
 export class ControlSocket {
   readonly #source: Source;
+  readonly #folders: readonly string[];
   readonly #handler: Handler;
   readonly #say: Say;
   /** The last one is the newest. Those before it have lost their path, but still serve their connections. */
@@ -19,7 +21,9 @@ export class ControlSocket {
   #reconciling: Promise<void> | null = null;
   #isClosed = false;
 
-  constructor(source: Source, handler: Handler, say: Say) {
+  /** Commands in the `folders` find the run without naming it. */
+  constructor(source: Source, folders: readonly string[], handler: Handler, say: Say) {
+    this.#folders = folders;
     this.#source = source;
     this.#handler = handler;
     this.#say = say;
@@ -54,6 +58,7 @@ export class ControlSocket {
     if (listening.type === 'listening') {
       this.#servers.push(listening.server);
       this.#holder = null;
+      if (this.#folders.length > 0) noteOrigin(folder.value, this.#source, this.#folders);
       if (before !== null) this.#say(`process ${before} has ended: \`run\` commands come here now`);
       return;
     }

@@ -10,7 +10,7 @@ import type { Handler } from '../supervisor/control/connection.ts';
 import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
 import type { ControlReply, FaultRequest, RunStatus } from '../supervisor/control/protocol.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
-import { readOrMakeToken, renewToken } from '../supervisor/control/token.ts';
+import { readOrMakeToken, renewToken, tokenFileOf } from '../supervisor/control/token.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { LogMux } from '../supervisor/output/log-mux.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
@@ -46,7 +46,7 @@ export async function openControl(
   say: Say,
 ): Promise<RunControl> {
   const handler = handlerOf(run, mux);
-  const socket = options.socket ? new ControlSocket(run.source, handler, say) : null;
+  const socket = options.socket ? new ControlSocket(run.source, options.folders ?? [], handler, say) : null;
   let port: ControlServer | null = null;
   try {
     await socket?.reconcile();
@@ -165,10 +165,4 @@ async function onPort(
   const shown = host.includes(':') ? `[${host}]` : host;
   say(`control at --control-tcp ${shown}:${server.port} --control-token-file ${file.ok ? file.value : ''}`);
   return server;
-}
-
-/** Returns the file with the token for the control of a source over TCP, unless another one is named. It is beside the socket. */
-export function tokenFileOf(source: Source): Result<string, string> {
-  const folder = controlFolder();
-  return folder.ok ? ok(socketPath(folder.value, source).replace(/\.sock$/, '.token')) : folder;
 }

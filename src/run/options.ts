@@ -5,6 +5,7 @@
 import { dirname, resolve } from 'node:path';
 import type { FabricChoice } from '../faults/fabric/cluster-fabric.ts';
 import type { Source } from '../supervisor/control/path.ts';
+import type { EnvRules } from '../supervisor/env-file/parse.ts';
 import type { Formation } from '../supervisor/formation.ts';
 import { defaultHistoryLimits, type HistoryLimits } from '../supervisor/history/files.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
@@ -29,7 +30,7 @@ export interface RunOptions {
   /** The env files. The default is `.env`, if there is one. */
   readonly envFiles: readonly string[] | null;
   /** Whose rules apply to env files and to PORT. */
-  readonly envRules: 'goreman' | 'foreman';
+  readonly envRules: EnvRules;
   /** The PORT of the first entry. */
   readonly basePort: number | null;
   /** False leaves PORT alone. */
@@ -102,6 +103,8 @@ export interface ControlOptions {
   readonly tcp: { readonly host: string; readonly port: number } | null;
   /** The file with the token for that address. The default is one beside the socket. */
   readonly tokenFile: string | null;
+  /** Commands in these folders find the run without naming it, if it is their only one. */
+  readonly folders?: readonly string[];
 }
 
 export const defaultBasePort = 5000;

@@ -3,11 +3,12 @@ import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { ok, type Result } from '../base/result.ts';
 import type { Config } from '../supervisor/config/settings.ts';
 import { effective } from '../supervisor/env-file/merge.ts';
+import { missingEtcdWarnings } from './missing-etcd.ts';
 import type { RunOptions } from './options.ts';
 import { type Planned, planAll } from './planned-specs.ts';
 import { type Reader, readConfig } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
-import type { Refusal } from './say.ts';
+import { type Refusal, sayAll } from './say.ts';
 
 export interface RunPlan {
   readonly options: RunOptions;
@@ -27,5 +28,6 @@ export async function planRun(options: RunOptions, reader: Reader): Promise<Resu
   const { entries, all } = planned.value;
   const config = await readConfig(options, { entries, specs: all }, reader);
   if (!config.ok) return config;
+  sayAll(missingEtcdWarnings(planned.value.specs, config.value, options), reader.say);
   return ok({ options, environment: { ...process.env, ...added }, planned: planned.value, config: config.value });
 }

@@ -1,5 +1,5 @@
 /** Reads the `clusterctl.yaml` that the user means, and says what is wrong with it. */
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -8,7 +8,8 @@ import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
 import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
 import { checkTrust } from './file-trust.ts';
-import { defaultProcfile, procfileOf, type RunOptions } from './options.ts';
+import { procfileOf, type RunOptions } from './options.ts';
+import { procfilesIn } from './read-procfile.ts';
 import { type Refusal, type Say, sayProblems } from './say.ts';
 
 type ConfigChoice = Pick<RunOptions, 'config' | 'members' | 'procfile'>;
@@ -57,20 +58,13 @@ export async function readConfig(
   return problems.length > 0 ? err('usage') : ok(config);
 }
 
-/** Matches the names of backups, as editors and patch leave them. They may have entries that are gone. */
-const backup = /(?:~|\.(?:bak|old|orig|rej))$/;
-
 /**
  * Returns the names in all Procfiles beside this file, such as Procfile.dev. Each of them can run with its settings, and so can a cluster
  * without a Procfile.
  */
 function entriesBeside(file: string): readonly string[] {
-  const folder = dirname(file);
-  const procfiles = orNone(() => readdirSync(folder)).filter(
-    (name) => name.startsWith(defaultProcfile) && !backup.test(name),
-  );
-  return procfiles.flatMap((name) =>
-    orNone(() => parseProcfile(name, readTextFile(join(folder, name)).text).entries.map((entry) => entry.name)),
+  return procfilesIn(dirname(file)).flatMap((name) =>
+    orNone(() => parseProcfile(name, readTextFile(name).text).entries.map((entry) => entry.name)),
   );
 }
 

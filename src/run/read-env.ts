@@ -1,6 +1,9 @@
 /** Reads the `.env` files that the user means, and says what is wrong with them. */
+import { existsSync } from 'node:fs';
+import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { readTextFile } from '../base/files/text-file.ts';
+import { errnoCode } from '../base/go/errno.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
@@ -14,6 +17,7 @@ export type EnvChoice = Pick<RunOptions, 'envFiles' | 'envRules' | 'members' | '
 
 /** This file may be missing, but a file that the user names may not. A folder of this name belongs to another program, such as a venv. */
 const defaultFile = '.env';
+const overmindFile = '.overmind.env';
 
 /** Returns the files that these options mean, whether they exist or not. */
 export function envFilesOf({ envFiles }: Pick<RunOptions, 'envFiles'>): readonly string[] {
@@ -27,26 +31,46 @@ export function readEnvFiles(
   environment: EnvironmentVariables = process.env,
 ): Result<readonly Variable[], Refusal> {
   const rules = options.envRules;
+  if (rules !== 'overmind' && options.members === null && options.envFiles === null && existsSync(overmindFile))
+    say(`warning: ${overmindFile} is ignored: --env-rules overmind reads it`);
   const files: EnvFile[] = [];
-  const trust = options.envFiles === null ? checkTrust(defaultFile, options) : null;
-  if (trust?.ok === false) {
-    say(`${trust.error}, or name the file with --env`);
-    return err('failed');
-  }
-  for (const name of envFilesOf(options)) {
+  const known = { ...environment };
+  for (const { name, isNamed } of wantedFiles(options, known)) {
+    const trust = isNamed ? null : checkTrust(name, options);
+    if (trust?.ok === false) {
+      say(`${trust.error}${name === defaultFile ? ', or name the file with --env' : ''}`);
+      return err('failed');
+    }
     let text: string;
     try {
       text = readTextFile(name).text;
     } catch (error) {
-      const code = error instanceof Error && 'code' in error ? error.code : null;
-      if (options.envFiles === null && (code === 'ENOENT' || code === 'EISDIR')) continue;
+      if (!isNamed && ['ENOENT', 'EISDIR'].includes(errnoCode(error) ?? '')) continue;
       say(`${name}: cannot read this env file: ${reasonOf(error)}`);
       return err('failed');
     }
-    files.push(parseEnvFile(name, text, rules));
+    const file = parseEnvFile(name, text, rules, known);
+    files.push(file);
+    for (const { key, value } of file.assignments) known[key] = value;
   }
   const problems = files.flatMap((file) => file.problems);
-  sayProblems(problems, say);
-  if (problems.some((problem) => problem.severity === 'error')) return err('usage');
-  return ok(mergeEnvFiles(files, environment, rules));
+  const errors = problems.filter((problem) => problem.severity === 'error');
+  // Many warnings must not push the errors off the screen.
+  sayProblems([...errors, ...problems.filter((problem) => problem.severity === 'warning')], say);
+  return errors.length > 0 ? err('usage') : ok(mergeEnvFiles(files, environment, rules));
+}
+
+/** Yields the files to read. By overmind's rules a file may choose later ones, so `known` has to get its variables before the next is taken. */
+function* wantedFiles(
+  options: EnvChoice,
+  known: EnvironmentVariables,
+): Generator<{ readonly name: string; readonly isNamed: boolean }> {
+  const usual = envFilesOf(options).map((name) => ({ name, isNamed: options.envFiles !== null }));
+  if (options.envRules !== 'overmind') return yield* usual;
+  const home = known['HOME'] ?? '';
+  if (home !== '' && resolve(home) !== process.cwd()) yield { name: join(home, overmindFile), isNamed: false };
+  yield { name: overmindFile, isNamed: false };
+  if (options.envFiles !== null || known['OVERMIND_SKIP_ENV'] === undefined) yield* usual;
+  // overmind skips those that are missing, such as a .env.local that only some developers have.
+  for (const name of (known['OVERMIND_ENV'] ?? '').split(',')) if (name !== '') yield { name, isNamed: false };
 }

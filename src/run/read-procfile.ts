@@ -1,10 +1,16 @@
 /** Reads and parses the Procfile that the user means, and says what is wrong with it. */
+import { readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { DecodedText } from '../base/decode-text.ts';
 import { readTextFile } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { shellWord } from '../base/shell-word.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { type Procfile, parseProcfile } from '../supervisor/procfile/parse.ts';
 import { type Refusal, type Say, sayProblems } from './say.ts';
+
+/** No more Procfiles are suggested in place of a missing one. */
+const choicesMax = 5;
 
 /** Returns a Procfile with at least one entry and no errors. `file` may be `-` for standard input. */
 export function readProcfile(file: string, say: Say): Result<Procfile, Refusal> {
@@ -23,7 +29,7 @@ export function readProcfileText(file: string, say: Say): Result<DecodedText & {
     standardInput ??= readTextFile(0);
     return ok({ name, ...standardInput });
   } catch (error) {
-    say(`${name}: ${reason(error)}`);
+    say(`${name}: ${reason(file, error)}`);
     return err('failed');
   }
 }
@@ -39,16 +45,38 @@ export function usable(procfile: Procfile, say: Say): Result<Procfile, Refusal> 
   return ok(procfile);
 }
 
-function reason(error: unknown): string {
+function reason(file: string, error: unknown): string {
   const code = error instanceof Error && 'code' in error ? error.code : null;
   switch (code) {
-    case 'ENOENT':
-      return 'no such file: create it, name another with -f, or start a cluster without one: --members 3';
+    case 'ENOENT': {
+      const advice =
+        choiceIn(dirname(file)) ?? 'create it, name another with -f, or start a cluster without one: --members 3';
+      return `no such file: ${advice}`;
+    }
     case 'EISDIR':
-      return 'is a folder: name the file in it with -f';
+      return `is a folder: ${choiceIn(file) ?? 'name the file in it with -f'}`;
     case 'EACCES':
       return 'permission denied';
     default:
       return `cannot be read: ${reasonOf(error)}`;
   }
+}
+
+/** Matches the names of backups, as editors and patch leave them. They may have entries that are gone. */
+const backup = /(?:~|\.(?:bak|old|orig|rej))$/;
+
+/** Returns the paths of the Procfiles in a folder, such as Procfile.dev. None if it cannot be read. */
+export function procfilesIn(folder: string): readonly string[] {
+  try {
+    const names = readdirSync(folder).filter((name) => /^procfile|\.procfile$/i.test(name) && !backup.test(name));
+    return names.sort().map((name) => join(folder, name));
+  } catch {
+    return [];
+  }
+}
+
+/** Suggests the Procfiles that a folder does have. Null if it has none. */
+function choiceIn(folder: string): string | null {
+  const flags = procfilesIn(folder).map((file) => `-f ${shellWord(file)}`);
+  return flags.length === 0 ? null : `did you mean ${flags.slice(0, choicesMax).join(' or ')}?`;
 }

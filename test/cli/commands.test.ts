@@ -13,7 +13,7 @@ const json = 'json output';
 const target = 'procfile members basedir state-dir rpc-port control-tcp control-token-file';
 const envFiles = 'procfile members basedir env env-rules';
 const processes = `${envFiles} config formation base-port set-ports client-port etcd-flags etcd state-dir grace stop-signal`;
-const run = `${processes} fresh fabric links exit-on-any exit-on-error rpc-server control-tcp control-token-file history history-files history-size`;
+const run = `${processes} fresh tls snapshot fabric links exit-on-any exit-on-error rpc-server control-tcp control-token-file history history-files history-size`;
 const lines = `${target} ${json} lines since grep timestamps prefix color`;
 
 /** The flags that have an effect on each form of a command. The flag to try stands in place of `%`, or else at the end. */

@@ -105,7 +105,7 @@ describe('completion', () => {
     ],
     [
       ['start', '--env-rules', ''],
-      ['words', 'goreman', 'foreman'],
+      ['words', 'goreman', 'foreman', 'overmind'],
     ],
     [['start', '--grace', ''], ['words']],
     [

@@ -16,7 +16,7 @@ function readCase(name: string, rules: EnvRules) {
 describe("an env file by goreman's rules", () => {
   it('gives the values that goreman gives', () => {
     expect(readCase('08b-env', 'goreman')).toEqual({
-      problems: [],
+      problems: [expect.stringContaining('.env:16:1: warning: $HOME has no value')],
       values: {
         A: 'plain value with spaces',
         B: 'double quoted\nnewline',
@@ -36,7 +36,10 @@ describe("an env file by goreman's rules", () => {
   });
 
   it('says which quote is open, where goreman drops the whole file', () => {
-    expect(readCase('08-env', 'goreman').problems).toEqual(['.env:10:3: the quote of I is never closed (add a ")']);
+    expect(readCase('08-env', 'goreman').problems).toEqual([
+      '.env:10:3: the quote of I is never closed (add a ")',
+      expect.stringContaining('$HOME has no value'),
+    ]);
   });
 
   it.each([

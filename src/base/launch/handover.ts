@@ -18,3 +18,24 @@ export function handOver(given: Launch): void {
 export function launch(): Launch {
   return globals[key] ?? { ignoredSignals: [], warmedUp: () => {} };
 }
+
+/** The etcd cluster of the working folder. */
+export interface FolderCluster {
+  readonly endpoints: readonly string[];
+  /** Those whose members can answer now. */
+  readonly running: readonly string[];
+  /** The files for its clients, or null without TLS. Without `cacert`, the members are believed, because the run has started them. */
+  readonly certificates: {
+    readonly cacert: string | null;
+    readonly cert: string | null;
+    readonly key: string | null;
+  } | null;
+}
+
+const folderKey = Symbol.for('clusterctl.findFolderCluster');
+
+/** Resolves to null if there is none, or if the program was not called through `bin/clusterctl`, which hands over how to find it. */
+export async function folderCluster(): Promise<FolderCluster | null> {
+  const handed: typeof globalThis & { [folderKey]?: () => Promise<FolderCluster | null> } = globalThis;
+  return (await handed[folderKey]?.()) ?? null;
+}

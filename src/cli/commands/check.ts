@@ -1,5 +1,6 @@
 /** `clusterctl check` reports what is wrong with the Procfile and `clusterctl.yaml`, or prints the entries. */
 
+import { missingEtcdWarnings } from '../../run/missing-etcd.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
 import { readyCheckOf } from '../../run/process-ready.ts';
 import { processSettings } from '../../run/process-settings.ts';
@@ -49,7 +50,9 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
   const reader = { say: complain, checkKeys: keyProblems };
   const config = await readConfig(run, { entries: names, specs: planned.value }, reader);
   if (!config.ok) return exitCode[config.error];
-  const variables = readEnvFiles(run, () => {}); // what is wrong with them is for start to say
+  sayAll(missingEtcdWarnings(planned.value, config.value, run), complain);
+  // Errors in env files are for start to say: the Procfile is valid all the same.
+  const variables = readEnvFiles(run, (message) => message.includes('warning: ') && complain(message));
   const env = { ...process.env, ...(variables.ok && effective(variables.value)) };
   const unready: string[] = [];
   for (const spec of planned.value) {

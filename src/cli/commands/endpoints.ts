@@ -1,5 +1,6 @@
 /** `clusterctl endpoints` prints where clients reach the etcds of a run, for scripts. */
 import { shellWord } from '../../base/shell-word.ts';
+import { madeCertificatesEnv } from '../../run/certificates.ts';
 import { endpointsValue, endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
 import { defineCommand } from '../command.ts';
 import { failed } from '../complain.ts';
@@ -20,10 +21,8 @@ export const command = defineCommand({
     const etcds = processes.flatMap(({ name, clientUrl }) => (clientUrl === null ? [] : [{ name, clientUrl }]));
     if (etcds.length === 0) return failed(`process ${pid} runs no etcd`);
     const urls = etcds.map(({ clientUrl }) => clientUrl);
-    return printResult(
-      flags,
-      etcds,
-      flags.shell ? [`export ${endpointsVariable}=${shellWord(endpointsValue(urls))}`] : urls,
-    );
+    const variables = Object.entries({ [endpointsVariable]: endpointsValue(urls), ...madeCertificatesEnv(processes) });
+    const exports = variables.map(([name, value]) => `${name}=${shellWord(value)}`);
+    return printResult(flags, etcds, flags.shell ? [`export ${exports.join(' ')}`] : urls);
   },
 });

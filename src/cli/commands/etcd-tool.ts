@@ -3,7 +3,7 @@ import type { Command } from '../command.ts';
 import { misused } from '../complain.ts';
 
 const tools = {
-  etcdctl: { summary: "Read and change a cluster with etcd's own tool", example: 'clusterctl etcdctl put foo bar' },
+  etcdctl: { summary: "Use this folder's cluster with etcd's own tool", example: 'clusterctl etcdctl put foo bar' },
   etcdutl: {
     summary: "Work on the files of stopped members with etcd's own tool",
     example: 'clusterctl etcdutl snapshot status backup.db',

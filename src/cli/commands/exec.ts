@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { shellWord } from '../../base/shell-word.ts';
 import { suggest } from '../../base/suggest.ts';
+import { madeCertificatesEnv } from '../../run/certificates.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
 import { procfileOf } from '../../run/options.ts';
 import { configFile, readConfig } from '../../run/read-config.ts';
@@ -73,7 +74,12 @@ export async function exec(
   const etcds = run?.status.processes.map(({ endpoint }) => ({ endpoint })) ?? [];
   const added = neighbourEnv(etcds, process.env[endpointsVariable])({ endpoint: null, env: environment });
   // Every shell has a PATH, so the one in the file would never count if the user's won.
-  const env = { ...environment, ...added, PATH: settings.env['PATH'] ?? etcd.value.path };
+  const env = {
+    ...madeCertificatesEnv(etcds),
+    ...environment,
+    ...added,
+    PATH: settings.env['PATH'] ?? etcd.value.path,
+  };
   if (others.length > 0 && ofEntry === null && isUnknown(program, env.PATH)) {
     etcd.value.close();
     const near = suggest(program, others);

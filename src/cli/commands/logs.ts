@@ -6,7 +6,13 @@ import type { ProcessStatus } from '../../supervisor/control/protocol.ts';
 import { historyFolder, historyNames, lastWriteMs } from '../../supervisor/history/files.ts';
 import { defineCommand } from '../command.ts';
 import { failed } from '../complain.ts';
-import { type ControlTarget, findRunHere, findSupervisorToShow, sourcesHere } from '../control-target.ts';
+import {
+  type ControlTarget,
+  findRunHere,
+  findSupervisorToShow,
+  pastSourcesHere,
+  severalRunsProblem,
+} from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import { switchFlag, type Values } from '../flags.ts';
 import { MergedHistory, printLines, showLines, styleOf, wantedLines } from '../merged-history.ts';
@@ -97,7 +103,9 @@ function chooser(
 async function folderHere(flags: OwnValues): Promise<Result<HistoryFolder, string>> {
   const run = await findRunHere(flags);
   if (run !== null) return folderOf(run);
-  const folders = sourcesHere(flags).map((source) => historyFolder(source, process.env, controlFolder));
+  const several = await severalRunsProblem(flags);
+  if (several !== null) return err(several);
+  const folders = pastSourcesHere(flags).map((source) => historyFolder(source, process.env, controlFolder));
   const [last] = folders
     .flatMap((folder) => (folder.ok && historyNames(folder.value).length > 0 ? [folder.value] : []))
     .sort((a, b) => lastWriteMs(b) - lastWriteMs(a));

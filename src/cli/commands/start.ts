@@ -1,7 +1,9 @@
 /** `clusterctl start` runs the Procfile or a generated cluster in this terminal, with the dashboard or with lines. */
 import { ok, type Result } from '../../base/result.ts';
+import { sourceOf } from '../../run/options.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { defineCommand } from '../command.ts';
+import { foldersToNote } from '../control-target.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
 import { detachedTask, startDetached } from '../detached-start.ts';
 import { durationFlag, switchFlag, type Values } from '../flags.ts';
@@ -17,11 +19,11 @@ Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
       --config FILE      Settings of the processes (default clusterctl.yaml)
   -d, --basedir DIR      Change to this folder first
   -e, --env FILES        Env files, separated by commas (default .env)
-      --env-rules R      goreman (default): the environment wins, then the first
-                         file; foreman: the last file wins
+      --env-rules R      Read them as goreman (default), foreman or overmind do
   -m, --formation F      Instances: web=2 (no others), or all=1,web=2
   -b, --base-port N      PORT of the first (default 5000), or --set-ports=false
       --members N        No Procfile, but N etcds; --client-port N, --etcd-flags
+      --tls              Give them certificates; --snapshot FILE: begin with it
       --etcd WHICH       bundled (default), system, or the path of an etcd
       --state-dir DIR    Cluster data (default .clusterctl); --fresh deletes it
       --links            Link faults on any process; real members: --fabric F
@@ -59,9 +61,11 @@ export const command = defineCommand({
   run({ words, flags, from }) {
     const task = detachedTask(flags.deadline);
     if (flags.detach && task === null) return startDetached(flags, from);
+    const options = runOptions(flags, words);
+    const folders = foldersToNote(sourceOf(options), from);
     // Nobody reads the output of a detached run.
     return runHere({
-      options: runOptions(flags, words),
+      options: { ...options, control: { ...options.control, folders } },
       flags,
       task,
       screenFor: async (dashboard) => (task === null ? screenFor(flags, dashboard) : ok(noScreen())),

@@ -4,6 +4,7 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { type ApartRun, apartRun } from '../../run/apart.ts';
+import { madeCertificatesEnv } from '../../run/certificates.ts';
 import { defaultGraceMs, procfileOf } from '../../run/options.ts';
 import { readyTimeoutMs } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
@@ -34,7 +35,7 @@ everything and exits with the code of CMD (128 + N after signal N).
       --keep             Keep data and logs, and print where they are
       --state-dir DIR    Keep the data there for the next run
       --base-port N      PORT of the first entry (default: free ports)
-Also the flags of start: --config, --env, --etcd, --fabric, --links, --grace…
+Also the flags of start: --config, --env, --etcd, --tls, --snapshot, --links…
 CMD gets these variables:
   CLUSTERCTL_ENDPOINTS   Client URLs of the etcds, separated by commas
   CLUSTERCTL_PORT_WEB    PORT of the entry web
@@ -130,6 +131,7 @@ class CommandTask implements RunTask {
     const child = this.#start({
       ...process.env,
       ...runVariables(supervisor.processes, this.#run.stateDir),
+      ...madeCertificatesEnv(supervisor.processes.map(({ spec }) => spec)),
       [tagVariable]: outer === '' ? tag : `${outer}/${tag}`,
     });
     this.#command = child;

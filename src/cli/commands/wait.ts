@@ -34,6 +34,8 @@ interface Goal {
   problemOf: ((now: Observation) => string | null) | null;
   /** True while a connection to the supervisor is open. It stays open when the socket's file is deleted, as at a logout. */
   isConnected: boolean;
+  /** The source of the run whose exit is awaited. Null until it is found. */
+  source: string | null;
 }
 
 const ownFlags = {
@@ -55,7 +57,7 @@ export const command = defineCommand({
 
 /** Waits until the condition holds, even if no supervisor runs yet. Without a deadline it waits forever. */
 async function wait(names: readonly string[], flags: OwnValues): Promise<number> {
-  const goal: Goal = { problemOf: null, isConnected: false };
+  const goal: Goal = { problemOf: null, isConnected: false, source: null };
   const startMs = performance.now();
   let lastReason = '';
   const poll = async () => {
@@ -85,6 +87,10 @@ async function notYet(names: readonly string[], flags: OwnValues, goal: Goal): P
     return mayBeAlive ? { type: 'later', reason: `the supervisor does not answer: ${target.error}` } : null;
   }
   const { status, address } = target.value;
+  goal.source ??= status.source;
+  // Another run of this folder is found only once the first has ended.
+  if (flags.for === 'exit' && goal.source !== status.source)
+    return goal.isConnected ? { type: 'later', reason: 'the supervisor is ending' } : null;
   const unknown = names.find((name) => !status.processes.some((one) => isCalled(one, [name])));
   if (unknown !== undefined) return { type: 'never', reason: `unknown proc: ${unknown}` };
   const chosen = status.processes.filter((one) => names.length === 0 || isCalled(one, names));

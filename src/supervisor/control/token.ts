@@ -7,6 +7,7 @@ import { errnoCode } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { distrustOf } from '../file-owner.ts';
+import { controlFolder, type Source, socketPath } from './path.ts';
 
 const tokenBytes = 32;
 
@@ -60,4 +61,10 @@ function newToken(): string {
 export function isToken(given: string, token: string): boolean {
   const digest = (text: string) => createHash('sha256').update(text).digest();
   return timingSafeEqual(digest(given), digest(token));
+}
+
+/** Returns the file with the token for the control of a source over TCP, unless another one is named. It is beside the socket. */
+export function tokenFileOf(source: Source): Result<string, string> {
+  const folder = controlFolder();
+  return folder.ok ? ok(socketPath(folder.value, source).replace(/\.sock$/, '.token')) : folder;
 }

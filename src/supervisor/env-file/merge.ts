@@ -14,8 +14,8 @@ export interface Variable {
 
 /**
  * Returns all assignments in the order of their files. By goreman's rules the environment wins over files, and an earlier file over a later
- * one. By foreman's rules a later file wins over an earlier one, and files over the environment. Within a file the last assignment wins by
- * both.
+ * one. By foreman's and overmind's rules a later file wins over an earlier one, and files over the environment. Within a file the last
+ * assignment always wins.
  */
 export function mergeEnvFiles(
   files: readonly EnvFile[],
@@ -26,7 +26,7 @@ export function mergeEnvFiles(
   const winners = new Map<string, (typeof all)[number]>();
   for (const one of all) {
     const before = winners.get(one.key);
-    if (before === undefined || before.file === one.file || rules === 'foreman') winners.set(one.key, one);
+    if (before === undefined || before.file === one.file || rules !== 'goreman') winners.set(one.key, one);
   }
   return all.map((one) => {
     const winner = winners.get(one.key);

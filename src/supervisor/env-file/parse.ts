@@ -1,13 +1,14 @@
 /**
- * Parses `.env` files by the rules of goreman (godotenv) or of foreman, and collects every problem. Those two silently drop what they do
+ * Parses `.env` files by the rules of goreman, foreman or overmind, and collects every problem. Those silently drop what they do
  * not understand, and goreman then drops the whole file. Here each such line is a problem with its place. Pure.
  */
 import { unreachable } from '../../base/assert.ts';
 import { findUndecoded } from '../../base/decode-text.ts';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import { characters } from '../procfile/lex.ts';
 
-export type EnvRules = 'goreman' | 'foreman';
+export type EnvRules = 'goreman' | 'foreman' | 'overmind';
 
 export interface Assignment {
   readonly key: string;
@@ -24,13 +25,17 @@ export interface EnvFile {
 
 /** The limit for all values of a file together, in characters. No file is longer itself, so only values that contain others reach it. */
 const valuesLengthMax = 4 * 1024 * 1024;
+/** A warning shows no more of a name. What follows a `$` may be part of a secret. */
+const nameShownMax = 40;
 
-/** Parses the text of a file. Never throws on user input. */
-export function parseEnvFile(file: string, text: string, rules: EnvRules): EnvFile {
+/** Parses the text of a file. By overmind's rules, its values may refer to the variables `around` it. Never throws on user input. */
+export function parseEnvFile(file: string, text: string, rules: EnvRules, around: EnvironmentVariables = {}): EnvFile {
   const body = (text.startsWith('\ufeff') ? text.slice(1) : text).replaceAll('\r\n', '\n');
   switch (rules) {
     case 'goreman':
-      return new GoremanParser(file, body).parse();
+      return new GoremanParser(file, body, null).parse();
+    case 'overmind':
+      return new GoremanParser(file, body, around).parse();
     case 'foreman':
       return parseForeman(file, body);
     default:
@@ -53,8 +58,13 @@ class GoremanParser {
   readonly #assignments: Assignment[] = [];
   readonly #problems: Problem[] = [];
   readonly #values = new Map<string, string>();
+  readonly #around: EnvironmentVariables | null;
+  /** The first reference in the current value that has no value itself. */
+  #vanished: string | null = null;
 
-  constructor(file: string, text: string) {
+  /** `around` has the variables that count besides those of the file. Null if none do. */
+  constructor(file: string, text: string, around: EnvironmentVariables | null) {
+    this.#around = around;
     this.#file = file;
     this.#text = text;
   }
@@ -82,6 +92,7 @@ class GoremanParser {
     this.#at = start + head[0].length;
     const value = this.#value(key);
     if (value === null) return;
+    this.#warnOfVanished(start, key);
     const defect = defectOf(value);
     if (defect !== null) this.#report(start, defect.code, `${key}: ${defect.message}`, defect.hint);
     this.#length += value.length;
@@ -92,6 +103,14 @@ class GoremanParser {
     }
     this.#values.set(key, value);
     this.#assignments.push({ key, value, line: this.#lineOf(start).number });
+  }
+
+  #warnOfVanished(position: number, key: string): void {
+    if (this.#vanished === null) return;
+    const message = `${this.#vanished} has no value and is dropped from ${key}`;
+    const scope = this.#around === null ? 'only earlier lines of this file count, not the environment; ' : '';
+    this.#report(position, 'vanished', message, `${scope}single quotes keep a $`, 'warning');
+    this.#vanished = null;
   }
 
   /** Reads a value up to the end of its line. If something is wrong with it, reports that and returns null. */
@@ -131,14 +150,16 @@ class GoremanParser {
   }
 
   /**
-   * Replaces `$KEY` and `${KEY}`. As in goreman, names consist of capitals, digits and _, and only keys that the file has set before count:
-   * the environment does not leak in. The result may be cut if it is longer than all values may be.
+   * Replaces `$KEY` and `${KEY}`. As in goreman, names consist of capitals, digits and _. The result may be cut if it is longer than all
+   * values may be.
    */
   #expand(value: string): string {
     let length = this.#length;
     return value.replace(/\\\$|\$(?:\{([A-Z0-9_]+)\}|([A-Z0-9_]+))/g, (all: string, braced, bare) => {
       if (all === '\\$') return '$';
-      const known = this.#values.get(braced ?? bare) ?? '';
+      const found = this.#values.get(braced ?? bare) ?? this.#around?.[braced ?? bare];
+      if (found === undefined) this.#vanished ??= all.slice(0, nameShownMax);
+      const known = found ?? '';
       length += known.length;
       return length - known.length > valuesLengthMax ? '' : known;
     });
@@ -165,10 +186,16 @@ class GoremanParser {
     return this.#line;
   }
 
-  #report(position: number, code: string, message: string, hint: string): void {
+  #report(
+    position: number,
+    code: string,
+    message: string,
+    hint: string,
+    severity: Problem['severity'] = 'error',
+  ): void {
     const { start, number: line } = this.#lineOf(position);
     const column = characters(this.#text.slice(start, position)) + 1;
-    this.#problems.push({ file: this.#file, line, column, severity: 'error', code, message, hint });
+    this.#problems.push({ file: this.#file, line, column, severity, code, message, hint });
   }
 }
 

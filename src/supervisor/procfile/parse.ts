@@ -2,6 +2,7 @@
 import { findUndecoded } from '../../base/decode-text.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import { characters, type Line, lexProcfile, type Piece } from './lex.ts';
+import { yamlProblem } from './yaml-file.ts';
 
 /** One process as the Procfile declares it. */
 export interface Entry {
@@ -29,35 +30,54 @@ export function parseProcfile(file: string, text: string): Procfile {
   const problems: Problem[] = [];
   const firstLines = new Map<string, number>();
   let index = 0;
-  let continued = false;
+  let before: Before | null = null;
 
-  for (const line of lexProcfile(text)) {
+  const lines = lexProcfile(text);
+  const yaml = yamlProblem(file, lines);
+  if (yaml !== null) return { file, entries, problems: [yaml] };
+  for (const line of lines) {
     const report = (severity: Problem['severity'], column: number, code: string, message: string, hint?: string) =>
       problems.push({ file, line: line.line, column, severity, code, message, ...(hint !== undefined && { hint }) });
-    const isRest = continued && continues(line);
-    continued = false;
-
+    if (line.type === 'blank') before = null;
     if (line.type === 'blank' || line.type === 'comment') continue;
-    if (isRest && line.type === 'pair') {
-      continued = line.command.text.endsWith('\\');
+    const isRest = continues(line, before);
+    const { text: end } = line.type === 'pair' ? line.command : line.text;
+    const column: number = line.type === 'pair' && !isRest ? line.name.column : (before?.column ?? Number.NaN);
+    before = { end, column };
+
+    if (line.type === 'pair' && (isRest || isColonOfCommand(line))) {
       index++; // goreman counts it as an entry, so later ones keep their ports
-      report('warning', line.name.column, 'continued', 'ignored: the rest of the line before it', noContinuation);
+      if (isRest)
+        report('warning', line.name.column, 'continued', 'ignored: the rest of the line before it', noContinuation);
+      else
+        report(
+          'warning',
+          line.name.column,
+          'continued',
+          'ignored: no `:` after a name',
+          `${entryForm}; ${noContinuation}`,
+        );
       continue;
     }
     for (const defect of undecodable(line)) report('error', defect.column, defect.code, defect.message, defect.hint);
     if (line.type === 'text') {
-      continued = isRest && line.text.text.endsWith('\\');
-      const hint = isRest ? noContinuation : 'an entry is `name: command`';
-      report('warning', line.text.column, 'no-colon', 'ignored: no `:` after a name', hint);
+      report(
+        'warning',
+        line.text.column,
+        'no-colon',
+        'ignored: no `:` after a name',
+        isRest ? noContinuation : entryForm,
+      );
       continue;
     }
 
     const { name, command } = line;
     if (name.text === '') {
-      report('warning', name.column, 'no-name', 'ignored: no name before the `:`', 'an entry is `name: command`');
+      report('warning', name.column, 'no-name', 'ignored: no name before the `:`', entryForm);
       continue;
     }
-    continued = command.text.endsWith('\\');
+    if (looksLikeCommand(name))
+      report('warning', name.column, 'odd-name', 'the name of this entry looks like part of a command', noContinuation);
     const position = index++;
     const first = firstLines.get(name.text);
     if (first !== undefined) {
@@ -74,11 +94,39 @@ export function parseProcfile(file: string, text: string): Procfile {
 
 export const noContinuation = 'a Procfile has no continuation lines: put the command on one line, or in a script';
 
-/** Whether this line continues the command of the one before, which ended with a backslash. False if it begins like an entry. */
-function continues(line: Line): boolean {
-  if (line.type !== 'pair') return line.type === 'text';
-  const { name, command } = line;
-  return name.column > 1 || !/^\w[\w.-]*$/.test(name.text) || command.text.startsWith('//');
+const entryForm = 'an entry is `name: command`';
+
+type Pair = Extract<Line, { type: 'pair' }>;
+
+/** The line before, apart from comments. */
+interface Before {
+  /** Its text after the colon, or all if it has none. */
+  readonly end: string;
+  /** Where the name of its entry begins. NaN if it belongs to none. */
+  readonly column: number;
+}
+
+/** Whether this line is the rest of a wrapped command. False if it begins like an entry. */
+function continues(line: Extract<Line, { type: 'pair' | 'text' }>, before: Before | null): boolean {
+  if (before === null) return false;
+  const hasBackslash = before.end.endsWith('\\');
+  const isOpen = hasBackslash || /(?:&&|\|)$/.test(before.end);
+  const first = line.type === 'pair' ? line.name : line.text;
+  const isIndented = first.column > before.column;
+  if (line.type === 'text') return isOpen || isIndented || first.text.startsWith('-');
+  const isUrl = line.command.text.startsWith('//');
+  if (hasBackslash) return first.column > 1 || !/^\w[\w.-]*$/.test(first.text) || isUrl;
+  if (isOpen && isIndented) return true;
+  return (isOpen || isIndented || /^-\S*\s/.test(first.text)) && (looksLikeCommand(first) || isUrl);
+}
+
+function looksLikeCommand({ text }: Piece): boolean {
+  return /^-|\s/.test(text);
+}
+
+/** Whether the colon stands in the middle of a word of a command, as in `web npm run build:css`. */
+function isColonOfCommand({ name, command }: Pair): boolean {
+  return looksLikeCommand(name) && command.text !== '' && command.column === name.column + characters(name.text) + 1;
 }
 
 type Defect = Pick<Problem, 'column' | 'code' | 'message' | 'hint'>;

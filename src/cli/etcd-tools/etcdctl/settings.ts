@@ -12,6 +12,7 @@ import { Log } from '../cobra/log.ts';
 import type { Call } from '../cobra/program.ts';
 import { variableOf, withEnvironment } from './environment.ts';
 import { type clusterFlags, type GlobalFlags, type OutputFormat, outputFormats } from './flags.ts';
+import { folderDefaults } from './folder-defaults.ts';
 
 export interface Settings {
   readonly endpoints: readonly string[];
@@ -28,10 +29,12 @@ export interface Settings {
 export async function readSettings(call: Call): Promise<Settings> {
   const { host, path } = call;
   const { values, given } = withEnvironment(call, new Log(host, 'json', 'etcdctl/environment.ts'));
-  const flags = values as unknown as GlobalFlags; // they were parsed by the table of that type
+  const typed = values as unknown as GlobalFlags; // they were parsed by the table of that type
+  const defaults: Readonly<Record<string, unknown>> = await folderDefaults(path, given);
+  const flags = { ...typed, ...defaults };
   if (flags.debug) {
     for (const [name, flag] of Object.entries(inheritedFlags(path)).sort(([a], [b]) => (a < b ? -1 : 1)))
-      host.complain(`${variableOf(name)}=${flag.show(values[name])}\n`);
+      host.complain(`${variableOf(name)}=${flag.show(defaults[name] ?? values[name])}\n`);
   }
   const endpoints = await endpointsOf(flags, host);
   const { cert, key, cacert } = flags;

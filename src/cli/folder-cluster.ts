@@ -1,0 +1,50 @@
+/** Finds the cluster that `clusterctl etcdctl` uses if it is given no endpoints. `bin/clusterctl` loads this only then. */
+import type { FolderCluster } from '../base/launch/handover.ts';
+import { clientCertificates } from '../run/certificates.ts';
+import { askSupervisor } from '../supervisor/control/client.ts';
+import type { ProcessStatus } from '../supervisor/control/protocol.ts';
+import { endpointsVariable } from '../supervisor/etcd/endpoint.ts';
+import { clustersOf } from '../supervisor/observe/cluster-progress.ts';
+import { complain } from './complain.ts';
+import { type ControlTarget, findRunHere, severalRunsProblem } from './control-target.ts';
+import { exitCode } from './exit-codes.ts';
+import { valuesOf } from './flags.ts';
+import { targetFlags } from './shared-flags.ts';
+
+/** Resolves to null if there is none. Ends the process if it is not clear which one is meant. */
+export async function findFolderCluster(): Promise<FolderCluster | null> {
+  const flags = valuesOf(targetFlags, new Map());
+  const run = await findRunHere(flags);
+  // A process of a run has been told its cluster, which need not be the one of its folder.
+  const told = (process.env[endpointsVariable] ?? '').split(',').filter((url) => url !== '');
+  const members = run === null ? [] : await membersOf(run, told);
+  const endpoints = members.flatMap(({ endpoint }) => endpoint ?? []);
+  const [first] = endpoints;
+  const certificates = first === undefined ? null : clientCertificates(first);
+  if (told.length > 0) return { endpoints: told, running: told, certificates };
+  if (first !== undefined) {
+    const urls = endpoints.map(({ url, socket }) =>
+      socket === null ? url : url.replace(/\/\/.*/s, () => `//${socket}`),
+    );
+    return {
+      endpoints: urls,
+      running: urls.filter((_, at) => members[at]?.ready && !members[at].paused),
+      certificates,
+    };
+  }
+  const several = run === null ? await severalRunsProblem(flags) : null;
+  if (several === null) return null;
+  complain('several runs were started from this folder: give --endpoints, as clusterctl endpoints prints them');
+  process.exit(exitCode.failed);
+}
+
+/** Resolves to the etcds at the URLs that are `told`, or without any to those of the first cluster. */
+async function membersOf({ status, address }: ControlTarget, told: readonly string[]): Promise<ProcessStatus[]> {
+  const etcds = status.processes.filter(({ endpoint }) => endpoint !== null);
+  if (told.length > 0) return etcds.filter(({ clientUrl }) => told.includes(clientUrl ?? ''));
+  // The members of a generated cluster have one entry.
+  if (new Set(etcds.map(({ entry }) => entry)).size < 2) return etcds;
+  const reply = await askSupervisor(address, { command: 'observation' });
+  const [cluster] = reply?.ok === true && reply.observation ? clustersOf(reply.observation.processes) : [];
+  return etcds.filter(({ name }) => cluster?.some((one) => one.name === name) ?? true);
+}

@@ -1,0 +1,66 @@
+/** Turns the OVERMIND_ variables, with which overmind's users set its flags, into ours. Pure. */
+import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import type { Problem } from '../base/files/problem.ts';
+import { parseGoBool } from '../base/go/number.ts';
+import type { Variable } from '../supervisor/env-file/merge.ts';
+import type { Flag } from './flags.ts';
+import type { FileSetting, SettingsFile } from './settings-file.ts';
+import { settingsFlags } from './shared-flags.ts';
+
+interface Meaning {
+  readonly flag: FileSetting['flag'];
+  /** Returns the value as our flag takes it. */
+  readonly translate?: (value: string) => string;
+}
+
+const meanings: ReadonlyMap<string, Meaning> = new Map<string, Meaning>([
+  ['OVERMIND_PROCFILE', { flag: 'procfile' }],
+  ['OVERMIND_PORT', { flag: 'base-port' }],
+  ['OVERMIND_TIMEOUT', { flag: 'grace' }],
+  ['OVERMIND_SHOW_TIMESTAMPS', { flag: 'timestamps' }],
+  ['OVERMIND_NO_PORT', { flag: 'set-ports', translate: negated }],
+  // Entries that it does not name run once.
+  [
+    'OVERMIND_FORMATION',
+    { flag: 'formation', translate: (value) => (/\ball=/.test(value) ? value : `all=1,${value}`) },
+  ],
+]);
+
+/** These choose the env files, and have been obeyed already. */
+const ofFiles = ['OVERMIND_ENV', 'OVERMIND_SKIP_ENV'];
+
+/** Returns what the variables of the env files set, and those of the environment that no file replaces. */
+export function overmindSettings(variables: readonly Variable[], environment: EnvironmentVariables): SettingsFile {
+  const inherited = Object.entries(environment).map(([key, value = '']) => ({
+    key,
+    value,
+    file: 'the environment',
+    line: 0,
+  }));
+  const used = new Map(
+    [...inherited, ...variables.filter((one) => one.shadowedBy === null)].map((one) => [one.key, one]),
+  );
+  const settings: FileSetting[] = [];
+  const problems: Problem[] = [];
+  for (const { key, value, file, line } of used.values()) {
+    if (!key.startsWith('OVERMIND_') || ofFiles.includes(key) || value === '') continue;
+    const report = (severity: Problem['severity'], message: string) =>
+      problems.push({ file, line, column: 0, severity, code: 'settings', message });
+    const meaning = meanings.get(key);
+    if (meaning === undefined) {
+      report('warning', `${key} has no effect here`);
+      continue;
+    }
+    const declared: Flag<unknown> = settingsFlags[meaning.flag];
+    const text = meaning.translate?.(value) ?? value;
+    const parsed = declared.parse(text, declared.default);
+    if (parsed.ok) settings.push({ flag: meaning.flag, value: parsed.value, text, file, line });
+    else report('error', `${key}: ${parsed.error}`);
+  }
+  return { settings, problems };
+}
+
+function negated(value: string): string {
+  const parsed = parseGoBool(value);
+  return parsed.ok ? String(!parsed.value) : value;
+}
