@@ -328,12 +328,13 @@ const pureFolders = [
     'replacement',
     'standalone',
     'url-equality',
+    'v2-requests',
     'v2-store',
     'versions',
   ].map((file) => `src/server/cluster/${file}.ts`),
   'src/cli/etcd-tools/cobra/complete.ts',
   'src/cli/etcd-tools/etcdctl/printers',
-  ...['command-end', 'compare', 'flags', 'help', 'load-report', 'numbers', 'typed-words'].map(
+  ...['command-end', 'compare', 'flags', 'grouped-help', 'help', 'load-report', 'numbers', 'typed-words'].map(
     (file) => `src/cli/etcd-tools/etcdctl/${file}.ts`,
   ),
   'src/cli/etcd-tools/etcdctl/commands/watch-words.ts',

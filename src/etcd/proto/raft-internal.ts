@@ -2,7 +2,8 @@
  * The codec of InternalRaftRequest. Hot path: proposers copy the client's original bytes into it, so that a put is encoded only once. When
  * an entry is applied, it is decoded immediately. Exactly where Go's decoder fails, it is treated as a bare v2 Request.
  */
-import { Reader, sizeDelimited, sizeVarint, sizeVarint64, Writer } from './codec.ts';
+
+import { ProtoError, Reader, sizeDelimited, sizeVarint, sizeVarint64, Writer } from './codec.ts';
 import type { TxnRequest } from './etcdserverpb-kv.ts';
 import {
   readCompactionRequest,
@@ -11,6 +12,7 @@ import {
   readRangeRequest,
   readTxnRequest,
 } from './etcdserverpb-kv-decode.ts';
+import { v2Request } from './etcdserverpb-v2.ts';
 import { nextTag } from './go-rules.ts';
 import { internalRaftRequest, type RequestHeader, requestHeader } from './raft-internal-tables.ts';
 import type { MessageOf } from './table.ts';
@@ -95,7 +97,26 @@ export function encodeInternalRequest(id: bigint, field: number, rawRequest: Uin
   return writer.bytes;
 }
 
-/** Decodes the data of a normal entry, exactly like Go. Throws ProtoError where Go's decoder fails; the data is then a bare v2 Request. */
+/**
+ * Encodes a v2 request as the whole data of an entry, as 3.4 does. All releases accept that form. Within an InternalRaftRequest, it makes
+ * members of 3.7 exit.
+ */
+export function encodeBareRequest(id: bigint, rawRequest: Uint8Array): Buffer {
+  return v2Request.encode({ ...v2Request.decode(rawRequest), id });
+}
+
+/** Decodes the data of a normal entry. As in etcd, what is no InternalRaftRequest is a bare v2 request. Throws ProtoError if it is neither. */
+export function decodeLoggedRequest(data: Uint8Array): InternalRaftRequest {
+  try {
+    return decodeInternalRequest(data);
+  } catch (error) {
+    if (!(error instanceof ProtoError)) throw error;
+    const request = v2Request.decode(data);
+    return { id: request.id, header: null, body: { type: 'v2', request } };
+  }
+}
+
+/** Decodes an InternalRaftRequest exactly like Go. Throws ProtoError where Go's decoder fails. */
 export function decodeInternalRequest(data: Uint8Array): InternalRaftRequest {
   const reader = new Reader(data);
   let id = 0n;

@@ -10,15 +10,9 @@ import { invariant, unreachable } from '../../base/assert.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
 import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
-import { ProtoError, Reader } from '../../etcd/proto/codec.ts';
 import { alarmType } from '../../etcd/proto/etcdserverpb-maintenance.ts';
-import { type V2Request, v2Request } from '../../etcd/proto/etcdserverpb-v2.ts';
-import {
-  type AuthInfo,
-  decodeInternalRequest,
-  type InternalBody,
-  requestIdOf,
-} from '../../etcd/proto/raft-internal.ts';
+import type { V2Request } from '../../etcd/proto/etcdserverpb-v2.ts';
+import { type AuthInfo, decodeLoggedRequest, type InternalBody, requestIdOf } from '../../etcd/proto/raft-internal.ts';
 import { type ConfChange, type Entry, entryType } from '../../etcd/proto/raftpb.ts';
 import { confChange } from '../../etcd/proto/raftpb-tables.ts';
 import type { Release } from '../../etcd/releases.ts';
@@ -26,9 +20,9 @@ import type { AuthStore } from '../auth/auth-store.ts';
 import { refuseDeleteRange, refuseLease, refusePut, refuseTxn } from '../auth/check-request.ts';
 import { nobody } from '../auth/permissions.ts';
 import type { Login } from '../auth/token-provider.ts';
-import { parseId } from '../cluster/ids.ts';
 import { parseAttributes } from '../cluster/member.ts';
 import type { MembershipChange, MembershipError } from '../cluster/membership.ts';
+import { v2KeysProblem, v2WriteOf } from '../cluster/v2-requests.ts';
 import type { LeaseError, Lessor } from '../lease/lessor.ts';
 import type { KvStore } from '../mvcc/store.ts';
 import type { Alarms } from './alarms.ts';
@@ -156,19 +150,7 @@ export class Applier {
   }
 
   #applyNormal(data: Uint8Array): boolean {
-    let request: ReturnType<typeof decodeInternalRequest>;
-    try {
-      request = decodeInternalRequest(data);
-    } catch (error) {
-      if (!(error instanceof ProtoError)) throw error;
-      // Members of 3.4 and 3.5 write bare v2 requests. They are recognised by not being valid InternalRaftRequests.
-      const bare = v2Request.decodeFrom(new Reader(data));
-      this.#ports.begins();
-      this.#applyV2(bare);
-      this.#ports.ends('v2', true);
-      this.#ports.completed(bare.id, empty);
-      return true;
-    }
+    const request = decodeLoggedRequest(data);
     this.#ports.begins();
     const outcome = this.#applyBody(request.body, request.header ?? nobody);
     if (outcome === null) return false;
@@ -313,15 +295,15 @@ export class Applier {
     return empty;
   }
 
-  /** Applies the two kinds of writes to the v2 store that etcd's members still make: attributes and the cluster version. */
+  /** A request for v2 keys ends the member, as in etcd. Otherwise the keys would be lost with the last member that has them. */
   #applyV2(request: V2Request): void {
-    if (request.method !== 'PUT') return;
-    const member = /^\/0\/members\/([0-9a-f]+)\/attributes$/.exec(request.path);
-    const id = member === null ? null : parseId(member[1] ?? '');
-    if (id !== null) {
+    const write = v2WriteOf(request);
+    if (write === null) invariant(false, v2KeysProblem(request, this.#state.release));
+    if (write.type === 'version') this.#setClusterVersion(request.val);
+    else {
       const { name, clientUrls } = parseAttributes(request.val);
-      this.#setAttributes(id, name, clientUrls);
-    } else if (request.path === '/0/version') this.#setClusterVersion(request.val);
+      this.#setAttributes(write.memberId, name, clientUrls);
+    }
   }
 
   #setAttributes(id: bigint, name: string, clientUrls: readonly string[]): void {

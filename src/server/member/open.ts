@@ -2,6 +2,7 @@
  * Opens the data that a member left on disk, or creates them for a new member. Afterwards the member has a WAL and a database, the entries
  * of the WAL are known, and the state in the database is loaded into memory.
  */
+
 import { dirname } from 'node:path';
 import type { Disk } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -13,6 +14,7 @@ import { type LoggedMembers, loggedMembers } from '../cluster/logged-members.ts'
 import type { MemberRecord } from '../cluster/member.ts';
 import { membershipErrorText } from '../cluster/membership.ts';
 import { standaloneLog } from '../cluster/standalone.ts';
+import { firstV2ClientRequest, v2KeysProblem } from '../cluster/v2-requests.ts';
 import { decodeV2Store, hasV2UserData } from '../cluster/v2-store.ts';
 import type { EtcdConfig } from '../config/config.ts';
 import type { Logger } from '../log/logger.ts';
@@ -34,7 +36,7 @@ import type { OpenedMember } from './opened-member.ts';
 import { databasePath, walFolder } from './paths.ts';
 import type { BootstrapPeers } from './peers.ts';
 import { coverShortLog } from './short-log.ts';
-import { databaseSizes, logQuota, logRestored } from './state/log-lines.ts';
+import { databaseSizes, logPromotions, logQuota, logRestored } from './state/log-lines.ts';
 import { MemberState } from './state/state.ts';
 import { versionProblem } from './upkeep/storage-version.ts';
 
@@ -156,6 +158,7 @@ async function restoreState(
   }
   logQuota(logger, config.quotaBackendBytes);
   const { index, term } = state.applied;
+  logPromotions(logger, state, log);
   if (index > 0) logRestored(logger, state);
   if (index === 0) return ok({ ...log, state });
   const tooOld = versionProblem(state);
@@ -218,6 +221,12 @@ async function reopen(
   const opened = await Wal.open(disk, folder, { index, term }, options);
   if (!opened.ok) return err(opened.error.message);
   const { wal, metadata, hardState, entries, repaired } = opened.value;
+  // The database may be past such an entry, and has nothing of it.
+  const ofV2Client = firstV2ClientRequest(entries);
+  if (ofV2Client !== null) {
+    await wal.close();
+    return err(v2KeysProblem(ofV2Client, config.release));
+  }
   if (repaired !== null) logger.warn('repaired the WAL', { repair: repaired });
   return ok({
     ...decodeWalMetadata(metadata),

@@ -40,6 +40,11 @@ export interface Environment {
   readonly intervals?: RareIntervals | undefined;
   /** Replaces the usual slices of long work. With small slices, even work on few keys is divided. */
   readonly slicing?: Slicing | undefined;
+  /**
+   * Writes v2 requests within an InternalRaftRequest, as the first release did, whose logs must stay readable. The simulator's recorded seeds
+   * depend on the size of these entries.
+   */
+  readonly wrapsV2Requests?: boolean;
   /** Runs the callback once, after the I/O of this turn of the event loop. */
   schedule(callback: () => void): void;
   /** Runs the callback once, as soon as the current code has returned. */

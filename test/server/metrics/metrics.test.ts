@@ -24,8 +24,6 @@ const recorded: Readonly<Record<string, Family>> = JSON.parse(testdata('etcd-3.6
 const onFirstUse = [
   'etcd_cluster_version',
   'etcd_debugging_server_alarms',
-  'etcd_debugging_store_reads_total',
-  'etcd_debugging_store_writes_total',
   'etcd_network_active_peers',
   'etcd_network_known_peers',
   'etcd_network_peer_received_bytes_total',

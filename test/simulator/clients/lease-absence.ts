@@ -1,5 +1,5 @@
 /** Checks the answer that there is no such lease. A client that gets it gives up everything that the lease protects. */
-import { decodeInternalRequest } from '../../../src/etcd/proto/raft-internal.ts';
+import { decodeLoggedRequest } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Entry, entryType } from '../../../src/etcd/proto/raftpb.ts';
 import type { RaftChecks } from '../checks/raft-checks.ts';
 import type { StateModel } from '../model/state-model.ts';
@@ -24,7 +24,7 @@ export function checkGone({ model, raft }: KnownLog, id: bigint, askedIndex = mo
 
 function isEnd({ type, data }: Entry, lease: bigint): boolean {
   if (type !== entryType.normal || data === null || data.length === 0) return false;
-  const { body } = decodeInternalRequest(data);
+  const { body } = decodeLoggedRequest(data);
   return body.type === 'leaseRevoke' && body.request.id === lease;
 }
 

@@ -8,7 +8,7 @@ import { alarmAction, alarmType } from '../../../src/etcd/proto/etcdserverpb-mai
 import type { V2Request } from '../../../src/etcd/proto/etcdserverpb-v2.ts';
 import {
   type AuthInfo,
-  decodeInternalRequest,
+  decodeLoggedRequest,
   type InternalBody,
   requestIdOf,
 } from '../../../src/etcd/proto/raft-internal.ts';
@@ -87,7 +87,7 @@ export class StateModel {
   }
 
   #applyRequest(index: number, data: Uint8Array): Effect | null {
-    const request = decodeInternalRequest(data);
+    const request = decodeLoggedRequest(data);
     const number = requestNumberOf(data);
     this.#checkId(requestIdOf(request), number);
     const { revision } = this.#now;

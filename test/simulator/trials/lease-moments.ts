@@ -5,7 +5,7 @@
 import type { Random } from '../../../src/base/ports.ts';
 import { newRangeRequest, type RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import { encodeTxnRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
-import { decodeInternalRequest } from '../../../src/etcd/proto/raft-internal.ts';
+import { decodeLoggedRequest } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Entry, entryType, type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
 import { write } from '../clients/checked-calls.ts';
 import { LeaseCalls } from '../clients/lease-calls.ts';
@@ -93,7 +93,7 @@ async function renewAtCheckpoint(cluster: Cluster, leader: Machine, next: Machin
 /** Returns whether an entry records that a lease has less than its full time left. */
 function isCheckpoint({ type, data }: Entry, lease: bigint | null): boolean {
   if (type !== entryType.normal || data === null || data.length === 0) return false;
-  const { body } = decodeInternalRequest(data);
+  const { body } = decodeLoggedRequest(data);
   if (body.type !== 'leaseCheckpoint') return false;
   return body.request.checkpoints.some(({ id, remainingTtl }) => id === lease && remainingTtl > 0);
 }

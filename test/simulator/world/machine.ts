@@ -335,6 +335,7 @@ export class Machine {
       openDatabase,
       ...(this.#options.signsTokens && { signedTokens: signedTokens(life.clock) }),
       raftLimits: this.#options.raftLimits,
+      wrapsV2Requests: true,
       intervals: this.#delays === null ? intervals : { ...intervals, purgeMs: shortPurgeMs },
       // Pauses are long enough for anything to happen during them.
       slicing: {

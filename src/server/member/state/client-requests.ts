@@ -14,7 +14,8 @@ import { ProtoError } from '../../../etcd/proto/codec.ts';
 import { alarmType } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
 import {
   type AuthInfo,
-  decodeInternalRequest,
+  decodeLoggedRequest,
+  encodeBareRequest,
   encodeInternalRequest,
   internalField,
   requestIdOf,
@@ -56,7 +57,7 @@ export interface ClientRequestPorts {
 }
 
 export class ClientRequests {
-  readonly #environment: Pick<Environment, 'clock' | 'metrics'>;
+  readonly #environment: Pick<Environment, 'clock' | 'metrics' | 'wrapsV2Requests'>;
   readonly #logger: Logger;
   readonly #settings: ClientRequestSettings;
   readonly #states: ClientRequestPorts['states'];
@@ -66,7 +67,7 @@ export class ClientRequests {
   readonly #spaceAlarm: SpaceAlarm;
 
   constructor(
-    environment: Pick<Environment, 'clock' | 'logger' | 'metrics'>,
+    environment: Pick<Environment, 'clock' | 'logger' | 'metrics' | 'wrapsV2Requests'>,
     settings: ClientRequestSettings,
     { consensus, states }: ClientRequestPorts,
   ) {
@@ -93,7 +94,9 @@ export class ClientRequests {
       return;
     }
     const key = this.#ids.nextKey();
-    const data = encodeInternalRequest(this.#ids.idOf(key), field, raw, requester);
+    const id = this.#ids.idOf(key);
+    const isBare = field === internalField.v2 && this.#environment.wrapsV2Requests !== true;
+    const data = isBare ? encodeBareRequest(id, raw) : encodeInternalRequest(id, field, raw, requester);
     if (data.length > this.#settings.maxRequestBytes) done(err(rpcErrors.requestTooLarge));
     else this.#proposals.propose(key, data, this.#timed(field, done), caller);
   }
@@ -125,7 +128,7 @@ export class ClientRequests {
   /** Returns whether a client still waits for an entry that was proposed here. False for an entry that another member has forwarded. */
   isAwaited(data: Uint8Array): boolean {
     try {
-      const key = this.#ids.keyOf(requestIdOf(decodeInternalRequest(data)));
+      const key = this.#ids.keyOf(requestIdOf(decodeLoggedRequest(data)));
       return key !== null && this.#proposals.isWaiting(key);
     } catch (error) {
       if (error instanceof ProtoError) return false;

@@ -2,6 +2,7 @@
  * The state that the log leads to, and everything that depends on it: requests on their way into the log, committed entries, leases, and
  * the snapshots that save members from replaying the log.
  */
+
 import { dirname } from 'node:path';
 import { revisionHeader } from '../../../etcd/proto/etcdserverpb-kv.ts';
 import { encodeHeaderField, encodeHeaderIds } from '../../../etcd/proto/etcdserverpb-kv-responses.ts';
@@ -24,6 +25,7 @@ import { ClusterChanges } from './cluster-changes.ts';
 import { CommittedEntries } from './committed-entries.ts';
 import { Hashes } from './hashes.ts';
 import { Leases, leaseSettings } from './leases.ts';
+import { logSynced } from './log-lines.ts';
 import { LongReads } from './long-reads.ts';
 import { Slices } from './slices.ts';
 import { SnapshotExchange } from './snapshot-exchange.ts';
@@ -114,9 +116,8 @@ export class StateMachine implements ReplicatedState, StateApi {
     const { logger } = this.#ports;
     for (const member of this.#state.forgotten)
       logger.warn('Removing zombie member from v3store', { member: memberJson(member) });
-    // The next snapshot for a follower must not list them either.
-    if (this.#state.forgotten.length > 0) this.#state.markAgain();
-    for (const member of this.#state.repaired) logger.warn('Syncing member in v3store', { member: memberJson(member) });
+    // The next snapshot for a follower must have the corrected members too.
+    if (this.#state.forgotten.length > 0 || this.#state.repaired.length > 0) this.#state.markAgain();
     const { slicing } = this.#ports;
     if (slicing !== undefined) this.#state.store.keysAtOnce = slicing.keysAtOnce;
     this.#state.onCommitted = this.#resumeApplying.bind(this);
@@ -202,6 +203,7 @@ export class StateMachine implements ReplicatedState, StateApi {
     this.watchable.replace(state.store);
     // The entries that the snapshot stands for may have made tokens invalid.
     this.tokens.forgetAll();
+    for (const member of state.repaired) logSynced(this.#ports.logger, member);
     this.#listen();
     this.listener?.replaced();
   }

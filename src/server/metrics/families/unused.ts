@@ -6,7 +6,7 @@ const grpcProxy = 'Always 0: a member is not a gRPC proxy.';
 
 /** The v2 store, which holds only the membership. */
 export function v2StoreMetrics(registry: Registry) {
-  return {
+  const metrics = {
     expiresTotal: registry.counter('etcd_debugging_store_expires_total', v2Store),
     readsFailedTotal: registry.counters('etcd_debugging_store_reads_failed_total', v2Store, ['action']),
     readsTotal: registry.counters('etcd_debugging_store_reads_total', v2Store, ['action']),
@@ -15,6 +15,10 @@ export function v2StoreMetrics(registry: Registry) {
     writesFailedTotal: registry.counters('etcd_debugging_store_writes_failed_total', v2Store, ['action']),
     writesTotal: registry.counters('etcd_debugging_store_writes_total', v2Store, ['action']),
   };
+  // A family without labels is not printed. These are the ones that every member of etcd has.
+  metrics.readsTotal.labels('getRecursive');
+  for (const action of ['create', 'set']) metrics.writesTotal.labels(action);
+  return metrics;
 }
 
 export type V2StoreMetrics = ReturnType<typeof v2StoreMetrics>;

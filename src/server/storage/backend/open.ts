@@ -7,7 +7,7 @@ import { createDatabase, readMeta } from '../bolt/file.ts';
 import { removeSumsLog } from '../bolt/sums-log.ts';
 import { openSums } from '../bolt/sums-open.ts';
 import type { LockError, Release } from '../directory-lock.ts';
-import type { Backend, TimedAction } from './backend.ts';
+import { type Backend, bucketNames, type TimedAction } from './backend.ts';
 import { CommittedView } from './committed-view.ts';
 import { BackendHost } from './host.ts';
 import { type Defer, InProcessLink } from './in-process-link.ts';
@@ -146,9 +146,10 @@ async function isMissingOrEmpty(disk: Disk, path: string): Promise<boolean> {
   return bytes === 0;
 }
 
-async function create({ disk, path, pageSize, sumsPath = null }: BackendOptions): Promise<void> {
+/** An engine in this thread creates the buckets at once. A worker starts later, and etcd's tools fail on a file that is left without them. */
+async function create({ disk, path, pageSize, sumsPath = null, workerScript = null }: BackendOptions): Promise<void> {
   if (sumsPath !== null) await removeSumsLog(disk, sumsPath);
-  await createDatabase(disk, path, pageSize ?? defaultPageSize);
+  await createDatabase(disk, path, pageSize ?? defaultPageSize, workerScript === null ? [] : bucketNames);
 }
 
 async function takeLock(path: string, lock: BackendOptions['lock']): Promise<Release> {

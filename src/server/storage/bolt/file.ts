@@ -1,21 +1,29 @@
 /** The start of a database file: creates new files, and finds the current meta page. */
+
 import { dirname } from 'node:path';
 import type { Disk, DiskFile } from '../../../base/ports.ts';
+import { encodeInlineBucket } from './bucket-value.ts';
 import { writeU16, writeU64 } from './bytes.ts';
 import { CorruptDatabaseError } from './errors.ts';
 import { decodeMetaPage, encodeMetaPage, foreignVersion, type Meta, metaPageBytes } from './meta.ts';
+import { Node } from './node.ts';
 import { firstDataPage, pageFlags } from './page.ts';
 
 /**
- * Creates an empty database, identical to bbolt's in every byte. It is written beside `path` and then renamed, so that a partial file is
- * never visible.
+ * Creates a database with these empty buckets, which must fit into one page. Without any, it is identical to bbolt's in every byte. It is
+ * written beside `path` and then renamed, so that a partial file is never visible.
  */
-export async function createDatabase(disk: Disk, path: string, pageSize: number): Promise<void> {
+export async function createDatabase(
+  disk: Disk,
+  path: string,
+  pageSize: number,
+  buckets: readonly string[] = [],
+): Promise<void> {
   const temporary = `${path}.new`;
   if (await disk.exists(temporary)) await disk.remove(temporary);
   const file = await disk.open(temporary, 'create');
   try {
-    await file.writev([emptyDatabase(pageSize)], 0);
+    await file.writev([emptyDatabase(pageSize, buckets)], 0);
     await file.datasync();
     await file.close();
   } catch (error) {
@@ -26,17 +34,16 @@ export async function createDatabase(disk: Disk, path: string, pageSize: number)
   await disk.syncDirectory(dirname(path));
 }
 
-/** Returns two metas, an empty list of free pages, and an empty leaf as the root. */
-function emptyDatabase(pageSize: number): Buffer {
+/** Returns two metas, an empty list of free pages, and a leaf with the buckets as the root. */
+function emptyDatabase(pageSize: number, buckets: readonly string[]): Buffer {
   const [freelist, root] = [2, 3];
   const pages = Buffer.alloc(2 * pageSize);
-  for (const [id, flags] of [
-    [freelist, pageFlags.freelist],
-    [root, pageFlags.leaf],
-  ] as const) {
-    writeU64(pages, (id - firstDataPage) * pageSize, id);
-    writeU16(pages, (id - firstDataPage) * pageSize + 8, flags);
-  }
+  writeU64(pages, 0, freelist);
+  writeU16(pages, 8, pageFlags.freelist);
+  const keys = buckets.map((name) => Buffer.from(name)).sort(Buffer.compare);
+  const values = keys.map(() => encodeInlineBucket(Node.emptyLeaf(), 0n));
+  const leaf = Node.leafOfBuckets(keys, values);
+  leaf.encode(0, leaf.count, pages.subarray(pageSize), root, 1);
   const meta = (txid: number) => encodeMetaPage({ pageSize, root, rootSequence: 0n, freelist, highWater: 4, txid });
   return Buffer.concat([meta(0), meta(1), pages]);
 }

@@ -42,6 +42,13 @@ export class Node implements Items<Child> {
     return new Node(true, origin);
   }
 
+  /** `names` must ascend, and `values` are the encoded buckets. */
+  static leafOfBuckets(names: readonly Uint8Array[], values: readonly Uint8Array[]): Node {
+    const node = new Node(true, null);
+    for (const [at, name] of names.entries()) node.#push(name, values[at] ?? noBytes, 1);
+    return node;
+  }
+
   static branchOver(children: readonly { readonly key: Uint8Array; readonly child: Child }[]): Node {
     const node = new Node(false, null);
     node.#keys = children.map(({ key }) => key);
