@@ -52,8 +52,12 @@ export interface Release {
   /** Whether the gRPC metrics count calls that are refused before their handler, for want of a leader for example. */
   readonly countsRefusedCalls: boolean;
 
-  /** Whether etcdctl has `options`, `--auth-jwt-token` and help in groups, and etcdutl has `--timeout`. */
+  /** Whether etcdctl has --auth-jwt-token, and etcdutl has --timeout. */
   readonly hasNewToolFlags: boolean;
+  /** Whether the help of etcdctl lists commands in groups, and leaves the global flags to `etcdctl options`. */
+  readonly hasGroupedHelp: boolean;
+  /** Whether `etcdctl endpoint status -w fields` prints the quota. Otherwise it prints the term twice. */
+  readonly printsQuotaField: boolean;
   /** The lines of the tools' tables. */
   readonly tableLines: 'ascii' | 'box';
 }
@@ -81,6 +85,8 @@ export const releases: Readonly<Record<ReleaseName, Release>> = {
     timesRequests: false,
     countsRefusedCalls: false,
     hasNewToolFlags: false,
+    hasGroupedHelp: false,
+    printsQuotaField: false,
     tableLines: 'ascii',
   },
   '3.7': {
@@ -105,6 +111,8 @@ export const releases: Readonly<Record<ReleaseName, Release>> = {
     timesRequests: true,
     countsRefusedCalls: true,
     hasNewToolFlags: true,
+    hasGroupedHelp: true,
+    printsQuotaField: true,
     tableLines: 'box',
   },
 };

@@ -1,10 +1,12 @@
 /** The bundled etcdctl prints what the real one prints, ends as it ends and complains as it does, on real and on bundled members. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { startCluster } from 'clusterctl';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nameOf } from '../../src/base/cobra/command.ts';
 import { etcdctl } from '../../src/cli/etcd-tools/etcdctl/commands.ts';
+import { defaultRelease } from '../../src/etcd/releases.ts';
 import { TestClient } from '../support/client.ts';
 import {
   compare,
@@ -192,7 +194,7 @@ describe.skipIf(realEtcdctl === '' || realEtcd === '')(
 );
 
 it.skipIf(realEtcdctl === '')('the help of every command has the same layout', async () => {
-  const commands = etcdctl.root.commands.flatMap((command) => [
+  const commands = etcdctl(defaultRelease).root.commands.flatMap((command) => [
     nameOf(command),
     ...command.commands.map((below) => `${nameOf(command)} ${nameOf(below)}`),
   ]);

@@ -34,7 +34,7 @@ export function usageText(path: Path<unknown>): string {
   return `${lines.join('\n')}\n`;
 }
 
-function flagLines(flags: FlagTable): readonly string[] {
+export function flagLines(flags: FlagTable): readonly string[] {
   const rows = Object.entries(flags)
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, flag]) => {

@@ -11,6 +11,8 @@ export interface User {
    * for clients with a certificate. Default: false.
    */
   readonly onlyIfAsked?: boolean;
+  /** A signed token that the user already has. It takes the place of every login. */
+  readonly token?: string;
 }
 
 /** Sends an encoded AuthenticateRequest, and resolves to the answer. */
@@ -19,15 +21,17 @@ export type Authenticate = (request: Uint8Array) => Promise<Result<Uint8Array, C
 export class Login {
   readonly #request: AuthenticateRequest;
   readonly #authenticate: Authenticate;
+  readonly #given: string | null;
   /** What calls use until somebody has to log in. Null means that the first call has to. */
   readonly #initial: Promise<Result<string, CallFailure>> | null;
   #token: Promise<Result<string, CallFailure>> | null;
   /** Whether the last login has found authentication off. */
   #isOff = false;
 
-  constructor({ name, password, onlyIfAsked = false }: User, authenticate: Authenticate) {
+  constructor({ name, password, onlyIfAsked = false, token }: User, authenticate: Authenticate) {
     this.#request = authenticateRequest.create({ name, password });
     this.#authenticate = authenticate;
+    this.#given = token ?? null;
     this.#initial = onlyIfAsked ? Promise.resolve(ok('')) : null;
     this.#token = this.#initial;
   }
@@ -55,6 +59,7 @@ export class Login {
   }
 
   async #logIn(): Promise<Result<string, CallFailure>> {
+    if (this.#given !== null) return ok(this.#given);
     const answer = await this.#authenticate(authenticateRequest.encode(this.#request));
     this.#isOff = !answer.ok && answer.error.message === 'etcdserver: authentication is not enabled';
     if (answer.ok) return ok(authenticateResponse.decode(answer.value).token);

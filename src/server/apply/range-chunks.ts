@@ -1,11 +1,13 @@
 /** Reads a range in the chunks of KV.RangeStream, all at one revision. The store may change between two chunks, and may be replaced. */
+
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
 import type { RpcError } from '../../etcd/grpc/status.ts';
-import { type RangeRequest, type RangeResponse, revisionHeader } from '../../etcd/proto/etcdserverpb-kv.ts';
+import { type RangeRequest, type RangeResponse, revisionHeader, sortTarget } from '../../etcd/proto/etcdserverpb-kv.ts';
 import { decodeKeyValue } from '../../etcd/proto/mvccpb.ts';
 import { keyValueTag } from '../../etcd/proto/packed-field.ts';
 import type { Release } from '../../etcd/releases.ts';
+import { applyRange } from './kv.ts';
 import { pack } from './long-range.ts';
 import { type RangeSource, revisionErrors, shapeOf } from './range.ts';
 
@@ -23,7 +25,7 @@ export class RangeChunks {
   /** The store's revision when the first chunk was read, or 0 before that. */
   #began = 0;
 
-  /** The request must ask for key order, without filters. Chunks grow or shrink until they have about `wantedBytes`. */
+  /** The request must have no filters, and must not descend. Chunks grow or shrink until they have about `wantedBytes`. */
   constructor(request: RangeRequest, wantedBytes: number, release: Release) {
     this.#request = request;
     this.#wantedBytes = wantedBytes;
@@ -34,6 +36,8 @@ export class RangeChunks {
 
   /** Reads the next chunk. The last one is the only one with a header. If the work is given up, the same chunk is the next one. */
   *next(source: RangeSource): Work<Result<RangeResponse, RpcError>> {
+    // Another order needs all keys at once. etcd sorts each chunk by itself, so that keys repeat or get lost.
+    if (this.#request.sortTarget !== sortTarget.key) return yield* applyRange(source, this.#request, this.#release);
     const { rangeEnd, countOnly, limit, revision: wanted } = this.#request;
     const left = limit > 0 ? limit - this.#sent : Number.POSITIVE_INFINITY;
     const keys = Math.min(this.#keys, left);

@@ -33,8 +33,8 @@ interface Answer {
 }
 
 /** Prints the answers to what stands on the command line after `__complete`. Returns the exit code. */
-export function printCompletions(root: Command<unknown>, host: Host): number {
-  const [question = '', ...words] = host.words;
+export function printCompletions(root: Command<unknown>, given: readonly string[], host: Host): number {
+  const [question = '', ...words] = given;
   const { lines, directive, problem } = complete(root, words.slice(0, -1), words.at(-1) ?? '');
   const { code, name } = directives[directive];
   if (problem !== undefined) host.complain(`[Error] ${problem}\n`);

@@ -1,7 +1,9 @@
 /** Runs a command line of a program that is built on cobra. */
+
 import { type Command, defineCommand, nameOf, type Path } from '../../../base/cobra/command.ts';
 import { interpret } from '../../../base/cobra/interpret.ts';
 import type { ParsedFlags } from '../../../base/cobra/parse-flags.ts';
+import { type Release, takeRelease } from '../../../etcd/releases.ts';
 import { exitCode, Failure } from './failure.ts';
 import type { Host } from './host.ts';
 
@@ -13,9 +15,14 @@ export interface Call {
   readonly path: Path<Action>;
   readonly parsed: ParsedFlags;
   readonly host: Host;
+  /** The release of etcd whose tool the program is. */
+  readonly release: Release;
 }
 
-export interface Program {
+/** Returns the tool of a release. */
+export type Program = (release: Release) => Tool;
+
+export interface Tool {
   readonly root: Command<Action>;
   helpText(path: Path<unknown>): string;
   /** Where the help goes that follows a mistake on the command line. */
@@ -25,15 +32,22 @@ export interface Program {
 }
 
 /** Resolves to the exit code. */
-export async function runProgram(program: Program, host: Host): Promise<number> {
-  const { root } = program;
-  if (/^__complete(?:NoDesc)?$/.test(host.words[0] ?? '')) {
-    return (await import('./complete.ts')).printCompletions(root, host);
+export async function runProgram(toolOf: Program, host: Host): Promise<number> {
+  const taken = takeRelease(host.words, host.env);
+  if (!taken.ok) {
+    host.complain(`Error: ${taken.error}\n`);
+    return exitCode.badArguments;
   }
-  const order = interpret(root, host.words);
+  const { release, words } = taken.value;
+  const program = toolOf(release);
+  const { root } = program;
+  if (/^__complete(?:NoDesc)?$/.test(words[0] ?? '')) {
+    return (await import('./complete.ts')).printCompletions(root, words, host);
+  }
+  const order = interpret(root, words);
   switch (order.type) {
     case 'run':
-      return run(order.action, { path: order.path, parsed: order.parsed, host });
+      return run(order.action, { path: order.path, parsed: order.parsed, host, release });
     case 'help':
       host.print(program.helpText(order.path));
       return exitCode.ok;
@@ -55,7 +69,7 @@ export async function runProgram(program: Program, host: Host): Promise<number> 
 }
 
 /** Shows how a command is used. */
-function remind(program: Program, path: Path<unknown>, host: Host): void {
+function remind(program: Tool, path: Path<unknown>, host: Host): void {
   const text = program.helpText(path);
   if (program.helpAfterMistake === 'stdout') host.print(text);
   else host.complain(text);

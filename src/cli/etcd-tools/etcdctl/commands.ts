@@ -1,10 +1,13 @@
 /** The commands of etcdctl, from which parsing, help and completion are derived. Their names and usage lines are etcd's. */
+
 import { type Command, helpCommand } from '../../../base/cobra/command.ts';
 import type { FlagTable, FlagValues } from '../../../base/cobra/flags.ts';
+import type { Release } from '../../../etcd/releases.ts';
 import { completionCommand } from '../cobra/completion.ts';
 import { type Action, command, type Program } from '../cobra/program.ts';
 import { versionCommand } from '../cobra/version.ts';
 import * as flags from './flags.ts';
+import { groupedHelpText, optionsText } from './grouped-help.ts';
 import { helpText } from './help.ts';
 import type { Session } from './session.ts';
 
@@ -41,13 +44,15 @@ const member = () => import('./commands/member.ts');
 const role = () => import('./commands/role.ts');
 const user = () => import('./commands/user.ts');
 
-const keyCommands = [
+const getCommand = ({ hasRangeStream }: Release) =>
   remote(
     'get [options] <key> [range_end]',
     'Prints a key or a range of keys',
-    flags.getFlags,
+    { ...flags.getFlags, ...(hasRangeStream && flags.streamFlags) },
     async () => (await import('./commands/get.ts')).get,
-  ),
+  );
+
+const keyCommands = [
   remote(
     'put [options] <key> <value> (<value> can also be given from stdin)',
     'Sets a key',
@@ -282,62 +287,76 @@ const downgradeCommand = command({
   ],
 });
 
-const root = command({
-  use: 'etcdctl',
-  summary: 'Reads, changes and manages an etcd cluster',
-  sharedFlags: flags.globalFlags,
-  commands: [
-    ...keyCommands,
-    alarmCommand,
-    remote(
-      'defrag',
-      'Frees unused space in the databases of members',
-      flags.clusterFlags,
-      async () => (await import('./commands/defrag.ts')).defrag,
-    ),
-    endpointCommand,
-    remote(
-      'move-leader <transferee-member-id>',
-      'Makes another member the leader',
-      flags.noFlags,
-      async () => (await import('./commands/move-leader.ts')).moveLeader,
-    ),
-    remote(
-      'watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]',
-      'Prints the changes of keys',
-      flags.watchFlags,
-      async () => (await import('./commands/watch.ts')).watch,
-    ),
-    versionCommand('etcdctl'),
-    leaseCommand,
-    memberCommand,
-    snapshotCommand,
-    remote(
-      'make-mirror [options] <destination>',
-      'Copies keys and their changes to another cluster',
-      flags.makeMirrorFlags,
-      async () => (await import('./commands/make-mirror.ts')).makeMirror,
-    ),
-    remote(
-      'lock <lockname> [exec-command arg1 arg2 ...]',
-      'Holds a lock, or runs a command that needs it',
-      flags.lockFlags,
-      async () => (await import('./commands/lock.ts')).lock,
-    ),
-    remote(
-      'elect <election-name> [proposal]',
-      'Takes part in an election, or watches it',
-      flags.electFlags,
-      async () => (await import('./commands/elect.ts')).elect,
-    ),
-    authCommand,
-    userCommand,
-    roleCommand,
-    checkCommand,
-    completionCommand('etcdctl'),
-    downgradeCommand,
-    helpCommand('etcdctl'),
-  ],
+const optionsCommand = command({
+  use: 'options',
+  summary: 'Shows the flags of all commands',
+  action: async ({ host, path }) => host.print(optionsText(path[0])),
 });
 
-export const etcdctl: Program = { root, helpText, helpAfterMistake: 'stdout', repeatsMistakes: false };
+const rootOf = (release: Release) =>
+  command({
+    use: 'etcdctl',
+    summary: 'Reads, changes and manages an etcd cluster',
+    sharedFlags: { ...flags.globalFlags, ...(release.hasNewToolFlags && flags.tokenFlags) },
+    commands: [
+      getCommand(release),
+      ...keyCommands,
+      alarmCommand,
+      remote(
+        'defrag',
+        'Frees unused space in the databases of members',
+        flags.clusterFlags,
+        async () => (await import('./commands/defrag.ts')).defrag,
+      ),
+      endpointCommand,
+      remote(
+        'move-leader <transferee-member-id>',
+        'Makes another member the leader',
+        flags.noFlags,
+        async () => (await import('./commands/move-leader.ts')).moveLeader,
+      ),
+      remote(
+        'watch [options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]',
+        'Prints the changes of keys',
+        flags.watchFlags,
+        async () => (await import('./commands/watch.ts')).watch,
+      ),
+      versionCommand('etcdctl'),
+      leaseCommand,
+      memberCommand,
+      snapshotCommand,
+      remote(
+        'make-mirror [options] <destination>',
+        'Copies keys and their changes to another cluster',
+        flags.makeMirrorFlags,
+        async () => (await import('./commands/make-mirror.ts')).makeMirror,
+      ),
+      remote(
+        'lock <lockname> [exec-command arg1 arg2 ...]',
+        'Holds a lock, or runs a command that needs it',
+        flags.lockFlags,
+        async () => (await import('./commands/lock.ts')).lock,
+      ),
+      remote(
+        'elect <election-name> [proposal]',
+        'Takes part in an election, or watches it',
+        flags.electFlags,
+        async () => (await import('./commands/elect.ts')).elect,
+      ),
+      authCommand,
+      userCommand,
+      roleCommand,
+      checkCommand,
+      completionCommand('etcdctl'),
+      downgradeCommand,
+      ...(release.hasGroupedHelp ? [optionsCommand] : []),
+      helpCommand('etcdctl'),
+    ],
+  });
+
+export const etcdctl: Program = (release) => ({
+  root: rootOf(release),
+  helpText: release.hasGroupedHelp ? groupedHelpText : (path) => helpText(path, release),
+  helpAfterMistake: release.hasGroupedHelp ? 'stderr' : 'stdout',
+  repeatsMistakes: false,
+});

@@ -38,7 +38,8 @@ export const globalFlags = {
   'discovery-srv': stringFlag('', 'Domain whose DNS has SRV records of the endpoints', { letter: 'd' }),
   'discovery-srv-name': stringFlag('', 'Suffix of the service name in those records'),
 };
-export type GlobalFlags = FlagValues<typeof globalFlags>;
+export const tokenFlags = { 'auth-jwt-token': stringFlag('', 'Signed token to use in place of --user') };
+export type GlobalFlags = FlagValues<typeof globalFlags> & Partial<FlagValues<typeof tokenFlags>>;
 
 export const noFlags = {};
 
@@ -62,6 +63,8 @@ export const getFlags = {
   'min-mod-rev': intFlag('int64', 0, 'Leave out keys last changed before this revision'),
   'max-mod-rev': intFlag('int64', 0, 'Leave out keys last changed after this revision'),
 };
+
+export const streamFlags = { stream: boolFlag(false, 'Read in chunks, through RangeStream') };
 
 export const putFlags = {
   lease: stringFlag('0', 'Lease of the key, in hexadecimal'),

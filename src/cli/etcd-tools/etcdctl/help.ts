@@ -1,4 +1,4 @@
-/** The help pages of etcdctl, in etcd's layout. Pure. */
+/** The help pages of etcdctl, in the layout of 3.6. Pure. */
 
 import {
   type Command,
@@ -13,13 +13,12 @@ import {
 } from '../../../base/cobra/command.ts';
 import type { FlagTable } from '../../../base/cobra/flags.ts';
 import { goQuote } from '../../../base/go/quote.ts';
-import { defaultRelease } from '../../../etcd/releases.ts';
-import { apiVersion } from '../cobra/version.ts';
+import type { Release } from '../../../etcd/releases.ts';
 
 const tabWidth = 8;
 
 /** Returns the help page of a command. */
-export function helpText(path: Path<unknown>): string {
+export function helpText(path: Path<unknown>, release: Release): string {
   const command = commandOf(path);
   const isProgram = path.length === 1;
   const name = isProgram ? nameOf(command) : path.slice(1).map(nameOf).join(' ');
@@ -27,8 +26,8 @@ export function helpText(path: Path<unknown>): string {
   const sections = [
     section('NAME', `${name} - ${command.summary}`),
     section('USAGE', usageLine(path)),
-    isProgram ? section('VERSION', defaultRelease.version) : '',
-    hasCommands ? section('API VERSION', apiVersion) : '',
+    isProgram ? section('VERSION', release.version) : '',
+    hasCommands ? section('API VERSION', release.name) : '',
     command.examples === '' ? '' : section('Examples', command.examples),
     hasCommands ? section('COMMANDS', commandLines(command, '').join('\n')) : '',
     command.description === '' ? '' : section('DESCRIPTION', command.description),

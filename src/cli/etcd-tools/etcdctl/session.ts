@@ -51,6 +51,8 @@ export class Session {
   async connect(to: Partial<Destination> = {}, logger = 'etcd-client'): Promise<EtcdClient> {
     const { flags, ...settings } = await this.settings();
     const { endpoints, tls, user }: Destination = { ...settings, ...to };
+    const jwt = to.user === undefined ? (flags['auth-jwt-token'] ?? '') : '';
+    const named = user?.name === '' || user?.password === '' ? null : user;
     if (endpoints.length === 0) throw new Failure(exitCode.badConnection, 'etcdclient: no available endpoints');
     const loginMs = flags['dial-timeout'].ms;
     const [send, receive] = [flags['max-request-bytes'], flags['max-recv-bytes']];
@@ -62,7 +64,7 @@ export class Session {
     const client = new EtcdClient({
       endpoints,
       tls,
-      user: user?.name === '' || user?.password === '' ? null : user,
+      user: jwt === '' ? named : { name: '', password: '', token: jwt },
       loginTimeoutMs: loginMs > 0 ? loginMs : null,
       keepAlive: keepAliveOf(flags['keepalive-time'].ms, flags['keepalive-timeout'].ms),
       ...(send > 0 && { sendBytesMax: send }),
@@ -97,7 +99,7 @@ export class Session {
 
   async style(): Promise<Style> {
     const { flags } = await this.settings();
-    return { isHex: flags.hex, isValueOnly: this.isValueOnly };
+    return { release: this.#call.release, isHex: flags.hex, isValueOnly: this.isValueOnly };
   }
 
   /** Prints the answer to a request in the format that the user has chosen. */

@@ -1,6 +1,6 @@
 /** The commands and flags of etcdutl, from which parsing, help and completion are derived. */
 import { helpCommand } from '../../../base/cobra/command.ts';
-import { boolFlag, intFlag, stringFlag, uintFlag } from '../../../base/cobra/flags.ts';
+import { boolFlag, durationFlag, intFlag, stringFlag, uintFlag } from '../../../base/cobra/flags.ts';
 import { usageText } from '../../../base/cobra/usage.ts';
 import { completionCommand } from '../cobra/completion.ts';
 import { command, type Program } from '../cobra/program.ts';
@@ -76,9 +76,11 @@ const root = command({
   ],
 });
 
-export const etcdutl: Program = {
-  root,
+const timeout = durationFlag(10_000, 'How long defrag and hashkv wait for a database that is in use; 0 means for ever');
+
+export const etcdutl: Program = ({ hasNewToolFlags }) => ({
+  root: { ...root, sharedFlags: { ...root.sharedFlags, ...(hasNewToolFlags && { timeout }) } },
   helpText: usageText,
   helpAfterMistake: 'stderr',
   repeatsMistakes: true,
-};
+});

@@ -3,7 +3,7 @@
 import { databasePath } from '../../../server/member/paths.ts';
 import { exitCode, Failure } from '../cobra/failure.ts';
 import type { Call } from '../cobra/program.ts';
-import { lockWhenFree, openDatabase } from './files.ts';
+import { lockLimitMs, lockWhenFree, openDatabase } from './files.ts';
 
 export async function defrag({ parsed, host }: Call): Promise<void> {
   const dataDir = String(parsed.values['data-dir']);
@@ -11,6 +11,7 @@ export async function defrag({ parsed, host }: Call): Promise<void> {
   try {
     const unlock = await lockWhenFree(path, {
       host,
+      limitMs: lockLimitMs(parsed),
       hint: 'To defrag a running etcd instance, use `etcdctl defrag` instead.',
     });
     await unlock();
@@ -22,6 +23,9 @@ export async function defrag({ parsed, host }: Call): Promise<void> {
     }
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new Failure(exitCode.failed, `Failed to defragment etcd data[${dataDir}] (${reason})`);
+    throw new Failure(
+      error instanceof Failure ? error.code : exitCode.failed,
+      `Failed to defragment etcd data[${dataDir}] (${reason})`,
+    );
   }
 }

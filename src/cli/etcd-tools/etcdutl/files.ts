@@ -1,5 +1,8 @@
 /** What the commands of etcdutl share when they read and write the files of a member. */
+
 import { setTimeout as pause } from 'node:timers/promises';
+import type { ParsedFlags } from '../../../base/cobra/parse-flags.ts';
+import { Duration } from '../../../base/duration.ts';
 import { errnoCode, errnoText } from '../../../base/go/errno.ts';
 import { goQuote } from '../../../base/go/quote.ts';
 import { systemClock } from '../../../server/http2/clock.ts';
@@ -28,17 +31,27 @@ interface LockWait extends Pick<LockOptions, 'isShared'> {
   readonly hint: string;
   /** The system call that Go would name if there is no such file. Default `open`. */
   readonly call?: string;
+  /** How long to wait. Default, also for 0: for ever. */
+  readonly limitMs?: number;
 }
 
-/** Locks a database, as soon as no other process keeps this one out. As with etcd, that may take for ever. */
+/** Returns the value of --timeout, or 0 in a release without that flag. */
+export function lockLimitMs({ values: { timeout } }: ParsedFlags): number {
+  return timeout instanceof Duration ? timeout.ms : 0;
+}
+
+/** Locks a database, as soon as no other process keeps this one out. */
 export async function lockWhenFree(
   path: string,
-  { host, hint, call = 'open', ...options }: LockWait,
+  { host, hint, call = 'open', limitMs = 0, ...options }: LockWait,
 ): Promise<Release> {
   for (let waitedMs = 0; ; waitedMs += pauseMs) {
     const locked = await lockFile(path, options);
     if (locked.ok) return locked.value;
     if (locked.error.type === 'failed') throw fileFailure(call, path, locked.error.cause);
+    // etcdutl panics here, with this exit code.
+    if (limitMs > 0 && waitedMs >= limitMs)
+      throw new Failure(exitCode.badConnection, `failed to open database ${goQuote(path)}: timeout. ${hint}`);
     if (waitedMs === timeoutMs)
       host.complain(`waiting for etcd to close and release its lock on ${goQuote(path)}. ${hint}\n`);
     await pause(pauseMs);
@@ -48,7 +61,7 @@ export async function lockWhenFree(
 /** Reads a database while nobody can write to it. Half of what a running member commits would look like damage. */
 export async function whileUnchanged<T>(
   path: string,
-  wait: Pick<LockWait, 'host' | 'call'>,
+  wait: Pick<LockWait, 'host' | 'call' | 'limitMs'>,
   read: () => Promise<T>,
 ): Promise<T> {
   const hint = 'To check a running etcd instance, use `etcdctl snapshot save` first.';

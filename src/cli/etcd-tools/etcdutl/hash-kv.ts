@@ -7,7 +7,7 @@ import { ReadOnlyBackend } from '../../../server/storage/backend/read-only.ts';
 import { nodeDisk } from '../../../server/storage/node-disk.ts';
 import { exitCode, Failure } from '../cobra/failure.ts';
 import type { Call } from '../cobra/program.ts';
-import { fileFailure, whileUnchanged } from './files.ts';
+import { fileFailure, lockLimitMs, whileUnchanged } from './files.ts';
 import { checkFormat, type FileHash, hashText } from './output.ts';
 
 /** The texts of etcd for revisions that cannot be hashed. */
@@ -16,16 +16,16 @@ const reasons = {
   future: 'mvcc: required revision is a future revision',
 };
 
-export async function hashKv({ parsed, host }: Call): Promise<void> {
+export async function hashKv({ parsed, host, release }: Call): Promise<void> {
   const format = String(parsed.values['write-out']);
   checkFormat(format);
   const path = parsed.args[0] ?? '';
   const revision = Number(parsed.values['rev']);
   const read = () => readDatabaseFile(nodeDisk, path, (database) => hashOf(database, revision));
-  const hash = await whileUnchanged(path, { host }, read).catch((error: unknown) => {
+  const hash = await whileUnchanged(path, { host, limitMs: lockLimitMs(parsed) }, read).catch((error: unknown) => {
     throw fileFailure('open', path, error);
   });
-  host.print(hashText(format, hash));
+  host.print(hashText(format, hash, release));
 }
 
 function hashOf(database: BackendReader, revision: number): FileHash {

@@ -1,9 +1,11 @@
 /** `etcdutl migrate`: changes the database of a member that does not run, so that another version of etcd can open it. */
+
 import { dirname } from 'node:path';
 import { goQuote } from '../../../base/go/quote.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
-import { decodeInternalRequest } from '../../../etcd/proto/raft-internal.ts';
+import { decodeLoggedRequest } from '../../../etcd/proto/raft-internal.ts';
 import { type Entry, entryType } from '../../../etcd/proto/raftpb.ts';
+import type { Release } from '../../../etcd/releases.ts';
 import { isBefore, minorVersion, shortVersion } from '../../../server/cluster/versions.ts';
 import { databasePath, walFolder } from '../../../server/member/paths.ts';
 import type { Backend } from '../../../server/storage/backend/backend.ts';
@@ -25,12 +27,10 @@ import { fileFailure, openDatabase } from './files.ts';
 const firstNoted = '3.6.0';
 /** The version of a database that records none. */
 const unnoted = '3.5.0';
-/** The newest version that this program knows. */
-const newest = '3.6.0';
 
 type Folders = { readonly dataDir: string; readonly walDir: string };
 
-export async function migrate({ parsed, host }: Call): Promise<void> {
+export async function migrate({ parsed, host, release }: Call): Promise<void> {
   const target = targetVersion(String(parsed.values['target-version']));
   const folders = { dataDir: String(parsed.values['data-dir']), walDir: '' };
   const log = new Log(host, 'console', 'etcdutl/migrate.ts');
@@ -42,7 +42,7 @@ export async function migrate({ parsed, host }: Call): Promise<void> {
       log.info('storage version up-to-date', { 'storage-version': shortVersion(current) });
       return;
     }
-    const checked = await checkMigration(current, target, folders);
+    const checked = await checkMigration(current, target, folders, release);
     if (!checked.ok) {
       if (parsed.values['force'] !== true) throw new Failure(exitCode.failed, checked.error);
       log.info('normal migrate failed, trying with force', { error: checked.error });
@@ -78,10 +78,15 @@ function currentVersion(database: Backend, log: Log): string {
 }
 
 /** Checks that there is a way from one version to the other, and that the log allows it. */
-async function checkMigration(current: string, target: string, folders: Folders): Promise<Result<void, string>> {
+async function checkMigration(
+  current: string,
+  target: string,
+  folders: Folders,
+  release: Release,
+): Promise<Result<void, string>> {
   const noPlan = (reason: string) => err(`cannot create migration plan: ${reason}`);
   if (current[0] !== target[0]) return noPlan('changing major storage version is not supported');
-  const unknown = [current, target].find((version) => isBefore(newest, version));
+  const unknown = [current, target].find((version) => isBefore(release.version, version));
   if (unknown !== undefined) return noPlan(`version "${unknown}" is not supported`);
   const needed = await logVersion(folders);
   if (!isBefore(target, current) || needed === null || !isBefore(target, needed)) return ok(undefined);
@@ -108,7 +113,7 @@ async function logVersion(folders: Folders): Promise<string | null> {
 /** Only the entry that tests of downgrades write needs a version above 3.5: that which it names, and 3.6, which introduced it. */
 function versionsOf({ type, data }: Entry): readonly string[] {
   if (type !== entryType.normal || data === null || data.length === 0) return [];
-  const { body } = decodeInternalRequest(data);
+  const { body } = decodeLoggedRequest(data);
   return body.type === 'downgradeVersionTest' ? [body.request.ver, firstNoted] : [];
 }
 

@@ -1,7 +1,9 @@
 /** Prints what etcdutl finds, in each of etcd's output formats. Pure. */
+
 import { humanBytes } from '../../../base/human-bytes.ts';
-import { asciiTable } from '../cobra/ascii-table.ts';
+import type { Release } from '../../../etcd/releases.ts';
 import { exitCode, Failure } from '../cobra/failure.ts';
+import { tableText } from '../cobra/table.ts';
 
 /** One value, by its names in the formats: `table` heads its column, `json` and `fields` are its keys. */
 interface Item {
@@ -29,8 +31,12 @@ export interface FileHash {
   readonly compactRevision: number;
 }
 
-export function statusText(format: string, { hash, revision, keys, bytes, version }: SnapshotStatus): string {
-  return formatted(format, [
+export function statusText(
+  format: string,
+  { hash, revision, keys, bytes, version }: SnapshotStatus,
+  release: Release,
+): string {
+  return formatted(format, release, [
     { table: 'hash', json: 'hash', fields: 'Hash', value: hash, shown: hash.toString(16) },
     { table: 'revision', json: 'revision', fields: 'Revision', value: revision },
     { table: 'total keys', json: 'totalKey', fields: 'Keys', value: keys },
@@ -39,8 +45,8 @@ export function statusText(format: string, { hash, revision, keys, bytes, versio
   ]);
 }
 
-export function hashText(format: string, { hash, hashRevision, compactRevision }: FileHash): string {
-  return formatted(format, [
+export function hashText(format: string, { hash, hashRevision, compactRevision }: FileHash, release: Release): string {
+  return formatted(format, release, [
     { table: 'hash', json: 'hash', fields: 'Hash', value: hash },
     { table: 'hash revision', json: 'hashRevision', fields: 'Hash revision', value: hashRevision },
     { table: 'compact revision', json: 'compactRevision', fields: 'Compact revision', value: compactRevision },
@@ -53,15 +59,16 @@ export function checkFormat(format: string): void {
     throw new Failure(exitCode.badFeature, 'unsupported output format');
 }
 
-function formatted(format: string, items: readonly Item[]): string {
+function formatted(format: string, release: Release, items: readonly Item[]): string {
   const row = items.map(({ value, shown }) => shown ?? String(value));
   switch (format) {
     case 'simple':
       return `${row.join(', ')}\n`;
     case 'table':
-      return asciiTable(
+      return tableText(
         items.map(({ table }) => table),
         [row],
+        release,
       );
     case 'json':
       return `${JSON.stringify(Object.fromEntries(items.map(({ json, value }) => [json, value])))}\n`;

@@ -15,14 +15,14 @@ import type { Call } from '../cobra/program.ts';
 import { fileFailure, whileUnchanged } from './files.ts';
 import { checkFormat, type SnapshotStatus, statusText } from './output.ts';
 
-export async function snapshotStatus({ parsed, host }: Call): Promise<void> {
+export async function snapshotStatus({ parsed, host, release }: Call): Promise<void> {
   const [path] = parsed.args;
   if (path === undefined || parsed.args.length !== 1)
     throw new Failure(exitCode.badArguments, 'snapshot status requires exactly one argument');
   const format = String(parsed.values['write-out']);
   checkFormat(format);
   const status = await whileUnchanged(path, { host, call: 'stat' }, () => readStatus(path));
-  host.print(statusText(format, status));
+  host.print(statusText(format, status, release));
 }
 
 /** Reads the whole file, which also finds damage. Does not change it. */

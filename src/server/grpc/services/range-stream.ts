@@ -64,8 +64,8 @@ function checkedRequest(message: Uint8Array): Result<RangeRequest, RpcError> {
   }
   const refusal = checkRange(request);
   if (refusal !== null) return err(refusal);
-  // etcd accepts another target without an order. It then sorts each chunk by itself, so that keys repeat or get lost.
-  if (request.sortTarget !== sortTarget.key || request.sortOrder === sortOrder.descend)
+  const isAscendingKeys = request.sortOrder === sortOrder.ascend && request.sortTarget === sortTarget.key;
+  if (request.sortOrder !== sortOrder.none && !isAscendingKeys)
     return err({ code: statusCode.unimplemented, message: 'RangeStream does not support custom sort orders' });
   if (hasFilter(request))
     return err({ code: statusCode.unimplemented, message: 'RangeStream does not support revision filters' });

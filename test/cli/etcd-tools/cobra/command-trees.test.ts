@@ -1,4 +1,5 @@
 /** The commands and flags of the bundled tools are those that etcdctl 3.6.5 and etcdutl 3.6.5 list in their help. */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { commandOf, nameOf, ownFlags, type Path, usageLine } from '../../../../src/base/cobra/command.ts';
@@ -6,6 +7,7 @@ import type { Flag, FlagTable } from '../../../../src/base/cobra/flags.ts';
 import type { Action } from '../../../../src/cli/etcd-tools/cobra/program.ts';
 import { etcdctl } from '../../../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { etcdutl } from '../../../../src/cli/etcd-tools/etcdutl/commands.ts';
+import { defaultRelease } from '../../../../src/etcd/releases.ts';
 
 interface Tree {
   readonly global: readonly string[];
@@ -42,7 +44,8 @@ describe.each([
     recorded.etcdutl,
     ({ initial }: Flag<unknown>) => (['', 0, false].some((nothing) => nothing === initial) ? '' : `=${initial}`),
   ],
-])('%s', (_name, { root }, tree, initial) => {
+])('%s', (_name, program, tree, initial) => {
+  const { root } = program(defaultRelease);
   const paths = pathsBelow([root]);
 
   it('has the same global flags', () => {

@@ -1,4 +1,5 @@
 /** What etcdctl makes of answers that a test cluster rarely gives. */
+
 import { describe, expect, it } from 'vitest';
 import { Failure } from '../../../../src/cli/etcd-tools/cobra/failure.ts';
 import { checkCommandEnd } from '../../../../src/cli/etcd-tools/etcdctl/command-end.ts';
@@ -6,6 +7,7 @@ import { LoadReport } from '../../../../src/cli/etcd-tools/etcdctl/load-report.t
 import { statusText } from '../../../../src/cli/etcd-tools/etcdctl/printers/endpoints.ts';
 import { hex16 } from '../../../../src/cli/etcd-tools/etcdctl/printers/text.ts';
 import { statusResponse } from '../../../../src/etcd/proto/etcdserverpb-maintenance.ts';
+import { defaultRelease } from '../../../../src/etcd/releases.ts';
 
 describe('a load test', () => {
   const report = (tookMs: readonly number[], errors: readonly string[] = []) => {
@@ -39,7 +41,7 @@ describe('a load test', () => {
 });
 
 describe('the status of endpoints', () => {
-  const style = { isHex: false, isValueOnly: false };
+  const style = { release: defaultRelease, isHex: false, isValueOnly: false };
   const status = statusResponse.create({
     header: { clusterId: 1n, memberId: 0xabcn, revision: 0, raftTerm: 2 },
     ...{ version: '3.6.5', storageVersion: '3.6.0', dbSize: 20_480, dbSizeInUse: 16_384, dbSizeQuota: 2_147_483_648 },

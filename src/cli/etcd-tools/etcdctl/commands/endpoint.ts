@@ -24,7 +24,7 @@ export async function health(session: Session): Promise<void> {
   const answered: EndpointHealth[] = [];
   // The first to answer is printed first.
   await Promise.all(endpoints.map(async (endpoint) => answered.push(await healthOf(session, endpoint))));
-  const { printed, complaints } = healthOutput(format, answered);
+  const { printed, complaints } = healthOutput(format, answered, await session.style());
   session.host.complain(complaints);
   session.host.print(printed);
   if (answered.some(({ error }) => error !== '')) throw new Failure(exitCode.failed, 'unhealthy cluster');

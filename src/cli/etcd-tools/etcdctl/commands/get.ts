@@ -2,24 +2,45 @@
 
 import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { goQuote } from '../../../../base/go/quote.ts';
+import { errorText } from '../../../../etcd/client/call-failure.ts';
+import type { EtcdClient } from '../../../../etcd/client/etcd-client.ts';
 import { keyRange } from '../../../../etcd/client/key-range.ts';
+import { ServerStream } from '../../../../etcd/client/server-stream.ts';
 import { type RangeRequest, sortOrder, sortTarget } from '../../../../etcd/proto/etcdserverpb-kv.ts';
+import { rangeResponse } from '../../../../etcd/proto/etcdserverpb-kv-tables.ts';
+import type { ResponseOf } from '../../../../etcd/proto/methods.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
-import type { getFlags } from '../flags.ts';
+import type { getFlags, streamFlags } from '../flags.ts';
 import type { Session } from '../session.ts';
 
-type GetFlags = FlagValues<typeof getFlags>;
+type GetFlags = FlagValues<typeof getFlags> & Partial<FlagValues<typeof streamFlags>>;
 
 export async function get(session: Session, args: readonly string[], flags: GetFlags): Promise<void> {
   const request = rangeRequest(args, flags);
   const client = await session.connect();
-  const response = await session.ask(client, '/etcdserverpb.KV/Range', request);
+  const response =
+    flags.stream === true
+      ? await streamed(session, client, request)
+      : await session.ask(client, '/etcdserverpb.KV/Range', request);
   const { format } = await session.settings();
   if (flags['count-only'] && format !== 'fields') throw refuse('--count-only is only for `--write-out=fields`');
   if (flags['print-value-only'] && format !== 'simple')
     throw refuse('print-value-only is only for `--write-out=simple`');
   session.isValueOnly = flags['print-value-only'];
   await session.show('/etcdserverpb.KV/Range', response);
+}
+
+/** Resolves to the chunks of a RangeStream, merged. Nothing is printed of a stream that fails. */
+async function streamed(
+  session: Session,
+  client: EtcdClient,
+  request: Partial<RangeRequest>,
+): Promise<ResponseOf<'/etcdserverpb.KV/Range'>> {
+  const stream = new ServerStream(client, '/etcdserverpb.KV/RangeStream', request, await session.limit());
+  const chunks = [];
+  for await (const chunk of stream) if (chunk.rangeResponse !== null) chunks.push(chunk.rangeResponse);
+  if (stream.failure !== null) throw new Failure(exitCode.failed, errorText(stream.failure));
+  return rangeResponse.create({ ...chunks.at(-1), kvs: chunks.flatMap(({ kvs }) => kvs) });
 }
 
 function refuse(message: string): Failure {

@@ -1,7 +1,10 @@
 /** What the files of this folder have in common: each prints answers of an etcd in one of etcdctl's output formats. */
+
 import type { MethodPath, RequestOf, ResponseOf } from '../../../../etcd/proto/methods.ts';
+import type { Release } from '../../../../etcd/releases.ts';
 
 export interface Style {
+  readonly release: Release;
   /** --hex */
   readonly isHex: boolean;
   /** --print-value-only */

@@ -8,8 +8,8 @@ import {
   statusResponse,
 } from '../../../../etcd/proto/etcdserverpb-maintenance.ts';
 import { goJsonString } from '../../../../server/cluster/json.ts';
-import { asciiTable } from '../../cobra/ascii-table.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
+import { tableText } from '../../cobra/table.ts';
 import type { Style } from './answer-printer.ts';
 import { headerText, line } from './fields.ts';
 import { messageJson, object } from './json.ts';
@@ -38,8 +38,8 @@ export interface Output {
   readonly complaints: string;
 }
 
-export function healthOutput(format: string, list: readonly EndpointHealth[]): Output {
-  if (format !== 'simple') return { printed: healthText(format, list), complaints: '' };
+export function healthOutput(format: string, list: readonly EndpointHealth[], style: Style): Output {
+  if (format !== 'simple') return { printed: healthText(format, list, style), complaints: '' };
   const healthy = list.filter(({ error }) => error === '');
   const sick = list.filter(({ error }) => error !== '');
   return {
@@ -52,12 +52,13 @@ export function healthOutput(format: string, list: readonly EndpointHealth[]): O
   };
 }
 
-function healthText(format: string, list: readonly EndpointHealth[]): string {
+function healthText(format: string, list: readonly EndpointHealth[], style: Style): string {
   switch (format) {
     case 'table':
-      return asciiTable(
+      return tableText(
         ['endpoint', 'health', 'took', 'error'],
         list.map(({ endpoint, isHealthy, took, error }) => [endpoint, String(isHealthy), took, error]),
+        style.release,
       );
     case 'json':
       return jsonList(
@@ -107,7 +108,7 @@ export function statusText(format: string, list: readonly EndpointStatus[], styl
     case 'simple':
       return rows.map((row) => `${row.join(', ')}\n`).join('');
     case 'table':
-      return asciiTable(statusHeader, rows);
+      return tableText(statusHeader, rows, style.release);
     case 'json':
       return jsonList(
         list.map(({ endpoint, status }) =>
@@ -154,10 +155,11 @@ function statusFields({ endpoint, status }: EndpointStatus, style: Style): strin
     line('StorageVersion', goQuote(status.storageVersion)) +
     line('DBSize', status.dbSize) +
     line('DBSizeInUse', status.dbSizeInUse) +
+    (style.release.printsQuotaField ? line('DBSizeQuota', status.dbSizeQuota) : '') +
     line('Leader', status.leader) +
     line('IsLearner', status.isLearner) +
     line('RaftIndex', status.raftIndex) +
-    line('RaftTerm', status.raftTerm) +
+    (style.release.printsQuotaField ? '' : line('RaftTerm', status.raftTerm)) +
     line('RaftAppliedIndex', status.raftAppliedIndex) +
     line('Errors', `[${status.errors.join(' ')}]`) +
     line('Endpoint', goQuote(endpoint)) +
@@ -172,7 +174,7 @@ export function hashText(format: string, list: readonly EndpointHash[], style: S
     case 'simple':
       return rows.map((row) => `${row.join(', ')}\n`).join('');
     case 'table':
-      return asciiTable(['endpoint', 'hash', 'hash_revision'], rows);
+      return tableText(['endpoint', 'hash', 'hash_revision'], rows, style.release);
     case 'json':
       return jsonList(
         list.map(({ endpoint, hash }) =>

@@ -1,10 +1,11 @@
 /** Prints answers as tables. Pure. */
-import { asciiTable } from '../../cobra/ascii-table.ts';
+import { tableText } from '../../cobra/table.ts';
 import type { AnswerPrinter } from './answer-printer.ts';
 import { memberRow } from './member-row.ts';
 
 const memberHeader = ['ID', 'Status', 'Name', 'Peer Addrs', 'Client Addrs', 'Is Learner'];
 
 export const table: AnswerPrinter = {
-  '/etcdserverpb.Cluster/MemberList': ({ members }) => asciiTable(memberHeader, members.map(memberRow)),
+  '/etcdserverpb.Cluster/MemberList': ({ members }, _request, { release }) =>
+    tableText(memberHeader, members.map(memberRow), release),
 };

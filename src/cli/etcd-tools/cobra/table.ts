@@ -1,26 +1,48 @@
 /** Draws tables as the Go package tablewriter does for etcd's tools. Pure. */
-import { displayWidth } from '../../../base/display-width.ts';
 
-/** Cells are broken between words if they are wider than this. */
-const cellWidthMax = 30;
+import { displayWidth } from '../../../base/display-width.ts';
+import type { Release } from '../../../etcd/releases.ts';
+
+interface Look {
+  /** The left end, the crossing and the right end of the lines above the header, below it, and at the end. */
+  readonly rules: readonly [string, string, string];
+  readonly across: string;
+  readonly down: string;
+  /** Cells are broken between words if they are wider than this. */
+  readonly cellWidthMax: number;
+}
+
+const looks: Readonly<Record<Release['tableLines'], Look>> = {
+  ascii: { rules: ['+++', '+++', '+++'], across: '-', down: '|', cellWidthMax: 30 },
+  box: { rules: ['┌┬┐', '├┼┤', '└┴┘'], across: '─', down: '│', cellWidthMax: Number.POSITIVE_INFINITY },
+};
 
 /** Returns the table, with its header in capitals and its cells aligned to the right. */
-export function asciiTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
-  const titles = header.map(cellLines);
-  const cells = rows.map((row) => row.map(cellLines));
-  const widths = header.map((_, column) => Math.max(...[header, ...rows].map((row) => cellWidth(row[column] ?? ''))));
-  const border = `+${widths.map((width) => `${'-'.repeat(width + 2)}+`).join('')}\n`;
-  const head = rowText(titles, widths, (text, gap) => {
+export function tableText(
+  header: readonly string[],
+  rows: readonly (readonly string[])[],
+  { tableLines }: Release,
+): string {
+  const { rules, across, down, cellWidthMax } = looks[tableLines];
+  const linesOf = (text: string) => cellLines(text, cellWidth(text, cellWidthMax));
+  const widths = header.map((_, column) =>
+    Math.max(...[header, ...rows].map((row) => cellWidth(row[column] ?? '', cellWidthMax))),
+  );
+  const [top, middle, bottom] = rules.map(
+    ([left, crossing, right]) => `${left}${widths.map((width) => across.repeat(width + 2)).join(crossing)}${right}\n`,
+  );
+  const head = rowText(header.map(linesOf), widths, down, (text, gap) => {
     const left = Math.floor(gap / 2);
     return ' '.repeat(left) + text.replaceAll('_', ' ').toUpperCase() + ' '.repeat(gap - left);
   });
-  const body = cells.map((row) => rowText(row, widths, (text, gap) => ' '.repeat(gap) + text));
-  return [border, head, border, ...body, border].join('');
+  const body = rows.map((row) => rowText(row.map(linesOf), widths, down, (text, gap) => ' '.repeat(gap) + text));
+  return [top, head, middle, ...body, bottom].join('');
 }
 
 function rowText(
   row: readonly (readonly string[])[],
   widths: readonly number[],
+  down: string,
   align: (text: string, gap: number) => string,
 ): string {
   const height = Math.max(...row.map((lines) => lines.length));
@@ -28,22 +50,21 @@ function rowText(
   for (let line = 0; line < height; line++) {
     const parts = widths.map((width, column) => {
       const part = row[column]?.[line] ?? '';
-      return ` ${align(part, width - displayWidth(part))} |`;
+      return ` ${align(part, width - displayWidth(part))} ${down}`;
     });
-    text += `|${parts.join('')}\n`;
+    text += `${down}${parts.join('')}\n`;
   }
   return text;
 }
 
 /** Returns how wide the lines of a cell may be. The cell has this width, even if all its lines are shorter. */
-function cellWidth(text: string): number {
+function cellWidth(text: string, cellWidthMax: number): number {
   return Math.max(Math.min(displayWidth(text), cellWidthMax), ...text.split(/[ \n]/).map(displayWidth));
 }
 
 /** Breaks the text of a cell into even lines: the squared gaps of all lines but the last have the smallest sum. */
-function cellLines(text: string): readonly string[] {
+function cellLines(text: string, width: number): readonly string[] {
   const words = text.split(/[ \n]/);
-  const width = cellWidth(text);
   // While a word is laid out, layouts[n] is the best layout of what remains if n more words share its line.
   const layouts: { readonly lines: readonly string[]; readonly cost: number }[] = [{ lines: [], cost: 0 }];
   for (const start of [...words.keys()].reverse()) {
