@@ -15,6 +15,7 @@ import { RangeTimer } from './grpc/services/range-timer.ts';
 import { registerServices, type ServicePorts } from './grpc/services/services.ts';
 import { SlowReads } from './grpc/services/slow-reads.ts';
 import { progressIntervalMs } from './grpc/services/watch.ts';
+import { headerTrace } from './header-trace.ts';
 import type { ConnectionOptions } from './http2/connection-host.ts';
 import { type Listener, type Listeners, serveListeners } from './listeners.ts';
 import type { Logger } from './log/logger.ts';
@@ -56,7 +57,7 @@ export function serveClients(
   const grpc = new GrpcServer({
     maxRecvBytes: maxRequestBytes + grpcOverheadBytes,
     elementsMax: elementsMaxFor(member.maxTxnOps),
-    connection: { maxConcurrentStreams, ...keepaliveOptions(context.config) },
+    connection: { maxConcurrentStreams, ...keepaliveOptions(context.config), ...headerTrace(process.env) },
   });
   const local = registerServices(grpc, member, servicePorts(context, passwords));
   measureGrpc(context.metrics, grpc);

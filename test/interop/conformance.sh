@@ -3,6 +3,8 @@
 # etcdutl.
 # Without names, it runs the tests listed in conformance.txt. Each must pass, at the latest when it runs again. Needs Go and REAL_ETCD_DIR
 # (see real-etcd/build.sh).
+# With CLUSTERCTL_ETCD_VERSION=3.7, it runs the tests of v3.7.4 against the member as 3.7, including those of conformance-3.7.txt. That needs
+# the programs of BUILD_NEXT=1.
 # The last line of the output is: N passed, N failed.
 set -uo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -12,20 +14,26 @@ cap=${CONFORMANCE_CAP_SECONDS:-120}
 work=$(mktemp -d)
 trap 'chmod -R u+w "$work"; rm -rf "$work"' EXIT
 
-binary=$real/common-e2e.test
-module=$(cd "$here/real-etcd/current" && GOFLAGS=-mod=mod GOTOOLCHAIN=local go list -m -f '{{.Dir}}' go.etcd.io/etcd/tests/v3 2> /dev/null)
+release=${CLUSTERCTL_ETCD_VERSION:-3.6}
+if [ "$release" = 3.6 ]; then sources=current suffix=; else sources=next suffix=-next; fi
+binary=$real/common-e2e$suffix.test
+cp -r "$here/real-etcd/$sources" "$work/build"
+module=$(cd "$work/build" && GOFLAGS=-mod=mod GOTOOLCHAIN=local go list -m -f '{{.Dir}}' go.etcd.io/etcd/tests/v3 2> /dev/null)
 if [ ! -x "$binary" ] || [ ! -d "$module" ]; then
-  cp -r "$here/real-etcd/current" "$work/build"
   (cd "$work/build" && GOFLAGS=-mod=mod GOTOOLCHAIN=local go test -c -tags e2e -o "$binary" go.etcd.io/etcd/tests/v3/common) || exit 1
   module=$(cd "$work/build" && GOFLAGS=-mod=mod GOTOOLCHAIN=local go list -m -f '{{.Dir}}' go.etcd.io/etcd/tests/v3)
 fi
 mkdir -p "$work/bin" "$work/tests"
-ln -s "$root/dist/shims/etcd" "$work/bin/etcd"
-ln -s "$real/etcdctl" "$real/etcdutl" "$work/bin/"
+# The tests give a member only the variables that they set themselves.
+printf '#!/bin/sh\nexec %q --etcd-version %q "$@"\n' "$root/dist/shims/etcd" "$release" > "$work/bin/etcd"
+chmod +x "$work/bin/etcd"
+for tool in etcdctl etcdutl; do ln -s "$real/$tool$suffix" "$work/bin/$tool"; done
 cp -r "$module/common" "$module/fixtures" "$work/tests/"
 chmod -R u+w "$work/tests"
 
-if [ $# -gt 0 ]; then tests=("$@"); else mapfile -t tests < <(grep -v '^#' "$here/conformance.txt"); fi
+lists=("$here/conformance.txt")
+[ "$release" = 3.6 ] || lists+=("$here/conformance-$release.txt")
+if [ $# -gt 0 ]; then tests=("$@"); else mapfile -t tests < <(grep -hv '^#' "${lists[@]}"); fi
 # passes ENTRY: runs TestName, TestName/SubTest, or TestName/Group of sub-tests. Its output is in $log.
 passes() {
   local entry=$1

@@ -19,6 +19,8 @@ export interface ConnectionOptions extends KeepalivePolicy, OwnSettings {
   readonly pings: PingPolicy;
   /** The time for a connection's input in one turn of the event loop. */
   readonly shareMs: number;
+  /** Is told the headers of each request: names and values in turn. */
+  readonly traceHeaders?: (fields: readonly string[]) => void;
 }
 
 export const defaultConnectionOptions: ConnectionOptions = {

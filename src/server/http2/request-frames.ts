@@ -150,6 +150,7 @@ export class RequestFrames {
       streams.refuse(streamId, errorCode.refusedStream);
       return;
     }
+    this.#host.options.traceHeaders?.(list.fields);
     const stream = this.#host.open(this.#connection, streamId, list);
     streams.open.set(streamId, stream);
     const length = list.get('content-length');

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # build.sh OUT: builds real etcd, etcdctl, etcdutl and benchmark 3.6.5, and etcd 3.5.23 as etcd-last-release, into OUT. The sources come
 # from the Go module proxy. The interop tests and the benchmarks find the programs if you set REAL_ETCD_DIR=OUT. Needs Go. Programs that
-# exist are not built again. With BUILD_NEXT=1, there is also etcd 3.7.4, as etcd-next, for the long tests.
+# exist are not built again. With BUILD_NEXT=1, there is also etcd 3.7.4 for the deep tests, as etcd-next, etcdctl-next and
+# etcdutl-next.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 out=$(mkdir -p "${1:?usage: build.sh OUT}" && cd "$1" && pwd)
@@ -25,5 +26,7 @@ build etcd-last-release go.etcd.io/etcd/server/v3
 if [ "${BUILD_NEXT:-}" = 1 ]; then
   cd "$work/next"
   build etcd-next go.etcd.io/etcd/server/v3
+  build etcdctl-next go.etcd.io/etcd/etcdctl/v3
+  build etcdutl-next go.etcd.io/etcd/etcdutl/v3
 fi
 "$out/etcd" --version

@@ -2,4 +2,9 @@ module nextetcd
 
 go 1.26
 
-require go.etcd.io/etcd/server/v3 v3.7.4
+require (
+	go.etcd.io/etcd/etcdctl/v3 v3.7.4
+	go.etcd.io/etcd/etcdutl/v3 v3.7.4
+	go.etcd.io/etcd/server/v3 v3.7.4
+	go.etcd.io/etcd/tests/v3 v3.7.4
+)

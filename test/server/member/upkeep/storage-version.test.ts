@@ -1,8 +1,10 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { emptyConfState } from '../../../../src/etcd/proto/raftpb.ts';
+import { confChangeType, type Entry, emptyConfState, entryType } from '../../../../src/etcd/proto/raftpb.ts';
+import { confChange } from '../../../../src/etcd/proto/raftpb-tables.ts';
 import { confStateJson } from '../../../../src/server/cluster/conf-state.ts';
 import { formatId } from '../../../../src/server/cluster/ids.ts';
-import { memberJson } from '../../../../src/server/cluster/member.ts';
+import { memberJson, promotionJson } from '../../../../src/server/cluster/member.ts';
+import { logPromotions } from '../../../../src/server/member/state/log-lines.ts';
 import { MemberState } from '../../../../src/server/member/state/state.ts';
 import {
   detectedVersion,
@@ -121,11 +123,27 @@ describe('a member that the database calls a learner', () => {
     await next.restore(backend, () => Promise.resolve());
     expect(next.repaired.map(({ id }) => id)).toEqual([5n]);
     expect(next.membership.votingMembers().map(({ id }) => id)).toEqual([5n]);
+    const data = confChange.encode({
+      id: 1n,
+      type: confChangeType.addNode,
+      nodeId: 5n,
+      context: Buffer.from(promotionJson(5n)),
+    });
+    const promotion = { type: entryType.confChange, term: 2, index: 4, data };
+    const linesOf = (opened: MemberState, entries: Entry[]) => {
+      const lines: string[] = [];
+      const add = (message: string) => void lines.push(message);
+      logPromotions({ ...silentLogger, info: add, warn: add }, opened, { entries });
+      return lines;
+    };
+    expect(linesOf(next, [])).toEqual(['Syncing member in v3store']);
+    expect(linesOf(next, [promotion])).toEqual(['Forcibly apply member promotion request in v3store']);
     next.mark(6, 2);
     await backend.commit();
     const again = new MemberState(backend, 1n, 2n, stateConfig);
     await again.restore(backend, () => Promise.resolve());
     expect(again.repaired).toEqual([]);
+    expect(linesOf(again, [promotion])).toEqual(['ignore already promoted member in v3store']);
     expect(again.membership.member(6n)?.isLearner).toBe(true);
   });
 });
