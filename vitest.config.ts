@@ -31,6 +31,7 @@ const slow = [
   'dashboard-left',
   'dashboard-screens',
   'dashboard-tmux',
+  'declared-clusters',
   'export',
   'fault-data',
   'fault-leftovers',

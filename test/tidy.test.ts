@@ -346,7 +346,9 @@ const pureFolders = [
   'src/ui/tour',
   ...[
     'campaigns',
+    'claims',
     'cluster-progress',
+    'declared-leadership',
     'event-text',
     'format',
     'leader-timeline',

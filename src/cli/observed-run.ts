@@ -5,6 +5,8 @@ import type { RunStatus } from '../supervisor/control/protocol.ts';
 import { eventsMax, type Observation } from '../supervisor/observe/model.ts';
 import { findSupervisorToShow, type TargetValues } from './control-target.ts';
 
+export const noCluster = 'none of the processes is an etcd, or a member of the `clusters` in clusterctl.yaml';
+
 export interface ObservedRun {
   readonly status: RunStatus;
   readonly observation: Observation;

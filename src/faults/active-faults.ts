@@ -92,6 +92,7 @@ export class ActiveFaults {
       targets,
       links: links.map(({ mode, jitterMs, isRelayed, refuses, bytesPerSecond, cutAfterBytes, ...link }) => link),
       ...(kind.isSuspending && { isSuspending: true }),
+      ...(flapMs !== undefined && { isFlapping: true }),
       injectedMs,
       ...effectiveAt(null),
       healsMs: forMs === undefined ? null : injectedMs + forMs,

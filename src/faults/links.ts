@@ -5,7 +5,7 @@ import type { Command, Plan } from './kind.ts';
 import type { LinkRule } from './link-backend.ts';
 import type { LinkChoice, LinkScope, LinkSpec } from './link-words.ts';
 import { needsRelay, type Target, type TargetResolver } from './target-resolver.ts';
-import type { ProcessView } from './view.ts';
+import { isEtcd, type ProcessView } from './view.ts';
 
 /** One direction of a link. */
 export interface Link {
@@ -72,10 +72,10 @@ function chosenLinks(choice: LinkChoice, resolver: TargetResolver): Result<Chose
   }
 }
 
-/** Returns among whom a fault applies that names nobody: the members of the only cluster, or all processes if none is a member. */
+/** Returns among whom a fault applies that names nobody: the members of the main cluster, or all processes if none is a member. */
 export function allPeers(resolver: TargetResolver): Result<readonly string[], string> {
-  if (resolver.members().length === 0) return peersOf(resolver.everybody, resolver);
-  const cluster = resolver.cluster();
+  if (!resolver.hasCluster) return peersOf(resolver.everybody, resolver);
+  const cluster = resolver.mainCluster();
   return cluster.ok ? ok(namesOf(cluster.value)) : cluster;
 }
 
@@ -136,11 +136,11 @@ export function specifiedLinks(
 
 function linkBetween(a: ProcessView, b: ProcessView, resolver: TargetResolver): Result<Link, string> {
   const [from, to] = [a.name, b.name];
-  if (a.member !== null && b.member !== null) {
+  if (isEtcd(a) && isEtcd(b)) {
     if (resolver.clusterOf(from).includes(b)) return ok({ from, to });
     if (!areRelayed(a, b)) return err(`${from} and ${to} are members of two clusters`);
   }
-  if (a.relay === undefined) return withoutRelay(a.member === null ? from : to);
+  if (a.relay === undefined) return withoutRelay(isEtcd(a) ? to : from);
   return areRelayed(a, b)
     ? ok({ from, to, isRelayed: true })
     : err(`${from} and ${to} have no link: neither has an address for the other in its CLUSTERCTL_ variables`);
@@ -154,13 +154,13 @@ interface LinksAround {
   readonly others: readonly string[];
 }
 
-/** Returns the links of a member to its peers, or those of other processes to everybody else. */
+/** Returns the links of an etcd to its peers, or those of other processes to everybody else. */
 export function linksAround(target: Target, resolver: TargetResolver): Result<LinksAround, string> {
   const found = resolver.ends(target);
   if (!found.ok) return found;
   const group = found.value;
   const name = group.length === 1 ? namesOf(group).join() : target;
-  if (group.some(({ member }) => member !== null)) {
+  if (group.some(isEtcd)) {
     if (group.length > 1) return err(`${target} means several members: name one of ${namesOf(group).join(', ')}`);
     const others = othersThan([name], namesOf(resolver.clusterOf(name)));
     return others.length === 0 ? noLinks : ok({ links: between([name], others), name, others });

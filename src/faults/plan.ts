@@ -1,10 +1,12 @@
 /** Decides what a fault does and whom it hits, given who runs and who leads now. Pure. */
+
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { etcdCluster } from '../supervisor/config/clusters.ts';
 import type { Plan } from './kind.ts';
 import { routed } from './links.ts';
 import { type FaultCommand, type Injection, isInjection, kindOf, verbOf } from './table.ts';
-import { type Target, TargetResolver, userIn } from './target-resolver.ts';
+import { needsRelay, roleIn, type Target, TargetResolver, userIn } from './target-resolver.ts';
 import type { ProcessView } from './view.ts';
 import { formatMs } from './words.ts';
 
@@ -20,6 +22,8 @@ export function planFault(
   const plan = kindOf(command).plan(command, resolver);
   if (!plan.ok) return plan;
   const links = plan.value.links && routed(plan.value.links, resolver);
+  if (links?.length === 0 && processes.every(({ relay }) => relay === undefined))
+    return err(`faults on the links of processes that are no etcds need the relay: ${needsRelay}`);
   if (links?.length === 0)
     return err('these processes have no addresses for each other in their CLUSTERCTL_ variables');
   const { forMs, flapMs } = command;
@@ -53,16 +57,20 @@ export function isOnLinks(command: FaultCommand): boolean {
   return verbOf(command).flaps === true;
 }
 
-/** Returns the targets whose links a command needs. Without a target, that is `etcd` for all members. */
+/** Returns the targets whose links a command needs. Without a target, that is `leader` for its whole cluster. */
 export function linkEndsOf(command: FaultCommand): readonly Target[] {
   const targets = targetsOf(command);
-  if (targets.length === 0 && isOnLinks(command)) return ['etcd'];
+  if (targets.length === 0 && isOnLinks(command)) return ['leader'];
   return targets.flatMap((target) => userIn(target) ?? (isOnLinks(command) ? target : []));
 }
 
-/** Whether a command can be planned only while a member leads. `resume leader` is not planned: it means whoever was paused as the leader. */
-export function needsLeader(command: FaultCommand): boolean {
-  return (
-    isInjection(command) && (targetsOf(command).includes('leader') || kindOf(command).needsLeader?.(command) === true)
-  );
+/**
+ * Returns the clusters that must have a leader before a command can be planned. Null is the main cluster. `resume leader` is not planned: it
+ * means whoever was paused as the leader.
+ */
+export function ledClustersOf(command: FaultCommand): readonly (string | null)[] {
+  if (!isInjection(command)) return [];
+  const named = targetsOf(command).flatMap((target) => roleIn(target) ?? []);
+  const own = kindOf(command).needsLeader?.(command) === true ? [isOnLinks(command) ? null : etcdCluster] : [];
+  return [...named.filter(({ role }) => role === 'leader').map(({ cluster }) => cluster), ...own];
 }

@@ -4,7 +4,7 @@ import { pause } from '../base/pause.ts';
 import { err } from '../base/result.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
-import type { MemberFacts, Observation, RunEvent } from '../supervisor/observe/model.ts';
+import { isEtcd, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import { trySignal } from '../supervisor/process/alive.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
@@ -21,7 +21,7 @@ import type { FaultProcess, FaultProcesses } from './processes.ts';
 import type { RelayPorts } from './relay/relay-ports.ts';
 import { RelayedLinks } from './relay/relayed-links.ts';
 import { type Outcome, success } from './tools.ts';
-import type { ProcessView } from './view.ts';
+import { declaredView, type ProcessView } from './view.ts';
 
 /**
  * How long to wait for members to say who leads. The supervisor mostly knows that already, and a paused or cut-off member does not answer,
@@ -88,7 +88,7 @@ export function healBeforeEnd(faults: FaultController): Promise<void> | null {
 }
 
 function factsIn({ processes }: Observation): ReadonlyMap<string, MemberFacts> {
-  return new Map(processes.flatMap(({ name, member }) => (member === null ? [] : [[name, member] as const])));
+  return new Map(processes.filter(isEtcd).map(({ name, member }) => [name, member]));
 }
 
 interface Standing {
@@ -119,7 +119,7 @@ async function viewsOf(
     // A member that is paused or still starting says nothing, but may have named its cluster earlier.
     const cluster = standing?.cluster ?? facts.get(name)?.clusterId ?? null;
     const member = { cluster, leads: leads(standing, [...standings.values()]) };
-    return { name, entry, state, paused, member: isEtcd ? member : null };
+    return { name, entry, state, paused, member: isEtcd ? member : declaredView(name, observer.observation()) };
   });
 }
 

@@ -1,14 +1,32 @@
 /** Finds out which processes the words of a fault mean at the moment when it is injected. Pure. */
+
 import { unreachable } from '../base/assert.ts';
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { isAwake, type ProcessView } from './view.ts';
+import { etcdCluster } from '../supervisor/config/clusters.ts';
+import { isAwake, isEtcd, type ProcessView } from './view.ts';
 
-/** The name of a process, or one of the `roleTargets`, or `used-by:NAME`. */
+/** The name of a process, or one of the `roleTargets`, or `leader:CLUSTER`, `follower:CLUSTER` or `used-by:NAME`. */
 export type Target = string;
 
-/** Words that stand for a member. Without an etcd, `random` is any process. A process with such a name has priority. */
+/**
+ * Words that stand for a member of the main cluster: the one that `clusterctl.yaml` declares, or else that of the etcds. Without a cluster,
+ * `random` is any process. A process with such a name has priority.
+ */
 export const roleTargets = ['leader', 'follower', 'random'] as const;
+
+export interface RoleTarget {
+  readonly role: (typeof roleTargets)[number];
+  /** The name of a declared cluster, or `etcd`. Null for the main cluster. */
+  readonly cluster: string | null;
+}
+
+/** Returns what a target such as `leader` or `follower:db` stands for, or null if it is none of these. */
+export function roleIn(target: Target): RoleTarget | null {
+  const [, word = target, cluster = null] = /^(leader|follower):(.+)$/.exec(target) ?? [];
+  const role = roleTargets.find((one) => one === word);
+  return role === undefined ? null : { role, cluster };
+}
 
 /** Returns NAME if the target is `used-by:NAME`, which stands for the member that this process uses. Otherwise null. */
 export function userIn(target: Target): string | null {
@@ -33,8 +51,8 @@ export class TargetResolver {
   process(target: Target): Result<ProcessView, string> {
     const named = this.#processes.find(({ name }) => name === target);
     if (named !== undefined) return ok(named);
-    const role = roleTargets.find((one) => one === target);
-    if (role !== undefined) return this.#byRole(role);
+    const role = roleIn(target);
+    if (role !== null) return this.#byRole(role);
     const user = userIn(target);
     if (user !== null) return this.#usedBy(user);
     const names = this.#processes.map(({ name }) => name).join(', ');
@@ -55,10 +73,11 @@ export class TargetResolver {
   /** Returns the etcd that is meant, whether it runs or not. */
   member(target: Target): Result<ProcessView, string> {
     const found = this.process(target);
-    if (!found.ok || found.value.member !== null) return found;
+    if (!found.ok || isEtcd(found.value)) return found;
     const names = this.members().map(({ name }) => name);
+    const others = [...names, ...(found.value.member === null ? [] : [`or leader:${etcdCluster}`])].join(', ');
     return err(
-      `${target} is no etcd${names.length === 0 ? ', nor is any other process' : ` (etcds: ${names.join(', ')})`}`,
+      `${found.value.name} is no etcd${names.length === 0 ? ', nor is any other process' : ` (etcds: ${others})`}`,
     );
   }
 
@@ -104,8 +123,9 @@ export class TargetResolver {
     return { size: cluster.length, quorum: Math.floor(cluster.length / 2) + 1, others };
   }
 
+  /** Returns the etcds. */
   members(): readonly ProcessView[] {
-    return this.#processes.filter(({ member }) => member !== null);
+    return this.#processes.filter(isEtcd);
   }
 
   /** Returns the processes that run and are not paused, whatever they are. */
@@ -115,19 +135,52 @@ export class TargetResolver {
 
   /** Returns all members of the cluster that this one belongs to, in the order of the processes. */
   clusterOf(name: string): readonly ProcessView[] {
+    const own = this.#processes.find((one) => one.name === name)?.member;
+    if (own?.declared !== undefined) return this.#processes.filter(({ member }) => member?.cluster === own.cluster);
     const known = new Set(this.members().flatMap(({ member }) => (member?.cluster == null ? [] : [member.cluster])));
     // Members that do not name their cluster belong to the only one there is.
     if (known.size < 2) return this.members();
-    const cluster = this.members().find((one) => one.name === name)?.member?.cluster ?? null;
+    const cluster = own?.cluster ?? null;
     return this.members().filter((one) => one.name === name || (cluster !== null && one.member?.cluster === cluster));
   }
 
-  /** Returns the members of the only cluster. */
+  /** Returns the members of the only etcd cluster. */
   cluster(): Result<readonly ProcessView[], string> {
     const [first] = this.members();
     if (first === undefined) return err('no process is an etcd');
     const clusters = new Set(this.members().flatMap(({ member }) => (member?.cluster == null ? [] : [member.cluster])));
     return clusters.size < 2 ? ok(this.members()) : err(`there are ${clusters.size} clusters: name the members`);
+  }
+
+  /** Returns the members of the cluster that the `roleTargets` are about. */
+  mainCluster(): Result<readonly ProcessView[], string> {
+    const names = this.#declaredNames();
+    const [only = etcdCluster] = names;
+    if (names.length < 2) return this.#clusterCalled(only);
+    return err(`there are the clusters ${names.join(', ')}: name a member, or say which one, as in leader:${only}`);
+  }
+
+  /** Whether any process is a member of a cluster. */
+  get hasCluster(): boolean {
+    return this.#processes.some(({ member }) => member !== null);
+  }
+
+  #declaredNames(): readonly string[] {
+    return [
+      ...new Set(
+        this.#processes.flatMap(({ member }) => (member?.declared === undefined ? [] : (member.cluster ?? []))),
+      ),
+    ];
+  }
+
+  #clusterCalled(name: string): Result<readonly ProcessView[], string> {
+    if (name === etcdCluster) return this.cluster();
+    const declared = this.#declaredNames();
+    if (declared.includes(name)) return ok(this.#processes.filter(({ member }) => member?.cluster === name));
+    const known = [...declared, ...(this.members().length > 0 ? [etcdCluster] : [])];
+    return err(
+      `there is no cluster ${name} (${known.length === 0 ? 'clusterctl.yaml can declare one' : `clusters: ${known.join(', ')}`})`,
+    );
   }
 
   #usedBy(name: string): Result<ProcessView, string> {
@@ -140,9 +193,9 @@ export class TargetResolver {
       : ok(member);
   }
 
-  #byRole(role: (typeof roleTargets)[number]): Result<ProcessView, string> {
-    if (role === 'random' && this.members().length === 0) return this.#anyOf(this.awake(), 'no process runs');
-    const cluster = this.cluster();
+  #byRole({ role, cluster: name }: RoleTarget): Result<ProcessView, string> {
+    if (role === 'random' && !this.hasCluster) return this.#anyOf(this.awake(), 'no process runs');
+    const cluster = name === null ? this.mainCluster() : this.#clusterCalled(name);
     if (!cluster.ok) return cluster;
     const running = cluster.value.filter(isAwake);
     switch (role) {
@@ -151,7 +204,10 @@ export class TargetResolver {
         return leader === undefined ? err('no member leads now: wait for an election, or name a member') : ok(leader);
       }
       case 'follower': {
-        const follower = running.find(({ member }) => member?.leads === false);
+        const follower = running.find(
+          ({ member }) =>
+            member?.leads === false && (member.declared === undefined || member.declared.role === 'follower'),
+        );
         return follower === undefined ? err('no follower runs') : ok(follower);
       }
       case 'random':

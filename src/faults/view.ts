@@ -1,10 +1,11 @@
 /** What faults need to know about the processes that they hit, at the moment when they are injected. Plain values. */
+import type { Observation, Role } from '../supervisor/observe/model.ts';
 
 export interface ProcessView {
   readonly name: string;
   readonly state: 'running' | 'stopped' | 'changing';
   readonly paused: boolean;
-  /** Null if the process is not an etcd. */
+  /** Null if the process is a member of no cluster. */
   readonly member: MemberView | null;
   /** The members from which a fault cuts it off, in at least one direction. */
   readonly cutFrom?: ReadonlySet<string>;
@@ -26,12 +27,26 @@ export interface RelayView {
   readonly isTapped?: true;
 }
 
-/** What an etcd last reported about itself. */
+/** What a member last reported about itself. */
 export interface MemberView {
-  /** The id of its cluster, or null until it is known. */
+  /** The id of its cluster, or null until it is known. A declared cluster has its name for an id. */
   readonly cluster: string | null;
   /** True if it reports that it leads, and no member leads in a higher term. */
   readonly leads: boolean;
+  /** Present if `clusterctl.yaml` declares its cluster, with the role that it claims. Such a member is no etcd. */
+  readonly declared?: { readonly role: Role | null };
+}
+
+export function isEtcd({ member }: Pick<ProcessView, 'member'>): boolean {
+  return member !== null && member.declared === undefined;
+}
+
+/** Returns the view of a member of a declared cluster, or null for any other process. */
+export function declaredView(name: string, { processes, clusters }: Observation): MemberView | null {
+  const member = processes.find((one) => one.name === name)?.member;
+  const cluster = clusters?.find((one) => one.name === member?.clusterId);
+  if (member == null || cluster === undefined) return null;
+  return { cluster: cluster.name, leads: cluster.leader === name, declared: { role: member.role } };
 }
 
 /** Whether a process runs, and is not paused. */

@@ -1,16 +1,20 @@
 /** A running cluster as programs see it. Each method sends requests to the cluster's supervisor. */
+
 import { randomInt } from 'node:crypto';
 import { setTimeout } from 'node:timers';
 import { err, ok } from '../base/result.ts';
 import type { FaultCommand } from '../faults/table.ts';
 import { TargetResolver, userIn } from '../faults/target-resolver.ts';
 import type { ProcessView } from '../faults/view.ts';
+import { declaredView } from '../faults/view.ts';
+import { etcdCluster } from '../supervisor/config/clusters.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import {
   type ClusterMilestone,
   followedLeaders,
   hitClusters,
   milestoneCheck,
+  withClusters,
 } from '../supervisor/observe/cluster-progress.ts';
 import type { Observation, RunEvent } from '../supervisor/observe/model.ts';
 import { pollUntil } from '../supervisor/observe/poll-until.ts';
@@ -294,7 +298,8 @@ export class RunningCluster implements Cluster {
     const { observation } = await this.#supervisor.ask({ command: 'observation' });
     const leaders = observation === undefined ? [] : followedLeaders(observation).map(({ name }) => name);
     const views = (observation?.processes ?? []).map(({ name, state, member }): ProcessView => {
-      const view = member === null ? null : { cluster: member.clusterId, leads: leaders.includes(name) };
+      const declared = observation === undefined ? null : declaredView(name, observation);
+      const view = declared ?? (member && { cluster: member.clusterId, leads: leaders.includes(name) });
       return { name, state: state === 'running' ? state : 'stopped', paused: state === 'paused', member: view };
     });
     const found = new TargetResolver(views, { below: (bound) => randomInt(bound) }).process(target);
@@ -323,7 +328,7 @@ export class RunningCluster implements Cluster {
     const [leader] = followedLeaders(observation);
     const member = this.members.find(({ name }) => name === leader?.name);
     if (leader === undefined || member === undefined) throw noEtcd();
-    return { ...member, term: leader.term };
+    return { ...member, term: leader.term ?? 0 };
   }
 
   /** Resolves to the first observation that shows the milestone. Rejects with what is missing when the time is up. */
@@ -334,8 +339,9 @@ export class RunningCluster implements Cluster {
     const poll = async () => {
       const { observation } = await this.#supervisor.ask({ command: 'observation' });
       if (observation === undefined) return err('its supervisor does not report it');
-      const problem = problemOf(observation);
-      return problem === null ? ok(observation) : err(problem);
+      const ofEtcds = withClusters(observation, [etcdCluster]);
+      const problem = problemOf(ofEtcds);
+      return problem === null ? ok(ofEtcds) : err(problem);
     };
     const reached = await pollUntil(poll, { timeoutMs: withinMs, pause: nextPoll });
     if (!reached.ok) throw new ClusterError('timed-out', `after ${withinMs} ms: ${reached.error}`);

@@ -5,6 +5,7 @@ import { adminSocketVariable } from '../etcd/admin-protocol.ts';
 import type { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
 import type { RelayPorts } from '../faults/relay/relay-ports.ts';
 import type { Tap } from '../faults/tap/tap.ts';
+import { membershipOf } from '../supervisor/config/clusters.ts';
 import { dependenciesOf, restartPolicy, type Settings } from '../supervisor/config/settings.ts';
 import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
@@ -178,6 +179,8 @@ async function processSpec(
   const checked = await readyCheckOf(spec.command, env, ofProcess, options);
   if (!checked.ok) return checked;
   const { endpoint, ready } = checked.value;
+  const membership = membershipOf(config.clusters, { ...spec, env, isEtcd: endpoint !== null });
+  if (!membership.ok) return membership;
   const etcdName = endpoint === null ? null : (await etcdOptionOf({ command: spec.command, env, cwd }))('name');
   if (settings.tty === true) {
     const terminals = await loadTerminals();
@@ -192,6 +195,7 @@ async function processSpec(
     port,
     endpoint,
     ...(etcdName !== null && { etcdName }),
+    ...(membership.value !== null && { membership: membership.value }),
     adminSocket,
     generated: member === undefined ? null : { dataDir, peerUrl: told['ETCD_INITIAL_ADVERTISE_PEER_URLS'] ?? '' },
     graceMs,

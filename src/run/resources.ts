@@ -1,8 +1,11 @@
 /** Opens what the processes of a run have in common: the `etcd` that they find, their admin sockets, the fault fabric and the relay. */
+
 import { join } from 'node:path';
 import { ok, type Result } from '../base/result.ts';
 import { within } from '../base/within.ts';
 import { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
+import { roleIn } from '../faults/target-resolver.ts';
+import { clustersWith } from '../supervisor/config/clusters.ts';
 import { type AdminFolder, openAdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import { programOf, programWord, type Spec } from '../supervisor/plan.ts';
@@ -67,6 +70,10 @@ function wantsRelay({ options, planned, config }: RunPlan, etcds: Etcds): boolea
   const meantBy = (target: string) => {
     const named = specs.filter(({ name, entry }) => name === target || entry === target);
     if (named.length > 0) return named;
+    const role = roleIn(target);
+    const declared = config.clusters.filter(({ name }) => role !== null && name === (role.cluster ?? name));
+    const members = specs.filter((spec) => clustersWith(declared, spec).length > 0);
+    if (members.length > 0) return members;
     return specs.some(isEtcd) ? specs.filter(isEtcd) : specs;
   };
   return links.flatMap(meantBy).some((spec) => !isEtcd(spec) || !hasOtherWay(spec));

@@ -41,8 +41,8 @@ function programText({ command, cwd, env, tty, generated }: ProcessSpec): string
   return JSON.stringify([command, cwd, tty, variables.sort(([a], [b]) => (a < b ? -1 : 1))]);
 }
 
-function treatmentText({ graceMs, stopSignal, restart, ready, dependsOn, endpoint }: ProcessSpec): string {
-  return JSON.stringify([graceMs, stopSignal, restart, ready, dependsOn, endpoint]);
+function treatmentText({ graceMs, stopSignal, restart, ready, dependsOn, endpoint, membership }: ProcessSpec): string {
+  return JSON.stringify([graceMs, stopSignal, restart, ready, dependsOn, endpoint, membership]);
 }
 
 /** The distance between the ports of two entries. */

@@ -2,7 +2,7 @@
 
 import type { ReactNode } from 'react';
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
-import type { Observation } from '../supervisor/observe/model.ts';
+import { isMember, type Observation } from '../supervisor/observe/model.ts';
 import { DialogBox } from './components/dialog.tsx';
 import { LineText, Section } from './components/section.tsx';
 import { type Keymap, keyText } from './input/keymap.ts';
@@ -88,7 +88,7 @@ export class Frame {
     const theme = themeOf(state.theme);
     const contents = {
       processes: observation.processes.length,
-      members: observation.processes.filter((one) => one.member !== null).length,
+      members: observation.processes.filter(isMember).length,
       hasLoad: writes.length > 0,
     };
     const zoomed = state.zoomed ? state.focus : null;

@@ -237,7 +237,11 @@ describe('clusterctl wait', () => {
 
   it('does not wait for a leader where none of the processes is an etcd', async () => {
     await started();
-    expect(await command(['wait', '--for=leader'])).toEqual(['', 'clusterctl: none of the processes is an etcd\n', 1]);
+    expect(await command(['wait', '--for=leader'])).toEqual([
+      '',
+      expect.stringContaining('none of the processes is an etcd'),
+      1,
+    ]);
   });
 
   it('knows a member that is named and has a leader by its health', async () => {

@@ -224,3 +224,37 @@ describe('what a plan says', () => {
     expect(typeof plan('damage etcd1 --wal --force', two)).toBe('object');
   });
 });
+
+describe('beside a declared cluster', () => {
+  const declared = (name: string, role: 'leader' | 'follower' | null, cluster = 'db'): ProcessView => ({
+    ...member(name),
+    member: { cluster, leads: role === 'leader', declared: { role } },
+    relay: { servers: ['pg1', 'pg2', 'pg3', 'etcd1'].filter((other) => other !== name), used: [] },
+  });
+  const both = [...three, declared('pg1', null), declared('pg2', 'leader'), declared('pg3', 'follower')];
+
+  it.each([
+    ['kill leader', 'kill pg2'],
+    ['kill follower', 'kill pg3'],
+    ['kill random', 'kill pg1'],
+    ['kill leader:db', 'kill pg2'],
+    ['kill leader:etcd', 'kill etcd2'],
+    ['move-leader', 'move-leader etcd1'],
+  ])('%s means %s', (line, command) => expect(plan(line, both)).toMatchObject({ command }));
+
+  it('says which clusters there are', () => {
+    expect(plan('kill leader:x', both)).toBe('there is no cluster x (clusters: db, etcd)');
+    expect(plan('defrag leader', both)).toBe('pg2 is no etcd (etcds: etcd1, etcd2, etcd3, or leader:etcd)');
+    expect(plan('kill leader', [...both, declared('n1', 'leader', 'nats')])).toContain('as in leader:db');
+  });
+
+  it('cuts its leader off from the etcds as well, and shapes go through its members', () => {
+    expect(cuts('partition --isolate leader', both)).toContain('pg2>etcd1');
+    expect(cuts('partition --halves', both)).toEqual(['pg1>pg3', 'pg2>pg3', 'pg3>pg1', 'pg3>pg2']);
+    const outbound = [
+      { to: 'pg1', isRelayed: true },
+      { to: 'pg3', isRelayed: true },
+    ];
+    expect(plan('partition --leader-outbound', both)).toMatchObject({ links: outbound });
+  });
+});

@@ -15,7 +15,7 @@ export interface Election {
 export function electionsOf(run: Pick<Observation, 'processes' | 'messages' | 'events'>): Election[] {
   const campaigns = campaignsOf(run);
   const news = run.events.filter((event) => event.type === 'election' || event.type === 'leader-changed');
-  const terms = new Set([...campaigns, ...news].map(({ term }) => term));
+  const terms = new Set([...campaigns, ...news].flatMap(({ term }) => term ?? []));
   return [...terms]
     .sort((a, b) => a - b)
     .map((term) => {

@@ -2,7 +2,7 @@
 import type { LoadBucket, LoadSeries } from './load-series.ts';
 import { html, type Markup } from './markup.ts';
 import type { ProbeResult, Span } from './result.ts';
-import { type FaultBand, hasEtcd, leaderlessText, type Story } from './story.ts';
+import { type FaultBand, hasCluster, leadershipText, type Story } from './story.ts';
 import { clockText, type TimeScale } from './time-scale.ts';
 
 /** Further faults that are active at the same time are drawn over the others. */
@@ -47,14 +47,14 @@ function row(label: string, content: Markup | readonly Markup[]): Markup {
 }
 
 function storyRows(story: Story, scale: TimeScale): Markup[] {
-  const { members, others, leaders, leaderless, faults } = story;
+  const { members, others, leaders, leaderless, rivalries, faults } = story;
   const names = [...new Set([...members.map(({ name }) => name), ...leaders.map(({ leader }) => leader)])];
   const lanes = names.map((name) => {
     const member = members.find((one) => one.name === name);
     const own = leaders.filter(({ leader }) => leader === name);
     return row(name, [
       ...bands(scale, member?.down ?? [], 'down'),
-      ...bands(scale, own, 'leads', ({ term }) => String(term)),
+      ...bands(scale, own, 'leads', ({ term }) => String(term ?? '')),
       ...bands(scale, member?.paused ?? [], 'paused'),
     ]);
   });
@@ -67,8 +67,9 @@ function storyRows(story: Story, scale: TimeScale): Markup[] {
   const otherRows = others.map(({ name, running, down, paused }) =>
     row(name, [...bands(scale, running, 'runs'), ...bands(scale, down, 'down'), ...bands(scale, paused, 'paused')]),
   );
-  const leaderRows = hasEtcd(story) ? [row('No leader', bands(scale, leaderless, 'nobody'))] : [];
-  return [...lanes, ...leaderRows, ...faultRows, ...otherRows];
+  const leaderRows = hasCluster(story) ? [row('No leader', bands(scale, leaderless, 'nobody'))] : [];
+  const rivalRows = rivalries.length === 0 ? [] : [row('Two leaders', bands(scale, rivalries, 'found'))];
+  return [...lanes, ...leaderRows, ...rivalRows, ...faultRows, ...otherRows];
 }
 
 /** Returns bands for spans. `wordOf` gives the word in those that are wide enough. */
@@ -178,10 +179,10 @@ function roundUp(value: number): number {
 /** Says what the figure shows, for those who do not see it. */
 function describe({ story, load, probes }: RunFigure): string {
   const parts: string[] = [];
-  if (story !== null && hasEtcd(story)) {
-    const { leaders, leaderless } = story;
+  if (story !== null && hasCluster(story)) {
+    const { leaders } = story;
     parts.push(`Leaders in turn: ${leaders.map(({ leader }) => leader).join(', ') || 'none'}.`);
-    parts.push(leaderlessText(leaderless));
+    parts.push(leadershipText(story));
   }
   if (story !== null) parts.push(`${story.faults.length} faults.`);
   for (const { name, bad } of probes)
@@ -202,7 +203,7 @@ function legend({ story, load, probes, failures }: RunFigure): Markup {
   const hasPaused = lanes.some(({ paused }) => paused.length > 0);
   const hasDown = lanes.some(({ down }) => down.length > 0);
   return html`<ul class="key">
-${story === null || !hasEtcd(story) ? null : entry('leads', 'leads, with its term')}
+${story === null || !hasCluster(story) ? null : entry('leads', story.leaders.some(({ term }) => term === null) ? 'leads' : 'leads, with its term')}
 ${story === null || story.others.length === 0 ? null : entry('runs', 'runs')}
 ${hasDown ? entry('down', 'is down') : null}
 ${hasPaused ? entry('paused', 'is paused') : null}

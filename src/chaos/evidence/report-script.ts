@@ -2,6 +2,7 @@
  * The script of the report. It adds a slider that says what was going on at any moment. Everything else is there without it. It gets its data
  * from `#moments`, which `MomentData` describes, and writes them only as text.
  */
+import { inTerm, rivalsText } from '../../supervisor/observe/event-text.ts';
 import type { LoadSeries } from './load-series.ts';
 import type { ProbeResult } from './result.ts';
 import type { Story } from './story.ts';
@@ -29,9 +30,10 @@ export function momentData(
   fromMs: number,
   toMs: number,
 ): MomentData {
-  const { leaders = [], leaderless = [], faults = [] } = story ?? {};
+  const { leaders = [], leaderless = [], rivalries = [], faults = [] } = story ?? {};
   const told = [
-    ...leaders.map((span) => ({ ...span, text: `${span.leader} leads in term ${span.term}` })),
+    ...leaders.map((span) => ({ ...span, text: `${span.leader} leads${inTerm(span.term)}` })),
+    ...rivalries.map((span) => ({ ...span, text: rivalsText(span.members) })),
     ...leaderless.map((span) => ({ ...span, text: 'nobody leads' })),
     ...faults.map((span) => ({ ...span, text: `${span.id}: ${span.text}` })),
     ...probes.flatMap(({ name, bad }) => bad.map((span) => ({ ...span, text: `probe ${name} does not hold` }))),

@@ -10,7 +10,7 @@ import { runFigure } from './report-run.ts';
 import { momentData, reportScript } from './report-script.ts';
 import { reportStyle } from './report-style.ts';
 import type { CheckResult, Outcome, ProcessOutput, ScenarioResult, StepResult } from './result.ts';
-import { type FaultBand, hasEtcd, leaderlessText, type Story } from './story.ts';
+import { type FaultBand, hasCluster, leadershipText, type Story } from './story.ts';
 import { clockText, TimeScale } from './time-scale.ts';
 
 /** Longer tables are cut. `result.json` and the recording have everything. */
@@ -55,7 +55,7 @@ ${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">
 ${
   hasRun
     ? html`<section aria-labelledby="run"><h2 id="run">The run</h2>
-${story === null || !hasEtcd(story) ? null : html`<p>${leaderlessText(story.leaderless)}</p>`}
+${story === null || !hasCluster(story) ? null : html`<p>${leadershipText(story)}</p>`}
 ${runFigure({ scale, story, load, probes, failures })}
 <div class="moment" hidden><input type="range" min="0" max="1000" value="${Math.round(10 * scale.percentOf((failures[0] ?? probes.flatMap(({ bad }) => bad)[0] ?? story?.leaderless[0])?.fromMs ?? scale.fromMs))}" aria-label="Moment of the run"><output></output></div>
 ${load === null ? null : html`<p class="note">Each point of a chart stands for ${durationText(load.widthMs)}.</p>`}

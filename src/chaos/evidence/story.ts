@@ -1,13 +1,17 @@
 /** Finds in a recording what reports show: who led when, when nobody did, what each process was doing, and the faults. Pure. */
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import { timelineOf } from '../../supervisor/observe/leader-timeline.ts';
+import { rivalriesOf, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import type { RecordingRecord } from '../recording/format.ts';
 import type { Span } from './result.ts';
 
 export interface LeaderSpan extends Span {
   readonly leader: string;
-  readonly term: number;
+  readonly term: number | null;
+}
+
+export interface RivalSpan extends Span {
+  readonly members: readonly string[];
 }
 
 export interface FaultBand extends Span {
@@ -29,16 +33,19 @@ export interface Story {
   readonly leaders: readonly LeaderSpan[];
   /** When nobody led, from the moment at which the last leader was lost or hit by a fault. The time before the first leader is left out. */
   readonly leaderless: readonly Span[];
+  /** When several members claimed to lead. */
+  readonly rivalries: readonly RivalSpan[];
   readonly faults: readonly FaultBand[];
   readonly members: readonly ProcessLane[];
-  /** The processes that are no etcds. */
+  /** The processes that are no members of a cluster. */
   readonly others: readonly ProcessLane[];
 }
 
-/** Tells what happened until `endMs`. If there are several clusters, it is about the one that was heard of first. */
+/** Tells what happened until `endMs`. If there are several clusters, it is about the first declared one, or else the first that was heard of. */
 export function storyOf(records: readonly RecordingRecord[], endMs: number): Story {
   const events = records.flatMap((record) => (record.type === 'event' ? [{ ...record.event, atMs: record.at }] : []));
-  const cluster = events.find((event) => 'cluster' in event)?.cluster;
+  const declared = records.find((record) => record.type === 'cluster');
+  const cluster = declared?.name ?? events.find((event) => 'cluster' in event)?.cluster;
   const own = events.filter((event) => !('cluster' in event) || event.cluster === cluster);
   const timeline = timelineOf(own);
   const leaderless = timeline.leaderless(endMs);
@@ -54,6 +61,7 @@ export function storyOf(records: readonly RecordingRecord[], endMs: number): Sto
   return {
     leaders,
     leaderless,
+    rivalries: rivalriesOf(own).map((rivalry) => ({ ...rivalry, toMs: rivalry.toMs ?? endMs })),
     faults: faultBands(own, endMs),
     members: lanesOf([...members], records, endMs),
     others: lanesOf(others, records, endMs),
@@ -90,10 +98,24 @@ function lanesOf(names: readonly string[], records: readonly RecordingRecord[], 
   });
 }
 
-/** Whether the run had an etcd. Without one, reports say nothing about leaders. */
-export function hasEtcd({ members, leaders }: Story): boolean {
+/** Whether the run had a cluster. Without one, reports say nothing about leaders. */
+export function hasCluster({ members, leaders }: Story): boolean {
   return members.length > 0 || leaders.length > 0;
 }
+
+/** Returns how long nobody led and how long several did, as sentences. */
+export function leadershipText({ leaders, leaderless, rivalries }: Story): string {
+  if (leaders.length === 0) return 'Nobody ever led.';
+  const rivals = rivalries.map(
+    ({ members, fromMs, toMs }) =>
+      `${members.join(' and ')} claimed to lead together for ${durationText(toMs - fromMs)}.`,
+  );
+  const more = rivals.length > rivalriesTold ? [`This happened ${rivals.length} times in all.`] : [];
+  return [leaderlessText(leaderless), ...rivals.slice(0, rivalriesTold), ...more].join(' ');
+}
+
+/** Further times with two leaders are only counted. */
+const rivalriesTold = 3;
 
 /** Returns how long nobody led, as a sentence. */
 export function leaderlessText(leaderless: readonly Span[]): string {

@@ -4,7 +4,7 @@ import { durationText } from '../../supervisor/observe/event-text.ts';
 import { timeAxis } from '../check/time-axis.ts';
 import { causesOf, outputTitle, rerunCommand } from './causes.ts';
 import { type CheckResult, type ScenarioResult, sinceStart } from './result.ts';
-import { hasEtcd, leaderlessText, type Story } from './story.ts';
+import { hasCluster, leadershipText, type Story } from './story.ts';
 
 /** The most failures and faults that the summary shows. The report has all of them. */
 const failuresMax = 3;
@@ -38,7 +38,7 @@ function failureText({ name, outcome, detail, witness }: CheckResult, result: Sc
 }
 
 function storyBlocks(story: Story): string[] {
-  const { leaderless, leaders, faults } = story;
+  const { leaders, faults } = story;
   const changes = Math.max(0, leaders.length - 1);
   const times = changes === 1 ? 'once' : `${changes} times`;
   const lines = faults
@@ -46,7 +46,7 @@ function storyBlocks(story: Story): string[] {
     .map(({ text, fromMs, toMs }) => `- ${inline(text)}, for ${durationText(toMs - fromMs)}`);
   const more = faults.length > faultsMax ? [`- ${faults.length - faultsMax} more`] : [];
   return [
-    ...(hasEtcd(story) ? [`${leaderlessText(leaderless)} The leader changed ${times}.`] : []),
+    ...(hasCluster(story) ? [`${leadershipText(story)} The leader changed ${times}.`] : []),
     ...(faults.length === 0 ? [] : [[...lines, ...more].join('\n')]),
   ];
 }

@@ -1,8 +1,10 @@
 /** Writes the result of a scenario into its folder: for CI systems, for the page of a job, and for people. */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { readLines } from '../../base/files/lines.ts';
+import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { runClock } from '../clock.ts';
 import { type RecordedRun, readRecording } from '../recording/read.ts';
 import { Replay } from '../recording/replay.ts';
@@ -25,7 +27,7 @@ export async function writeEvidence(result: ScenarioResult, folder: string): Pro
   const run = readRun(join(folder, 'recording.jsonl'));
   const endMs = result.startMs + result.durationMs;
   const story = run === null ? null : storyOf(run.records, endMs);
-  const elections = run === null ? [] : electionsOf(new Replay(run).observationAt(endMs, true));
+  const elections = run === null ? [] : electionsOf(withClusters(new Replay(run).observationAt(endMs, true)));
   const load = readLoad(join(folder, 'history.jsonl'), runClock(result.startMs));
   const files = {
     'result.json': `${JSON.stringify(result, null, 2)}\n`,

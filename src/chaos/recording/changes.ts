@@ -29,6 +29,10 @@ export function changesBetween(before: Observation | null, now: Observation, at:
     if (known === undefined || known.up !== up || rounded1(known.rttMs) !== rounded)
       changes.push({ type: 'link', at, from, to, up, rttMs: rounded });
   }
+  for (const cluster of now.clusters ?? [])
+    if (before?.clusters?.includes(cluster) !== true) changes.push({ type: 'cluster', at, ...cluster });
+  for (const call of now.calls ?? [])
+    if (before?.calls?.includes(call) !== true) changes.push({ type: 'call', at, ...call });
   return changes;
 }
 

@@ -49,10 +49,12 @@ const event = z.discriminatedUnion('type', [
     cluster: text,
     from: text.nullable(),
     to: text,
-    term: number,
+    term: number.nullable(),
     downtimeMs: number.nullable(),
   }),
-  z.object({ type: z.literal('leader-lost'), atMs: number, cluster: text, from: text, term: number }),
+  z.object({ type: z.literal('leader-lost'), atMs: number, cluster: text, from: text, term: number.nullable() }),
+  z.object({ type: z.literal('two-leaders'), atMs: number, cluster: text, members: names }),
+  z.object({ type: z.literal('two-leaders-ended'), atMs: number, cluster: text, afterMs: number }),
   z.object({ type: z.literal('election'), atMs: number, cluster: text, member: text, term: number }),
   z.object({ type: z.literal('fault-injected'), atMs: number, fault }),
   z.object({ type: z.literal('fault-effective'), atMs: number, id: text, afterMs: number }),
@@ -97,7 +99,7 @@ const process = z.object({
   rssBytes: number.nullable().optional(),
 });
 
-/** What has changed about an etcd. The first record of a member has all fields. */
+/** What has changed about a member. The first record of a member has all fields. */
 const member = z.object({
   type: z.literal('member'),
   at: number,
@@ -119,7 +121,7 @@ const member = z.object({
   clientUrl: text.optional(),
   healthMs: number.nullable().optional(),
   clientError: text.nullable().optional(),
-  source: z.enum(['admin', 'poll']).optional(),
+  source: z.enum(['admin', 'poll', 'exec', 'http', 'log']).optional(),
 });
 
 /** One direction of a link has changed. */
@@ -131,6 +133,18 @@ const link = z.object({
   up: z.boolean().nullable(),
   rttMs: number.nullable(),
 });
+
+/** Who leads a declared cluster has changed, or who claims to. */
+const cluster = z.object({
+  type: z.literal('cluster'),
+  at: number,
+  name: text,
+  leader: text.nullable(),
+  rivals: names,
+});
+
+/** The number of connections from a caller to a server through the relay has changed. */
+const call = z.object({ type: z.literal('call'), at: number, caller: text, server: text, connections: number });
 
 /** The process does not belong to the run any more. */
 const removed = z.object({ type: z.literal('removed'), at: number, name: text });
@@ -186,6 +200,8 @@ export const recordSchema = z.discriminatedUnion('type', [
   process,
   member,
   link,
+  cluster,
+  call,
   removed,
   happened,
   message,

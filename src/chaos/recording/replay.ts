@@ -1,6 +1,8 @@
 /** Brings back what a supervisor observed at any moment of a recorded run, forwards and backwards. Pure. */
 import { lagSamplesMax, unknownMember } from '../../supervisor/observe/member-facts.ts';
 import {
+  type CallFacts,
+  type ClusterFacts,
   eventsMax,
   type FaultFacts,
   type LinkFacts,
@@ -21,9 +23,11 @@ interface Frame {
   readonly processes: ReadonlyMap<string, ProcessFacts>;
   /** Keyed by both names. */
   readonly links: ReadonlyMap<string, LinkFacts>;
+  readonly calls: ReadonlyMap<string, CallFacts>;
+  readonly clusters: ReadonlyMap<string, ClusterFacts>;
 }
 
-const emptyFrame: Frame = { count: 0, processes: new Map(), links: new Map() };
+const emptyFrame: Frame = { count: 0, processes: new Map(), links: new Map(), calls: new Map(), clusters: new Map() };
 
 /** A moment is found from the last frame before it, so a frame saves work and costs memory. */
 const recordsPerFrame = 512;
@@ -74,7 +78,7 @@ export class Replay {
    * messages as one of a live run, unless `isWhole` asks for all.
    */
   observationAt(atMs: number, isWhole = false): Observation {
-    const { processes, links } = this.#frameAt(until(this.#records, atMs).length);
+    const { processes, links, calls, clusters } = this.#frameAt(until(this.#records, atMs).length);
     const names = [...processes.keys()];
     const placeOf = ({ from, to }: LinkFacts) => names.indexOf(from) * names.length + names.indexOf(to);
     const events = until(this.#events, atMs).map(({ event }) => event);
@@ -87,6 +91,8 @@ export class Replay {
       links: [...links.values()]
         .sort((a, b) => placeOf(a) - placeOf(b))
         .map((link) => ({ ...link, faults: faultsOn(link, faults) })),
+      ...(clusters.size > 0 && { clusters: [...clusters.values()] }),
+      ...(calls.size > 0 && { calls: [...calls.values()] }),
       faults,
       events: isWhole ? events : events.slice(-eventsMax),
       messages: (isWhole ? messages : messages.slice(-messagesMax)).map((message) => this.#messageFacts(message)),
@@ -110,18 +116,28 @@ export class Replay {
   #after(frame: Frame, count: number): Frame {
     const processes = new Map(frame.processes);
     const links = new Map(frame.links);
+    const calls = new Map(frame.calls);
+    const clusters = new Map(frame.clusters);
     for (const record of this.#records.slice(frame.count, count)) {
       if (record.type === 'removed') processes.delete(record.name);
       if (record.type === 'link') {
         const { from, to, up, rttMs } = record;
         links.set(`${from} ${to}`, { from, to, up, rttMs, faults: [] });
       }
+      if (record.type === 'call') {
+        const { caller, server, connections } = record;
+        calls.set(`${caller} ${server}`, { caller, server, connections });
+      }
+      if (record.type === 'cluster') {
+        const { name, leader, rivals } = record;
+        clusters.set(name, { name, leader, rivals });
+      }
       if (record.type !== 'process' && record.type !== 'member') continue;
       const known = processes.get(record.name) ?? { ...noProcess, name: record.name };
       const changed = record.type === 'process' ? withProcess(known, record) : this.#withMember(known, record);
       processes.set(record.name, changed);
     }
-    return { count, processes, links };
+    return { count, processes, links, calls, clusters };
   }
 
   #withMember(process: ProcessFacts, { type: _, at, name: __, lag: ___, ...facts }: MemberRecord): ProcessFacts {

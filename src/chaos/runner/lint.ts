@@ -1,4 +1,5 @@
 /** Finds the mistakes in a scenario that show only beside the run that it would start: files, names, variables and flags. Starts nothing. */
+
 import { existsSync } from 'node:fs';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { formatProblem } from '../../base/files/problem.ts';
@@ -12,6 +13,7 @@ import { planRun, type RunPlan } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { portVariables, runVariable, variablesIn } from '../../run/variables.ts';
 import { allFlags } from '../../server/config/flags.ts';
+import { clustersWith } from '../../supervisor/config/clusters.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable, isMember } from '../../supervisor/etcd/endpoint.ts';
 import { isGenerable } from '../../supervisor/plan.ts';
@@ -92,6 +94,7 @@ function contentsOf({ planned, config, options }: RunPlan): RunContents {
     names: planned.specs.map(({ name }) => name),
     entries: planned.specs.map(({ entry }) => entry),
     hasEtcd,
+    declared: [...new Set(others.flatMap((spec) => clustersWith(config.clusters, spec)).map(({ name }) => name))],
     variables: [
       ...(application.some(({ port }) => port !== null) ? ['PORT'] : []),
       ...Object.keys(ports),

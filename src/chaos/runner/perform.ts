@@ -1,14 +1,13 @@
 /** Performs a scenario on a run that is open: starts everything, carries out the steps, heals, and judges. */
 import { dirname, join, resolve } from 'node:path';
-import { err, type Result } from '../../base/result.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { firstCluster } from '../../run/first-cluster.ts';
 import { programsFolder } from '../../run/programs.ts';
 import { standingNow, untilReady } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
-import { isRestore } from '../../supervisor/observe/cluster-progress.ts';
-import { LeaderTimeline } from '../../supervisor/observe/leader-timeline.ts';
-import type { Observation } from '../../supervisor/observe/model.ts';
+import { isRestore, leaderProblem, withClusters } from '../../supervisor/observe/cluster-progress.ts';
+import { isMember, type Observation } from '../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { runClock } from '../clock.ts';
 import { type CheckResult, onClock, type ProcessOutput, type ScenarioResult, severest } from '../evidence/result.ts';
@@ -20,6 +19,7 @@ import { scheduleOf } from '../scenario/schedule.ts';
 import { checkAnswers } from './answers.ts';
 import { Crashes } from './crashes.ts';
 import { checkResult, judge } from './judge.ts';
+import { LeaderChecks } from './leader-checks.ts';
 import type { LogFiles } from './log-files.ts';
 import { Probes } from './probes.ts';
 import type { ProgressListener } from './progress.ts';
@@ -80,7 +80,7 @@ class ScenarioRun {
   readonly #crashes: Crashes;
   readonly #probes: Probes;
   readonly #checks: CheckResult[] = [];
-  readonly #leaders = new LeaderTimeline();
+  readonly #leaders: LeaderChecks;
   /** Ends the listening to events of the cluster. */
   readonly #leave: () => void;
   /** The process that has failed before it was ready, if any. */
@@ -108,8 +108,8 @@ class ScenarioRun {
       return this.#load?.restoring?.(cluster, restore) ?? restore();
     });
     this.#probes = new Probes(request.scenario.probes, this.#context, startMs);
+    this.#leaders = new LeaderChecks(run.observer, request.scenario.expect);
     this.#leave = run.observer.follow((event) => {
-      this.#leaders.hear(event);
       if (this.#load !== null && isRestore(event)) this.#restores++;
     });
   }
@@ -124,6 +124,7 @@ class ScenarioRun {
     if (!(await this.#start()) || !(await this.#startLoad())) return;
     if (scenario.probes.length > 0) progress.begin('ask the probes for the first time', 0);
     await this.#probes.start();
+    this.#leaders.start();
     await this.#carryOut(scenario.steps);
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
@@ -144,7 +145,8 @@ class ScenarioRun {
     interrupted.addEventListener('abort', stop);
     try {
       if (interrupted.aborted) return false;
-      const started = await this.#startCluster();
+      const ready = await this.#startCluster();
+      const started = ready.ok && !this.#steps.hasStopped ? await this.#untilLed() : ready;
       if (interrupted.aborted) return false;
       if (!started.ok) this.#check(checkResult('start', 'inconclusive', started.error));
       return started.ok && !this.#steps.hasStopped && (await this.#startApplication());
@@ -195,6 +197,14 @@ class ScenarioRun {
       : ` (it runs in ${spec.cwd}, not beside the Procfile; clusterctl.yaml can set its cwd)`;
   }
 
+  /** Waits until the declared clusters have a leader. An etcd has one when it is ready. */
+  async #untilLed(): Promise<Result<void, string>> {
+    if (this.#run.observer.observation().clusters === undefined) return ok(undefined);
+    const { readyWithinMs } = this.#request.scenario.cluster;
+    const led = await this.#context.until(readyWithinMs, (now) => leaderProblem(withClusters(now)));
+    return led.ok ? led : err(`${led.error} (cluster.readyWithin sets the limit)`);
+  }
+
   /** Returns false if the application does not become ready, after saying why. */
   async #startApplication(): Promise<boolean> {
     const { scenario, progress, interrupted } = this.#request;
@@ -215,8 +225,9 @@ class ScenarioRun {
   }
 
   #carryOut(steps: readonly Step[]): Promise<void> {
-    const { members } = this.#context;
-    const names = members.size > 0 ? [...members.keys()] : this.#run.supervisor.processes.map(({ spec }) => spec.name);
+    const now = this.#run.observer.observation();
+    const { processes: members } = withClusters(now);
+    const names = (members.length > 0 ? members : now.processes).map(({ name }) => name);
     return this.#steps.carryOut(scheduleOf({ steps }, this.#request.seed, names));
   }
 
@@ -270,6 +281,7 @@ class ScenarioRun {
   /** Stops the clients, the commands and the application, which may need the cluster to end in good order. */
   async close(): Promise<void> {
     this.#leave();
+    this.#leaders.close();
     await this.#probes.close();
     await this.#load?.close();
     const names = this.#run.application === undefined ? [] : [this.#run.application.spec.name];
@@ -314,7 +326,7 @@ class ScenarioRun {
     // Probes end before the history is checked, because that keeps this thread busy and would look like an outage.
     if (scenario.probes.length > 0) progress.begin('ask the probes once more', 0);
     for (const check of await this.#probes.judgeAnswers()) this.#check(check);
-    if (expect.leaderlessMs !== null) this.#check(this.#leaderless(expect.leaderlessMs));
+    for (const check of this.#leaders.judge()) this.#check(check);
     if (this.#load === null) return;
     if (this.#restores > (this.#load.restores ?? 0)) {
       const said = 'the cluster was restored behind the back of the load: use the step fault: restore';
@@ -338,14 +350,14 @@ class ScenarioRun {
   /** Waits until all members have caught up and all other processes are ready, except those that have ended. */
   async #recovery(): Promise<CheckResult> {
     const { progress, interrupted } = this.#request;
-    const hasEtcd = this.#context.members.size > 0;
-    const goal = hasEtcd ? 'all members have caught up' : 'all processes are ready';
+    const hasCluster = this.#run.observer.observation().processes.some(isMember);
+    const goal = hasCluster ? 'all members have caught up' : 'all processes are ready';
     const clusterProblem = checkOf('caught-up');
     const problemOf = (now: Observation) => {
       const standing = standingNow(
         this.#run.supervisor.processes.filter((one) => one.spec.endpoint === null && !one.over),
       );
-      return (hasEtcd ? clusterProblem(now) : null) ?? (standing.type === 'ready' ? null : standing.reason);
+      return (hasCluster ? clusterProblem(now) : null) ?? (standing.type === 'ready' ? null : standing.reason);
     };
     progress.begin(`wait until ${goal}`, 0);
     const recovered = await this.#context.until(recoveryMs, problemOf, interrupted);
@@ -353,16 +365,8 @@ class ScenarioRun {
       ? checkResult(
           'recovery',
           'passed',
-          hasEtcd || !this.#crashes.fatal.aborted ? goal : 'the processes that still run are ready',
+          hasCluster || !this.#crashes.fatal.aborted ? goal : 'the processes that still run are ready',
         )
       : checkResult('recovery', 'failed', `not within ${recoveryMs / 1_000} s: ${recovered.error}`);
-  }
-
-  #leaderless(limitMs: number): CheckResult {
-    const longestMs = this.#leaders.longestLeaderlessMs(Date.now());
-    const said = `at most ${Math.round(longestMs)} ms without a leader`;
-    return longestMs <= limitMs
-      ? checkResult('leaderless', 'passed', said)
-      : checkResult('leaderless', 'failed', `${said}, more than ${limitMs} ms`);
   }
 }

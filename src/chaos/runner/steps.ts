@@ -6,12 +6,18 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { needsLeader, retarget, targetsOf } from '../../faults/plan.ts';
+import { ledClustersOf, retarget, targetsOf } from '../../faults/plan.ts';
 import { isInjection } from '../../faults/table.ts';
 import { programsFolder } from '../../run/programs.ts';
 import { endpointsValue } from '../../supervisor/etcd/endpoint.ts';
-import { followedLeaders, milestoneCheck } from '../../supervisor/observe/cluster-progress.ts';
-import type { FaultFacts, Observation } from '../../supervisor/observe/model.ts';
+import {
+  followedLeaders,
+  leaderProblem,
+  milestoneCheck,
+  withClusters,
+} from '../../supervisor/observe/cluster-progress.ts';
+import { inTerm } from '../../supervisor/observe/event-text.ts';
+import { type FaultFacts, isMember, type Observation } from '../../supervisor/observe/model.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import type { Outcome, StepResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
@@ -190,8 +196,10 @@ export class StepRunner {
   }
 
   async #inject({ command, order }: Extract<Task, { type: 'fault' }>): Promise<Done> {
-    if (needsLeader(command)) {
-      const led = await this.#context.until(leaderWithinMs, checkOf('leader'));
+    for (const cluster of ledClustersOf(command)) {
+      const problemOf = (now: Observation) =>
+        leaderProblem(withClusters(now, cluster === null ? undefined : [cluster]));
+      const led = await this.#context.until(leaderWithinMs, problemOf);
       if (!led.ok) return { outcome: 'inconclusive', detail: `nobody leads: ${led.error}` };
     }
     const { run } = this.#context;
@@ -249,15 +257,15 @@ export function checkOf(until: Milestone): (now: Observation) => string | null {
   if (until === 'healed') return ({ faults: [fault] }) => (fault === undefined ? null : `${fault.text} still`);
   const problemOf = milestoneCheck(until);
   if (until !== 'caught-up') return problemOf;
-  return (now) => absentProblem(now) ?? (hasEtcd(now) ? problemOf(now) : null);
+  return (now) => absentProblem(now) ?? (hasCluster(now) ? problemOf(now) : null);
 }
 
-function hasEtcd({ processes }: Observation): boolean {
-  return processes.some(({ member }) => member !== null);
+function hasCluster({ processes }: Observation): boolean {
+  return processes.some(isMember);
 }
 
 /**
- * Returns which member is not back yet, or null. Without an etcd, all processes count that have not finished. Those that a fault keeps down
+ * Returns which member is not back yet, or null. Without a cluster, all processes count that have not finished. Those that a fault keeps down
  * for good are not waited for.
  */
 function absentProblem(now: Observation): string | null {
@@ -265,7 +273,7 @@ function absentProblem(now: Observation): string | null {
   const timed = faults.find(({ healsMs }) => healsMs !== null);
   if (timed !== undefined) return `${timed.text} still`;
   const awaited = processes.filter(({ member, state, exit }) =>
-    hasEtcd(now) ? member !== null : state !== 'stopped' || (exit !== null && exit.code !== 0),
+    hasCluster(now) ? member !== null : state !== 'stopped' || (exit !== null && exit.code !== 0),
   );
   const away = awaited.find(
     ({ name, state, ready }) =>
@@ -275,6 +283,6 @@ function absentProblem(now: Observation): string | null {
 }
 
 function reached(until: Milestone, now: Observation): string {
-  const [leader] = followedLeaders(now);
-  return leader === undefined || until === 'healed' ? '' : `: ${leader.name} leads in term ${leader.term}`;
+  const leaders = followedLeaders(now).map(({ name, term }) => `${name} leads${inTerm(term)}`);
+  return leaders.length === 0 || until === 'healed' ? '' : `: ${leaders.join(', ')}`;
 }

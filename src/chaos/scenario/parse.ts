@@ -184,10 +184,16 @@ function expectationsOf(raw: NonNullable<RawScenario['expect']>): Expectations {
   });
   return {
     promises: new Map(said),
-    leaderlessMs: limitOf(raw.leaderless),
+    leaderless: leaderlessOf(raw.leaderless ?? {}),
+    oneLeader: raw.oneLeader ?? null,
     writeGapMs: limitOf(raw.writeGap),
     ...stepExpectationsOf(raw),
   };
+}
+
+function leaderlessOf(raw: string | Readonly<Record<string, string>>): Expectations['leaderless'] {
+  const limits = typeof raw === 'string' ? [[null, raw] as const] : Object.entries(raw);
+  return limits.map(([cluster, text]) => ({ cluster, limitMs: limitMs(text) }));
 }
 
 function limitOf(text: string | undefined): number | null {

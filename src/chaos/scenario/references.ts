@@ -1,10 +1,13 @@
 /** Finds where a scenario refers to something that its run will not have: a process, a variable, an etcd, or a kind of load. Pure. */
+
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { isOnLinks, targetsOf } from '../../faults/plan.ts';
-import { roleTargets, userIn } from '../../faults/target-resolver.ts';
+import { roleIn, roleTargets, userIn } from '../../faults/target-resolver.ts';
+import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import type { LoadPlan } from '../load/api.ts';
 import {
+  type Expectations,
   isInstanceOf,
   type Probe,
   type PromiseName,
@@ -20,6 +23,8 @@ export interface RunContents {
   /** The entries that they are instances of. */
   readonly entries: readonly string[];
   readonly hasEtcd: boolean;
+  /** The names of the declared clusters that have members. */
+  readonly declared: readonly string[];
   /** The names of the variables that have a value. */
   readonly variables: readonly string[];
   /** Returns the names of the variables that are to be replaced in a text. */
@@ -47,6 +52,7 @@ export function referenceComplaints(scenario: Scenario, run: RunContents): reado
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
     ...restoreComplaints(scenario, run),
     ...expectComplaints(expect, ['expect'], run),
+    ...leaderComplaints(expect, run),
     ...(run.hasEtcd ? untestedChecks(scenario) : checksOfEtcd(scenario)),
   ];
 }
@@ -66,12 +72,12 @@ function probeReferences(probe: Probe, run: RunContents): readonly Complaint[] {
 function* stepComplaints({ action, expect, path }: Step, run: RunContents): Generator<Complaint> {
   if ('steps' in action) for (const step of action.steps) yield* stepComplaints(step, run);
   if (action.type === 'fault') {
-    const roles = run.hasEtcd ? roleTargets : ['random'];
-    const known = [...run.names, ...roles];
+    const known = [...run.names, ...roleTargetsOf(run)];
     const groups = isOnLinks(action.command) ? [...run.entries, ...(run.hasEtcd ? ['etcd'] : [])] : [];
     const unknown = targetsOf(action.command).flatMap((target) => {
       const user = userIn(target);
-      const isKnown = user === null ? [...known, ...groups].includes(target) : run.names.includes(user);
+      const isKnown =
+        user === null ? [...known, ...groups].includes(target) || isOfCluster(target, run) : run.names.includes(user);
       return isKnown ? [] : [user ?? target];
     });
     for (const target of new Set(unknown)) {
@@ -80,7 +86,7 @@ function* stepComplaints({ action, expect, path }: Step, run: RunContents): Gene
     }
   }
   const isLeaderWait = action.type === 'wait' && (action.until === 'leader' || action.until === 'new-leader');
-  if (isLeaderWait && !run.hasEtcd) yield needsEtcd([...path, 'wait']);
+  if (isLeaderWait && clusterNames(run).length === 0) yield needsCluster([...path, 'wait']);
   yield* expectComplaints(expect, [...path, 'expect'], run);
 }
 
@@ -138,10 +144,42 @@ function* untestedChecks(scenario: Scenario): Generator<Complaint> {
 }
 
 function* checksOfEtcd(scenario: Scenario): Generator<Complaint> {
-  const { load, expect } = scenario;
+  const { load } = scenario;
   if (load.type === 'plan' && !load.isDefault) yield needsEtcd(['load']);
   if (load.type === 'plan') for (const name of loadChecks(scenario)) yield needsEtcd(['expect', name]);
-  if (expect.leaderlessMs !== null) yield needsEtcd(['expect', 'leaderless']);
+}
+
+function clusterNames({ declared, hasEtcd }: RunContents): readonly string[] {
+  return hasEtcd ? [...declared, etcdCluster] : declared;
+}
+
+/** With several declared clusters, a target has to say which one it means. */
+function roleTargetsOf(run: RunContents): readonly string[] {
+  const clusters = clusterNames(run);
+  const named = clusters.length > 1 ? clusters.flatMap((name) => [`leader:${name}`, `follower:${name}`]) : [];
+  return [...(clusters.length === 0 || run.declared.length > 1 ? ['random'] : roleTargets), ...named];
+}
+
+function isOfCluster(target: string, run: RunContents): boolean {
+  return clusterNames(run).includes(roleIn(target)?.cluster ?? '');
+}
+
+function* leaderComplaints({ leaderless, oneLeader }: Expectations, run: RunContents): Generator<Complaint> {
+  const clusters = clusterNames(run);
+  if (clusters.length === 0) {
+    if (leaderless.length > 0) yield needsCluster(['expect', 'leaderless']);
+    if (oneLeader !== null) yield needsCluster(['expect', 'oneLeader']);
+    return;
+  }
+  for (const { cluster } of leaderless) {
+    if (cluster === null || clusters.includes(cluster)) continue;
+    const [message, hint] = [`leaderless: there is no cluster ${cluster}`, `there are ${clusters.join(', ')}`];
+    yield { path: ['expect', 'leaderless', cluster], target: 'key', message, hint };
+  }
+}
+
+function needsCluster(path: YamlPath): Complaint {
+  return { ...needsEtcd(path), hint: 'leave this out, add cluster.members, or declare `clusters` in clusterctl.yaml' };
 }
 
 function needsEtcd(path: YamlPath): Complaint {

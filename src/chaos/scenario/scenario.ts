@@ -149,12 +149,23 @@ export interface StepExpectations {
 export const promises = ['lostWrites', 'linearizable', 'watches', 'leases', 'locks', 'hashes'] as const;
 export type PromiseName = (typeof promises)[number];
 
+/** The longest time that a cluster may be without a leader. */
+export interface LeaderlessLimit {
+  /** The name of a declared cluster, or `etcd`. Null for those that the word `leader` is about. */
+  readonly cluster: string | null;
+  readonly limitMs: number;
+}
+
+/** `always`: no two members claim to lead at the same time. `per-term`: no two claim the same term, which is all that Raft promises. */
+export type OneLeader = 'always' | 'per-term';
+
 /** What must hold in the end. */
 export interface Expectations extends StepExpectations {
   /** True: the promise must have been checked. False: it is not checked. If absent, it is checked if the load can test it. */
   readonly promises: ReadonlyMap<PromiseName, boolean>;
-  /** The longest time that may pass without a leader, or null for no limit. */
-  readonly leaderlessMs: number | null;
+  readonly leaderless: readonly LeaderlessLimit[];
+  /** Null if several members may claim to lead. */
+  readonly oneLeader: OneLeader | null;
   /** The longest time that may pass without an acknowledged write, or null for no limit. */
   readonly writeGapMs: number | null;
 }

@@ -103,7 +103,16 @@ const finalExpectations = {
   leases: promise('No lease ends early, or lives much too long'),
   locks: promise('A lock has one holder at a time'),
   hashes: promise('All members have the same data in the end'),
-  leaderless: limit('The longest time without a leader').optional(),
+  leaderless: z
+    .union([limit('For the cluster that leader means'), z.record(z.string(), limit('For this cluster'))], {
+      error: 'expected a limit such as < 3s, or { db: < 30s, etcd: < 3s }',
+    })
+    .optional()
+    .describe('The longest time without a leader'),
+  oneLeader: z
+    .enum(['always', 'per-term'], { error: 'expected always or per-term' })
+    .optional()
+    .describe('No two members claim to lead at the same time (always), or in the same term (per-term)'),
   writeGap: limit('The longest time without an acknowledged write').optional(),
   ...stepExpectations,
 };

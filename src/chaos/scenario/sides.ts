@@ -1,6 +1,6 @@
-/** Finds out which members can still agree on something, given who runs and which links are cut. Pure. */
+/** Finds out which etcds can still agree on something, given who runs and which links are cut. Pure. */
 import { isCut } from '../../supervisor/observe/links.ts';
-import type { Observation } from '../../supervisor/observe/model.ts';
+import { isEtcd, type Observation } from '../../supervisor/observe/model.ts';
 
 export interface Sides {
   /** The largest group of running members that reach each other. */
@@ -13,7 +13,7 @@ export interface Sides {
 
 /** Returns the names of the members on both sides. A link counts only if neither direction is cut. */
 export function sidesOf({ processes, faults }: Pick<Observation, 'processes' | 'faults'>): Sides {
-  const members = processes.filter(({ member }) => member !== null);
+  const members = processes.filter(isEtcd);
   const running = members.flatMap(({ name, state }) => (state === 'running' ? [name] : []));
   const isWhole = (a: string, b: string) => !isCut(faults, a, b) && !isCut(faults, b, a);
   const groups: string[][] = [];

@@ -8,6 +8,7 @@ import { readConfig } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfile } from '../../run/read-procfile.ts';
 import { sayAll } from '../../run/say.ts';
+import { membershipOf } from '../../supervisor/config/clusters.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { planProcesses } from '../../supervisor/plan.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
@@ -56,8 +57,13 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
   const env = { ...process.env, ...(variables.ok && effective(variables.value)) };
   const unready: string[] = [];
   for (const spec of planned.value) {
-    const checked = await readyCheckOf(spec.command, env, processSettings(spec, config.value, run), run);
-    if (!checked.ok) unready.push(`${spec.name}.${checked.error}`);
+    const settings = processSettings(spec, config.value, run);
+    const checked = await readyCheckOf(spec.command, env, settings, run);
+    const own = { ...spec, env: { ...env, ...spec.env, ...settings.all.env } };
+    const asked = checked.ok
+      ? membershipOf(config.value.clusters, { ...own, isEtcd: checked.value.endpoint !== null })
+      : checked;
+    if (!asked.ok) unready.push(`${spec.name}.${asked.error}`);
   }
   if (unready.length > 0) {
     sayAll(unready, complain);

@@ -1,27 +1,37 @@
-/** `clusterctl status` shows the processes of a run. With `--cluster` it shows the state of its etcds. */
+/** `clusterctl status` shows the processes of a run. With `--cluster` it shows the members of its clusters. */
+
 import { plainText } from '../../base/plain-text.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
+import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { bytesText, countText, latencyText } from '../../supervisor/observe/format.ts';
-import { leaderless, type MemberFacts, type Observation, type ProcessFacts } from '../../supervisor/observe/model.ts';
+import {
+  isEtcd,
+  isMember,
+  leaderless,
+  type Member,
+  type MemberFacts,
+  type Observation,
+  type ProcessFacts,
+} from '../../supervisor/observe/model.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import { defineCommand } from '../command.ts';
 import { failed } from '../complain.ts';
 import { findSupervisorToShow } from '../control-target.ts';
 import { switchFlag, type Values } from '../flags.ts';
-import { observedRun } from '../observed-run.ts';
+import { noCluster, observedRun } from '../observed-run.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
 
 const ownFlags = {
   ...targetFlags,
-  cluster: switchFlag('Show the etcd members: roles, terms, indexes'),
+  cluster: switchFlag('Show the members of clusters: roles, terms, indexes'),
   ...outputFlags,
 };
 type OwnValues = Values<typeof ownFlags>;
 
 export const command = defineCommand({
-  summary: 'Show what runs; with --cluster, the etcd members',
+  summary: 'Show what runs; with --cluster, the members',
   example: 'clusterctl status --cluster',
   flags: ownFlags,
   run: ({ flags }) => (flags.cluster ? showCluster(flags) : showProcesses(flags)),
@@ -38,11 +48,11 @@ async function showCluster(flags: OwnValues): Promise<number> {
   const run = await observedRun(flags);
   if (!run.ok) return failed(run.error);
   const { status, observation } = run.value;
-  if (!wantsJson(flags) && observation.processes.every((one) => one.member === null))
-    return failed('none of the processes is an etcd');
+  if (!wantsJson(flags) && !observation.processes.some(isMember)) return failed(noCluster);
   const { events: _, messages: __, ...facts } = observation;
   const { version, pid, source } = status;
-  const lines = [...clusterTable(observation), ...observation.processes.flatMap(silenceOf)];
+  const parts = [etcdLines(observation), declaredLines(observation)].filter((part) => part.length > 0);
+  const lines = parts.flatMap((part, at) => (at === 0 ? part : ['', ...part]));
   return printResult(flags, { version, pid, source, ...facts }, lines.map(plainText));
 }
 
@@ -101,10 +111,33 @@ const columns = [
   'CLIENTS',
 ] as const;
 
-function clusterTable({ processes }: Observation): string[] {
+function declaredLines({ processes, clusters = [] }: Observation): string[] {
+  const members = processes.filter(isMember).filter((one) => !isEtcd(one));
+  if (members.length === 0) return [];
+  const rows = members.map(({ name, state, member: { role, term, clusterId } }) => [
+    name,
+    state === 'running' || state === 'stopping' ? (role ?? '-') : state,
+    text(term, String),
+    clusters.find((cluster) => cluster.name === clusterId)?.leader ?? '-',
+    clusterId ?? '-',
+  ]);
+  return [
+    ...tableLines([['NAME', 'ROLE', 'TERM', 'LEADER', 'CLUSTER'], ...rows]),
+    ...clusters.flatMap(({ rivals }) => (rivals.length === 0 ? [] : [rivalsText(rivals)])),
+    ...members.flatMap(({ name, state, member: { clientError } }) =>
+      clientError === null || state !== 'running' ? [] : [`${name}: ${clientError}`],
+    ),
+  ];
+}
+
+function etcdLines({ processes }: Observation): string[] {
+  const etcds = processes.filter(isEtcd);
+  if (etcds.length === 0) return [];
   const names = new Map(processes.map(({ name, member }) => [member?.memberId ?? '', name]));
-  const rows = processes.flatMap((one) => (one.member === null ? [] : [memberRow(one, one.member, names)]));
-  return tableLines([columns, ...rows]);
+  return [
+    ...tableLines([columns, ...etcds.map((one) => memberRow(one, one.member, names))]),
+    ...etcds.flatMap(silenceOf),
+  ];
 }
 
 function memberRow(
@@ -133,8 +166,8 @@ function memberRow(
 }
 
 /** Explains why columns are empty if a member does not answer. */
-function silenceOf({ name, state, member }: ProcessFacts): string[] {
-  if (member === null || member.clientError === null || state !== 'running') return [];
+function silenceOf({ name, state, member }: Member): string[] {
+  if (member.clientError === null || state !== 'running') return [];
   const { source, clientUrl, clientError, raftIndex } = member;
   if (clientError === leaderless) return [`${name} answers no reads at ${clientUrl}: ${clientError}`];
   if (source === 'admin') return [`${name} does not answer at ${clientUrl}: ${clientError}`];

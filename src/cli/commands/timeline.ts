@@ -33,7 +33,7 @@ export function leaderTable(periods: readonly LeaderPeriod[], nowMs: number): st
   if (periods.length === 0) return [];
   const rows = periods.map(({ cluster, leader, term, fromMs, toMs, downtimeMs }) => [
     leader,
-    String(term),
+    String(term ?? '-'),
     momentText(fromMs),
     toMs === null ? '-' : momentText(toMs),
     durationText((toMs ?? nowMs) - fromMs),

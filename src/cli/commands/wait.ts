@@ -6,10 +6,16 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { unreachable } from '../../base/assert.ts';
 import { err, ok } from '../../base/result.ts';
+import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { askSupervisor, supervisorGone } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
-import { milestoneCheck } from '../../supervisor/observe/cluster-progress.ts';
-import type { Observation } from '../../supervisor/observe/model.ts';
+import {
+  type ClusterMilestone,
+  clusterNameOf,
+  milestoneCheck,
+  withClusters,
+} from '../../supervisor/observe/cluster-progress.ts';
+import { isEtcd, isMember, type Observation } from '../../supervisor/observe/model.ts';
 import { pollUntil } from '../../supervisor/observe/poll-until.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/probes.ts';
@@ -18,6 +24,7 @@ import { complain } from '../complain.ts';
 import { findSupervisor, isCalled, mayRun } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import { choiceFlag, type Values } from '../flags.ts';
+import { noCluster } from '../observed-run.ts';
 import { printResult } from '../output.ts';
 import { deadlineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
 
@@ -91,8 +98,9 @@ async function notYet(names: readonly string[], flags: OwnValues, goal: Goal): P
   // Another run of this folder is found only once the first has ended.
   if (flags.for === 'exit' && goal.source !== status.source)
     return goal.isConnected ? { type: 'later', reason: 'the supervisor is ending' } : null;
-  const unknown = names.find((name) => !status.processes.some((one) => isCalled(one, [name])));
-  if (unknown !== undefined) return { type: 'never', reason: `unknown proc: ${unknown}` };
+  if (flags.for !== 'exit' && flags.for !== 'ready') return clustersMissing(flags.for, names, target.value, goal);
+  const unknown = unknownName(names, status);
+  if (unknown !== null) return unknown;
   const chosen = status.processes.filter((one) => names.length === 0 || isCalled(one, names));
   switch (flags.for) {
     case 'exit': {
@@ -107,25 +115,47 @@ async function notYet(names: readonly string[], flags: OwnValues, goal: Goal): P
     }
     case 'ready':
       return whyDown(chosen, status.faults) ?? firstUnhealthy(chosen);
-    case 'leader':
-    case 'new-leader':
-    case 'caught-up': {
-      const etcds = chosen.filter((one) => one.endpoint !== null);
-      if (etcds.length === 0) return { type: 'never', reason: 'none of the processes is an etcd' };
-      const reply = await askSupervisor(address, { command: 'observation' });
-      if (reply?.ok !== true || reply.observation === undefined)
-        return { type: 'later', reason: `the supervisor (process ${status.pid}) does not report its members` };
-      const { observation } = reply;
-      const isKnown = observation.processes.some(({ member }) => member?.leader !== null && member !== null);
-      goal.problemOf ??= milestoneCheck(flags.for);
-      // Members that are named must follow the leader themselves. Some etcds report nothing but their health.
-      if (names.length > 0 || !isKnown) return firstUnhealthy(etcds);
-      const reason = goal.problemOf(observation);
-      return reason === null ? null : { type: 'later', reason };
-    }
     default:
       return unreachable(flags.for);
   }
+}
+
+function unknownName(names: readonly string[], { processes }: RunStatus): Missing {
+  const unknown = names.find((name) => !processes.some((one) => isCalled(one, [name])));
+  return unknown === undefined ? null : { type: 'never', reason: `unknown proc: ${unknown}` };
+}
+
+/** `names` are those of processes or of declared clusters. Without names, every cluster has to reach the milestone. */
+async function clustersMissing(
+  milestone: ClusterMilestone,
+  names: readonly string[],
+  { status, address }: { readonly status: RunStatus; readonly address: Parameters<typeof askSupervisor>[0] },
+  goal: Goal,
+): Promise<Missing> {
+  const later = (reason: string | null): Missing => (reason === null ? null : { type: 'later', reason });
+  const reply = await askSupervisor(address, { command: 'observation' });
+  if (reply?.ok !== true || reply.observation === undefined)
+    return later(`the supervisor (process ${status.pid}) does not report its members`);
+  const { observation } = reply;
+  const declared = (observation.clusters ?? []).map(({ name }) => name);
+  const unknown = unknownName(
+    names.filter((name) => !declared.includes(name)),
+    status,
+  );
+  if (unknown !== null) return unknown;
+  const chosen = status.processes.filter((one) => names.length === 0 || isCalled(one, names));
+  const etcds = chosen.filter((one) => one.endpoint !== null);
+  const members = observation.processes.filter(isMember).filter(({ name }) => chosen.some((one) => one.name === name));
+  const clusters = declared.filter(
+    (name) => names.includes(name) || members.some((one) => clusterNameOf(one) === name),
+  );
+  if (etcds.length === 0 && clusters.length === 0) return { type: 'never', reason: noCluster };
+  // Etcds that are named must follow the leader themselves. Some report nothing but their health.
+  const isObserved = names.length === 0 && members.some((one) => isEtcd(one) && one.member.leader !== null);
+  const observed = isObserved ? [etcdCluster, ...clusters] : clusters;
+  goal.problemOf ??= milestoneCheck(milestone);
+  const problem = observed.length === 0 ? null : goal.problemOf(withClusters(observation, observed));
+  return later(problem) ?? (isObserved ? null : firstUnhealthy(etcds));
 }
 
 /** Returns why a process is not ready: one that has failed, because others may wait for it, or else the first. Null if none is down. */

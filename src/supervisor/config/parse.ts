@@ -1,4 +1,5 @@
 /** Turns the text of `clusterctl.yaml` into settings, collecting every problem with its line and column. */
+
 import { toJSONSchema } from 'zod';
 import { type Complaint, readYaml } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
@@ -8,7 +9,16 @@ import { findCycles } from '../dependency-order.ts';
 import type { Spec } from '../plan.ts';
 import type { Signal } from '../process/machine.ts';
 import type { RestartPolicy } from '../process/restart-policy.ts';
-import { configSchema, durationMs, knownKeys, type RawConfig, type RawSettings, userSchema } from './schema.ts';
+import { clustersWith, type DeclaredCluster } from './clusters.ts';
+import {
+  configSchema,
+  durationMs,
+  knownKeys,
+  type RawCluster,
+  type RawConfig,
+  type RawSettings,
+  userSchema,
+} from './schema.ts';
 import {
   type Config,
   type DashboardConfig,
@@ -52,7 +62,9 @@ export function parseConfig(
   if (!read.ok) return { config: emptyConfig, problems: read.error };
   const config = toConfig(read.value.data);
   const problems = read.value.problemsOf([
-    ...(known === null ? [] : [...unknownNames(config, known), ...cycles(config, known)]),
+    ...(known === null
+      ? []
+      : [...unknownNames(config, known), ...cycles(config, known), ...sharedMembers(config, known)]),
     ...wrongKeys(config.dashboard, checkKeys),
   ]);
   return { config: problems.length > 0 ? emptyConfig : config, problems };
@@ -71,11 +83,13 @@ export function parseDashboardConfig(
   return { dashboard: problems.length > 0 ? emptyConfig.dashboard : dashboard, problems };
 }
 
-/** Reads variables as the text in the file: VERSION: 1.10 must not become 1.1. */
-const readScalar: ReadScalar = ({ value, source }, path) =>
-  path.at(-2) === 'env' && value !== null && path.length === (path[0] === 'defaults' ? 3 : 4)
-    ? (source ?? String(value))
-    : value;
+/** Reads variables as the text in the file: VERSION: 1.10 must not become 1.1. So are the patterns of roles, as in `leader: true`. */
+const readScalar: ReadScalar = ({ value, source }, path) => {
+  const isVariable = path.at(-2) === 'env' && path.length === (path[0] === 'defaults' ? 3 : 4);
+  const isRole =
+    path[0] === 'clusters' && path.length > 2 && /^(?:leader|follower|candidate)$/.test(String(path.at(-1)));
+  return (isVariable || isRole) && value !== null ? (source ?? String(value)) : value;
+};
 
 /** Returns the JSON Schema (draft 2020-12) of the file, for editors. */
 export function configJsonSchema(): object {
@@ -84,6 +98,7 @@ export function configJsonSchema(): object {
 
 function keysAt(path: YamlPath): readonly string[] {
   if (path.length === 0) return knownKeys.file;
+  if (path.length > 1 && path[0] === 'clusters') return path.length === 2 ? knownKeys.cluster : knownKeys.roleLog;
   if (path.length === 1 && path[0] === 'defaults') return knownKeys.defaults;
   if (path.length === 2 && path[0] === 'defaults' && path[1] === 'etcd') return knownKeys.etcd;
   if (path.length === 3 && path[0] === 'processes' && path[2] === 'etcd') return knownKeys.etcdOfProcess;
@@ -109,6 +124,21 @@ function* unknownNames(config: Config, { entries, specs }: KnownProcesses): Gene
       const path = ['processes', name, 'dependsOn', index];
       yield { path, target: 'value', message: `${name}.dependsOn: there is no process ${other}`, hint };
     }
+  }
+  for (const { name, members } of config.clusters) {
+    for (const [index, member] of members.entries()) {
+      const message = `clusters.${name}.members: there is no process ${member}`;
+      if (!isKnown(member)) yield { path: ['clusters', name, 'members', index], target: 'value', message, hint };
+    }
+  }
+}
+
+function* sharedMembers({ clusters }: Config, { specs }: KnownProcesses): Generator<Complaint> {
+  for (const spec of specs) {
+    const [first, second] = clustersWith(clusters, spec);
+    if (first === undefined || second === undefined) continue;
+    const message = `clusters.${second.name}.members: ${spec.name} is a member of ${first.name} already`;
+    yield { path: ['clusters', second.name, 'members'], target: 'value', message, hint: 'a process has one role' };
   }
 }
 
@@ -137,8 +167,21 @@ function toConfig(raw: RawConfig): Config {
   return {
     defaults: toSettings(raw.defaults ?? {}),
     processes: new Map(processes.map(([name, settings]) => [name, toSettings(settings)])),
+    clusters: Object.entries(raw.clusters ?? {}).map(([name, cluster]) => toCluster(name, cluster)),
     dashboard: toDashboardConfig(raw),
   };
+}
+
+function toCluster(name: string, raw: RawCluster): DeclaredCluster {
+  const { members, exec, http, log, path = null, term: termPath = null, timeout = '2s' } = raw;
+  const { leader = '', follower = null, candidate = null } = log ?? raw;
+  const patterns = { leader, follower, candidate };
+  if (log !== undefined) return { name, members, patterns, question: null };
+  // Commands are run less often, because each one is a new process.
+  const { interval = exec === undefined ? '250ms' : '500ms' } = raw;
+  const timing = { intervalMs: durationMs(interval), timeoutMs: durationMs(timeout) };
+  const type = exec === undefined ? 'http' : 'exec';
+  return { name, members, patterns, question: { type, text: exec ?? http ?? '', path, termPath, ...timing } };
 }
 
 function toDashboardConfig({ tui, theme, keys }: Pick<RawConfig, 'tui' | 'theme' | 'keys'>): DashboardConfig {

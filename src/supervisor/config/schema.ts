@@ -1,7 +1,9 @@
 /** The schema of `clusterctl.yaml`. It is loaded only if there is such a file, because zod takes time to load. */
+
 import * as z from 'zod';
 import { parseDuration } from '../../base/duration.ts';
 import { maxRestartsMax } from '../process/restart-policy.ts';
+import { etcdCluster, isPattern, isRolePattern } from './clusters.ts';
 import { resolveReady } from './settings.ts';
 
 const durationMaxMs = 24 * 60 * 60 * 1000;
@@ -187,6 +189,80 @@ const defaultsSchema = z.strictObject(
   { error: 'expected settings, as in { grace: 5s }' },
 );
 
+function rolePattern(description: string) {
+  const error = 'expected a regular expression as JavaScript has them';
+  return z.string({ error }).min(1, { error, abort: true }).refine(isRolePattern, { error }).describe(description);
+}
+
+function jsonPath(description: string) {
+  const error = 'expected keys with dots between them, as in raft.state';
+  return z
+    .string({ error })
+    .regex(/^[^.[\]$][^.[\]]*(?:\.[^.[\]]+)*$/, { error })
+    .describe(description);
+}
+
+const roleLog = z
+  .strictObject(
+    {
+      leader: rolePattern('A line that contains this says that the member leads; a group (?<term>\\d+) is its term'),
+      follower: rolePattern('A line that contains this says that it does not'),
+      candidate: rolePattern('A line that contains this says that it asks for votes').optional(),
+    },
+    { error: 'expected patterns, as in { leader: became leader, follower: became follower }' },
+  )
+  .describe('Reads the role of each member from its output');
+
+const roleUrlError = 'expected an address such as http://127.0.0.1:$PORT/status, or a path such as /status';
+const answerKeys = {
+  path: jsonPath('Where the role is, if the answer is JSON').optional(),
+  term: jsonPath('Where the term is in that JSON').optional(),
+  leader: rolePattern('Matches a whole line of the answer of a member that leads').optional(),
+  follower: rolePattern('The same for a follower (default: any other answer)').optional(),
+  candidate: rolePattern('The same for a member that asks for votes').optional(),
+  interval: duration('From one answer to the next question (default 250ms, with exec 500ms)').optional(),
+  timeout: duration('An attempt that takes longer has failed (default 2s)').optional(),
+};
+const roleSources = ['exec', 'http', 'log'] as const;
+
+const clusterSchema = z
+  .strictObject(
+    {
+      members: z
+        .array(words('The name of a process', 'expected the name of a process'), {
+          error: 'expected names of processes, as in [node1, node2, node3]',
+        })
+        .min(1, { error: 'expected at least one process' })
+        .describe('Entries of the Procfile, or instances'),
+      exec: words('Prints the role of a member; runs in its folder and environment', 'expected a command').optional(),
+      http: z
+        .string({ error: roleUrlError })
+        .regex(/^(?:https?:\/\/[^/\s]|\/)\S*$/, { error: roleUrlError })
+        .describe('Answers with the role of a member; a path alone is asked for at its PORT')
+        .optional(),
+      log: roleLog.optional(),
+      ...answerKeys,
+    },
+    { error: 'expected a cluster, as in { members: [db], http: /status, path: role, leader: primary }' },
+  )
+  .superRefine((cluster, context) => {
+    const complain = (message: string, ...path: string[]) => context.addIssue({ code: 'custom', path, message });
+    if (roleSources.filter((source) => cluster[source] !== undefined).length !== 1)
+      complain(`expected exactly one of ${roleSources.join(', ')}`);
+    else if (cluster.log !== undefined)
+      for (const key of Object.keys(answerKeys).filter((one) => one in cluster))
+        complain('only exec and http have this', key);
+    else if (cluster.leader === undefined) complain('say what a leader answers, as in leader: primary');
+    else if (cluster.term !== undefined && cluster.path === undefined)
+      complain('this needs a path; in plain text, use a group: (?<term>\\d+)', 'term');
+  })
+  .meta({ oneOf: roleSources.map((source) => ({ required: [source] })) });
+
+const clusterName = z
+  .string()
+  .regex(/^[A-Za-z][\w-]{0,39}$/, { error: 'expected a name of at most 40 letters, digits and dashes' })
+  .refine((name) => name !== etcdCluster, { error: `${etcdCluster} means the etcds of a run: choose another name` });
+
 const keysError = 'expected a key or a list of keys, as in { kill: k, quit: [q, ctrl-c] }';
 
 const dashboard = {
@@ -219,6 +295,10 @@ export const configSchema = z
         .record(z.string(), processSchema, { error: 'expected processes by their names in the Procfile' })
         .optional()
         .describe('By the name of an entry of the Procfile, or of an instance such as web.2 or etcd1'),
+      clusters: z
+        .record(clusterName, clusterSchema, { error: 'expected clusters by their names' })
+        .optional()
+        .describe('Processes that elect a leader and are no etcds, and how to ask one for its role'),
       ...dashboard,
     },
     { error: 'expected settings, as in { processes: { web: { restart: on-failure } } }' },
@@ -226,6 +306,7 @@ export const configSchema = z
   .meta({ title: 'clusterctl.yaml', description: 'How clusterctl runs the processes of the Procfile beside it' });
 
 export type RawConfig = z.output<typeof configSchema>;
+export type RawCluster = z.output<typeof clusterSchema>;
 export type RawSettings = z.output<typeof processSchema>;
 
 /** The keys that are allowed in each part of the file, for the hint on an unknown one. */
@@ -233,15 +314,8 @@ export const knownKeys = {
   file: Object.keys(configSchema.shape),
   defaults: Object.keys(defaultsSchema.shape),
   process: Object.keys(processSchema.shape),
+  cluster: Object.keys(clusterSchema.shape),
+  roleLog: Object.keys(roleLog.shape),
   etcd: Object.keys(etcdFiles),
   etcdOfProcess: ['endpoint', ...Object.keys(etcdFiles)],
 };
-
-function isPattern(text: string): boolean {
-  try {
-    new RegExp(text, 'u');
-    return true;
-  } catch {
-    return false;
-  }
-}

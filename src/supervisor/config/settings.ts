@@ -1,10 +1,12 @@
 /** The settings of `clusterctl.yaml`, and what they mean for a single process. Pure. */
+
 import { err, ok, type Result } from '../../base/result.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import type { Spec } from '../plan.ts';
 import type { Signal } from '../process/machine.ts';
 import { defaultRestart, type RestartPolicy } from '../process/restart-policy.ts';
 import { defaultExecTiming, defaultTiming, type ReadyCheck, type Timing } from '../ready/check.ts';
+import type { DeclaredCluster } from './clusters.ts';
 
 /** `$PORT` in a check stands for the PORT of the instance. */
 export type ReadySetting =
@@ -44,6 +46,7 @@ export interface Config {
   readonly defaults: Settings;
   /** Keyed by the name of an entry or an instance. */
   readonly processes: ReadonlyMap<string, Settings>;
+  readonly clusters: readonly DeclaredCluster[];
   readonly dashboard: DashboardConfig;
 }
 
@@ -71,6 +74,7 @@ const nothing: Settings = {
 export const emptyConfig: Config = {
   defaults: nothing,
   processes: new Map(),
+  clusters: [],
   dashboard: { tui: null, theme: null, keys: {} },
 };
 

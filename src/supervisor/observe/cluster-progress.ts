@@ -1,7 +1,16 @@
-/** Tells how far the clusters of a run have come: whether a quorum follows a living leader, and who has caught up. Pure. */
-import type { FaultFacts, MemberFacts, Observation, ProcessFacts, RunEvent } from './model.ts';
-
-export type Etcd = ProcessFacts & { readonly member: MemberFacts };
+/** Tells how far the clusters of a run have come: whether each has a living leader, and who has caught up. Pure. */
+import { etcdCluster } from '../config/clusters.ts';
+import { inTerm, rivalsText } from './event-text.ts';
+import {
+  type ClusterFacts,
+  type FaultFacts,
+  isEtcd,
+  isMember,
+  type Member,
+  type Observation,
+  type ProcessFacts,
+  type RunEvent,
+} from './model.ts';
 
 /** A state of the clusters that commands, programs and scenarios can wait for. */
 export type ClusterMilestone = 'leader' | 'new-leader' | 'caught-up';
@@ -20,26 +29,63 @@ export function milestoneCheck(milestone: ClusterMilestone): (now: Observation) 
   };
 }
 
-/** Returns null if a quorum of each cluster follows a leader, in a term above `afterTerm`. Otherwise returns what is wrong. */
-export function leaderProblem({ processes, faults }: Observation, afterTerm = 0): string | null {
-  for (const members of clustersOf(processes)) {
-    const voters = votersOf(members, faults);
-    const leader = leaderOf(voters);
-    if (leader === undefined) {
-      const names = voters.map(({ name }) => name).join(', ');
-      return voters.length === 1
-        ? `there is no leader: ${names} has not elected itself`
-        : `there is no leader: ${quorumOf(voters)} of the members ${names} must agree on one`;
-    }
-    if ((leader.member.term ?? 0) <= afterTerm) return `${leader.name} leads in term ${leader.member.term} as before`;
+/** Returns null if each cluster has a leader. Otherwise returns what is wrong. */
+export function leaderProblem(observation: Observation): string | null {
+  const unled = clustersOf(observation.processes).find((members) => leaderOf(members, observation) === undefined);
+  if (unled === undefined) return null;
+  const declared = declaredOf(unled, observation);
+  if (declared === undefined) {
+    const voters = votersOf(unled, observation.faults);
+    const names = voters.map(({ name }) => name).join(', ');
+    return voters.length === 1
+      ? `there is no leader: ${names} has not elected itself`
+      : `there is no leader: ${quorumOf(voters)} of the members ${names} must agree on one`;
   }
-  return null;
+  const said = unled.map((one) => `${one.name}: ${isAlive(one) ? roleText(one) : one.state}`);
+  return `${declared.name} has no leader (${said.join('; ')})`;
 }
 
-/** Returns null if each cluster that the last fault has hit follows a leader that was elected after it. Otherwise returns what is wrong. */
+function roleText({ member: { role, clientError } }: Member): string {
+  return role === 'leader' ? 'claims to, but is cut off or in an old term' : (role ?? clientError ?? 'no answer yet');
+}
+
+/** Returns null if each cluster that the last fault has hit has a leader that was elected after it. Otherwise returns what is wrong. */
 export function newLeaderProblem(observation: Observation): string | null {
-  const problems = hitClusters(observation).map((hit) => leaderProblem(hit, termAtLastFault(hit)));
+  const problems = hitClusters(observation).map((hit) => leaderProblem(hit) ?? oldLeaderProblem(hit));
   return problems.find((problem) => problem !== null) ?? null;
+}
+
+function oldLeaderProblem(observation: Observation): string | null {
+  const [leader] = followedLeaders(observation);
+  if (leader === undefined) return null;
+  const { name, term } = leader;
+  const isOld =
+    term === null ? changesBeforeLastFault(observation).at(-1)?.to === name : term <= termAtLastFault(observation);
+  return isOld ? `${name} leads${inTerm(term)} as before` : null;
+}
+
+/**
+ * Returns the observation with only these clusters. `etcd` stands for all etcds. Without names, they are those that the word `leader` is
+ * about: the declared clusters, or the etcds if there are none.
+ */
+export function withClusters(observation: Observation, names?: readonly string[]): Observation {
+  const { processes, clusters = [] } = observation;
+  const wanted = names ?? (clusters.length === 0 ? [etcdCluster] : clusters.map(({ name }) => name));
+  const members = processes.filter(isMember).filter((one) => wanted.includes(clusterNameOf(one)));
+  return withMembers(observation, members);
+}
+
+/** Returns the name by which people mean the cluster of a member. */
+export function clusterNameOf(one: Member): string {
+  const { clusterId } = one.member;
+  return isEtcd(one) ? etcdCluster : (clusterId ?? '');
+}
+
+function withMembers(observation: Observation, members: readonly Member[]): Observation {
+  const ids = members.map(({ member }) => member.clusterId);
+  const events = observation.events.filter((event) => !('cluster' in event) || ids.includes(event.cluster));
+  const clusters = (observation.clusters ?? []).filter(({ name }) => ids.includes(name));
+  return { ...observation, processes: members, clusters, events };
 }
 
 /** Returns an observation of each cluster that the last fault has hit, or of all if it was not aimed at any. */
@@ -50,27 +96,26 @@ export function hitClusters(observation: Observation): readonly Observation[] {
   const fault = events.findLast((event) => event.type === 'fault-injected');
   const targets = fault?.type === 'fault-injected' ? fault.fault.targets : [];
   const hit = clusters.filter((members) => members.some(({ name }) => targets.includes(name)));
-  return (hit.length === 0 ? clusters : hit).map((members) => {
-    const id = members[0]?.member.clusterId;
-    const own = events.filter((event) => !('cluster' in event) || event.cluster === id);
-    return { ...observation, processes: members, events: own };
-  });
+  return (hit.length === 0 ? clusters : hit).map((members) => withMembers(observation, members));
 }
 
-/** Returns the leaders that a quorum follows, at most one for each cluster. */
-export function followedLeaders({
-  processes,
-  faults,
-}: Observation): readonly { readonly name: string; readonly term: number }[] {
-  const leaders = clustersOf(processes).flatMap((members) => leaderOf(votersOf(members, faults)) ?? []);
-  return leaders.map(({ name, member }) => ({ name, term: member.term ?? 0 }));
+/** Returns the leaders, at most one for each cluster. That of an etcd cluster is followed by a quorum. */
+export function followedLeaders(
+  observation: Observation,
+): readonly { readonly name: string; readonly term: number | null }[] {
+  const leaders = clustersOf(observation.processes).flatMap((members) => leaderOf(members, observation) ?? []);
+  return leaders.map(({ name, member }) => ({ name, term: member.term }));
 }
 
 /** Returns the newest term that had a leader when the last fault began, or 0 without a fault. */
-export function termAtLastFault({ events }: Observation): number {
+export function termAtLastFault(observation: Observation): number {
+  return Math.max(0, ...changesBeforeLastFault(observation).map(({ term }) => term ?? 0));
+}
+
+function changesBeforeLastFault({ events }: Observation) {
   const at = events.findLastIndex(({ type }) => type === 'fault-injected');
   const injected = events[at];
-  if (injected?.type !== 'fault-injected') return 0;
+  if (injected?.type !== 'fault-injected') return [];
   const { injectedMs, targets } = injected.fault;
   // A fault is reported when it is complete. If that takes long, somebody else may lead by then in place of the member that it has killed.
   const isEffect = ({ from, atMs }: { readonly from: string | null; readonly atMs: number }) =>
@@ -78,7 +123,7 @@ export function termAtLastFault({ events }: Observation): number {
   const recent = events.slice(Math.max(0, at - eventsLookedAt), at + 1);
   // A restore makes the terms begin anew.
   const before = recent.slice(recent.findLastIndex(isRestore) + 1);
-  return Math.max(0, ...before.map((event) => (event.type === 'leader-changed' && !isEffect(event) ? event.term : 0)));
+  return before.filter((event) => event.type === 'leader-changed').filter((event) => !isEffect(event));
 }
 
 /** Whether the event tells that a cluster is being restored from a snapshot. */
@@ -89,7 +134,7 @@ export function isRestore(event: RunEvent): boolean {
 /** How many events before the fault are searched. The last ones have the newest term, because terms only grow. */
 const eventsLookedAt = 1_000;
 
-/** Returns the highest index that any member of its cluster knows to be committed, for each etcd by its name. */
+/** Returns the highest index that any member of its cluster knows to be committed, for each member by its name. */
 export function committedIndexes({ processes }: Observation): ReadonlyMap<string, number> {
   return new Map(
     clustersOf(processes).flatMap((members) => {
@@ -99,46 +144,74 @@ export function committedIndexes({ processes }: Observation): ReadonlyMap<string
   );
 }
 
-/** Returns which running member has not applied everything up to its index in `committed`, or null if none is behind. */
+/**
+ * Returns which running member has not applied everything up to its index in `committed`, or null if none is behind. Declared clusters have
+ * no indexes: they have caught up when each running member has a role, and only one claims to lead.
+ */
 export function behindProblem({ processes }: Observation, committed: ReadonlyMap<string, number>): string | null {
-  for (const one of processes.filter(isEtcd).filter(isAlive)) {
-    const [applied, index] = [one.member.appliedIndex ?? 0, committed.get(one.name) ?? 0];
-    if (applied < index) return `${one.name} has applied ${applied} of ${index} entries`;
+  for (const members of clustersOf(processes)) {
+    const running = members.filter(isAlive);
+    for (const one of running) {
+      const [applied, index] = [one.member.appliedIndex ?? 0, committed.get(one.name) ?? 0];
+      if (applied < index) return `${one.name} has applied ${applied} of ${index} entries`;
+    }
+    if (running.some(isEtcd)) continue;
+    const silent = running.find(({ member }) => member.role === null);
+    if (silent !== undefined) return `${silent.name} has no role: ${roleText(silent)}`;
+    const claimants = running.filter(({ member }) => member.role === 'leader');
+    if (claimants.length > 1) return rivalsText(claimants.map(({ name }) => name));
   }
   return null;
 }
 
-/** Groups the etcds by cluster. If there is only one cluster, members that have never named theirs count as part of it. */
-export function clustersOf(processes: readonly ProcessFacts[]): readonly (readonly Etcd[])[] {
-  const etcds = processes.filter(isEtcd);
-  const ids = [...new Set(etcds.map(({ member }) => member.clusterId).filter((id) => id !== null))];
-  return ids.length < 2 ? [etcds] : ids.map((id) => etcds.filter(({ member }) => member.clusterId === id));
+/**
+ * Groups the members by cluster, the etcds first. If these form only one, those that have never named theirs count as part of it. A run
+ * without members has one empty cluster, which never has a leader.
+ */
+export function clustersOf(processes: readonly ProcessFacts[]): readonly (readonly Member[])[] {
+  const members = processes.filter(isMember);
+  const etcds = byId(members.filter(isEtcd));
+  const declared = byId(members.filter((one) => !isEtcd(one)));
+  const all = [...(etcds.length < 2 ? [members.filter(isEtcd)] : etcds), ...declared];
+  return members.length === 0 ? all : all.filter((cluster) => cluster.length > 0);
+}
+
+function byId(members: readonly Member[]): readonly (readonly Member[])[] {
+  const ids = new Set(members.flatMap(({ member }) => member.clusterId ?? []));
+  return [...ids].map((id) => members.filter(({ member }) => member.clusterId === id));
+}
+
+/** Returns what is known about the cluster of these members, if it is a declared one. */
+export function declaredOf(
+  [first]: readonly Member[],
+  { clusters }: Pick<Observation, 'clusters'>,
+): ClusterFacts | undefined {
+  return clusters?.find(({ name }) => name === first?.member.clusterId);
 }
 
 /** Returns the members of a cluster that have a vote. Learners have none, nor have members that a fault has removed. */
-export function votersOf(members: readonly Etcd[], faults: readonly FaultFacts[]): readonly Etcd[] {
+export function votersOf(members: readonly Member[], faults: readonly FaultFacts[]): readonly Member[] {
   const removed = faults.flatMap(({ type, targets }) => (type === 'remove' ? targets : []));
   return members.filter(({ name, member }) => member.role !== 'learner' && !removed.includes(name));
 }
 
-function leaderOf(voters: readonly Etcd[]): Etcd | undefined {
+function leaderOf(members: readonly Member[], observation: Observation): Member | undefined {
+  const declared = declaredOf(members, observation);
+  if (declared !== undefined) return members.find((one) => one.name === declared.leader && isAlive(one));
+  const voters = votersOf(members, observation.faults);
   return voters.find(
     (one) => one.member.role === 'leader' && isAlive(one) && followers(one, voters) >= quorumOf(voters),
   );
 }
 
-export function quorumOf(voters: readonly Etcd[]): number {
+export function quorumOf(voters: readonly Member[]): number {
   return Math.floor(voters.length / 2) + 1;
 }
 
-function followers({ member: leader }: Etcd, voters: readonly Etcd[]): number {
+function followers({ member: leader }: Member, voters: readonly Member[]): number {
   return voters.filter(
     (one) => isAlive(one) && one.member.leader === leader.memberId && one.member.term === leader.term,
   ).length;
-}
-
-function isEtcd(process: ProcessFacts): process is Etcd {
-  return process.member !== null;
 }
 
 function isAlive({ state }: ProcessFacts): boolean {

@@ -7,15 +7,19 @@ export function eventText(event: RunEvent): string {
   switch (event.type) {
     case 'leader-changed': {
       const { from, to, term, downtimeMs } = event;
-      if (from === null) return `${to} leads in term ${term}`;
+      if (from === null) return `${to} leads${inTerm(term)}`;
       const after =
         downtimeMs === null || downtimeMs === 0 ? 'at once' : `after ${durationText(downtimeMs)} without a leader`;
       return from === to
-        ? `${to} leads again in term ${term}, ${after}`
-        : `${to} leads in term ${term} in place of ${from}, ${after}`;
+        ? `${to} leads again${inTerm(term)}, ${after}`
+        : `${to} leads${inTerm(term)} in place of ${from}, ${after}`;
     }
     case 'leader-lost':
-      return `${event.from} does not lead any more (term ${event.term})`;
+      return `${event.from} does not lead any more${event.term === null ? '' : ` (term ${event.term})`}`;
+    case 'two-leaders':
+      return rivalsText(event.members);
+    case 'two-leaders-ended':
+      return `${event.cluster} no longer has two leaders, after ${durationText(event.afterMs)}`;
     case 'election':
       return `${event.member} wants to lead in term ${event.term}`;
     case 'fault-injected':
@@ -33,6 +37,16 @@ export function eventText(event: RunEvent): string {
     default:
       return unreachable(event);
   }
+}
+
+/** Returns " in term 3", or nothing if there are no terms. */
+export function inTerm(term: number | null): string {
+  return term === null ? '' : ` in term ${term}`;
+}
+
+/** Says that these members, two or more, claim to lead. */
+export function rivalsText(names: readonly string[]): string {
+  return `${names.slice(0, -1).join(', ')} and ${names.at(-1)} ${names.length === 2 ? 'both' : 'all'} claim to lead`;
 }
 
 /** Formats a duration, as in `12 ms`, `1.25 s` or `75 s`. */

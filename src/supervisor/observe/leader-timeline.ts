@@ -5,7 +5,8 @@ export interface LeaderPeriod {
   readonly cluster: string;
   /** The name of the process, or the id of a member that does not belong to this run. */
   readonly leader: string;
-  readonly term: number;
+  /** Null if its cluster has no terms. */
+  readonly term: number | null;
   readonly fromMs: number;
   /** Null if it leads now. */
   readonly toMs: number | null;
@@ -17,6 +18,31 @@ export interface LeaderPeriod {
 export interface LeaderlessPeriod {
   readonly fromMs: number;
   readonly toMs: number;
+}
+
+/** A time in which several members of a cluster claimed to lead. */
+export interface Rivalry {
+  readonly members: readonly string[];
+  readonly fromMs: number;
+  /** Null if they still do. */
+  readonly toMs: number | null;
+}
+
+/** Returns the times with two or more leaders, in the order in which they began. */
+export function rivalriesOf(events: readonly RunEvent[]): readonly Rivalry[] {
+  const rivalries: Rivalry[] = [];
+  const open = new Map<string, number>();
+  for (const event of events) {
+    if (event.type !== 'two-leaders' && event.type !== 'two-leaders-ended') continue;
+    const { cluster, atMs } = event;
+    const at = open.get(cluster) ?? rivalries.length;
+    const last = rivalries[at];
+    if (last !== undefined) rivalries[at] = { ...last, toMs: atMs };
+    if (event.type === 'two-leaders')
+      open.set(cluster, rivalries.push({ members: event.members, fromMs: atMs, toMs: null }) - 1);
+    else open.delete(cluster);
+  }
+  return rivalries;
 }
 
 export function timelineOf(events: readonly RunEvent[]): LeaderTimeline {
@@ -57,15 +83,22 @@ export class LeaderTimeline {
     this.#open.set(cluster, this.#periods.push({ cluster, leader, term, fromMs: atMs, toMs: null, downtimeMs }) - 1);
   }
 
-  /** Returns the times without a leader. One that still lasts ends at `nowMs`. The time before the first leader is left out. */
-  leaderless(nowMs: number): LeaderlessPeriod[] {
-    const over = this.#periods.flatMap(({ fromMs: toMs, downtimeMs }) =>
-      downtimeMs !== null && downtimeMs > 0 ? [{ fromMs: toMs - downtimeMs, toMs }] : [],
-    );
-    return [...over, ...[...this.#lostMs.values()].map((fromMs) => ({ fromMs, toMs: nowMs }))];
+  /**
+   * Returns the times without a leader, in all clusters or in those with these ids. One that still lasts ends at `nowMs`. The time before
+   * the first leader is left out.
+   */
+  leaderless(nowMs: number, clusters?: readonly string[]): LeaderlessPeriod[] {
+    const isMeant = (cluster: string) => clusters?.includes(cluster) ?? true;
+    const lost = [...this.#lostMs].flatMap(([cluster, fromMs]) => (isMeant(cluster) ? [{ fromMs, toMs: nowMs }] : []));
+    const over = this.#periods
+      .filter(({ cluster }) => isMeant(cluster))
+      .flatMap(({ fromMs: toMs, downtimeMs }) =>
+        downtimeMs !== null && downtimeMs > 0 ? [{ fromMs: toMs - downtimeMs, toMs }] : [],
+      );
+    return [...over, ...lost];
   }
 
-  longestLeaderlessMs(nowMs: number): number {
-    return this.leaderless(nowMs).reduce((longest, { fromMs, toMs }) => Math.max(longest, toMs - fromMs), 0);
+  longestLeaderlessMs(nowMs: number, clusters?: readonly string[]): number {
+    return this.leaderless(nowMs, clusters).reduce((longest, { fromMs, toMs }) => Math.max(longest, toMs - fromMs), 0);
   }
 }

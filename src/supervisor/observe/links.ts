@@ -1,4 +1,4 @@
-/** Lists the links between the etcds of a run, as the sending sides see them, and says which ones faults have cut. Pure. */
+/** Lists the links between the members of a run, as the sending sides see them, and says which ones faults have cut. Pure. */
 import type { FaultFacts, FaultLink, LinkFacts } from './model.ts';
 
 export interface LinkEnd {
@@ -31,4 +31,15 @@ export function isSevered({ cut, loss, messages }: FaultLink): boolean {
 /** Returns whether any of the faults severs the direction from one process to another. */
 export function isCut(faults: readonly FaultFacts[], from: string, to: string): boolean {
   return faults.some(({ links }) => links.some((link) => link.from === from && link.to === to && isSevered(link)));
+}
+
+/** Returns the processes that can lose the leadership the moment the fault begins. Others lead on until that is seen to end. */
+export function deposedBy(fault: FaultFacts): readonly string[] {
+  const { type, targets, links } = fault;
+  if (type === 'kill' || type === 'pause') return targets;
+  if (!links.some(isSevered)) return [];
+  if (type === 'partition') return targets;
+  // The targets are both ends of each link. Whoever reaches one of the others is not cut off.
+  const areApart = (a: string, b: string) => a === b || isCut([fault], a, b) || isCut([fault], b, a);
+  return targets.filter((name) => targets.every((other) => areApart(name, other)));
 }

@@ -1,5 +1,5 @@
 /**
- * What is known about a run at one moment: its processes, the etcd members among them, who led them over time, their links, and the faults
+ * What is known about a run at one moment: its processes, the members of clusters among them, who led them over time, their links, and the faults
  * on them. The dashboard draws this; `status --cluster --json` and NDJSON events report it. These are plain values without behaviour.
  *
  * Moments in fields called `…Ms` are Unix time in milliseconds, unless the name says monotonic. Ids are unpadded hex.
@@ -13,8 +13,9 @@ export type Role = 'leader' | 'follower' | 'candidate' | 'pre-candidate' | 'lear
 /** The `clientError` of a member that answers, but not reads, because its cluster has no leader. */
 export const leaderless = 'it does not know a leader';
 
-/** What a member reports about itself. A field is null until it is known, or if the etcd does not report it. */
+/** What a member reports about itself. A field is null until it is known, or if the member does not report it. */
 export interface MemberFacts {
+  /** In a declared cluster, these two are the names of the process and of the cluster. */
   readonly memberId: string | null;
   readonly clusterId: string | null;
   readonly version: string | null;
@@ -35,17 +36,41 @@ export interface MemberFacts {
   readonly heardMs: number | null;
   /** How soon the member would campaign. */
   readonly campaignInMs: number | null;
+  /** Empty in a declared cluster. */
   readonly clientUrl: string;
   /** The latency of the last health check. Null if it failed or none was made. */
   readonly healthMs: number | null;
   /**
    * Why the last request to the client address was not answered. Null if it was, or none was made. An etcd that does not answer is known by
-   * its log, or a bundled member by its admin socket, and has no health.
+   * its log, or a bundled member by its admin socket, and has no health. In a declared cluster, this is why the role or the term is not known.
    */
   readonly clientError: string | null;
-  /** Bundled members push over their admin socket; others are polled. */
-  readonly source: 'admin' | 'poll';
+  /** Bundled members push over their admin socket, and other etcds are polled. The rest are the ways of declared clusters. */
+  readonly source: 'admin' | 'poll' | 'exec' | 'http' | 'log';
   readonly updatedMs: number;
+}
+
+/** A process that is a member of a cluster. */
+export type Member = ProcessFacts & { readonly member: MemberFacts };
+
+export function isMember(process: ProcessFacts): process is Member {
+  return process.member !== null;
+}
+
+/** Whether a process is a member that speaks etcd's API and reports its figures. */
+export function isEtcd<T extends ProcessFacts>(process: T): process is T & { readonly member: EtcdFacts } {
+  return process.member?.source === 'admin' || process.member?.source === 'poll';
+}
+
+type EtcdFacts = MemberFacts & { readonly source: 'admin' | 'poll' };
+
+/** What the supervisor concludes about a cluster that `clusterctl.yaml` declares. */
+export interface ClusterFacts {
+  readonly name: string;
+  /** Null if nobody leads. */
+  readonly leader: string | null;
+  /** The members that claim to lead at the same time. There are none, or at least two. */
+  readonly rivals: readonly string[];
 }
 
 export interface ProcessFacts {
@@ -67,7 +92,7 @@ export interface ProcessFacts {
   /** The CPU use over the last second as a share of one core, from 0 to n. Null if it cannot be read. */
   readonly cpu: number | null;
   readonly rssBytes: number | null;
-  /** Null if the process is not an etcd. */
+  /** Null if the process is neither an etcd nor a member of a declared cluster. */
   readonly member: MemberFacts | null;
 }
 
@@ -119,6 +144,8 @@ export interface FaultFacts {
   readonly links: readonly FaultLink[];
   /** Present if the fault suspends and resumes its targets all the time. They are not shown as paused. */
   readonly isSuspending?: true;
+  /** Present if the fault is switched on and off all the time. */
+  readonly isFlapping?: true;
   readonly injectedMs: number;
   /** When the effect of the fault was first observed. Null if it has not been yet. */
   readonly effectiveMs: number | null;
@@ -132,7 +159,7 @@ export interface FaultFacts {
  * Something that happened. The dashboard's timeline and the NDJSON events consist of these, in order.
  *
  * `cluster` is the id of a cluster. `from`, `to` and `member` are names of processes, or the id of a member that does not belong to this
- * run.
+ * run. A declared cluster has its name for an id, and its `term` is null if its members name none.
  */
 export type RunEvent =
   /**
@@ -145,7 +172,7 @@ export type RunEvent =
       readonly cluster: string;
       readonly from: string | null;
       readonly to: string;
-      readonly term: number;
+      readonly term: number | null;
       /**
        * The time from the end of the old leadership (its observed loss, or the fault) to the new one. Null for the first leader, 0 if no
        * gap was seen.
@@ -158,8 +185,16 @@ export type RunEvent =
       readonly atMs: number;
       readonly cluster: string;
       readonly from: string;
-      readonly term: number;
+      readonly term: number | null;
     }
+  /** These members of a declared cluster claim to lead at the same time. This is reported again if they become more or fewer. */
+  | {
+      readonly type: 'two-leaders';
+      readonly atMs: number;
+      readonly cluster: string;
+      readonly members: readonly string[];
+    }
+  | { readonly type: 'two-leaders-ended'; readonly atMs: number; readonly cluster: string; readonly afterMs: number }
   | {
       readonly type: 'election';
       readonly atMs: number;
@@ -172,7 +207,7 @@ export type RunEvent =
   | { readonly type: 'fault-injected'; readonly atMs: number; readonly fault: FaultFacts }
   | { readonly type: 'fault-effective'; readonly atMs: number; readonly id: string; readonly afterMs: number }
   | { readonly type: 'fault-healed'; readonly atMs: number; readonly id: string; readonly command: string }
-  /** A process that is an etcd has started. */
+  /** A member has started. */
   | { readonly type: 'member-started'; readonly atMs: number; readonly name: string; readonly pid: number }
   | {
       readonly type: 'member-exited';
@@ -197,6 +232,8 @@ export interface Observation {
   readonly atMs: number;
   readonly startedMs: number;
   readonly processes: readonly ProcessFacts[];
+  /** The declared clusters. Absent if the run has none. */
+  readonly clusters?: readonly ClusterFacts[];
   readonly links: readonly LinkFacts[];
   /** Who has connected to whom through the relay. Absent if the run has none. */
   readonly calls?: readonly CallFacts[];

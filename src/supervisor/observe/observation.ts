@@ -2,8 +2,17 @@
 import { describeExit } from '../process/machine.ts';
 import type { SupervisedProcess } from '../process/process.ts';
 import { linksOf } from './links.ts';
-import type { CallFacts, FaultFacts, LinkFacts, MessageFacts, Observation, ProcessFacts, RunEvent } from './model.ts';
-import type { ObservedMember } from './observed-member.ts';
+import type { MemberSource } from './member-source.ts';
+import type {
+  CallFacts,
+  ClusterFacts,
+  FaultFacts,
+  LinkFacts,
+  MessageFacts,
+  Observation,
+  ProcessFacts,
+  RunEvent,
+} from './model.ts';
 import type { UsageMeter } from './process-usage.ts';
 import { sameFields, sharing } from './sharing.ts';
 
@@ -12,8 +21,9 @@ export type ObservedProcess = Pick<SupervisedProcess, 'spec' | 'pid' | 'paused' 
 
 export interface Observed {
   readonly processes: readonly ObservedProcess[];
-  /** The etcds among them, and those that were, by name. */
-  readonly members: ReadonlyMap<string, ObservedMember>;
+  /** The members among them, and those that were, by name. */
+  readonly members: ReadonlyMap<string, MemberSource>;
+  readonly clusters: readonly ClusterFacts[];
   readonly usage: UsageMeter;
   /** Absent if the run has no relay. */
   readonly calls?: readonly CallFacts[] | undefined;
@@ -29,15 +39,16 @@ const ageMaxMs = 500;
 
 /** Returns the observation that follows `before`, or `before` itself if that is recent and nothing has changed. */
 export function observationOf(before: Observation, observed: Observed): Observation {
-  const { calls, faults, events, messages } = observed;
+  const { clusters, calls, faults, events, messages } = observed;
   const fresh = {
     startedMs: before.startedMs,
     processes: sharing(
       before.processes,
       observed.processes.map((process) => processFacts(before, process, observed)),
     ),
+    ...(clusters.length > 0 && { clusters: unchanged(before.clusters ?? [], clusters) }),
     links: sharing(before.links, linkFacts(before, observed)),
-    ...(calls !== undefined && { calls: callFacts(before.calls ?? [], calls) }),
+    ...(calls !== undefined && { calls: unchanged(before.calls ?? [], calls) }),
     faults,
     events,
     messages,
@@ -66,27 +77,25 @@ function processFacts(before: Observation, process: ObservedProcess, observed: O
     restarts,
     cpu: usage?.cpu ?? null,
     rssBytes: usage?.rssBytes ?? null,
-    member: observed.members.get(name)?.record.facts ?? null,
+    member: observed.members.get(name)?.facts ?? null,
   };
   const known = before.processes.find((one) => one.name === name);
   return known !== undefined && sameFields(facts, known) ? known : facts;
 }
 
-function callFacts(before: readonly CallFacts[], calls: readonly CallFacts[]): readonly CallFacts[] {
+/** Returns `now` with the objects of `before` for everything that has not changed. */
+function unchanged<T extends object>(before: readonly T[], now: readonly T[]): readonly T[] {
   return sharing(
     before,
-    calls.map((call) => before.find((known) => sameFields(call, known)) ?? call),
+    now.map((one) => before.find((known) => sameFields(one, known)) ?? one),
   );
 }
 
 function linkFacts(before: Observation, { processes, members, faults }: Observed): readonly LinkFacts[] {
   const names = new Set(processes.map((process) => process.spec.name));
-  const views = [...members.values()]
-    .filter((member) => names.has(member.name))
-    .map(({ name, record, links }) => {
-      const { memberId, clusterId } = record.facts;
-      return { name, memberId, clusterId, links };
-    });
+  const views = [...members]
+    .filter(([name]) => names.has(name))
+    .map(([name, { facts, links }]) => ({ name, memberId: facts.memberId, clusterId: facts.clusterId, links }));
   return linksOf(views, faults).map((link) => {
     const known = before.links.find((one) => one.from === link.from && one.to === link.to);
     const shared = { ...link, faults: sharing(known?.faults ?? [], link.faults) };

@@ -17,8 +17,9 @@ import {
   withMetrics,
   withPolled,
 } from './member-facts.ts';
+import type { LinkView, MemberSource, SourceListener } from './member-source.ts';
 import { meanRtt, readMetrics } from './metrics-text.ts';
-import { leaderless, type Role } from './model.ts';
+import { leaderless, type MemberFacts, type Role } from './model.ts';
 import { identityLine, type RaftLine, raftLines } from './raft-lines.ts';
 
 /** Asks an etcd from outside. Nothing rejects; the errors say why there is no answer. */
@@ -31,16 +32,8 @@ export interface Probe {
   close(): void;
 }
 
-/** How a link looks from this member. */
-export interface LinkView {
-  readonly up: boolean | null;
-  readonly rttMs: number | null;
-}
-
-export interface MemberListener {
+export interface MemberListener extends SourceListener {
   onInput(input: LeadershipInput): void;
-  /** The facts about the member have changed. */
-  onFacts(): void;
   /** The member has exchanged Raft messages with others. */
   onMessages(messages: readonly AdminMessage[]): void;
 }
@@ -57,7 +50,7 @@ const logLagMaxMs = 5_000;
 /** The most lines that wait until it is known which cluster they are about. A start prints a handful. */
 const pendingLinesMax = 16;
 
-export class ObservedMember {
+export class ObservedMember implements MemberSource {
   readonly name: string;
   readonly #listener: MemberListener;
   #record: TrackedMember;
@@ -95,6 +88,10 @@ export class ObservedMember {
     this.#record = unknownMember(this.#endpoint.url);
   }
 
+  get facts(): MemberFacts {
+    return this.#record.facts;
+  }
+
   get record(): TrackedMember {
     return this.#record;
   }
@@ -121,13 +118,11 @@ export class ObservedMember {
     return this.#running;
   }
 
-  /** Called when a new instance runs. */
-  started({ adminSocket, endpoint }: ProcessSpec, everyMs: number): void {
+  started({ adminSocket, endpoint }: ProcessSpec): void {
     this.exited();
     this.#running = true;
     this.#instance++;
     this.#endpoint = endpoint ?? plainEndpoint('');
-    this.#everyMs = everyMs;
     this.#record = restarted(this.#record, this.#endpoint.url);
     if (adminSocket === null) return;
     this.#admin = new AdminClient(adminSocket, {
@@ -190,12 +185,12 @@ export class ObservedMember {
    * Requests the status over the admin socket, if there is one. Resolves when the member has answered. The answer is handled like a push.
    */
   async orderStatus(): Promise<void> {
-    if (this.#admin?.connected === true) {
-      await this.#admin.order({ op: 'status', everyMs: this.#everyMs }, timeoutMs);
-    }
+    if (this.#admin?.connected !== true) return;
+    const askedMs = performance.now();
+    const reply = await this.#admin.order({ op: 'status', everyMs: this.#everyMs }, timeoutMs);
+    if (reply.type === 'answer' && reply.answer.ok && this.#tells) this.#sample(askedMs);
   }
 
-  /** Reads a block of whole lines of the member's output. */
   hear(block: Buffer): void {
     if (this.#tells || !this.#running) return; // its admin socket says the same, and in order
     const identity = this.#identity === null ? identityLine(block) : null;
@@ -296,6 +291,7 @@ export class ObservedMember {
     } else if (!isOld) {
       const { term, leader, isLearner } = status;
       this.#claim({ term, leader, role: isLearner ? 'learner' : null, atMs: Date.now() });
+      this.#sample(sentMs);
     }
     this.#tellClientError();
   }
@@ -336,5 +332,14 @@ export class ObservedMember {
   #claim(claim: Omit<Claim, 'process' | 'member' | 'cluster'>): void {
     if (this.#identity === null) return;
     this.#listener.onInput({ type: 'claim', claim: { ...claim, ...this.#identity, process: this.name } });
+    this.#sample(Number.NEGATIVE_INFINITY); // nobody knows for how long this was on its way
+  }
+
+  #sample(askedMs: number): void {
+    const { clusterId: cluster, memberId, role, leader, term } = this.facts;
+    const leads = role === 'leader' && leader === memberId;
+    if (cluster === null) return;
+    const heardMs = performance.now();
+    this.#listener.onSample({ process: this.name, cluster, leads, term, askedMs, heardMs });
   }
 }

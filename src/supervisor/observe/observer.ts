@@ -1,14 +1,19 @@
 /**
- * Watches a run: what its processes do and use, and what its etcds say about each other. Starts and ends of processes, log lines, and
- * reports of bundled members cost next to nothing. They are always watched, so that the timeline is complete. The rest is measured only
- * while somebody wants to see it.
+ * Watches a run: what its processes do and use, and who leads its clusters. Starts and ends of processes, log lines, reports of bundled
+ * members and the roles in declared clusters are always watched, so that the timeline is complete. The rest is measured only while somebody
+ * wants to see it.
  */
 
+import { isDeepStrictEqual } from 'node:util';
 import { within } from '../../base/within.ts';
 import type { AdminMessage } from '../../etcd/admin-protocol.ts';
+import type { Membership } from '../config/clusters.ts';
 import type { Exit } from '../process/machine.ts';
 import type { ProcessSpec } from '../process/spec.ts';
+import type { RoleSample } from './claims.ts';
+import { DeclaredMember } from './declared-member.ts';
 import { highestAround, withLag } from './member-facts.ts';
+import type { MemberSource } from './member-source.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
 import { type ObservedProcess, observationOf } from './observation.ts';
 import { ObservedMember, type Probe } from './observed-member.ts';
@@ -23,6 +28,13 @@ export interface ObserverOptions {
   colourIndexOf(name: string): number;
   /** Called when an etcd must be asked for the first time. */
   openProbe(): Promise<Probe>;
+}
+
+/** Hears what the members of all clusters say about leading. */
+export interface RoleListener {
+  onSample(sample: RoleSample): void;
+  /** The process has ended, is suspended, or has left its cluster. It says nothing until it is awake again. */
+  onAsleep(process: string): void;
 }
 
 /** The interval between two polls of etcds that do not report by themselves. */
@@ -42,9 +54,10 @@ const leaseMs = 10_000;
 export class Observer {
   readonly #options: ObserverOptions;
   #processes: () => readonly ObservedProcess[] = () => [];
-  readonly #members = new Map<string, ObservedMember>();
+  readonly #members = new Map<string, MemberSource>();
+  readonly #roleListeners = new Set<RoleListener>();
   readonly #usage = new UsageMeter(tickMs);
-  /** The etcds that are suspended. */
+  /** The members that are suspended. */
   #paused: ReadonlySet<string> = new Set();
   readonly #events = new RunEvents(() => this.changed());
   #observation: Observation;
@@ -77,6 +90,7 @@ export class Observer {
       this.#observation = observationOf(this.#observation, {
         processes: this.#processes(),
         members: this.#members,
+        clusters: this.#events.clusters,
         usage: this.#usage,
         calls: this.#options.calls?.(),
         faults: this.#events.faults,
@@ -124,7 +138,17 @@ export class Observer {
     };
   }
 
-  /** Polls everything now. Resolves when all have answered or failed to, or after `timeoutMs`. */
+  /** Passes on what members say about leading, until the returned function is called. Etcds are asked at every tick meanwhile. */
+  hearRoles(listener: RoleListener): () => void {
+    this.#roleListeners.add(listener);
+    this.#pace();
+    return () => {
+      this.#roleListeners.delete(listener);
+      this.#pace();
+    };
+  }
+
+  /** Polls all etcds now. Resolves when all have answered or failed to, or after `timeoutMs`. */
   async poll(timeoutMs = pollTimeoutMs): Promise<Observation> {
     clearTimeout(this.#lease ?? undefined);
     this.#lease = setTimeout(() => {
@@ -134,7 +158,7 @@ export class Observer {
     const isFirst = this.#timer === null;
     this.#pace();
     this.#measure();
-    const running = [...this.#members.values()].filter((member) => member.running);
+    const running = this.#runningEtcds();
     if (running.length > 0) {
       const probe = await this.#openProbe();
       const polls = running.flatMap((member) => [
@@ -162,23 +186,24 @@ export class Observer {
 
   /** Called when a process of the run has started. */
   started(spec: ProcessSpec, pid: number): void {
-    if (spec.endpoint !== null) {
-      const member = this.#members.get(spec.name) ?? this.#addMember(spec);
-      this.#events.step({ type: 'started', process: spec.name });
-      this.#events.add({ type: 'member-started', atMs: Date.now(), name: spec.name, pid });
-      member.reportMessages(this.#wantsMessages());
-      member.started(spec, this.#pushMs());
-    }
+    const { name } = spec;
+    this.#noteMemberships();
+    if (spec.endpoint !== null) this.#expectEtcd(spec);
+    const member = this.#members.get(name);
+    if (member !== undefined) this.#events.add({ type: 'member-started', atMs: Date.now(), name, pid });
+    member?.started(spec);
     this.changed();
   }
 
   /** Called when the process itself has ended. What it left behind may still be alive. */
-  exited({ name, endpoint }: ProcessSpec, exit: Exit): void {
-    if (endpoint !== null) {
-      this.#members.get(name)?.exited();
+  exited({ name }: ProcessSpec, exit: Exit): void {
+    const member = this.#members.get(name);
+    if (member !== undefined) {
+      member.exited();
       const atMs = Date.now();
       this.#events.add({ type: 'member-exited', atMs, name, code: exit.code, signal: exit.signal });
       this.#events.step({ type: 'exited', process: name, atMs });
+      this.#asleep(name);
     }
     this.changed();
   }
@@ -186,6 +211,7 @@ export class Observer {
   /** Called when something about the processes may have changed. */
   changed(): void {
     this.#dirty = true;
+    this.#noteMemberships();
     this.#notePauses();
     if (this.#told || this.#listeners.size === 0 || this.#closed) return;
     this.#told = true;
@@ -199,6 +225,7 @@ export class Observer {
     this.#closed = true;
     this.#listeners.clear();
     this.#messageListeners.clear();
+    this.#roleListeners.clear();
     this.#events.close();
     clearTimeout(this.#lease ?? undefined);
     this.#lease = null;
@@ -207,7 +234,39 @@ export class Observer {
     void this.#probe?.then((probe) => probe.close());
   }
 
-  /** Notes which etcds are suspended, by a fault or by anything else, because a suspended etcd does not lead. */
+  /** Gives each member of a declared cluster its source, whether it runs yet or not. A reload may add, change or remove one. */
+  #noteMemberships(): void {
+    const processes = this.#processes();
+    if (this.#closed || processes.length === 0) return;
+    const wanted = new Map(processes.map(({ spec }) => [spec.name, spec.membership]));
+    const outdated = [...this.#members].filter(([name, member]) => {
+      if (!(member instanceof DeclaredMember)) return wanted.get(name) !== undefined;
+      return member.membership !== wanted.get(name) && !isDeepStrictEqual(member.membership, wanted.get(name));
+    });
+    // Both of these call back, so the map is brought up to date first.
+    for (const [name] of outdated) this.#members.delete(name);
+    const added = processes.flatMap(({ spec, state }) => {
+      if (spec.membership === undefined || this.#members.has(spec.name)) return [];
+      return [{ spec, state, member: this.#addDeclared(spec.name, spec.membership) }];
+    });
+    if (outdated.length === 0 && added.length === 0) return;
+    for (const [name, member] of outdated) {
+      member.exited();
+      this.#asleep(name);
+    }
+    const clusters = new Map<string, readonly string[]>();
+    for (const [name, membership] of wanted)
+      if (membership !== undefined)
+        clusters.set(membership.cluster, [...(clusters.get(membership.cluster) ?? []), name]);
+    this.#events.declare(clusters);
+    for (const { spec, state, member } of added) {
+      if (state.type !== 'running') continue;
+      member.started(spec);
+      if (this.#paused.has(spec.name)) member.setPaused(true);
+    }
+  }
+
+  /** Notes which members are suspended, by a fault or by anything else, because a suspended member does not lead. */
   #notePauses(): void {
     if (this.#members.size === 0) return;
     const isPaused = ({ spec: { name }, pid, paused }: ObservedProcess) =>
@@ -216,12 +275,56 @@ export class Observer {
     const before = this.#paused;
     this.#paused = now;
     const atMs = Date.now();
-    for (const process of now) if (!before.has(process)) this.#events.step({ type: 'paused', process, atMs });
-    for (const process of before) if (!now.has(process)) this.#events.step({ type: 'resumed', process, atMs });
+    for (const process of [...now, ...before].filter((name) => now.has(name) !== before.has(name))) {
+      const isPaused = now.has(process);
+      this.#members.get(process)?.setPaused?.(isPaused);
+      this.#events.step({ type: isPaused ? 'paused' : 'resumed', process, atMs });
+      if (isPaused) this.#asleep(process);
+    }
   }
 
-  #addMember(spec: ProcessSpec): ObservedMember {
+  #asleep(name: string): void {
+    this.#events.forget(name, Date.now());
+    for (const listener of this.#roleListeners) listener.onAsleep(name);
+  }
+
+  #sampled(sample: RoleSample): void {
+    if (!this.#paused.has(sample.process)) for (const listener of this.#roleListeners) listener.onSample(sample);
+  }
+
+  #addDeclared(name: string, membership: Membership): DeclaredMember {
+    const member = new DeclaredMember(name, membership, {
+      onFacts: () => this.changed(),
+      onSample: (sample) => {
+        this.#events.hear(sample, Date.now());
+        this.#sampled(sample);
+      },
+      onSilent: () => this.#events.forget(name, Date.now()),
+    });
+    this.#members.set(name, member);
+    return member;
+  }
+
+  /** Gets ready for a new instance of an etcd. */
+  #expectEtcd(spec: ProcessSpec): void {
+    const etcd = this.#etcds().find(({ name }) => name === spec.name) ?? this.#addEtcd(spec);
+    this.#events.step({ type: 'started', process: spec.name });
+    etcd.reportMessages(this.#wantsMessages());
+    etcd.pushEvery(this.#pushMs());
+  }
+
+  /** Returns the members that have more to measure than their role. */
+  #etcds(): readonly ObservedMember[] {
+    return [...this.#members.values()].filter((member) => member instanceof ObservedMember);
+  }
+
+  #runningEtcds(): readonly ObservedMember[] {
+    return this.#etcds().filter(({ running }) => running);
+  }
+
+  #addEtcd(spec: ProcessSpec): ObservedMember {
     const member = new ObservedMember(spec, {
+      onSample: (sample) => this.#sampled(sample),
       onInput: (input) => this.#events.step(input),
       onFacts: () => this.changed(),
       onMessages: (messages) => {
@@ -239,7 +342,7 @@ export class Observer {
   }
 
   #isWatched(): boolean {
-    return this.#listeners.size > 0 || this.#lease !== null;
+    return this.#listeners.size > 0 || this.#roleListeners.size > 0 || this.#lease !== null;
   }
 
   #wantsMessages(): boolean {
@@ -252,7 +355,7 @@ export class Observer {
 
   /** Starts the measurements that are needed now, and stops the others. */
   #pace(): void {
-    for (const member of this.#members.values()) {
+    for (const member of this.#etcds()) {
       member.pushEvery(this.#pushMs());
       member.reportMessages(this.#wantsMessages());
     }
@@ -270,9 +373,10 @@ export class Observer {
   #tick(): void {
     const tick = this.#ticks++;
     const isWatched = this.#isWatched();
-    const running = [...this.#members.values()].filter((member) => member.running);
+    const running = this.#runningEtcds();
     const asked = isWatched ? running : running.filter((member) => !member.talks);
     if (asked.length > 0) void this.#ask(asked, isWatched, tick);
+    if (this.#roleListeners.size > 0) for (const member of running) void member.orderStatus();
     if (!isWatched) return;
     if (tick % usageEvery === 0) {
       this.#measure();
@@ -291,7 +395,8 @@ export class Observer {
 
   #openProbe(): Promise<Probe> {
     // A reload may have changed their certificates.
-    for (const { spec } of this.#processes()) this.#members.get(spec.name)?.reachedAt(spec.endpoint);
+    const etcds = this.#etcds();
+    for (const { spec } of this.#processes()) etcds.find(({ name }) => name === spec.name)?.reachedAt(spec.endpoint);
     this.#probe ??= this.#options.openProbe();
     return this.#probe;
   }
@@ -307,7 +412,7 @@ export class Observer {
   }
 
   #sampleLag(): void {
-    const members = [...this.#members.values()].filter((member) => member.running);
+    const members = this.#runningEtcds();
     const records = members.map(({ record }) => record);
     const nowMs = Date.now();
     for (const member of members) {

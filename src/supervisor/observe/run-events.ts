@@ -1,13 +1,17 @@
 /** Keeps what has happened in a run: its events, the faults that are active, and who leads. Pure. */
+
+import type { RoleSample } from './claims.ts';
+import { DeclaredLeadership } from './declared-leadership.ts';
 import { type LeadershipInput, noLeadership, stepLeadership } from './leadership.ts';
-import { isCut, isSevered } from './links.ts';
-import { eventsMax, type FaultFacts, type RunEvent } from './model.ts';
+import { deposedBy } from './links.ts';
+import { type ClusterFacts, eventsMax, type FaultFacts, type RunEvent } from './model.ts';
 import { effectiveAt } from './upgrade.ts';
 
 export class RunEvents {
   readonly #onChanged: () => void;
   readonly #followers = new Set<(event: RunEvent) => void>();
   #leadership = noLeadership;
+  readonly #declared = new DeclaredLeadership();
   #all: readonly RunEvent[] = [];
   #faults: readonly FaultFacts[] = [];
   #closed = false;
@@ -24,6 +28,10 @@ export class RunEvents {
   /** The faults that nobody has healed. */
   get faults(): readonly FaultFacts[] {
     return this.#faults;
+  }
+
+  get clusters(): readonly ClusterFacts[] {
+    return this.#declared.facts;
   }
 
   get isFollowed(): boolean {
@@ -46,11 +54,32 @@ export class RunEvents {
     this.#onChanged();
   }
 
-  /** Takes in news about who leads, and adds the events that follow from it. */
+  /** Takes in news about who leads among etcds, and adds the events that follow from it. */
   step(input: LeadershipInput): void {
     const { state, events } = stepLeadership(this.#leadership, input);
     this.#leadership = state;
     for (const event of events) this.add(event);
+  }
+
+  /** Sets which declared clusters there are: the names of their members, by their own names. */
+  declare(clusters: ReadonlyMap<string, readonly string[]>): void {
+    this.#declared.declare(clusters);
+  }
+
+  /** Takes in what a member of a declared cluster says at `atMs`. */
+  hear(sample: RoleSample, atMs: number): void {
+    this.#declared.hear(sample, atMs);
+    this.#decide(atMs);
+  }
+
+  /** Notes that what a member of a declared cluster has said does not count any more. */
+  forget(process: string, atMs: number): void {
+    this.#declared.forget(process);
+    this.#decide(atMs);
+  }
+
+  #decide(atMs: number): void {
+    for (const event of this.#declared.decide(this.#faults, atMs)) this.add(event);
   }
 
   /** Records that a fault was injected, showed its effect, or was healed. */
@@ -63,6 +92,8 @@ export class RunEvents {
     }
     if (event.type === 'fault-healed') this.step({ type: 'fault-healed', id: event.id });
     this.add(event);
+    // After a heal, the next answer decides: a leader that was cut off may be about to step down.
+    if (event.type === 'fault-effective') this.#decide(event.atMs);
   }
 
   /** Adds no events from now on. */
@@ -70,17 +101,6 @@ export class RunEvents {
     this.#closed = true;
     this.#followers.clear();
   }
-}
-
-/** Returns the processes that can lose the leadership the moment the fault begins. Others lead on until that is seen to end. */
-function deposedBy(fault: FaultFacts): readonly string[] {
-  const { type, targets, links } = fault;
-  if (type === 'kill' || type === 'pause') return targets;
-  if (!links.some(isSevered)) return [];
-  if (type === 'partition') return targets;
-  // The targets are both ends of each link. Whoever reaches one of the others is not cut off.
-  const areApart = (a: string, b: string) => a === b || isCut([fault], a, b) || isCut([fault], b, a);
-  return targets.filter((name) => targets.every((other) => areApart(name, other)));
 }
 
 /** Returns the faults that are active after an event. */

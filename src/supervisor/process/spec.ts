@@ -1,6 +1,8 @@
 /** Describes one process: what it runs, when it is ready, and how it is restarted and stopped. */
+
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import type { Membership } from '../config/clusters.ts';
 import type { ReadyCheck } from '../ready/check.ts';
 import type { Signal } from './machine.ts';
 import type { RestartPolicy } from './restart-policy.ts';
@@ -24,6 +26,8 @@ export interface ProcessSpec {
   readonly endpoint: MemberEndpoint | null;
   /** Its name in its cluster, if it is an etcd that is given one. */
   readonly etcdName?: string;
+  /** Present if it is a member of a cluster that `clusterctl.yaml` declares. */
+  readonly membership?: Membership;
   /** Where its admin socket is, if it is an etcd that offers one (etcd/admin-protocol.ts). */
   readonly adminSocket: string | null;
   /** What is known of it if it is a member of a generated cluster: its folder, and the URL by which the others know it. */

@@ -1,22 +1,38 @@
 /** Says in a few words whether a cluster can take writes now, and how many of its members take part. Pure. */
-import { clustersOf, type Etcd, quorumOf, votersOf } from '../../supervisor/observe/cluster-progress.ts';
+
+import { clustersOf, declaredOf, quorumOf, votersOf } from '../../supervisor/observe/cluster-progress.ts';
+import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
-import type { Observation } from '../../supervisor/observe/model.ts';
+import type { ClusterFacts, Member, Observation } from '../../supervisor/observe/model.ts';
 import type { StyleName } from '../theme.ts';
+import { printable } from './line.ts';
 
 export interface Ability {
   readonly text: string;
   readonly style: StyleName;
 }
 
-/** Returns what the cluster can do that is worst off, or null if no etcd runs here. */
+/** Returns what the cluster can do that is worst off, or null if there is none. */
 export function abilityOf(observation: Observation): Ability | null {
   const clusters = clustersOf(observation.processes).filter((members) => members.length > 0);
-  const all = clusters.map((members) => abilityOfCluster(members, observation));
+  const all = clusters.map((members) => {
+    const declared = declaredOf(members, observation);
+    return declared === undefined ? abilityOfEtcds(members, observation) : abilityOfDeclared(declared, members);
+  });
   return all.find(({ style }) => style === 'bad') ?? all.find(({ style }) => style === 'warn') ?? all[0] ?? null;
 }
 
-function abilityOfCluster(members: readonly Etcd[], observation: Observation): Ability {
+/** Nothing is known about the writes of a declared cluster. */
+function abilityOfDeclared({ name, leader, rivals }: ClusterFacts, members: readonly Member[]): Ability {
+  if (rivals.length > 0) return { text: printable(rivalsText(rivals)), style: 'bad' };
+  const known = members.filter(({ state, member }) => state === 'running' && member.role !== null).length;
+  const text = printable(
+    `${name}: ${leader === null ? 'no leader' : `${leader} leads`}, ${known} of ${members.length} have a role`,
+  );
+  return { text, style: leader === null || known < members.length ? 'warn' : 'dim' };
+}
+
+function abilityOfEtcds(members: readonly Member[], observation: Observation): Ability {
   const voters = votersOf(members, observation.faults);
   const quorum = quorumOf(voters);
   const connected = voters.map((one) => ({ one, count: reachableFrom(one, voters, observation) }));
@@ -30,9 +46,9 @@ function abilityOfCluster(members: readonly Etcd[], observation: Observation): A
 }
 
 /** Counts the members that run and hear this one, and that it hears, with itself. A member that does not run has no company. */
-function reachableFrom(one: Etcd, voters: readonly Etcd[], { faults }: Observation): number {
+function reachableFrom(one: Member, voters: readonly Member[], { faults }: Observation): number {
   if (one.state !== 'running') return 0;
-  const hears = ({ name, state }: Etcd) =>
+  const hears = ({ name, state }: Member) =>
     state === 'running' && (name === one.name || !(isCut(faults, one.name, name) || isCut(faults, name, one.name)));
   return voters.filter(hears).length;
 }

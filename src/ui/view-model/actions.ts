@@ -1,9 +1,17 @@
 /** What can be done to a run at this moment: the meaning of a key, and everything together for the palette. Pure. */
+
 import type { Offer } from '../../faults/kind.ts';
 import { faultWords } from '../../faults/parse.ts';
 import { type CommandOf, type FaultCommand, faultKinds } from '../../faults/table.ts';
 import { formatMs, formatShare } from '../../faults/words.ts';
-import type { FaultFacts, Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
+import { clusterNameOf, withClusters } from '../../supervisor/observe/cluster-progress.ts';
+import {
+  type FaultFacts,
+  isEtcd,
+  isMember,
+  type Observation,
+  type ProcessFacts,
+} from '../../supervisor/observe/model.ts';
 import type { Binding } from '../input/bindings.ts';
 import type { DashboardAction } from '../source.ts';
 import { printable } from './line.ts';
@@ -60,9 +68,9 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
     case 'delay':
       return ofMember(process, `Delay the messages of ${name} by`, delayChoices(name));
     case 'loss':
-      return ofMember(process, `Messages of ${name} to lose`, lossChoices(name));
+      return ofEtcd(process, `Messages of ${name} to lose`, lossChoices(name));
     case 'disk':
-      return ofMember(process, `The disk of ${name}`, diskChoices(name));
+      return ofEtcd(process, `The disk of ${name}`, diskChoices(name));
     case 'move-leader': {
       const choices = moves(observation);
       if (choices.length === 0) return { type: 'nothing', reason: 'There is nobody to hand leadership to.' };
@@ -94,14 +102,14 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
 /** Returns everything that can be done to any of the processes. */
 export function allChoices(observation: Observation): readonly Choice[] {
   const { processes, faults } = observation;
-  const members = processes.filter((one) => one.member !== null);
+  const members = withClusters(observation).processes;
   const ofAll = [
     ...faults.map(heal),
     ...(faults.length > 0 ? [healAll] : []),
     ...(leaderOf(observation) === null ? [] : [kill('Kill the leader', 'leader'), isolateLeader]),
     ...(members.length > 2 ? shapes(members[0]?.name ?? '') : []),
     ...moves(observation),
-    ...(members.length > 1 ? faultKinds.flatMap((kind) => kind.clusterOffers ?? []).map(offered) : []),
+    ...(processes.filter(isEtcd).length > 1 ? faultKinds.flatMap((kind) => kind.clusterOffers ?? []).map(offered) : []),
   ];
   const ofEach = processes.flatMap((process) => {
     const { name, pid, state } = process;
@@ -116,12 +124,16 @@ export function allChoices(observation: Observation): readonly Choice[] {
               ? fault(`Resume ${name}`, { type: 'resume', target: name })
               : fault(`Pause ${name}`, { type: 'pause', target: name }),
           ];
-    if (process.member === null) return life;
-    return [
-      ...life,
+    if (!isMember(process)) return life;
+    const onLinks = [
       isolate(name),
       ...peersOf(process, observation).map((peer) => cut(name, peer)),
       ...delayChoices(name).map((one) => ({ ...one, label: `Delay messages of ${name}: ${one.label}` })),
+    ];
+    if (!isEtcd(process)) return [...life, ...onLinks];
+    return [
+      ...life,
+      ...onLinks,
       ...lossChoices(name).map((one) => ({ ...one, label: `Lose messages of ${name}: ${one.label}` })),
       ...diskChoices(name).map((one) => ({ ...one, label: `Disk of ${name}: ${one.label}` })),
       ...faultKinds.flatMap((kind) => kind.memberOffers?.(name) ?? []).map(offered),
@@ -161,10 +173,11 @@ function partitions(process: ProcessFacts, observation: Observation): Choice[] {
   const leader = leaderOf(observation);
   const ofLeader = leader === null || leader === process.name ? [] : [isolateLeader];
   const peers = peersOf(process, observation);
+  const isMain = withClusters(observation).processes.some(({ name }) => name === process.name);
   return [
     isolate(process.name),
     ...ofLeader,
-    ...(peers.length > 1 ? shapes(process.name) : []),
+    ...(peers.length > 1 && isMain ? shapes(process.name) : []),
     ...peers.flatMap((peer) => [cut(process.name, peer), cut(peer, process.name)]),
   ];
 }
@@ -177,8 +190,9 @@ function cut(from: string, to: string): Choice {
   return partition(`Cut ${from} → ${to}`, { type: 'links', links: [{ from, to, bothWays: false }] });
 }
 
-function peersOf({ name }: ProcessFacts, { processes }: Observation): string[] {
-  return processes.filter((one) => one.member !== null && one.name !== name).map((one) => one.name);
+function peersOf(process: ProcessFacts, observation: Observation): string[] {
+  const { processes } = withClusters(observation, isMember(process) ? [clusterNameOf(process)] : []);
+  return processes.map(({ name }) => name).filter((name) => name !== process.name);
 }
 
 function delayChoices(target: string): Choice[] {
@@ -208,7 +222,8 @@ function moves(observation: Observation): Choice[] {
     leadersOf(observation).map((leader) => observation.processes.find((one) => one.name === leader)?.member?.clusterId),
   );
   return observation.processes
-    .filter(({ member, state }) => member?.role === 'follower' && state === 'running' && led.has(member.clusterId))
+    .filter(isEtcd)
+    .filter(({ member, state }) => member.role === 'follower' && state === 'running' && led.has(member.clusterId))
     .map(({ name }) => fault(`Move leadership to ${name}`, { type: 'move-leader', to: name }));
 }
 
@@ -216,24 +231,28 @@ function heal({ id, text }: FaultFacts): Choice {
   return fault(`Heal ${id}: ${printable(text)}`, { type: 'heal', ids: [id] });
 }
 
-/** Returns the name of the process that leads, in the first cluster that has a leader. */
-export function leaderOf(observation: Pick<Observation, 'processes'>): string | null {
-  return leadersOf(observation)[0] ?? null;
+/** Returns the name of the process that the target `leader` stands for, or null. */
+export function leaderOf(observation: Pick<Observation, 'processes' | 'clusters'>): string | null {
+  const [declared] = observation.clusters ?? [];
+  return declared === undefined ? (leadersOf(observation)[0] ?? null) : declared.leader;
 }
 
 /**
- * Returns the names of the leaders, one for each cluster that has one. If several members of a cluster lead, because an old leader has not
+ * Returns the names of the leaders, one for each cluster that has one. If several etcds of a cluster lead, because an old leader has not
  * heard of the new one, this is the one with the highest term.
  */
-export function leadersOf({ processes }: Pick<Observation, 'processes'>): readonly string[] {
+export function leadersOf({
+  processes,
+  clusters = [],
+}: Pick<Observation, 'processes' | 'clusters'>): readonly string[] {
   const leaders = new Map<string | null, { readonly name: string; readonly term: number }>();
-  for (const { name, state, member } of processes) {
-    if (state !== 'running' || member?.role !== 'leader') continue;
+  for (const { name, state, member } of processes.filter(isEtcd)) {
+    if (state !== 'running' || member.role !== 'leader') continue;
     const term = member.term ?? 0;
     const known = leaders.get(member.clusterId);
     if (known === undefined || term > known.term) leaders.set(member.clusterId, { name, term });
   }
-  return [...leaders.values()].map((one) => one.name);
+  return [...clusters.flatMap(({ leader }) => leader ?? []), ...[...leaders.values()].map((one) => one.name)];
 }
 
 /** Whether quitting ends the process. */
@@ -242,8 +261,13 @@ export function isAlive({ state }: ProcessFacts): boolean {
 }
 
 function ofMember(process: ProcessFacts, title: string, choices: readonly Choice[]): Intent {
-  if (process.member === null) return { type: 'nothing', reason: `${process.name} is no etcd member.` };
-  return { type: 'choose', title, choices };
+  return isMember(process) ? { type: 'choose', title, choices } : ofEtcd(process, title, choices);
+}
+
+function ofEtcd(process: ProcessFacts, title: string, choices: readonly Choice[]): Intent {
+  return isEtcd(process)
+    ? { type: 'choose', title, choices }
+    : { type: 'nothing', reason: `${process.name} is no etcd member.` };
 }
 
 function notRunning(name: string): Intent {

@@ -1,7 +1,8 @@
 /** What surrounds the parts of the screen: the header, titles, the status line, the key bar and help. Pure. */
 
+import { clustersOf } from '../../supervisor/observe/cluster-progress.ts';
 import { elapsedText } from '../../supervisor/observe/format.ts';
-import type { Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
+import { isEtcd, isMember, type Observation, type ProcessFacts } from '../../supervisor/observe/model.ts';
 import {
   type AnyBinding,
   allBindings,
@@ -31,17 +32,17 @@ const uptimeWidth = 6;
 export function headerLine(title: string, observation: Observation, view: ViewName, width: number): Line {
   const { processes, faults, atMs, startedMs } = observation;
   const up = processes.filter((one) => one.state === 'running').length;
-  const members = processes.filter((one) => one.member !== null);
+  const members = processes.filter(isMember);
   const facts: Span[] = [span(`${up}/${processes.length} up`, up === processes.length ? 'good' : 'warn')];
   if (members.length > 0) {
     const leaders = leadersOf(observation);
-    const term = Math.max(0, ...members.map((one) => one.member?.term ?? 0));
+    const term = Math.max(0, ...members.map((one) => one.member.term ?? 0));
     facts.push(span('  '));
     facts.push(
       leaders.length === 0 ? span('∘ no leader', 'bad') : span(`★ ${printable(leaders.join(', '))}`, 'leader'),
     );
     // The terms of different clusters have nothing to do with each other.
-    if (term > 0 && leaders.length < 2) facts.push(span(` term ${term}`));
+    if (term > 0 && clustersOf(processes).length < 2) facts.push(span(` term ${term}`));
   }
   if (faults.length > 0) facts.push(span(`  ! ${faults.length} ${faults.length === 1 ? 'fault' : 'faults'}`, 'fault'));
   // The width is the same after an hour as after a second, so that nothing moves as time goes by.
@@ -143,8 +144,9 @@ function offered(focus: SectionName, situation: Situation, keymap: Keymap): read
 function ofProcess(process: ProcessFacts | null): readonly AnyBinding[] {
   if (process === null) return [];
   if (process.pid === null)
-    return ['stop', ...(process.member === null ? [] : (['kill-leader', 'load', 'move-leader'] as const))];
-  if (process.member !== null) return ofMember;
+    return ['stop', ...(isEtcd(process) ? (['kill-leader', 'load', 'move-leader'] as const) : [])];
+  if (isEtcd(process)) return ofMember;
+  if (isMember(process)) return ['kill', 'pause', 'partition', 'delay', 'stop', 'restart', 'kill-leader'];
   const usual: readonly AnyBinding[] = [
     'restart',
     'stop',
@@ -249,6 +251,7 @@ const helpKeysWidth = 12;
 
 const signs: readonly (readonly [string, string])[] = [
   ['★ ● ▲ △ ◇', 'leader, follower, candidate, pre-candidate, learner'],
+  ['‼ ▒', 'claims to lead at the same time as another member'],
   ['✗ ‖ ≠', 'down, paused, links cut'],
   ['! + ▲ × ↑', 'fault, heal, election, end and start of a member'],
   ['█ ▓ ░ ×', 'leads, leads under a fault, under a fault, down'],

@@ -1,5 +1,5 @@
 /** Finds out who led when, which processes were down, and which had faults, from the events of a run. Pure. */
-import { timelineOf } from '../../supervisor/observe/leader-timeline.ts';
+import { rivalriesOf, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
 import type { FaultFacts, RunEvent } from '../../supervisor/observe/model.ts';
 import type { NameOf } from '../../supervisor/observe/process-names.ts';
 
@@ -11,6 +11,8 @@ export interface Interval {
 
 export interface TimelineLane {
   readonly leads: readonly Interval[];
+  /** When it claimed to lead at the same time as another member. */
+  readonly contested: readonly Interval[];
   readonly down: readonly Interval[];
   readonly faulted: readonly Interval[];
 }
@@ -27,6 +29,8 @@ export function lanesOf(events: readonly RunEvent[], nameOf: NameOf): ReadonlyMa
   for (const { leader, fromMs, toMs } of timelineOf(events).periods) {
     lane(leader).leads.push({ fromMs, toMs: toMs ?? Number.POSITIVE_INFINITY });
   }
+  for (const { members, fromMs, toMs } of rivalriesOf(events))
+    for (const name of members) lane(name).contested.push({ fromMs, toMs: toMs ?? Number.POSITIVE_INFINITY });
   const targets = new Map<string, readonly string[]>();
   for (const event of events) {
     switch (event.type) {
@@ -47,7 +51,10 @@ export function lanesOf(events: readonly RunEvent[], nameOf: NameOf): ReadonlyMa
     }
   }
   return new Map(
-    [...lanes].map(([name, { leads, down, faulted }]) => [name, { leads, down: down.all(), faulted: faulted.all() }]),
+    [...lanes].map(([name, { leads, contested, down, faulted }]) => [
+      name,
+      { leads, contested, down: down.all(), faulted: faulted.all() },
+    ]),
   );
 }
 
@@ -59,6 +66,7 @@ function hit({ targets, links }: FaultFacts): readonly string[] {
 
 class OpenLane {
   readonly leads: Interval[] = [];
+  readonly contested: Interval[] = [];
   readonly down = new Intervals();
   readonly faulted = new Intervals();
 }

@@ -3,7 +3,13 @@
 import { displayWidth } from '../../base/display-width.ts';
 import { elapsedText, latencyText } from '../../supervisor/observe/format.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
-import type { CallFacts, FaultFacts, LinkFacts, Observation } from '../../supervisor/observe/model.ts';
+import {
+  type CallFacts,
+  type FaultFacts,
+  isEtcd,
+  type LinkFacts,
+  type Observation,
+} from '../../supervisor/observe/model.ts';
 import { processStyle } from '../theme.ts';
 import { clipLine, clipStart, type Line, lineWidth, padTo, printable, type Span, shortName, span } from './line.ts';
 
@@ -26,7 +32,7 @@ export function linksView(
   observation: Observation,
   { width, height }: { readonly width: number; readonly height: number },
 ): LinksView {
-  const members = observation.processes.filter((one) => one.member !== null);
+  const members = observation.processes.filter(isEtcd);
   if (members.length === 0 && observation.calls === undefined)
     return { lines: [[span('No etcd members run here: links are theirs.', 'dim')]] };
   const matrix = members.length === 0 ? [] : matrixLines(members, observation, width);

@@ -2,10 +2,16 @@
 
 import { displayWidth } from '../../base/display-width.ts';
 import { ageText, bytesText, countText, latencyText, percentText, sparkline } from '../../supervisor/observe/format.ts';
-import type { MemberFacts, Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
+import {
+  isEtcd,
+  isMember,
+  type MemberFacts,
+  type Observation,
+  type ProcessFacts,
+} from '../../supervisor/observe/model.ts';
 import { processStyle } from '../theme.ts';
 import { clip, type Line, lineWidth, padTo, printable, type Span, shortName, span } from './line.ts';
-import { failedBadge, reachOf, roleView } from './roles.ts';
+import { failedBadge, roleAmong, roleView } from './roles.ts';
 
 export interface MembersView {
   /** Null if there is room for only one row. */
@@ -58,7 +64,7 @@ const columns: readonly Column[] = [
     widthMin: 20,
     widthMax: 24,
     cell: (one, observation) => {
-      const role = roleView(one, reachOf(one.name, observation));
+      const role = roleAmong(one, observation);
       return span(`${role.badge} ${role.text}`, role.style);
     },
   },
@@ -119,7 +125,7 @@ const columns: readonly Column[] = [
     priority: 75,
     widthMax: 7,
     cell: (one) => {
-      if (one.member === null || one.state === 'stopped') return nothing;
+      if (!isEtcd(one) || one.state === 'stopped') return nothing;
       const { healthMs, clientError } = one.member;
       return latency(healthMs, slowHealthMs) ?? (clientError === null ? nothing : span('none', 'bad'));
     },
@@ -170,7 +176,7 @@ const columns: readonly Column[] = [
     priority: 50,
     widthMax: 28,
     cell: (one) => {
-      const where = one.member?.clientUrl ?? (one.port === null ? null : `:${one.port}`);
+      const where = one.member?.clientUrl || (one.port === null ? null : `:${one.port}`);
       return where === null ? nothing : span(printable(where.replace(/^http:\/\//, '')));
     },
   },
@@ -189,7 +195,15 @@ const plainColumns = columns
   .filter(({ title }) => plainTitles.includes(title))
   .map((column) => (column.title === 'ROLE' ? { ...column, widthMin: 16 } : column));
 
-/** Makes a cell from the facts about a member. It is a dash if the process is not an etcd, or if the fact is unknown. */
+/** Returns the columns for which any of the processes can have a value. Members of declared clusters have no figures. */
+function columnsFor(processes: readonly ProcessFacts[]): readonly Column[] {
+  if (processes.some(isEtcd)) return columns;
+  if (!processes.some(isMember)) return plainColumns;
+  const hasTerms = processes.some(({ member }) => member?.term != null);
+  return columns.filter(({ title }) => plainTitles.includes(title) || (hasTerms && title === 'TERM'));
+}
+
+/** Makes a cell from the facts about a member. It is a dash if the process is none, or if the fact is unknown. */
 function memberCell(cell: (member: MemberFacts) => Span | null): Column['cell'] {
   return ({ member, state }) => {
     const known = member === null || state === 'stopped' ? null : cell(member);
@@ -219,8 +233,7 @@ export function membersView(
   height: number,
 ): MembersView {
   const { processes } = observation;
-  const hasMembers = processes.some((one) => one.member !== null);
-  const useful = hasMembers ? columns : plainColumns;
+  const useful = columnsFor(processes);
   const cells = processes.map((process) => useful.map((column) => column.cell(process, observation)));
   const widths = useful.map((column, index) => {
     const least = Math.max(column.title.length, width < steadyWidth ? 0 : (column.widthMin ?? 0));

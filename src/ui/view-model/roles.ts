@@ -1,6 +1,6 @@
 /** Describes the state of a process with a word and a sign. The sign works without colours, and the word without knowing the sign. Pure. */
 import { isCut } from '../../supervisor/observe/links.ts';
-import type { Observation, ProcessFacts } from '../../supervisor/observe/model.ts';
+import { isEtcd, type Observation, type ProcessFacts } from '../../supervisor/observe/model.ts';
 import type { StyleName } from '../theme.ts';
 import { printable } from './line.ts';
 
@@ -37,7 +37,9 @@ export function roleView(process: ProcessFacts, reach: Reach): RoleView {
   }
 }
 
-function runningRole({ member, ready }: ProcessFacts): RoleView {
+function runningRole(process: ProcessFacts): RoleView {
+  const { member, ready } = process;
+  const isUnreadable = member?.clientError != null && !isEtcd(process);
   if (member === null)
     return { badge: '●', text: ready ? 'running' : 'running, not ready', style: ready ? 'good' : 'warn' };
   switch (member.role) {
@@ -54,8 +56,17 @@ function runningRole({ member, ready }: ProcessFacts): RoleView {
     case 'learner':
       return { badge: '◇', text: 'learner', style: 'accent' };
     case null:
-      return { badge: '…', text: 'starting', style: 'dim' };
+      return isUnreadable
+        ? { badge: '?', text: 'no role', style: 'warn' }
+        : { badge: '…', text: 'starting', style: 'dim' };
   }
+}
+
+/** Returns the role of a process in the table. One that claims to lead at the same time as another is marked. */
+export function roleAmong(process: ProcessFacts, observation: Observation): RoleView {
+  const role = roleView(process, reachOf(process.name, observation));
+  const isRival = observation.clusters?.some(({ rivals }) => rivals.includes(process.name)) === true;
+  return isRival ? { badge: '‼', text: role.text, style: 'bad' } : role;
 }
 
 function withReach(role: RoleView, reach: Reach): RoleView {

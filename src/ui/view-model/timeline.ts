@@ -3,8 +3,10 @@
 import { displayWidth } from '../../base/display-width.ts';
 import type { WriteFacts } from '../../chaos/load/write-facts.ts';
 import { ballotsText, campaignIn, isFailed, reasonText } from '../../supervisor/observe/campaigns.ts';
+import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
+import { inTerm, rivalsText } from '../../supervisor/observe/event-text.ts';
 import { clockMsText, clockText, elapsedText, latencyText } from '../../supervisor/observe/format.ts';
-import type { Observation, ProcessFacts, RunEvent } from '../../supervisor/observe/model.ts';
+import { isMember, type Observation, type ProcessFacts, type RunEvent } from '../../supervisor/observe/model.ts';
 import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
 import { processStyle, type StyleName } from '../theme.ts';
 import { type Axis, axisOf, type Cell, columnOf, covered, joined } from './axis.ts';
@@ -66,7 +68,7 @@ export function timelineView(
 ): TimelineView {
   const { width, height } = size;
   const shown = windowOf(window, observation);
-  const members = observation.processes.filter((one) => one.member !== null);
+  const members = observation.processes.filter(isMember);
   const lanes = lanesOf(observation.events, namesIn(observation));
   const range = `${elapsedText(shown.toMs - shown.fromMs)}${window.endMs === null ? '' : `, to ${clockText(shown.toMs, offsetMinutes)}`}`;
   const labelWidth = Math.min(12, Math.max(4, ...members.map((one) => displayWidth(one.name)))) + 1;
@@ -76,7 +78,7 @@ export function timelineView(
   const lines = full
     ? members.map((one) => laneLine(one, lanes.get(one.name), axis, labelWidth))
     : height > 1 && members.length > 0
-      ? [stripLine(members, lanes, axis, labelWidth)]
+      ? [stripLine(withClusters(observation).processes, lanes, axis, labelWidth)]
       : [];
   const load = height > lines.length ? writesLine(writes, axis, labelWidth, observation.atMs) : null;
   const drawn = load === null ? lines : [...lines, load];
@@ -116,11 +118,13 @@ export function timelineTitle(
 
 function laneLine(process: ProcessFacts, lane: TimelineLane | undefined, axis: Axis, labelWidth: number): Line {
   const leads = covered(lane?.leads ?? [], axis);
+  const contested = covered(lane?.contested ?? [], axis);
   const down = covered(lane?.down ?? [], axis);
   const faulted = covered(lane?.faulted ?? [], axis);
   const born = columnOf(axis.startedMs, axis);
   const cells = leads.map((isLeading, column): Cell => {
     if (column < born) return [' ', 'text'];
+    if (contested[column] === true) return ['▒', 'bad'];
     if (isLeading) return faulted[column] === true ? ['▓', 'fault'] : ['█', processStyle(process.colourIndex)];
     if (down[column] === true) return ['×', 'bad'];
     return faulted[column] === true ? ['░', 'fault'] : ['─', 'dim'];
@@ -131,7 +135,7 @@ function laneLine(process: ProcessFacts, lane: TimelineLane | undefined, axis: A
   ];
 }
 
-/** Returns one lane for all members. It shows the number of the one that leads, counted from 1 in the order of the table. */
+/** Returns one lane for these members. It shows the number of the one that leads, counted from 1 in the order of the table. */
 function stripLine(
   members: readonly ProcessFacts[],
   lanes: ReadonlyMap<string, TimelineLane>,
@@ -152,6 +156,7 @@ function stripLine(
 
 /** The signs for events. If several fall on the same column, the first one in this list is shown. */
 const marks: readonly { readonly type: RunEvent['type']; readonly sign: string; readonly style: StyleName }[] = [
+  { type: 'two-leaders', sign: '‼', style: 'bad' },
   { type: 'fault-injected', sign: '!', style: 'fault' },
   { type: 'fault-healed', sign: '+', style: 'good' },
   { type: 'leader-changed', sign: '★', style: 'leader' },
@@ -217,6 +222,7 @@ const explanationIndent = 15;
  */
 function explanationOf(event: RunEvent, observation: Observation, nameOf: NameOf, width: number): string | null {
   if (event.type !== 'leader-changed' && event.type !== 'election') return null;
+  if (event.term === null) return null;
   const member = nameOf(event.type === 'election' ? event.member : event.to);
   const campaign = campaignIn(observation, member, event.term);
   if (campaign === null || (event.type === 'election' && !isFailed(campaign))) return null;
@@ -246,14 +252,21 @@ export function eventSpans(event: RunEvent, nameOf: NameOf): Line {
   switch (event.type) {
     case 'leader-changed': {
       const { to, from, term, downtimeMs } = event;
-      const subject = [sign, span(printable(nameOf(to)), 'title'), span(` leads in term ${term}`)];
+      const subject = [sign, span(printable(nameOf(to)), 'title'), span(` leads${inTerm(term)}`)];
       if (downtimeMs === null) return subject;
       const after =
         from === null || nameOf(from) === nameOf(to) ? 'without a leader' : `after ${printable(nameOf(from))}`;
       return [...subject, span(', '), span(latencyText(downtimeMs), 'leader'), span(` ${after}`)];
     }
     case 'leader-lost':
-      return [sign, span(`${printable(nameOf(event.from))} leads no more (term ${event.term})`)];
+      return [
+        sign,
+        span(`${printable(nameOf(event.from))} leads no more${event.term === null ? '' : ` (term ${event.term})`}`),
+      ];
+    case 'two-leaders':
+      return [sign, span(printable(rivalsText(event.members)), 'bad')];
+    case 'two-leaders-ended':
+      return [sign, span(`no longer two leaders, after ${latencyText(event.afterMs)}`)];
     case 'election':
       return [sign, span(`${printable(nameOf(event.member))} campaigns in term ${event.term}`)];
     case 'fault-injected':

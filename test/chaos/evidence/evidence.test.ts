@@ -104,6 +104,7 @@ it('gives the job page the verdict, the operations, and the time without a leade
   const period = { fromMs: 0, toMs: 1, leader: 'etcd1', term: 2 };
   const story = {
     leaders: [period, period, period],
+    rivalries: [],
     leaderless: [{ fromMs: 0, toMs: 1_250 }],
     faults: [],
     members: [],
@@ -218,6 +219,7 @@ it('leaves the text of users as text, whatever they write', () => {
       const period = { leader: text, term: 2, fromMs: startMs, toMs: startMs + 9_000 };
       const story = {
         leaders: [period],
+        rivalries: [],
         leaderless: [],
         faults: [fault],
         members: [],

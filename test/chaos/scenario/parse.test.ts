@@ -61,7 +61,11 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
       cluster: { members: 3 },
       app: { command: 'npm run app', ready: null },
       load: { type: 'plan', plan: { puts: 50, gets: 0, watchers: 3 } },
-      expect: { leaderlessMs: 3000, writeGapMs: null, http: new Map([['http://localhost:3000/health', 200]]) },
+      expect: {
+        leaderless: [{ cluster: null, limitMs: 3000 }],
+        writeGapMs: null,
+        http: new Map([['http://localhost:3000/health', 200]]),
+      },
     });
     expect(scenario.expect.promises).toEqual(
       new Map([

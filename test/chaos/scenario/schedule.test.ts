@@ -79,7 +79,7 @@ describe('a schedule', () => {
 
 function observed(states: Readonly<Record<string, 'running' | 'paused'>>, ...cuts: readonly string[]) {
   const fault = { links: cutLinks(...cuts) };
-  const processes = Object.entries(states).map(([name, state]) => ({ name, state, member: {} }));
+  const processes = Object.entries(states).map(([name, state]) => ({ name, state, member: { source: 'poll' } }));
   return { processes, faults: [fault] } as unknown as Observation; // only what the function reads
 }
 

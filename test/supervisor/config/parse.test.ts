@@ -131,7 +131,7 @@ processes:
       'processes:\n  web:\n    retsart: always',
       '3:5: web: unknown key retsart (known are ready, restart, stopSignal, grace, env, cwd, tty, etcd, dependsOn)',
     ],
-    ['proceses: {}', '1:1: unknown key proceses (known are defaults, processes, tui, theme, keys)'],
+    ['proceses: {}', '1:1: unknown key proceses (known are defaults, processes, clusters, tui, theme, keys)'],
     [
       'processes:\n  web: {restart: sometimes}',
       '2:18: web.restart: expected no, on-failure or always, or how: { when: on-failure, initial: 100ms }',

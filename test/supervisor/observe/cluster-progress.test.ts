@@ -86,8 +86,8 @@ describe('a leader', () => {
     const events: RunEvent[] = [led, { type: 'fault-injected', atMs: 2, fault }, { ...led, atMs: 3, term: 9 }];
     const observation = run([[{ role: 'leader' }], [{}], [{}]], events);
     expect(termAtLastFault(observation)).toBe(2);
-    expect(leaderProblem(observation, 2)).toBe('etcd1 leads in term 2 as before');
-    expect(leaderProblem(observation, 1)).toBeNull();
+    expect(newLeaderProblem(observation)).toBe('etcd1 leads in term 2 as before');
+    expect(newLeaderProblem({ ...observation, events: [{ ...led, term: 1 }, ...events.slice(1)] })).toBeNull();
     expect(termAtLastFault(run([], [led]))).toBe(0);
     // A member that is killed with a torn log has a successor before the fault is complete.
     const next = { ...led, atMs: 5, from: 'etcd1', to: 'etcd2', term: 3 };

@@ -384,11 +384,11 @@ describe('leadership, of any history delivered in any order', () => {
             leading = null;
             continue;
           }
-          expect(event.to).toBe(leaders.get(event.term));
+          expect(event.to).toBe(leaders.get(event.term ?? 0));
           expect(event.from).toBe(last);
           if (event.term === term) expect([leading, event.to]).toEqual([null, last]);
           else expect(event.term).toBeGreaterThan(term);
-          term = event.term;
+          term = event.term ?? 0;
           leading = event.to;
           last = event.to;
         }

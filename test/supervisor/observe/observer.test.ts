@@ -256,7 +256,12 @@ describe('Observer', () => {
   });
 
   it('leaves one that does not answer alone for a while', async () => {
-    const member = new ObservedMember(spec('a'), { onInput: () => {}, onFacts: () => {}, onMessages: () => {} });
+    const member = new ObservedMember(spec('a'), {
+      onInput: () => {},
+      onFacts: () => {},
+      onSample: () => {},
+      onMessages: () => {},
+    });
     closers.push(() => member.exited());
     const probeOf = (answer: Probe['status']): Probe => ({
       status: answer,
@@ -264,7 +269,7 @@ describe('Observer', () => {
       page: async () => err(''),
       close: () => {},
     });
-    member.started(spec('a'), 0);
+    member.started(spec('a'));
     expect(member.due).toBe(true);
     await member.poll(probeOf(async () => err('nobody there')));
     expect(member.due).toBe(false);

@@ -124,9 +124,9 @@ describe.each(recordings)('the recorded log of $file', ({ file, leaders, events 
         const truth = new Map(Object.entries(leaders).map(([term, leader]) => [Number(term), leader]));
         let [term, from]: [number, string | null] = [0, null];
         for (const change of changes) {
-          expect([change.from, truth.get(change.term)]).toEqual([from, change.to]);
+          expect([change.from, truth.get(change.term ?? 0)]).toEqual([from, change.to]);
           expect(change.term).toBeGreaterThanOrEqual(term);
-          [term, from] = [change.term, change.to];
+          [term, from] = [change.term ?? 0, change.to];
         }
         expect(term).toBe(Math.max(...truth.keys()));
       }),

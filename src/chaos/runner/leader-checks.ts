@@ -1,0 +1,84 @@
+/** Follows who leads during a scenario, and judges `expect.leaderless` and `expect.oneLeader`. */
+import { clustersOf, isRestore, withClusters } from '../../supervisor/observe/cluster-progress.ts';
+import { LeaderTimeline } from '../../supervisor/observe/leader-timeline.ts';
+import type { Member } from '../../supervisor/observe/model.ts';
+import type { Observer } from '../../supervisor/observe/observer.ts';
+import type { CheckResult } from '../evidence/result.ts';
+import type { Expectations, LeaderlessLimit } from '../scenario/scenario.ts';
+import { checkResult } from './judge.ts';
+import { OneLeaderTally } from './one-leader.ts';
+
+export class LeaderChecks {
+  readonly #observer: Observer;
+  readonly #expect: Pick<Expectations, 'leaderless' | 'oneLeader'>;
+  readonly #timeline = new LeaderTimeline();
+  /** One for each cluster that `oneLeader` is about. */
+  #tallies: readonly { readonly names: readonly string[]; readonly tally: OneLeaderTally }[] = [];
+  readonly #leave: (() => void)[];
+
+  /** Create it before the processes start. */
+  constructor(observer: Observer, expect: Pick<Expectations, 'leaderless' | 'oneLeader'>) {
+    this.#observer = observer;
+    this.#expect = expect;
+    this.#leave = [
+      observer.follow((event) => {
+        this.#timeline.hear(event);
+        if (isRestore(event)) for (const { tally } of this.#tallies) tally.forgetTerms();
+      }),
+    ];
+  }
+
+  /** Called before the first step. Servers may all take themselves for the leader until they have found each other. */
+  start(): void {
+    if (this.#expect.oneLeader === null) return;
+    this.#tallies = clustersOf(this.#members(null)).map((members) => {
+      const names = members.map(({ name }) => name);
+      return { names, tally: new OneLeaderTally(this.#awake(names), performance.now()) };
+    });
+    const tallyOf = (process: string) => this.#tallies.find(({ names }) => names.includes(process))?.tally;
+    this.#leave.push(
+      this.#observer.hearRoles({
+        onSample: (sample) => tallyOf(sample.process)?.hear(sample),
+        onAsleep: (process) => tallyOf(process)?.asleep(process, performance.now()),
+      }),
+    );
+  }
+
+  judge(): readonly CheckResult[] {
+    const { leaderless, oneLeader } = this.#expect;
+    const verdicts = this.#tallies.flatMap(({ names, tally }) =>
+      oneLeader === null ? [] : [tally.judge(oneLeader, this.#awake(names), performance.now())],
+    );
+    return [
+      ...leaderless.map((limit) => this.#leaderless(limit)),
+      ...verdicts.map(({ outcome, detail }) => checkResult('one leader', outcome, detail)),
+    ];
+  }
+
+  close(): void {
+    for (const leave of this.#leave) leave();
+  }
+
+  #leaderless({ cluster, limitMs }: LeaderlessLimit): CheckResult {
+    const title = cluster === null ? 'leaderless' : `leaderless ${cluster}`;
+    const ids = this.#members(cluster).flatMap(({ member }) => member.clusterId ?? []);
+    const hasLed = (id: string) => this.#timeline.periods.some((period) => period.cluster === id);
+    if (ids.length === 0 || !ids.every(hasLed)) return checkResult(title, 'inconclusive', 'no leader was ever seen');
+    const longestMs = this.#timeline.longestLeaderlessMs(Date.now(), ids);
+    const said = `at most ${Math.round(longestMs)} ms without a leader`;
+    return longestMs <= limitMs
+      ? checkResult(title, 'passed', said)
+      : checkResult(title, 'failed', `${said}, more than ${limitMs} ms`);
+  }
+
+  /** Returns the members of the cluster with this name. Null means those that the word `leader` is about. */
+  #members(cluster: string | null): readonly Member[] {
+    const { processes } = withClusters(this.#observer.observation(), cluster === null ? undefined : [cluster]);
+    return clustersOf(processes).flat();
+  }
+
+  #awake(names: readonly string[]): readonly string[] {
+    const { processes } = this.#observer.observation();
+    return processes.filter(({ name, state }) => names.includes(name) && state === 'running').map(({ name }) => name);
+  }
+}

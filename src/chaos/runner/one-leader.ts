@@ -1,0 +1,90 @@
+/** Judges `expect.oneLeader` from what the members of a cluster have said during a run. Pure. */
+import { Claims, type RoleSample } from '../../supervisor/observe/claims.ts';
+import { durationText, inTerm } from '../../supervisor/observe/event-text.ts';
+import type { CheckResult } from '../evidence/result.ts';
+import type { OneLeader } from '../scenario/scenario.ts';
+
+/** A member that runs and says nothing for longer than this may have led unseen. */
+export const silenceMaxMs = 5_000;
+
+type Verdict = Pick<CheckResult, 'outcome' | 'detail'>;
+
+/** The tally of one cluster. All times are on the monotonic clock. */
+export class OneLeaderTally {
+  readonly #claims = new Claims();
+  /** When each member that is awake was last heard. */
+  readonly #heardMs: Map<string, number>;
+  readonly #heard = new Set<string>();
+  readonly #leadersByTerm = new Map<number, string>();
+  #answers = 0;
+  #hasLed = false;
+  /** The first findings of each kind. */
+  #together: string | null = null;
+  #sameTerm: string | null = null;
+  #termless: string | null = null;
+  #silence: string | null = null;
+
+  /** `awake` are the members that run at `startMs`. */
+  constructor(awake: readonly string[], startMs: number) {
+    this.#heardMs = new Map(awake.map((name) => [name, startMs]));
+  }
+
+  hear(sample: RoleSample): void {
+    const { process, cluster, leads, term, heardMs } = sample;
+    this.#noteSilence(process, heardMs);
+    this.#heardMs.set(process, heardMs);
+    this.#heard.add(process);
+    this.#answers++;
+    this.#claims.hear(sample);
+    if (!leads) return;
+    this.#hasLed = true;
+    const rivals = this.#claims.rivalsOf(cluster).map((one) => `${one.process}${inTerm(one.term)}`);
+    if (rivals.length > 0) this.#together ??= `${rivals.join(' and ')} claimed to lead at the same time`;
+    if (term === null) this.#termless ??= process;
+    else {
+      const first = this.#leadersByTerm.get(term) ?? process;
+      this.#leadersByTerm.set(term, first);
+      if (first !== process) this.#sameTerm ??= `${first} and ${process} both claimed to lead in term ${term}`;
+    }
+  }
+
+  /** Notes that a member has ended or is suspended. It owes no answer until it has given the next one. */
+  asleep(process: string, atMs: number): void {
+    this.#noteSilence(process, atMs);
+    this.#heardMs.delete(process);
+    this.#claims.forget(process);
+  }
+
+  /** Notes that the cluster counts its terms from the beginning, as after a restore. */
+  forgetTerms(): void {
+    this.#leadersByTerm.clear();
+  }
+
+  /** `awake` are the members that run at `endMs`. */
+  judge(rule: OneLeader, awake: readonly string[], endMs: number): Verdict {
+    const broken = rule === 'always' ? (this.#together ?? this.#sameTerm) : this.#sameTerm;
+    if (broken !== null) return { outcome: 'failed', detail: broken };
+    for (const name of awake) this.#noteSilence(name, endMs);
+    const doubt = this.#doubt(rule, awake);
+    if (doubt !== null) return { outcome: 'inconclusive', detail: doubt };
+    const when = rule === 'always' ? 'at the same time' : 'in the same term';
+    const names = [...this.#heard].sort().join(', ');
+    return { outcome: 'passed', detail: `no two of ${names} claimed to lead ${when}, in ${this.#answers} answers` };
+  }
+
+  /** Returns why two leaders could not have been seen, or null. */
+  #doubt(rule: OneLeader, awake: readonly string[]): string | null {
+    const unheard = awake.find((name) => !this.#heardMs.has(name) || !this.#heard.has(name));
+    if (unheard !== undefined) return `${unheard} has not told its role, so it may lead unseen`;
+    if (!this.#hasLed) return 'nobody ever claimed to lead';
+    if (this.#heard.size < 2) return `only ${[...this.#heard].join()} has told its role`;
+    if (rule === 'per-term' && this.#termless !== null) return `${this.#termless} claimed to lead, and named no term`;
+    return this.#silence;
+  }
+
+  #noteSilence(process: string, atMs: number): void {
+    const ms = atMs - (this.#heardMs.get(process) ?? atMs);
+    if (ms > silenceMaxMs)
+      this.#silence ??= `${process} did not tell its role for ${durationText(ms)}, so it may have led unseen`;
+  }
+}

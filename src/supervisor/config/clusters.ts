@@ -1,0 +1,114 @@
+/** The clusters that `clusterctl.yaml` declares, and what that means for a single process. Pure. */
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { shownUrl } from '../../base/shown-url.ts';
+import type { Timing } from '../ready/check.ts';
+
+/** Regular expressions that tell the roles apart. A group called `term` is the member's term. */
+export interface RolePatterns {
+  readonly leader: string;
+  readonly candidate: string | null;
+  /** Null if every other answer means a follower. */
+  readonly follower: string | null;
+}
+
+/** How to ask a member for its role. */
+export interface RoleQuestion extends Timing {
+  readonly type: 'exec' | 'http';
+  /** The command or the URL. */
+  readonly text: string;
+  /** Where the role is in a JSON answer, as keys with dots between them. Null if the answer is plain text. */
+  readonly path: string | null;
+  /** Where the term is in a JSON answer, or null. */
+  readonly termPath: string | null;
+}
+
+export interface DeclaredCluster {
+  readonly name: string;
+  /** Names of entries or instances. */
+  readonly members: readonly string[];
+  /** Null if the roles are read from the members' output. */
+  readonly question: RoleQuestion | null;
+  readonly patterns: RolePatterns;
+}
+
+/** The cluster of one process, with its variables filled in. */
+export interface Membership extends Pick<DeclaredCluster, 'question' | 'patterns'> {
+  readonly cluster: string;
+}
+
+/** Holds the name of the process that is asked. */
+export const processVariable = 'CLUSTERCTL_PROCESS';
+
+/** The name by which targets and scenarios mean the etcds. No declared cluster can have it. */
+export const etcdCluster = 'etcd';
+
+interface Named {
+  readonly name: string;
+  readonly entry: string;
+}
+
+/** Returns the clusters that list the process. */
+export function clustersWith(clusters: readonly DeclaredCluster[], { name, entry }: Named): readonly DeclaredCluster[] {
+  return clusters.filter(({ members }) => members.includes(name) || members.includes(entry));
+}
+
+/** Returns the cluster of a process with this environment, or null if it is in none. The error says why it cannot be asked. */
+export function membershipOf(
+  clusters: readonly DeclaredCluster[],
+  process: Named & { readonly env: EnvironmentVariables; readonly isEtcd: boolean },
+): Result<Membership | null, string> {
+  const [declared] = clustersWith(clusters, process);
+  if (declared === undefined) return ok(null);
+  const { name: cluster, question, patterns } = declared;
+  const refuse = (reason: string) => err(`cluster ${cluster}: ${reason}`);
+  if (process.isEtcd) return refuse('an etcd reports its role by itself: take it out of the members');
+  const env: EnvironmentVariables = { ...process.env, [processVariable]: process.name };
+  const missing = new Set<string>();
+  const fill = (text: string, quote: (value: string) => string) =>
+    text.replace(mention, (whole, bare?: string, braced?: string) => {
+      const name = bare ?? braced;
+      if (name === undefined) return whole;
+      if (env[name] === undefined) missing.add(name);
+      return quote(env[name] ?? '');
+    });
+  const filled = (pattern: string) => fill(pattern, (value) => value.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&'));
+  const { leader, candidate, follower } = patterns;
+  const membership: Membership = {
+    cluster,
+    // The shell fills in the variables of a command.
+    question: question?.type === 'http' ? { ...question, text: fill(urlOf(question.text), String) } : question,
+    patterns: {
+      leader: filled(leader),
+      candidate: candidate && filled(candidate),
+      follower: follower && filled(follower),
+    },
+  };
+  const [unset] = missing;
+  if (unset !== undefined) return refuse(`$${unset} has no value: set it in the env of ${process.name}`);
+  const url = membership.question?.type === 'http' ? membership.question.text : null;
+  if (url !== null && !URL.canParse(url)) return refuse(`${shownUrl(url)} is not an address`);
+  const wrong = Object.values(membership.patterns).find((pattern) => pattern !== null && !isPattern(pattern));
+  return wrong === undefined ? ok(membership) : refuse(`${wrong} is not a regular expression`);
+}
+
+/** Matches `$NAME` and `${NAME}`, and whatever a backslash quotes, so that `\$NAME` stays. */
+const mention = /\\.|\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})/g;
+
+function urlOf(text: string): string {
+  return text.startsWith('/') ? `http://127.0.0.1:$PORT${text}` : text;
+}
+
+/** Whether a text is a regular expression, whatever its variables stand for. */
+export function isRolePattern(text: string): boolean {
+  return isPattern(text.replace(mention, (whole) => (whole.startsWith('$') ? 'x' : whole)));
+}
+
+export function isPattern(text: string): boolean {
+  try {
+    new RegExp(text, 'u');
+    return true;
+  } catch {
+    return false;
+  }
+}

@@ -1,0 +1,132 @@
+/** Watches one member of a cluster that `clusterctl.yaml` declares: asks it for its role again and again, or reads that from its log. */
+import { pause } from '../../base/pause.ts';
+import { type Membership, processVariable, type RoleQuestion } from '../config/clusters.ts';
+import type { ProcessSpec } from '../process/spec.ts';
+import { unknownMember } from './member-facts.ts';
+import type { MemberSource, SourceListener } from './member-source.ts';
+import type { MemberFacts } from './model.ts';
+import { answerReader, lineReader, type SaidRole } from './role-answers.ts';
+
+export interface DeclaredListener extends SourceListener {
+  /** The member does not answer any more, so what it has said does not count. */
+  onSilent(): void;
+}
+
+/** A member has no role after this many failed attempts in a row. A single one may be a coincidence. */
+const failuresUntilSilent = 2;
+/** A role in a log holds until the next line says otherwise. It is repeated at this interval, as if the member had been asked. */
+const repeatMs = 250;
+/** How long a line may take from the change that it reports to the supervisor. */
+const lineLagMs = 500;
+
+const unknownRole: SaidRole = { role: null, term: null, problem: null };
+
+export class DeclaredMember implements MemberSource {
+  readonly links = new Map();
+  readonly membership: Membership;
+  readonly #name: string;
+  readonly #listener: DeclaredListener;
+  readonly #readLines: ReturnType<typeof lineReader> | null;
+  #facts: MemberFacts;
+  /** Null while the process does not run. */
+  #spec: ProcessSpec | null = null;
+  /** Aborted when the process ends or is suspended. */
+  #awake = new AbortController();
+
+  constructor(name: string, membership: Membership, listener: DeclaredListener) {
+    const { cluster, question, patterns } = membership;
+    this.membership = membership;
+    this.#name = name;
+    this.#listener = listener;
+    this.#readLines = question === null ? lineReader(patterns) : null;
+    this.#facts = { ...unknownMember('').facts, memberId: name, clusterId: cluster, source: question?.type ?? 'log' };
+  }
+
+  get facts(): MemberFacts {
+    return this.#facts;
+  }
+
+  started(spec: ProcessSpec): void {
+    this.#spec = spec;
+    // A process that has logged nothing has not claimed to lead.
+    this.#note(this.#readLines === null ? unknownRole : { ...unknownRole, role: 'follower' });
+    this.setPaused(false);
+  }
+
+  exited(): void {
+    this.#spec = null;
+    this.#awake.abort();
+    this.#note({ ...unknownRole, term: this.#facts.term });
+  }
+
+  setPaused(isPaused: boolean): void {
+    this.#awake.abort();
+    if (isPaused || this.#spec === null) return;
+    this.#awake = new AbortController();
+    const { signal } = this.#awake;
+    const { question } = this.membership;
+    void (question === null ? this.#keepRepeating(signal) : this.#keepAsking(question, this.#spec, signal));
+  }
+
+  hear(block: Buffer): void {
+    if (this.#readLines === null || this.#spec === null) return;
+    for (const said of this.#readLines(block.toString('utf8').split(/\r?\n/).slice(0, -1))) {
+      if (!said.ok) {
+        this.#fallSilent(said.error);
+        continue;
+      }
+      const { role, term } = said.value;
+      // A line without a term leaves a follower in the one that it had.
+      this.#note({ ...said.value, term: role === 'leader' ? term : (term ?? this.#facts.term) });
+      if (!this.#awake.signal.aborted) this.#sample(Number.NEGATIVE_INFINITY);
+    }
+  }
+
+  async #keepAsking(question: RoleQuestion, { cwd, env, readyEnv }: ProcessSpec, signal: AbortSignal): Promise<void> {
+    const { askRole } = await import('./ask-role.ts');
+    const read = answerReader(question, this.membership.patterns);
+    const environment = { cwd, env: { ...env, ...readyEnv, [processVariable]: this.#name } };
+    let failures = 0;
+    while (!signal.aborted) {
+      const askedMs = performance.now();
+      const answer = await askRole(question, environment, signal);
+      if (signal.aborted) return;
+      const said = answer.ok ? read(answer.value) : answer;
+      failures = said.ok ? 0 : failures + 1;
+      if (said.ok) {
+        this.#note(said.value);
+        this.#sample(askedMs);
+      } else if (failures >= failuresUntilSilent) this.#fallSilent(said.error);
+      await pause(question.intervalMs, signal);
+    }
+  }
+
+  async #keepRepeating(signal: AbortSignal): Promise<void> {
+    // The pipes have been read since the round before, however long this thread was busy.
+    let readMs = Number.NEGATIVE_INFINITY;
+    for (await pause(repeatMs, signal); !signal.aborted; await pause(repeatMs, signal)) {
+      if (this.#facts.role !== null) this.#sample(readMs - lineLagMs);
+      readMs = performance.now();
+    }
+  }
+
+  #fallSilent(problem: string): void {
+    this.#note({ ...unknownRole, problem });
+    this.#listener.onSilent();
+  }
+
+  #note({ role, term, problem: clientError }: SaidRole): void {
+    const facts = this.#facts;
+    if (facts.role === role && facts.term === term && facts.clientError === clientError) return;
+    const leader = role === 'leader' ? this.#name : null;
+    this.#facts = { ...facts, role, term, leader, clientError, updatedMs: Date.now() };
+    this.#listener.onFacts();
+  }
+
+  #sample(askedMs: number): void {
+    const { role, term } = this.#facts;
+    const { cluster } = this.membership;
+    const heardMs = performance.now();
+    this.#listener.onSample({ process: this.#name, cluster, leads: role === 'leader', term, askedMs, heardMs });
+  }
+}

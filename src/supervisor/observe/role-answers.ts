@@ -1,0 +1,113 @@
+/** Reads the role of a member of a declared cluster from what it has answered or logged. */
+
+import { err, ok, type Result } from '../../base/result.ts';
+import type { RolePatterns, RoleQuestion } from '../config/clusters.ts';
+import { LinePattern } from '../output/line-pattern.ts';
+import { withTimeLimit } from '../output/time-limit.ts';
+import type { Role } from './model.ts';
+
+export interface SaidRole {
+  /** Null if the answer names none. Such a member does not lead. */
+  readonly role: Role | null;
+  readonly term: number | null;
+  /** What is missing in the answer, or null. */
+  readonly problem: string | null;
+}
+
+/** An error shows no more than this of an answer. */
+const quotedCharsMax = 60;
+
+const roles = ['leader', 'candidate', 'follower'] as const;
+
+/** The time limit for finding the term in a line that has matched. */
+const termMs = 200;
+
+/** What a line says. The error says that a pattern took too long on it. */
+type Reading = Result<SaidRole, string>;
+
+/** Returns a function that reads lines of a log, and returns what those say that mention a role. */
+export function lineReader(patterns: RolePatterns): (lines: readonly string[]) => readonly Reading[] {
+  return matcher(patterns, (pattern) => pattern);
+}
+
+/**
+ * Returns a function that reads an answer. A pattern has to match a whole line of it, so that `leader` does not match "no leader". The error
+ * says why the answer tells nothing at all.
+ */
+export function answerReader(
+  { path, termPath }: Pick<RoleQuestion, 'path' | 'termPath'>,
+  patterns: RolePatterns,
+): (answer: string) => Reading {
+  const match = matcher(patterns, (pattern) => `^(?:${pattern})$`);
+  const roleIn = (text: string): Reading => {
+    const found = match(text.split('\n').map((line) => line.trim()));
+    const [first] = roles.flatMap((role) => found.filter((one) => !one.ok || one.value.role === role));
+    if (first !== undefined) return first;
+    if (text === '') return ok(noRole(`${path ?? 'the answer'} is empty`));
+    if (patterns.follower === null) return ok({ role: 'follower', term: null, problem: null });
+    return ok(noRole(`no pattern matches ${quoted(text)}`));
+  };
+  if (path === null) return (answer) => roleIn(answer.trim());
+  return (answer) => {
+    const json = parsed(answer);
+    if (json === undefined) return err(`the answer is no JSON: ${quoted(answer)}`);
+    const text = textAt(json, path);
+    const said = text === null ? ok(noRole(`the answer has no value at ${path}`)) : roleIn(text);
+    if (termPath === null || !said.ok) return said;
+    const term = termOf(textAt(json, termPath));
+    const problem = said.value.problem ?? (term === null ? `the answer has no term at ${termPath}` : null);
+    return ok({ ...said.value, term, problem });
+  };
+}
+
+/** A line that matches several patterns has the first of their `roles`. */
+function matcher(patterns: RolePatterns, wrap: (pattern: string) => string): (lines: readonly string[]) => Reading[] {
+  const all = roles.flatMap((role) => {
+    const source = patterns[role];
+    if (source === null) return [];
+    const regex = new RegExp(wrap(source), 'u');
+    return [{ role, regex, pattern: new LinePattern(regex), hasTerm: source.includes('(?<term>') }];
+  });
+  return (lines) => {
+    const results = all.map(({ pattern }) => pattern.testAll(lines));
+    return lines.flatMap((line, at): Reading[] => {
+      const index = results.findIndex((matches) => matches[at] !== 'no match');
+      const found = all[index];
+      if (found === undefined) return [];
+      if (results[index]?.[at] === 'undecided') return [err(found.pattern.tooSlowOn(line))];
+      const term = found.hasTerm ? withTimeLimit(termMs, () => found.regex.exec(line)?.groups?.['term'] ?? null) : null;
+      return [ok({ role: found.role, term: termOf(term), problem: null })];
+    });
+  };
+}
+
+function noRole(problem: string): SaidRole {
+  return { role: null, term: null, problem };
+}
+
+function termOf(text: string | null): number | null {
+  return text !== null && /^\d+$/.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : null;
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the text, number or boolean at a path such as `members.0.state`, as a text. Null if there is none. */
+function textAt(json: unknown, path: string): string | null {
+  let value = json;
+  for (const key of path.split('.')) {
+    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, key)) return null;
+    value = Reflect.get(value, key);
+  }
+  return typeof value === 'object' ? null : String(value);
+}
+
+/** Returns the beginning of a text on one line, in quotes. */
+export function quoted(text: string): string {
+  return JSON.stringify(text.length <= quotedCharsMax ? text : `${text.slice(0, quotedCharsMax)}…`);
+}

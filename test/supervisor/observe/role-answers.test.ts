@@ -1,0 +1,63 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import type { RolePatterns, RoleQuestion } from '../../../src/supervisor/config/clusters.ts';
+import { answerBytesMax, askRole } from '../../../src/supervisor/observe/ask-role.ts';
+import { answerReader, lineReader } from '../../../src/supervisor/observe/role-answers.ts';
+
+const patterns: RolePatterns = { leader: 'leader(?: (?<term>\\d+))?|true', candidate: null, follower: null };
+
+function read(answer: string, changes: Partial<RolePatterns & RoleQuestion> = {}) {
+  const said = answerReader({ path: null, termPath: null, ...changes }, { ...patterns, ...changes })(answer);
+  return said.ok ? [said.value.role, said.value.term, said.value.problem] : said.error;
+}
+
+describe('an answer', () => {
+  it.each([
+    ['x\r\nleader 7\r\n', {}, ['leader', 7, null]],
+    ['no leader', {}, ['follower', null, null]],
+    ['\n', {}, [null, null, 'the answer is empty']],
+    ['loading', { follower: 'replica' }, [null, null, 'no pattern matches "loading"']],
+    ['{"a":[{"is":true}],"t":"3"}', { path: 'a.0.is', termPath: 't' }, ['leader', 3, null]],
+    ['{"a":{}}', { path: 'a.constructor' }, [null, null, 'the answer has no value at a.constructor']],
+    ['{"a":true,"t":9007199254740993}', { path: 'a', termPath: 't' }, ['leader', null, 'the answer has no term at t']],
+    ['<html>', { path: 'a' }, 'the answer is no JSON: "<html>"'],
+  ])('%j with %j', (answer, changes, expected) => expect(read(answer, changes)).toEqual(expected));
+
+  it('tells nothing if a pattern takes too long', () => {
+    expect(read(`${'a'.repeat(50)}b`, { leader: '(a+)+' })).toMatch('takes too long');
+  });
+});
+
+it('finds the roles in a log, in order', () => {
+  const found = lineReader({ ...patterns, follower: 'steps down' })(['I am leader 2 now', 'hello', 'it steps down']);
+  expect(found).toMatchObject([{ value: { role: 'leader', term: 2 } }, { value: { role: 'follower' } }]);
+});
+
+describe('a question', () => {
+  async function ask(type: RoleQuestion['type'], text: string, changes: Partial<RoleQuestion> = {}) {
+    const question = { type, text, path: null, termPath: null, intervalMs: 0, timeoutMs: 15_000, ...changes };
+    const answer = await askRole(question, { cwd: '/', env: process.env }, new AbortController().signal);
+    return answer.ok ? answer.value : `failed: ${answer.error}`;
+  }
+
+  it('by a command fails with its reason', async () => {
+    expect(await ask('exec', 'echo leader; echo refused >&2; exit 3')).toBe(
+      'failed: the command exited with code 3: "refused"',
+    );
+    expect(await ask('exec', 'sleep 100', { timeoutMs: 20 })).toBe('failed: no answer within 0.02 s');
+    expect(await ask('exec', `head -c ${answerBytesMax} /dev/zero`)).toHaveLength(answerBytesMax);
+    expect(await ask('exec', `head -c ${answerBytesMax + 1} /dev/zero`)).toMatch('failed: the answer is longer');
+  });
+
+  it('over HTTP takes a 503 for an answer only if that is JSON with a path', async () => {
+    const server = createServer(({ url = '' }, response) => response.writeHead(Number(url.slice(1))).end('{}'));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const url = `http://127.0.0.1:${Object(server.address()).port}`;
+    expect(await ask('http', `${url}/200`)).toBe('{}');
+    expect(await ask('http', `${url}/503`, { path: 'role' })).toBe('{}');
+    expect(await ask('http', `${url}/503`)).toBe('failed: the answer has the status 503');
+    expect(await ask('http', `${url}/404`, { path: 'role' })).toBe('failed: the answer has the status 404');
+  });
+});
