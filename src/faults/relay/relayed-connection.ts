@@ -1,5 +1,6 @@
 /** One connection through the relay. It carries bytes without looking at them, and passes on how each side ends. */
 import type { Socket } from 'node:net';
+import { errnoCode } from '../../base/go/errno.ts';
 import type { Random } from '../../base/ports.ts';
 import { Lane } from '../fabric/lane.ts';
 import type { ConnectionRules, Direction } from '../fabric/link-policy.ts';
@@ -23,6 +24,8 @@ export class RelayedConnection {
   readonly #counted = { up: 0, down: 0 };
   #bytes = 0;
   #hasCallerEnded = false;
+  /** The server has refused the connection. The caller hears of that only when its attempt could have arrived. */
+  #isRefused = false;
 
   /** Both sockets must allow half-open connections, and nothing may have been read from them. `server` may still be connecting. */
   constructor(caller: Socket, server: Socket, random: Random, hooks: RelayedHooks) {
@@ -62,6 +65,7 @@ export class RelayedConnection {
       if (cutAfterBytes === undefined) this.#counted[direction] = 0;
       this.#lanes[direction].apply({ hold: cut, delayMs, jitterMs, bytesPerSecond });
     }
+    this.#passRefusal();
   }
 
   /** Ends both sides at once. Bytes that wait are lost. */
@@ -90,11 +94,17 @@ export class RelayedConnection {
       lane.end();
     });
     source.on('end', end);
-    source.on('error', () => {
+    source.on('error', (error) => {
       isBroken = true;
-      end();
+      if (errnoCode(error) !== 'ECONNREFUSED') return end();
+      this.#isRefused = true;
+      this.#passRefusal();
     });
     return lane;
+  }
+
+  #passRefusal(): void {
+    if (this.#isRefused && !this.#lanes.up.isHeld) this.#lanes.down.end();
   }
 
   /** Returns the part of a chunk that may pass before the connection is cut. */

@@ -147,11 +147,14 @@ it('refuses connections until the heal, and then accepts them at the same port',
   await pair();
 });
 
-it('refuses connections to a dead server, but tells nothing of it across a black hole', async () => {
+it.each([
+  ['both directions', [up({ cut: true }), down({ cut: true })]],
+  ['only the way there', [up({ cut: true })]],
+])('refuses connections to a dead server, but tells nothing of it across a cut of %s', async (_, rules) => {
   server.close();
   await ports.setRunning('db', false);
   expect(await fateOf(dial())).toBe('ECONNREFUSED');
-  await ports.setRules([up({ cut: true }), down({ cut: true })]);
+  await ports.setRules(rules);
   const web = dial();
   await until(() => hits('web') > 0);
   expect(await settled(() => web.fate)).toBe('open');
