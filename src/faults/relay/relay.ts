@@ -18,15 +18,25 @@ export interface Call {
 /** The most connections of one caller to one server. One more replaces the oldest that was abandoned behind a cut, or else is reset. */
 const connectionsMax = 4_096;
 
+interface Counter {
+  readonly from: string;
+  readonly to: string;
+  passed: number;
+  hit: number;
+}
+
 interface Route extends Call {
   readonly connections: Set<RelayedConnection>;
+  /** Every chunk needs these, so they are not looked up each time. */
+  rules: ConnectionRules;
+  readonly counters: Readonly<Record<Direction, Counter>>;
 }
 
 export class Relay {
   readonly #random: Random;
   readonly #connectionsMax: number;
   #rules: ReadonlyMap<string, LinkRule> = new Map();
-  readonly #counters = new Map<string, { from: string; to: string; passed: number; hit: number }>();
+  readonly #counters = new Map<string, Counter>();
   /** Has an entry for every call that was ever made. */
   readonly #routes = new Map<string, Route>();
 
@@ -39,8 +49,9 @@ export class Relay {
   setRules(rules: readonly LinkRule[]): void {
     this.#rules = new Map(rules.map((rule) => [keyOf(rule.from, rule.to), rule]));
     for (const route of this.#routes.values()) {
+      route.rules = this.#rulesOf(route);
       // The kernel refuses connections without telling us, so a refusal counts on every link that has been in use.
-      this.#countRefusal(route);
+      countRefusal(route);
       for (const connection of route.connections) connection.apply();
     }
   }
@@ -53,17 +64,16 @@ export class Relay {
 
   /** Call this when a rule has made a connection fail before it could be handed in. */
   refused(call: Call): void {
-    this.#routeOf(call);
-    this.#countRefusal(call);
+    countRefusal(this.#routeOf(call));
   }
 
   /** Carries a new connection. `server` may still be connecting. Both sockets must allow half-open connections. */
   carry(call: Call, caller: Socket, server: Socket): void {
-    const { connections } = this.#routeOf(call);
-    const count = (direction: Direction, fate: 'passed' | 'hit') => this.#count(this.#rulesOf(call)[direction], fate);
+    const route = this.#routeOf(call);
+    const { connections, counters } = route;
     const connection: RelayedConnection = new RelayedConnection(caller, server, this.#random, {
-      rules: () => this.#rulesOf(call),
-      count,
+      rules: () => route.rules,
+      count: (direction, fate) => counters[direction][fate]++,
       gone: () => connections.delete(connection),
     });
     connections.add(connection);
@@ -72,7 +82,7 @@ export class Relay {
       connections.delete(surplus);
       surplus.reset();
     }
-    if (this.#rulesOf(call).up.cut) count('up', 'hit');
+    if (route.rules.up.cut) counters.up.hit++;
     connection.apply();
   }
 
@@ -109,7 +119,13 @@ export class Relay {
   }
 
   #routeOf({ caller, server }: Call): Route {
-    const route = this.#routes.get(keyOf(caller, server)) ?? { caller, server, connections: new Set() };
+    const route = this.#routes.get(keyOf(caller, server)) ?? {
+      caller,
+      server,
+      connections: new Set(),
+      rules: this.#rulesOf({ caller, server }),
+      counters: { up: this.#counterOf(caller, server), down: this.#counterOf(server, caller) },
+    };
     this.#routes.set(keyOf(caller, server), route);
     return route;
   }
@@ -119,15 +135,16 @@ export class Relay {
     return { up: ruleOf(caller, server), down: ruleOf(server, caller) };
   }
 
-  #countRefusal(call: Call): void {
-    for (const rule of Object.values(this.#rulesOf(call))) if (rule.refuses) this.#count(rule, 'hit');
-  }
-
-  #count({ from, to }: LinkRule, fate: 'passed' | 'hit'): void {
+  #counterOf(from: string, to: string): Counter {
     const counter = this.#counters.get(keyOf(from, to)) ?? { from, to, passed: 0, hit: 0 };
-    counter[fate]++;
     this.#counters.set(keyOf(from, to), counter);
+    return counter;
   }
+}
+
+function countRefusal({ rules, counters }: Route): void {
+  if (rules.up.refuses) counters.up.hit++;
+  if (rules.down.refuses) counters.down.hit++;
 }
 
 function keyOf(from: string, to: string): string {
