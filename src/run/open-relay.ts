@@ -25,7 +25,7 @@ export async function openRelay(say: Say): Promise<Result<OpenRelay, string>> {
   const ports = new RelayPorts(say);
   if (!program.ok) {
     if (choice === 'on') return err(`${tapVariable} is on, but the tap cannot be used: ${program.error}`);
-    say(`links: no tap (${program.error}): ${missed}`);
+    say(`${choice === 'off' ? '' : 'warning: '}links: no tap (${program.error}): ${missed}`);
     return ok({ ports, tap: null, close: () => ports.close() });
   }
   const tap = await Tap.open(program.value.path, ports.relay, say);

@@ -1,21 +1,21 @@
 /** The tap's launcher, built with the address and undefined-behaviour sanitizers, between real processes and a relay in this one. */
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { type AddressInfo, connect, createServer } from 'node:net';
+import { mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
+import { type AddressInfo, connect, createServer, Server } from 'node:net';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { wholeLink } from '../../src/faults/fabric/link-policy.ts';
 import { Relay } from '../../src/faults/relay/relay.ts';
-import { Tap } from '../../src/faults/tap/tap.ts';
+import { addressesMax, Tap } from '../../src/faults/tap/tap.ts';
 import { isAlive } from '../../src/supervisor/process/alive.ts';
 import { type ProcessGroup, type Streams, startGroup } from '../../src/supervisor/process/group.ts';
 import { loadTerminals, usualSize } from '../../src/supervisor/process/on-terminal.ts';
 import { isGroupSuspended, pidsOfGroup } from '../../src/supervisor/process/scan.ts';
 import { watchListeners, whyNoTap } from '../support/tap.ts';
-import { until } from '../support/until.ts';
+import { settled, until } from '../support/until.ts';
 
 const source = fileURLToPath(new URL('../../src/faults/tap/tap.c', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'clusterctl-tap-test-'));
@@ -162,7 +162,7 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     const { db, port } = await startDb();
     relay.setRules([{ ...wholeLink('web', 'db'), cut: true, mode: 'reset', refuses: true }]);
     expect(await outputOf('web', ask(port))).toBe('ECONNREFUSED');
-    expect(relay.observed()).toMatchObject([{ from: 'web', hit: 1 }]);
+    expect(relay.observed().filter(({ hit }) => hit > 0)).toMatchObject([{ from: 'web', hit: 1 }]);
     relay.setRules([]);
     db.group.signal('SIGKILL');
     await db.exit;
@@ -170,7 +170,7 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     relay.setRules([{ ...wholeLink('web', 'db'), cut: true }]);
     const web = start('web', ask(port));
     await until(() => relay.usedBy('web').length > 0);
-    expect(web.text).toBe('');
+    expect([await settled(() => relay.usedBy('web').length), web.text]).toEqual([1, '']);
   });
 
   it('leaves alone what goes outside the run, to the process itself, or over UDP', async () => {
@@ -202,6 +202,25 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     const socket = connect(`\0${tap.launcherOf('web')[1]}`).on('data', () => expect.fail('it has answered'));
     socket.write(text);
     await once(socket, 'close');
+  });
+
+  it('closes the port that was unused for the longest time when one more than the limit is needed', async () => {
+    const { db, port } = await startDb();
+    const files = `/proc/${db.group.id}/fd`;
+    const links = readdirSync(files).flatMap((fd) => (Number(fd) > 2 ? readlinkSync(`${files}/${fd}`) : []));
+    const [, inode] = /socket:\[(\d+)/.exec(links.join()) ?? [];
+    const launcher = connect(`\0${tap.launcherOf('web')[1]}`);
+    const portFor = async (caller: number): Promise<number> => {
+      launcher.write(`127.0.0.1 ${port} ${inode} web.${caller}\n`);
+      return (await once(launcher, 'data'))[0].readInt32BE();
+    };
+    const close = vi.spyOn(Server.prototype, 'close');
+    onTestFinished(() => close.mockRestore());
+    const first = await portFor(0);
+    for (let caller = 1; caller < addressesMax; caller++) await portFor(caller);
+    expect([await portFor(0), close.mock.calls.length]).toEqual([first, 0]);
+    await portFor(addressesMax);
+    expect([await portFor(0), close.mock.calls.length]).toEqual([first, 1]);
   });
 
   it.each([

@@ -103,7 +103,9 @@ describe.skipIf(whyNoTap !== null)(`--links${whyNoTap ?? ''}`, () => {
     symlinkSync('/bin/sh', join(bare, 'sh'));
     const without = { XDG_CACHE_HOME: cache, PATH: bare };
     const first = await clusterctl(start, without);
-    expect(first.all).toMatch(/links: no tap \(it needs a C compiler, cc, on the PATH\): faults hit only .* miss /);
+    expect(first.all).toMatch(
+      /warning: links: no tap \(it needs a C compiler, cc, on the PATH\): faults hit only .* miss /,
+    );
     expect(await clusterctl(start, { ...without, CLUSTERCTL_TAP: 'on' })).toMatchObject({
       all: expect.stringContaining('CLUSTERCTL_TAP is on, but the tap cannot be used: it needs a C compiler'),
       exitCode: 1,

@@ -36,7 +36,7 @@ const socketNameBytes = 107;
 /** A launcher whose question is longer loses its connection. */
 const questionBytesMax = 4_096;
 /** The most addresses that are remembered, and the most ports that are open. The one that was unused for the longest time makes room. */
-const addressesMax = 1_024;
+export const addressesMax = 1_024;
 
 export class Tap {
   readonly #program: string;

@@ -60,3 +60,27 @@ it.each([
 ])('%s is refused', (words, reason) => {
   expect(planned(words)).toMatch(reason);
 });
+
+const tapped = (name: string, member: ProcessView['member'] = null) =>
+  view(name, [], { member, relay: { servers: ['etcd1', 'etcd2', 'web', 'db'], used: [], isTapped: true } });
+const realMembers = members.map((name) => tapped(name, { cluster: 'c', leads: name === 'etcd1' }));
+const bundledMembers = views.slice(0, 2);
+
+/** Shows a link of the relay as `a~b`, and any other as `a>b`. */
+function routes(words: string, among: readonly ProcessView[]): string {
+  const command = parseFault(words.split(' '));
+  if (!command.ok || !isInjection(command.value)) throw new Error(`${words} is no fault`);
+  const plan = planFault(command.value, among, { below: () => 0 });
+  if (!plan.ok) return plan.error;
+  return (plan.value.links ?? []).map(({ from, to, isRelayed }) => `${from}${isRelayed ? '~' : '>'}${to}`).join(' ');
+}
+
+it.each([
+  ['partition --isolate leader', [...realMembers, tapped('web')], 'etcd1~etcd2 etcd2~etcd1'],
+  ['partition --isolate leader', [...realMembers.slice(0, 1), ...bundledMembers.slice(1)], 'etcd1>etcd2 etcd2>etcd1'],
+  ['partition --halves web,etcd1', [...bundledMembers, tapped('web')], 'etcd1>etcd2 etcd2>etcd1 web~etcd2 etcd2~web'],
+  ['delay 1s', [tapped('web'), tapped('db')], 'web~db db~web'],
+  ['delay 1s', [view('web', []), view('db', [])], expect.stringContaining('no addresses for each other')],
+])('gives %s to the relay where nobody else can carry it out (%#)', (words, among, expected) => {
+  expect(routes(words, among)).toEqual(expected);
+});
