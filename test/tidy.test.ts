@@ -183,6 +183,9 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/etcd/proto',
     'src/base',
   ],
+  // Proxies, and members that use discovery, are clients of other etcds.
+  'src/server/proxy': ['src/server', 'src/etcd', 'src/base/files', 'src/base'],
+  'src/server/discovery': ['src/server', 'src/etcd', 'src/base'],
   'src/server': [
     ...aboutMembers,
     'src/base/launch',
@@ -312,6 +315,10 @@ const pureFolders = [
   'src/server/watch',
   'src/server/auth',
   'src/server/concurrency',
+  'src/server/discovery/roster.ts',
+  ...['balancer', 'credentials', 'forward', 'namespace', 'ordering', 'read-cache', 'watch-call', 'watch-feeds'].map(
+    (file) => `src/server/proxy/${file}.ts`,
+  ),
   ...['call-failure', 'endpoint', 'key-range', 'lease-schedule', 'retry', 'watch-cursor'].map(
     (file) => `src/etcd/client/${file}.ts`,
   ),

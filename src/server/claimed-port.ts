@@ -21,6 +21,13 @@ const keepAliveMs = 30_000;
 /** The errors of a machine that does not have the address's family. */
 const noFamily: ReadonlySet<string> = new Set(['EAFNOSUPPORT', 'EADDRNOTAVAIL', 'EINVAL']);
 
+export interface ClaimOptions {
+  /** While this many connections are open, new ones are closed. Default: no limit. */
+  readonly connectionsMax?: number;
+  /** Whether other processes that ask for the same may listen on this TCP port, too. Node always sets SO_REUSEADDR, as Go does. */
+  readonly reusePort?: boolean;
+}
+
 export class ClaimedPort {
   readonly url: EtcdUrl;
   readonly #server: Server;
@@ -33,15 +40,12 @@ export class ClaimedPort {
     server.on('connection', (socket: Socket) => this.#accept(socket));
   }
 
-  /**
-   * Listens on the URL's address. While `connectionsMax` connections are open, new ones are closed. Errors have Go's wording: "listen tcp
-   * 127.0.0.1:2380: bind: address already in use".
-   */
-  static async claim(url: EtcdUrl, connectionsMax = Number.POSITIVE_INFINITY): Promise<Result<ClaimedPort, string>> {
+  /** Listens on the URL's address. Errors have Go's wording: "listen tcp 127.0.0.1:2380: bind: address already in use". */
+  static async claim(url: EtcdUrl, options: ClaimOptions = {}): Promise<Result<ClaimedPort, string>> {
     const target = socketTarget(url);
     if ('path' in target) {
       await removeAbandonedSocket(target.path);
-      const claimed = await ClaimedPort.#listen(url, target, connectionsMax);
+      const claimed = await ClaimedPort.#listen(url, target, options);
       return claimed.ok ? claimed : err(claimed.error.text);
     }
     let hosts: readonly [string, ...string[]];
@@ -51,10 +55,10 @@ export class ClaimedPort {
       return err(`listen tcp: lookup ${target.host}: ${error instanceof Error ? error.message : error}`);
     }
     const [first, ...others] = hosts;
-    let claimed = await ClaimedPort.#listen(url, { host: first, port: target.port }, connectionsMax);
+    let claimed = await ClaimedPort.#listen(url, { host: first, port: target.port }, options);
     for (const host of others) {
       if (claimed.ok || !noFamily.has(claimed.error.code)) break;
-      claimed = await ClaimedPort.#listen(url, { host, port: target.port }, connectionsMax);
+      claimed = await ClaimedPort.#listen(url, { host, port: target.port }, options);
     }
     return claimed.ok ? claimed : err(claimed.error.text);
   }
@@ -62,7 +66,7 @@ export class ClaimedPort {
   static #listen(
     url: EtcdUrl,
     target: ReturnType<typeof socketTarget>,
-    connectionsMax: number,
+    { connectionsMax = Number.POSITIVE_INFINITY, reusePort = false }: ClaimOptions,
   ): Promise<Result<ClaimedPort, ListenError>> {
     const server = createServer({
       pauseOnConnect: true,
@@ -75,7 +79,7 @@ export class ClaimedPort {
     const port = new ClaimedPort(url, server);
     return new Promise((done) => {
       server.once('error', (error: NodeJS.ErrnoException) => done(err(listenError(url, target, error))));
-      server.listen({ ...target, backlog }, () => {
+      server.listen({ ...target, backlog, ...(reusePort && 'port' in target && { reusePort }) }, () => {
         server.removeAllListeners('error');
         // An error while accepting, such as having no file descriptors left, concerns only that one connection.
         server.on('error', () => {});

@@ -73,13 +73,16 @@ export async function startEtcdServer(config: EtcdConfig, logger: Logger): Promi
   }
 }
 
-async function open(config: EtcdConfig, logger: Logger, opened: Opened): Promise<Result<EtcdServer, string>> {
-  const { release } = config;
-  const metrics = createMetrics({ release, mode: config.metrics, features: gateStates(config.featureGates, release) });
-  const claimed = await claim(config, logger, opened);
+async function open(given: EtcdConfig, logger: Logger, opened: Opened): Promise<Result<EtcdServer, string>> {
+  const claimed = await claim(given, logger, opened);
   if (!claimed.ok) return claimed;
   const { listeners, traffic, tls } = claimed.value;
+  const discovered = await withDiscoveredPeers(given, logger);
+  if (!discovered.ok) return discovered;
+  const config = discovered.value;
 
+  const { release } = config;
+  const metrics = createMetrics({ release, mode: config.metrics, features: gateStates(config.featureGates, release) });
   const admin = await openAdmin(config, logger);
   if (admin !== null) opened.add(() => admin.close());
   const clock = admin?.clock ?? nodeClock;
@@ -102,6 +105,7 @@ async function open(config: EtcdConfig, logger: Logger, opened: Opened): Promise
     clock,
     logger,
     tls: toPeers,
+    dialling: config.peerDialling,
     waits: (errors) => {
       logger.warn('waiting for other founders of the cluster', { errors });
       monitor();
@@ -184,7 +188,7 @@ async function claim(config: EtcdConfig, logger: Logger, opened: Opened): Promis
   const isFounder = config.initialClusterState === 'new' && !(await hasLog(config));
   const listeners = await claimListeners(config, logger, (port) => opened.add(() => port.close()));
   if (!listeners.ok) return listeners;
-  const traffic = new PeerTraffic(isFounder, logger);
+  const traffic = new PeerTraffic(config, isFounder, logger);
   opened.add(() => traffic.close());
   // Other founders wait for an answer. Without TLS they get it before this member has its lock, which takes a process of its own.
   const isPlain = !needsTls(config);
@@ -196,6 +200,15 @@ async function claim(config: EtcdConfig, logger: Logger, opened: Opened): Promis
   if (!tls.ok) return tls;
   if (!isPlain) traffic.accept(listeners.value.peer, tls.value);
   return ok({ listeners: listeners.value, traffic, tls: tls.value });
+}
+
+/** Resolves to the settings with the other founders, if discovery has to find them. Otherwise its code is not even loaded. */
+async function withDiscoveredPeers(config: EtcdConfig, logger: Logger): Promise<Result<EtcdConfig, string>> {
+  const { srvDomain, token } = config.discovery;
+  if (srvDomain === '' && token === '') return ok(config);
+  if (!(await hasLog(config))) return (await import('./discovery/discover.ts')).discoverCluster(config, logger);
+  if (token !== '') logger.warn('discovery token is ignored since cluster already initialized; valid logs are found');
+  return ok(config);
 }
 
 /** Returns null unless the environment names an admin socket. Without one, the code for it is not even loaded. */

@@ -8,6 +8,7 @@ import { invariant } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { ClaimedPort } from './claimed-port.ts';
 import type { EtcdConfig } from './config/config.ts';
+import { canReusePort } from './config/support.ts';
 import { type EtcdUrl, isSecure } from './config/urls.ts';
 import { clientConnectionsMax, descriptorLimit, peerConnectionsMax } from './descriptors.ts';
 import type { Logger } from './log/logger.ts';
@@ -42,7 +43,7 @@ export async function claimListeners(
       const served = urls.filter((url) => url.address === address);
       const [url] = served;
       if (url === undefined) continue;
-      const port = await ClaimedPort.claim(url, connectionsMax);
+      const port = await ClaimedPort.claim(url, { connectionsMax, reusePort: config.socketReusePort && canReusePort });
       if (!port.ok) return port;
       opened(port.value);
       const secure = served.some(isSecure);
@@ -50,6 +51,11 @@ export async function claimListeners(
     }
     return ok(listeners);
   };
+  if (config.socketReuseAddress || config.socketReusePort)
+    logger.info('configuring socket options', {
+      'reuse-address': config.socketReuseAddress,
+      'reuse-port': config.socketReusePort,
+    });
   logger.info('configuring peer listeners', { 'listen-peer-urls': config.listenPeerUrls.map(({ text }) => text) });
   const peer = await claim(
     config.listenPeerUrls,
@@ -98,7 +104,11 @@ export interface Entrance {
  * Starts to pass the listeners' connections to their server. gRPC clients offer only "h2"; a client that also offers HTTP/1.1 is answered
  * in HTTP/1.1.
  */
-export function serveListeners(listeners: readonly Listener[], entrance: Entrance, tls: MemberTls | null): void {
+export function serveListeners(
+  listeners: readonly Listener[],
+  entrance: Entrance,
+  tls: Pick<MemberTls, 'gate'> | null,
+): void {
   const accept = (socket: Duplex) => entrance.accept(socket);
   const gate = tls?.gate(entrance.side, entrance.protocols, accept) ?? null;
   for (const { address, port, plain, secure } of listeners) {

@@ -1,4 +1,4 @@
-/** The `etcd` command: reads its flags, runs a member, and ends the process in the way that fits the reason. */
+/** The `etcd` command: reads its flags, runs a member or a proxy, and ends the process in the way that fits the reason. */
 
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { launch } from '../base/launch/handover.ts';
@@ -31,11 +31,7 @@ async function main(): Promise<void> {
       process.exitCode = command.exitCode;
       return;
     case 'subcommand':
-      process.stderr.write(
-        `etcd ${command.name} is not part of this version: connect to the members' client URLs directly\n`,
-      );
-      process.exitCode = 1;
-      return;
+      return (await import('./proxy/main.ts')).runProxy([command.name, ...command.args]);
     case 'invalid':
       process.exitCode = logAndExit(command).exitCode;
       return;

@@ -10,21 +10,23 @@ import { http1Pages } from './gateway/http1-exchange.ts';
 import { http2Pages } from './gateway/http2-exchange.ts';
 import { createClientPort } from './grpc/client-port.ts';
 import { elementsMaxFor } from './grpc/crowded-request.ts';
+import { keepaliveOptions } from './grpc/keepalive-options.ts';
 import { GrpcServer } from './grpc/server.ts';
 import { RangeTimer } from './grpc/services/range-timer.ts';
 import { registerServices, type ServicePorts } from './grpc/services/services.ts';
 import { SlowReads } from './grpc/services/slow-reads.ts';
 import { progressIntervalMs } from './grpc/services/watch.ts';
 import { headerTrace } from './header-trace.ts';
-import type { ConnectionOptions } from './http2/connection-host.ts';
 import { type Listener, type Listeners, serveListeners } from './listeners.ts';
 import type { Logger } from './log/logger.ts';
 import { logSlowApply } from './log/slow-apply.ts';
+import { slowCallLog } from './log/slow-calls.ts';
 import { openPasswords } from './login/open.ts';
 import type { Passwords } from './login/passwords.ts';
 import { maintenanceEvents } from './maintenance-events.ts';
 import type { LocalMember } from './member/member.ts';
 import { healthCounters, measureGrpc, rangeObserver, requestObserver } from './metric-hooks.ts';
+import { profilePages } from './pprof/on-demand.ts';
 import { servePages } from './serve-pages.ts';
 import type { ServerContext } from './server-context.ts';
 import { commonNameOf } from './tls/common-name.ts';
@@ -61,10 +63,13 @@ export function serveClients(
   });
   const local = registerServices(grpc, member, servicePorts(context, passwords));
   measureGrpc(context.metrics, grpc);
+  logSlowCalls(context, grpc);
   logger.info('ready to serve client requests');
   logger.info('grpc service status changed', { service: '', status: 'SERVING' });
   const options = httpOptions(context, member, grpc);
-  const answer = (exchange: Exchange) => answerClient(options, exchange);
+  // As in etcd, the level debug turns the profiles on as well.
+  const profiles = context.config.enablePprof || logger.enabled('debug') ? profilePages(logger) : null;
+  const answer = (exchange: Exchange) => answerClient(options, exchange, profiles);
   const certified = context.config.tls.client.clientCertAuth ? commonNameOf : undefined;
   // As in etcd, the client URLs serve no HTTP pages if those have URLs of their own.
   const hasOwnUrls = listeners.clientHttp.length > 0;
@@ -186,20 +191,19 @@ function httpOptions({ config, logger, metrics }: ServerContext, member: LocalMe
   };
 }
 
-/** grpc-go sends no pings more often than this. */
-const keepaliveMsMin = 1_000;
-/** The shortest interval of a client's pings if etcd sets none. */
-const pingIntervalMsDefault = 5 * 60_000;
-
-type Flags = Pick<EtcdConfig, 'grpcKeepAliveIntervalMs' | 'grpcKeepAliveMinTimeMs' | 'grpcKeepAliveTimeoutMs'>;
-
-/** Turns the flags --grpc-keepalive-… into the options of connections, with grpc-go's rules for missing and short times. */
-export function keepaliveOptions({
-  grpcKeepAliveIntervalMs: intervalMs,
-  grpcKeepAliveMinTimeMs: minTimeMs,
-  grpcKeepAliveTimeoutMs: timeoutMs,
-}: Flags): Pick<ConnectionOptions, 'pings'> & Partial<ConnectionOptions> {
-  const pings = { minTimeMs: minTimeMs > 0 ? minTimeMs : pingIntervalMsDefault, permitWithoutStream: false };
-  if (intervalMs <= 0 || timeoutMs <= 0) return { pings };
-  return { pings, keepaliveMs: Math.max(keepaliveMsMin, intervalMs), keepaliveTimeoutMs: timeoutMs };
+/** Has the calls with one answer timed for the log, beside what the metrics may time. */
+function logSlowCalls({ config, logger, clock }: ServerContext, grpc: GrpcServer): void {
+  const log = logger.at('log/slow-calls.ts');
+  for (const { service, name, handler, counters } of grpc.methods()) {
+    if (handler.type !== 'unary') continue;
+    const report = slowCallLog(log, clock, `/${service}/${name}`, config.warningUnaryRequestDurationMs);
+    const measured = counters.timer;
+    counters.timer = {
+      begin: () => clock.monotonicMs(),
+      end: (begunMs) => {
+        measured?.end(begunMs);
+        report(clock.monotonicMs() - begunMs);
+      },
+    };
+  }
 }

@@ -17,7 +17,7 @@ export interface Pages {
 export function servePages(
   { answer, commonNameOf }: Pages,
   listeners: readonly Listener[],
-  tls: MemberTls | null,
+  tls: Pick<MemberTls, 'gate'> | null,
 ): Pick<ClientPort, 'goAway' | 'flush' | 'close'> {
   const port = createClientPort({
     // There is no gRPC here, so its server has no methods.

@@ -4,6 +4,7 @@
  */
 import type { Duplex } from 'node:stream';
 import { nodeClock } from '../base/node-ports.ts';
+import type { EtcdConfig } from './config/config.ts';
 import { versionJson } from './gateway/http.ts';
 import { type Listener, serveListeners } from './listeners.ts';
 import type { Logger } from './log/logger.ts';
@@ -28,10 +29,13 @@ export class PeerTraffic {
   #closing: Promise<void> | null = null;
 
   /** A founder of a cluster cannot know yet who belongs to it: see EarlyRequests. */
-  constructor(isFounder: boolean, logger: Logger) {
+  constructor(config: EtcdConfig, isFounder: boolean, logger: Logger) {
     this.#logger = logger.at('serve-peers.ts');
     this.#early = new EarlyRequests({ clock: nodeClock, isFounder });
-    this.#port = createPeerPort({ handler: this.#early.handler });
+    this.#port = createPeerPort({
+      handler: this.#early.handler,
+      headersTimeoutMs: Math.ceil(config.raftReadTimeoutMs),
+    });
   }
 
   /** Accepts connections. Until `serve` is called, requests wait or are refused, whatever makes more sense for them. */
@@ -70,6 +74,8 @@ export class PeerTraffic {
       membersJson: () => member.membership.json(),
       metrics: peerMetrics(metrics.etcd),
       tls,
+      dialling: config.peerDialling,
+      timeouts: { readMs: config.raftReadTimeoutMs, writeMs: config.raftWriteTimeoutMs },
       fallback: peerRoutes(member),
       snapshots: { save: (message, database) => member.receiveSnapshot(message, database) },
       ...(admin !== null && { faults: admin.linkFaults, onSent: admin.messages.sent }),

@@ -152,6 +152,7 @@ const memberFlags = [
   'initial-cluster-state',
   'discovery',
   'discovery-srv',
+  'discovery-token',
 ];
 
 function conflictingEtcdFlag(command: string): string | null {

@@ -9,6 +9,7 @@ import { runPage } from '../manual/run-page.ts';
 import { type Program, story } from '../support/client-program.ts';
 import { realProgram } from '../support/real-etcd.ts';
 import { clientPrograms, install } from './clients/programs.ts';
+import { compareProxies } from './clients/through-proxies.ts';
 
 const realEtcd = realProgram('etcd');
 
@@ -40,6 +41,11 @@ describe.skipIf(realEtcd === null)('bundled and real members look the same to (n
     expect(bundled).toEqual(real);
   });
 });
+
+/** test/long/proxies.deep.test.ts tries the other libraries, and the gateway. */
+it.skipIf(realEtcd === null)('a gRPC proxy looks like real members to clientv3 (needs REAL_ETCD_DIR)', ({ skip }) =>
+  compareProxies('clientv3 for Go', 'grpc-proxy', skip),
+);
 
 it.for([
   ['go', 'clientv3 for Go', ['go/go.mod', 'go/go.sum']],

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { keepaliveOptions } from '../../src/server/serve-clients.ts';
+import { keepaliveOptions } from '../../src/server/grpc/keepalive-options.ts';
 
 it.each([
   [7_200_000, 5_000, 20_000, { pings: 5_000, keepaliveMs: 7_200_000, keepaliveTimeoutMs: 20_000 }],

@@ -13,9 +13,13 @@ const secondsMax = 60;
 
 /**
  * Resolves to the lines that the program prints. Lines that begin with "> " are orders; the program waits until they are carried out. Rejects
- * if it fails.
+ * if it fails. `through` is the URL of a proxy, which the program then takes for each of the members.
  */
-export async function story(program: Program, cluster: Cluster): Promise<readonly string[]> {
+export async function story(
+  program: Program,
+  cluster: Cluster,
+  through: string | null = null,
+): Promise<readonly string[]> {
   const leader = await cluster.leader();
   await removeAllKeys(leader);
   const members = [...cluster.members.filter(({ name }) => name !== leader.name), leader];
@@ -25,7 +29,7 @@ export async function story(program: Program, cluster: Cluster): Promise<readonl
       PATH: process.env['PATH'],
       HOME: process.env['HOME'],
       ...program.env,
-      ETCD_ENDPOINTS: members.map(({ endpoint }) => new URL(endpoint).host).join(','),
+      ETCD_ENDPOINTS: members.map(({ endpoint }) => new URL(through ?? endpoint).host).join(','),
     },
     timeout: secondsMax * 1_000,
     killSignal: 'SIGKILL',

@@ -19,6 +19,7 @@ export interface MemberOptions {
   /** The URL for clients. */
   readonly endpoint: string;
   readonly peerUrl: string;
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 export interface NewMember {
@@ -33,6 +34,9 @@ export interface NewMember {
   readonly scheme?: 'http' | 'https';
   /** The members of a running cluster, such as `infra1=http://127.0.0.1:1`. It must hear of the new member before that starts. */
   readonly joins?: string;
+  /** Whether the flags say how it discovers its cluster. */
+  readonly discovers?: boolean;
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 export class TestMember implements AsyncDisposable {
@@ -66,7 +70,18 @@ export class TestMember implements AsyncDisposable {
     ];
     const endpoint = `${scheme}://127.0.0.1:${client}`;
     const dataDir = join(folder, `${name}.etcd`);
-    return new TestMember({ name, binary, dataDir, endpoint, peerUrl, flags: [...cluster, ...flags] }, folder);
+    return new TestMember(
+      {
+        name,
+        binary,
+        dataDir,
+        endpoint,
+        peerUrl,
+        env: wanted.env ?? {},
+        flags: [...(wanted.discovers === true ? [] : cluster), ...flags],
+      },
+      folder,
+    );
   }
 
   get endpoint(): string {
@@ -104,7 +119,7 @@ export class TestMember implements AsyncDisposable {
         ...extraFlags,
       ],
       // The sockets of unix URLs are files in the working directory.
-      { stdio: ['ignore', 'pipe', 'pipe'], env: { PATH: process.env['PATH'] ?? '' }, cwd: this.folder },
+      { stdio: ['ignore', 'pipe', 'pipe'], env: { PATH: process.env['PATH'] ?? '', ...options.env }, cwd: this.folder },
     );
     this.process = child;
     const from = this.log.length;

@@ -52,6 +52,21 @@ export class Channel {
     return this.#servers.length;
   }
 
+  get targets(): readonly DialTarget[] {
+    return this.#servers.map(({ target }) => target);
+  }
+
+  /** Gives further calls to these servers. Calls in progress on others go on. Returns whether anything has changed. */
+  setTargets(targets: readonly DialTarget[]): boolean {
+    const old = new Map(this.#servers.map((server) => [JSON.stringify(server.target), server]));
+    const wanted = new Map(targets.map((target) => [JSON.stringify(target), target]));
+    const left = [...old].filter(([name]) => !wanted.has(name));
+    this.#servers = [...wanted].map(([name, target]) => old.get(name) ?? newServer(target));
+    for (const [, { connection }] of left) connection?.drain();
+    this.#wake();
+    return left.length > 0 || wanted.size !== old.size;
+  }
+
   /**
    * Starts a call as soon as a server is ready. The limit ends the call, too. If this resolves to a failure, the handler hears nothing.
    */

@@ -19,7 +19,7 @@ export function targetsOf(endpoints: readonly string[], tls: TlsSettings | null)
 }
 
 /** Parses an endpoint. A text without a port is accepted as well, but every connection to that address fails, as with etcd's client. */
-function parseEndpoint(text: string): Endpoint {
+export function parseEndpoint(text: string): Endpoint {
   const unix = /^(unixs?):(?:\/\/)?(.*)$/s.exec(text);
   if (unix !== null)
     return { address: { path: unix[2] ?? '' }, security: unix[1] === 'unixs' ? 'required' : 'optional' };

@@ -15,7 +15,7 @@ import { Channel, type ChannelOptions } from './channel.ts';
 import { targetsOf } from './endpoint.ts';
 import type { KeepAlive } from './grpc-connection.ts';
 import { Login, type User } from './login.ts';
-import { reconnectDelayMs } from './retry.ts';
+import { isTokenRefused, reconnectDelayMs } from './retry.ts';
 import { type TlsSettings, textOf } from './socket.ts';
 import { callOnce } from './unary.ts';
 
@@ -44,6 +44,8 @@ export interface ClientOptions {
 export interface CallOptions extends LimitOptions {
   /** Whether to fail as soon as the server knows no leader, rather than wait for one. */
   readonly requiresLeader?: boolean;
+  /** Further headers. A proxy passes on its client's token with them. */
+  readonly metadata?: Readonly<Record<string, string>>;
 }
 
 /** The sending side of a stream. */
@@ -77,6 +79,7 @@ export class EtcdClient {
   readonly caller: Caller;
   readonly #loginTimeoutMs: number | null;
   readonly #sendBytesMax: number;
+  readonly #tls: TlsSettings | null;
   readonly #closing = new AbortController();
 
   /** Does nothing until the first call. */
@@ -85,6 +88,7 @@ export class EtcdClient {
     const random = options.random ?? nodeRandom;
     this.clock = options.clock ?? nodeClock;
     this.#loginTimeoutMs = loginTimeoutMs;
+    this.#tls = tls;
     this.#sendBytesMax = options.sendBytesMax ?? defaultSendBytesMax;
     this.caller = {
       channel: new Channel(targetsOf(endpoints, tls), {
@@ -109,16 +113,16 @@ export class EtcdClient {
     options: CallOptions = {},
   ): Promise<Result<Readonly<ResponseOf<Path>>, CallFailure>> {
     const codec = messagesOf(path).request;
-    const limit = new CallLimit(this.clock, options);
-    const answer = await this.#repeat(
-      path,
-      codec.encode(codec.create(request)),
-      headersOf(options),
-      this.caller.login,
-      limit,
-    );
-    limit.release();
+    const answer = await this.callEncoded(path, codec.encode(codec.create(request)), options);
     return answer.ok ? decode(path, answer.value) : answer;
+  }
+
+  /** Does the same as `call`, with the bytes of request and answer. */
+  async callEncoded(path: string, request: Uint8Array, options: CallOptions): Promise<Result<Buffer, CallFailure>> {
+    const limit = new CallLimit(this.clock, options);
+    const answer = await this.#repeat(path, request, headersOf(options), this.caller.login, limit);
+    limit.release();
+    return answer;
   }
 
   /**
@@ -162,6 +166,11 @@ export class EtcdClient {
     });
   }
 
+  /** Gives further calls to these endpoints. Returns whether they differ from those before. */
+  setEndpoints(endpoints: readonly string[]): boolean {
+    return this.caller.channel.setTargets(targetsOf(endpoints, this.#tls));
+  }
+
   /** Aborts when the client is closed. */
   get closed(): AbortSignal {
     return this.#closing.signal;
@@ -188,6 +197,8 @@ export class EtcdClient {
       const { channel } = this.caller;
       const answer = await callOnce(channel, path, { ...headers, ...tokenHeader(token.value) }, request, limit);
       if (answer.ok) return answer;
+      // Only its owner can renew a token that came with the call.
+      if (isTokenRefused(answer.error) && ('token' in headers || 'authorization' in headers)) return answer;
       const failure = await attempts.after(answer.error, token.value);
       if (failure !== null) return err(failure);
     }
@@ -217,8 +228,8 @@ function decode<Path extends MethodPath>(
   }
 }
 
-function headersOf({ requiresLeader = false }: CallOptions): Readonly<Record<string, string>> {
-  return requiresLeader ? { ...versionHeaders, hasleader: 'true' } : versionHeaders;
+function headersOf({ requiresLeader = false, metadata }: CallOptions): Readonly<Record<string, string>> {
+  return { ...versionHeaders, ...(requiresLeader && { hasleader: 'true' }), ...metadata };
 }
 
 function tokenHeader(token: string): Readonly<Record<string, string>> {

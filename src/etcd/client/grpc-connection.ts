@@ -102,6 +102,12 @@ export class GrpcConnection {
     return new GrpcCall(stream, handler, () => this.#whyLost(), this.#options.receiveBytesMax);
   }
 
+  /** Ends the connection as soon as its calls have ended. */
+  drain(): void {
+    if (this.#calls === 0) this.close();
+    else this.#session?.close();
+  }
+
   /** Ends the connection and all its calls. */
   close(text = 'the client connection is closing'): void {
     this.#lose(text, null);

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../member-endpoint.ts';
 import { failureText, silenceText, targetOf } from './member-socket.ts';
-import { authorityOf, openSocket, textOf } from './socket.ts';
+import { authorityOf, type DialTarget, openSocket, textOf } from './socket.ts';
 
 export interface HttpAnswer {
   readonly status: number;
@@ -16,13 +16,23 @@ export const bodyBytesMax = 4 * 1024 * 1024;
 /**
  * Resolves to the answer of an etcd, or to the reason why there is none. Never rejects. Ends after `timeoutMs`, or when `signal` aborts.
  */
-export async function httpGet(
+export function httpGet(
   endpoint: MemberEndpoint,
   path: string,
   timeoutMs: number,
   signal: AbortSignal | null = null,
 ): Promise<Result<HttpAnswer, string>> {
-  const target = targetOf(endpoint);
+  return httpGetFrom(targetOf(endpoint), path, timeoutMs, signal, endpoint);
+}
+
+/** Does the same for any server. With an `endpoint`, reasons say how to mend its settings. */
+export async function httpGetFrom(
+  target: DialTarget,
+  path: string,
+  timeoutMs: number,
+  signal: AbortSignal | null = null,
+  endpoint: MemberEndpoint | null = null,
+): Promise<Result<HttpAnswer, string>> {
   let socket: Socket;
   try {
     socket = openSocket(target, 'http/1.1');
@@ -46,11 +56,11 @@ export async function httpGet(
       bytes += chunk.length;
       if (bytes > bodyBytesMax) giveUp('the answer is too long');
     });
-    socket.on('error', (error) => giveUp(failureText(error, endpoint)));
+    socket.on('error', (error) => giveUp(endpoint === null ? textOf(error) : failureText(error, endpoint)));
     socket.on('close', () => {
       clearTimeout(timer);
       signal?.removeEventListener('abort', abort);
-      if (failure === null && bytes === 0) failure = silenceText('no HTTP answer', endpoint);
+      if (failure === null && bytes === 0 && endpoint !== null) failure = silenceText('no HTTP answer', endpoint);
       resolve(failure === null ? parse(Buffer.concat(chunks).toString('utf8')) : err(failure));
     });
     if (signal?.aborted === true) abort();

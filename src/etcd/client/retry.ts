@@ -49,11 +49,15 @@ export function isRepeatable(path: string): boolean {
 /** Texts with which a server refuses a token. Nothing has been carried out then. */
 const refusedToken = new Set(['etcdserver: invalid auth token', 'etcdserver: revision of auth store is old']);
 
+export function isTokenRefused({ message }: CallFailure): boolean {
+  return refusedToken.has(message);
+}
+
 export function afterFailure(failure: CallFailure, { isRepeatable, serverCount, hasUser }: Attempted): NextStep {
   const { code, message, origin, isUnprocessed } = failure;
   if (origin === 'caller') return 'fail';
   if (message === 'etcdserver: user name is empty') return hasUser ? 'renewToken' : 'fail';
-  if (refusedToken.has(message)) return hasUser ? 'renewToken' : 'repeat';
+  if (isTokenRefused(failure)) return hasUser ? 'renewToken' : 'repeat';
   // Perhaps another server is not a learner.
   if (message === 'etcdserver: rpc not supported for learner' && serverCount > 1) return 'repeat';
   if (isUnprocessed) return 'repeat';

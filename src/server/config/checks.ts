@@ -6,6 +6,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 import type { Release } from '../../etcd/releases.ts';
 import type { LogConfig } from '../log/open.ts';
 import { type Level, levels } from '../log/record.ts';
+import { parseRotation, type RotationConfig } from '../log/rotation-config.ts';
 import { gateEnabled } from './feature-gates.ts';
 import type { EtcdFlagValues } from './flags.ts';
 import type { StartupLines } from './startup-line.ts';
@@ -33,8 +34,8 @@ export function checkLogging(values: EtcdFlagValues): Result<LogConfig, LoggingP
   if (outputs.length > 1 && outputs.includes('default')) {
     return invalid('multi logoutput for "default" is not supported yet');
   }
-  const rotation = values['enable-log-rotation'] ? rotationProblem(outputs, values['log-rotation-config-json']) : null;
-  if (rotation !== null) return invalid(rotation);
+  const rotation = values['enable-log-rotation'] ? rotationOf(outputs, values['log-rotation-config-json']) : ok(null);
+  if (!rotation.ok) return invalid(rotation.error);
 
   const level = parseLevel(values['log-level']);
   if (level === null) {
@@ -44,7 +45,7 @@ export function checkLogging(values: EtcdFlagValues): Result<LogConfig, LoggingP
   if (format !== 'json' && format !== 'console') {
     return invalid(`unknown log format: ${format}, supported values json, console`);
   }
-  return ok({ level, format, outputs });
+  return ok({ level, format, outputs, ...(rotation.value !== null && { rotation: rotation.value }) });
 }
 
 /** Returns the first problem of the other flags, or null. Adds the warnings that etcd prints on the way to `lines`. */
@@ -81,22 +82,20 @@ export function checkFlags(
 
 /** Returns a problem that etcd finds only when it starts to serve, or null. etcd logs these as "discovery failed". */
 export function checkStart(values: EtcdFlagValues): string | null {
-  const suite = values['cipher-suites'].find((name) => !isCipherSuite(name));
-  if (suite !== undefined) return `unexpected TLS cipher suite ${goQuote(suite)}`;
-  return authTokenProblem(values['auth-token']);
+  return cipherProblem(values['cipher-suites']) ?? authTokenProblem(values['auth-token']);
 }
 
-function rotationProblem(outputs: readonly string[], json: string): string | null {
+export function cipherProblem(names: readonly string[]): string | null {
+  const suite = names.find((name) => !isCipherSuite(name));
+  return suite === undefined ? null : `unexpected TLS cipher suite ${goQuote(suite)}`;
+}
+
+function rotationOf(outputs: readonly string[], json: string): Result<RotationConfig, string> {
   const files = outputs.filter((output) => !['default', 'stderr', 'stdout'].includes(output));
   if ((outputs.length === 1 && files.length === 0) || files.length > 1) {
-    return '--log-outputs requires a single file path when --log-rotate-config-json is defined';
+    return err('--log-outputs requires a single file path when --log-rotate-config-json is defined');
   }
-  try {
-    JSON.parse(json);
-    return null;
-  } catch (error) {
-    return `improperly formatted log rotation config: ${error instanceof Error ? error.message : String(error)}`;
-  }
+  return parseRotation(json);
 }
 
 /** Parses one of zap's level names in upper or lower case. An empty text means info. */
@@ -194,7 +193,9 @@ function defaultNameWarning(values: EtcdFlagValues, lines: StartupLines): null {
   return null;
 }
 
-function tlsProblem(values: EtcdFlagValues): string | null {
+export function tlsProblem(
+  values: Pick<EtcdFlagValues, 'tls-min-version' | 'tls-max-version' | 'cipher-suites'>,
+): string | null {
   const [min, max] = [values['tls-min-version'], values['tls-max-version']];
   for (const version of [min, max]) {
     if (version !== '' && !tlsVersions.includes(version)) {

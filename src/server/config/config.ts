@@ -1,11 +1,12 @@
 /** The member's configuration: the checked settings from flags, environment or file, in the units that the code works in. */
 
+import { isIP } from 'node:net';
 import type { Duration } from '../../base/duration.ts';
 import { timerMsMax } from '../../base/ports.ts';
 import type { Release } from '../../etcd/releases.ts';
 import type { LogConfig } from '../log/open.ts';
 import type { CompactionPolicy } from './compaction.ts';
-import type { SetGates } from './feature-gates.ts';
+import { gateEnabled, type SetGates } from './feature-gates.ts';
 import { allFlags, type EtcdFlagValues } from './flags.ts';
 import type { EtcdUrl } from './urls.ts';
 
@@ -55,6 +56,14 @@ export interface DiscoveryConfig {
   readonly password: string;
 }
 
+/** How a member connects to its peers. Null leaves each to the peer's URL. */
+export interface PeerDialling {
+  /** The address that its connections come from. */
+  readonly localAddress: string | null;
+  /** The name that the peers' certificates must be for. */
+  readonly serverName: string | null;
+}
+
 export interface TracingConfig {
   readonly enabled: boolean;
   readonly address: string;
@@ -94,8 +103,10 @@ export interface EtcdConfig {
   readonly electionTimeoutMs: number;
   readonly initialElectionTickAdvance: boolean;
   readonly preVote: boolean;
+  /** As in etcd, both are at least their defaults. */
   readonly raftReadTimeoutMs: number;
   readonly raftWriteTimeoutMs: number;
+  readonly peerDialling: PeerDialling;
 
   /** A snapshot is made after this many applied entries. */
   readonly snapshotCount: number;
@@ -192,8 +203,9 @@ export function buildConfig(
     electionTimeoutMs: values['election-timeout'],
     initialElectionTickAdvance: values['initial-election-tick-advance'],
     preVote: values['pre-vote'],
-    raftReadTimeoutMs: values['raft-read-timeout'].ms,
-    raftWriteTimeoutMs: values['raft-write-timeout'].ms,
+    raftReadTimeoutMs: Math.max(timerMs(values['raft-read-timeout']), allFlags['raft-read-timeout'].default.ms),
+    raftWriteTimeoutMs: Math.max(timerMs(values['raft-write-timeout']), allFlags['raft-write-timeout'].default.ms),
+    peerDialling: { localAddress: localAddressOf(values), serverName: null },
     // As in etcd, 0 means the default. Taken literally, each write would make a snapshot.
     snapshotCount: values['snapshot-count'] || allFlags['snapshot-count'].default,
     snapshotCatchupEntries: values['snapshot-catchup-entries'] || allFlags['snapshot-catchup-entries'].default,
@@ -240,6 +252,13 @@ export function buildConfig(
     featureGates: values['feature-gates'],
     ...derived,
   };
+}
+
+/** With the feature gate SetMemberLocalAddr, returns the first advertised IP address that other machines can have. */
+function localAddressOf(values: EtcdFlagValues): string | null {
+  if (!gateEnabled(values['feature-gates'], 'SetMemberLocalAddr')) return null;
+  const hosts = values['initial-advertise-peer-urls'].map(({ host }) => host);
+  return hosts.find((host) => isIP(host) !== 0 && !/^(?:127\..*|0\.0\.0\.0|[0:]*:0*1?)$/.test(host)) ?? null;
 }
 
 function discoveryOf(values: EtcdFlagValues): DiscoveryConfig {

@@ -44,7 +44,7 @@ export function startFields(config: EtcdConfig, context: StartContext): LogField
     'max-snapshots': config.maxSnapshots,
     'snapshot-catchup-entries': config.snapshotCatchupEntries,
     ...addressFields(config),
-    [hasOldFlags ? 'experimental-local-address' : 'local-address']: '',
+    [hasOldFlags ? 'experimental-local-address' : 'local-address']: config.peerDialling.localAddress ?? '',
     cors: config.corsOrigins,
     'host-whitelist': config.hostWhitelist,
     // A member that has a log does not read these any more.

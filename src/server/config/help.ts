@@ -21,6 +21,12 @@ export const usageText = `Usage:
 
   etcd --config-file
     Path to the server configuration file: all other flags and environment variables are then ignored.
+
+  etcd gateway start [flags]
+    Pass each client's TCP connection on to a member.
+
+  etcd grpc-proxy start [flags]
+    Pass clients' gRPC calls on to the members, and let them share watches.
 `;
 
 /** Returns one line per flag, with its default and what it does. Experimental aliases and ignored flags are left out. */
@@ -43,7 +49,8 @@ function groupHelp([title = '', ...flags]: readonly string[], release: Release):
 
 /** Returns what the user has to know about a flag that does not do here what it does in etcd. */
 function restriction(name: string): string {
-  if (name.startsWith('discovery')) return ' (not supported yet)';
+  if (['discovery', 'discovery-proxy', 'discovery-fallback'].includes(name))
+    return ' (not supported: use v3 discovery)';
   return notYetEffective.has(name as FlagName) ? ' (no effect yet)' : ''; // a set of names can be asked about any text
 }
 
@@ -79,7 +86,7 @@ listen-peer-urls where to listen for the other members
 listen-client-urls where to listen for clients
 listen-client-http-urls where to serve HTTP, if not together with gRPC
 socket-reuse-port set SO_REUSEPORT on listeners
-socket-reuse-address set SO_REUSEADDR on listeners
+socket-reuse-address set SO_REUSEADDR on listeners; it is always set
 quota-backend-bytes largest size of the database, 0 for 2 GiB
 backend-bbolt-freelist-type free list in the database file: array or map
 backend-batch-interval longest time until the database commits, 0s for 100ms

@@ -35,11 +35,6 @@ const gated = {
   'experimental-enable-lease-checkpoint-persist': 'LeaseCheckpointPersist',
 } as const satisfies Readonly<Partial<Record<FlagName, FeatureGate>>>;
 
-/** Returns the feature gate that replaced an experimental flag. Null for all other flags. */
-export function gateOf(flag: string): FeatureGate | null {
-  return gatedPairs().find(([name]) => name === flag)?.[1] ?? null;
-}
-
 /** Returns an error text if an experimental flag and its successor are both set, else null. */
 export function renamedConflict(flags: EtcdFlags): string | null {
   for (const name of renamed) {

@@ -1,13 +1,14 @@
-/** Lists what this member does not support yet: flags that have no effect, and settings that it must refuse. */
+/** Lists what this member cannot do: flags that have no effect, and settings that it must refuse. The manual gives the reasons. */
 import type { EtcdFlags } from './environment.ts';
-import type { FeatureGate } from './feature-gates.ts';
 import { type EtcdFlagValues, type FlagName, legacyFlags } from './flags.ts';
-import { gateOf } from './migration.ts';
 
-/**
- * Flags that are accepted but have no effect yet. A member that is started with any of them names them in one warning. Remove a flag
- * from this list when its feature works.
- */
+const [nodeMajor = 0, nodeMinor = 0] = process.versions.node.split('.').map(Number);
+
+/** Node offers SO_REUSEPORT from 22.12 and 23.1 on, and not on macOS. */
+export const canReusePort =
+  process.platform === 'linux' && (nodeMajor === 22 ? nodeMinor >= 12 : nodeMajor + nodeMinor / 100 > 23);
+
+/** Flags that are accepted but have no effect. A member that is started with any of them names them in one warning. */
 export const notYetEffective: ReadonlySet<FlagName> = new Set<FlagName>([
   'backend-bbolt-freelist-type',
   'distributed-tracing-address',
@@ -15,32 +16,14 @@ export const notYetEffective: ReadonlySet<FlagName> = new Set<FlagName>([
   'distributed-tracing-sampling-rate',
   'distributed-tracing-service-name',
   'enable-distributed-tracing',
-  'enable-log-rotation',
-  'enable-pprof',
   'memory-mlock',
-  'raft-read-timeout',
-  'raft-write-timeout',
-  'socket-reuse-address',
-  'socket-reuse-port',
-  'warning-unary-request-duration',
+  ...(canReusePort ? [] : (['socket-reuse-port'] as const)),
 ]);
 
-/** Feature gates that have no effect yet. */
-const gatesNotYetEffective: ReadonlySet<FeatureGate> = new Set<FeatureGate>(['SetMemberLocalAddr']);
-
-/** Returns the flags that were set but have no effect yet, as "--name". An experimental flag is judged by what replaced it. */
+/** Returns the flags that were set but have no effect, as "--name". An experimental flag is judged by what replaced it. */
 export function withoutEffect(flags: EtcdFlags): readonly string[] {
   const names: ReadonlySet<string> = notYetEffective;
-  return [...flags.set].flatMap((name) => {
-    if (name === 'feature-gates') return gatesWithoutEffect(flags).map((gate) => `--feature-gates=${gate}`);
-    const gate = gateOf(name);
-    const isWithout = gate === null ? names.has(successorOf(name)) : gatesNotYetEffective.has(gate);
-    return isWithout ? [`--${name}`] : [];
-  });
-}
-
-function gatesWithoutEffect(flags: EtcdFlags): readonly FeatureGate[] {
-  return [...flags.values['feature-gates'].keys()].filter((gate) => gatesNotYetEffective.has(gate));
+  return [...flags.set].filter((name) => names.has(successorOf(name))).map((name) => `--${name}`);
 }
 
 function successorOf(name: string): string {
@@ -54,8 +37,6 @@ function successorOf(name: string): string {
  */
 export function refusal(values: EtcdFlagValues): string | null {
   if (values.proxy !== 'off') return `the v2 proxy is gone from etcd 3.6: --proxy=${values.proxy} cannot be served`;
-  for (const flag of ['discovery', 'discovery-srv', 'discovery-token'] as const) {
-    if (values[flag] !== '') return `--${flag} is not supported yet: list the members in --initial-cluster`;
-  }
-  return null;
+  if (values.discovery === '') return null;
+  return '--discovery is v2 discovery, which etcd 3.7 has removed: use v3 discovery, with --discovery-token and --discovery-endpoints';
 }

@@ -47,8 +47,12 @@ export interface HttpOptions extends MonitoringOptions {
 /** The content type of etcd's /metrics. */
 const metricsType = 'text/plain; version=0.0.4; charset=utf-8; escaping=underscores';
 
-/** Answers a request to a client URL. */
-export function answerClient(options: HttpOptions, exchange: Exchange): void {
+/** Answers a request to a client URL. `profiles` returns whether it has taken the request. */
+export function answerClient(
+  options: HttpOptions,
+  exchange: Exchange,
+  profiles: ((exchange: Exchange) => boolean) | null = null,
+): void {
   const refused = exchange.isSecure ? null : refusedHost(options.access, exchange.host);
   if (refused !== null) {
     options.logger.warn('rejecting HTTP request to prevent DNS rebinding attacks', { host: refused });
@@ -70,7 +74,8 @@ export function answerClient(options: HttpOptions, exchange: Exchange): void {
   const served = path === '/v3' && gateway !== null ? '/v3/' : cleanPath(path);
   if (path !== served) respond(exchange, redirectTo(served, query), cors);
   else if (path.startsWith('/v3/') && gateway !== null) answerGateway(gateway, exchange, path, cors);
-  else answerPage(options, question.value, (answer) => respond(exchange, answer, cors));
+  else if (profiles?.(exchange) !== true)
+    answerPage(options, question.value, (answer) => respond(exchange, answer, cors));
 }
 
 /** Answers a request to a --listen-metrics-urls URL. It serves metrics and health to everyone. */

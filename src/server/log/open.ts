@@ -6,6 +6,8 @@ import { goQuote } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { createLogger, type RootLogger } from './logger.ts';
 import type { Level, LogFormat } from './record.ts';
+import { RotatingSink } from './rotating-sink.ts';
+import type { RotationConfig } from './rotation-config.ts';
 import { DescriptorSink, type Sink } from './sink.ts';
 
 export interface LogConfig {
@@ -13,6 +15,8 @@ export interface LogConfig {
   readonly format: LogFormat;
   /** Each is 'default', 'stderr', 'stdout', 'systemd/journal' or the path of a file to append to. 'default' and the journal mean stderr. */
   readonly outputs: readonly string[];
+  /** Present if the file among the outputs is rotated. */
+  readonly rotation?: RotationConfig;
 }
 
 export const defaultLogConfig: LogConfig = { level: 'info', format: 'json', outputs: ['default'] };
@@ -36,7 +40,7 @@ export function openLogger(config: LogConfig): Result<RootLogger, string> {
         break;
       default: {
         if (sinks.has(output)) break;
-        const opened = openFile(output);
+        const opened = openFile(output, config.rotation);
         if (!opened.ok) {
           for (const sink of sinks.values()) sink.close();
           return opened;
@@ -57,9 +61,10 @@ export function openLogger(config: LogConfig): Result<RootLogger, string> {
   return ok(Object.assign(logger, { close }));
 }
 
-function openFile(output: string): Result<Sink, string> {
+function openFile(output: string, rotation: RotationConfig | undefined): Result<Sink, string> {
   try {
     const path = output.startsWith('file://') ? fileURLToPath(output) : output;
+    if (rotation !== undefined) return ok(new RotatingSink(path, rotation, Date.now));
     return ok(new DescriptorSink(openSync(path, 'a', 0o666), true));
   } catch (error) {
     return err(`open sink ${goQuote(output)}: open ${output}: ${errnoText(error)}`);

@@ -6,11 +6,12 @@
 
 import type { Release } from '../../etcd/releases.ts';
 import { type DiskMetrics, diskMetrics, type SnapMetrics, snapMetrics } from './families/disk.ts';
+import { type GrpcProxyMetrics, grpcProxyMetrics } from './families/grpc-proxy.ts';
 import { type NetworkMetrics, networkMetrics } from './families/network.ts';
 import { type RequestMetrics, requestMetrics } from './families/requests.ts';
 import { type ServerMetrics, serverMetrics } from './families/server.ts';
 import { type LeaseMetrics, leaseMetrics, type MvccMetrics, mvccMetrics } from './families/state.ts';
-import { type GrpcProxyMetrics, grpcProxyMetrics, type V2StoreMetrics, v2StoreMetrics } from './families/unused.ts';
+import { type V2StoreMetrics, v2StoreMetrics } from './families/unused.ts';
 import type { Registry } from './registry.ts';
 
 export interface EtcdMetrics {

@@ -32,6 +32,8 @@ export interface ClientTls {
   /** Made from the options of `judgedContext`. */
   readonly secureContext: SecureContext;
   readonly trust: Trust;
+  /** The name that the peer's certificate must be for, if that is not the host of its URL. */
+  readonly serverName?: string | null;
 }
 
 /** Is asked for each new connection, so that a rotated certificate is used from the next one on. It may throw. */
@@ -80,7 +82,7 @@ export function securePeerAgent(tls: TlsSource, options: https.AgentOptions = {}
       const secure = (over: { readonly socket?: Socket }): TLSSocket => {
         // Node's agent supports these options, but its types do not. It always returns its TLS socket.
         const all = { ...options, ...over, secureContext, rejectUnauthorized: false };
-        return guardDialled(super.createConnection(all) as TLSSocket, host, trust);
+        return guardDialled(super.createConnection(all) as TLSSocket, secured.serverName ?? host, trust);
       };
       const proxy = proxyFor('https', options, process.env);
       if (proxy === null) return secure({});

@@ -50,6 +50,8 @@ export interface PeerContext extends Identity {
   readonly logger: StructuredLogger;
   readonly metrics: PeerMetrics;
   readonly requester: Requester;
+  /** Peers may close a stream that has been silent for `readMs`. A stream that accepts no byte for `writeMs` counts as broken. */
+  readonly timeouts: { readonly readMs: number; readonly writeMs: number };
   readonly faults: PeerFaults;
   /** Passes an incoming message to Raft, if the checks and the faults allow it. */
   receive(message: Message): Reception;

@@ -5,11 +5,11 @@
  * time.
  */
 export const streamReadTimeoutMs = 5_000;
-/** The interval of the heartbeats that keep streams to members of 3.4 alive. */
-export const linkHeartbeatMs = streamReadTimeoutMs / 3;
+/** This many heartbeats within the read timeout keep streams to members of 3.4 alive. */
+export const linkHeartbeatsPerTimeout = 3;
 /** After this silence, the kernel checks whether the other machine still exists. */
 export const keepAliveMs = 30_000;
-/** A stream that accepts no byte for this time counts as broken. */
+/** By default, a stream that accepts no byte for this time counts as broken. */
 export const streamWriteTimeoutMs = 5_000;
 /**
  * The most bytes that a stream hands to its socket at a time, which must be accepted within `streamWriteTimeoutMs`. In etcd this is one entry.

@@ -10,7 +10,7 @@ import { PeerLeases } from './questions/leases.ts';
 import { findCluster, findRunning } from './questions/members.ts';
 import { promoteAt } from './questions/promotion.ts';
 import { fetchVersions, joinerQuestions } from './questions/versions.ts';
-import { Requester } from './requester.ts';
+import { type Dialling, Requester } from './requester.ts';
 import { resolveHostOverDns } from './resolve-host.ts';
 
 export interface NetworkPeersOptions {
@@ -18,6 +18,7 @@ export interface NetworkPeersOptions {
   readonly logger: Logger;
   /** Returns the options of connections to https URLs. */
   readonly tls: TlsSource | undefined;
+  readonly dialling: Dialling;
   /** Called with the reasons when a founder has to wait for others. */
   waits(errors: readonly string[]): void;
   /** Creates the transport of a starting member, and owns it. */
@@ -29,8 +30,8 @@ export interface NetworkPeers extends Peers {
   close(): void;
 }
 
-export function networkPeers({ clock, logger, tls, waits, connect }: NetworkPeersOptions): NetworkPeers {
-  const requester = new Requester(clock, tls);
+export function networkPeers({ clock, logger, tls, dialling, waits, connect }: NetworkPeersOptions): NetworkPeers {
+  const requester = new Requester(clock, tls, dialling);
   const asking = { requester, clock };
   return {
     connect,

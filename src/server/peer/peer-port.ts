@@ -39,7 +39,7 @@ export function createPeerPort(options: PeerPortOptions): PeerPort {
     keepAliveTimeout: keepAliveTimeoutMs,
     requestTimeout: 0, // see limitSilence
     headersTimeout: headersTimeoutMs,
-    connectionsCheckingInterval: headersTimeoutMs / 5,
+    connectionsCheckingInterval: Math.ceil(headersTimeoutMs / 5),
     insecureHTTPParser: false,
   };
   const server = http.createServer(settings, (request, response) => {

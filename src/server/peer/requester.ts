@@ -8,6 +8,13 @@ import type { Clock } from '../../base/ports.ts';
 import { PlainPeerAgent, securePeerAgent, type TlsSource, trustOnly } from './agent.ts';
 import { answerTimeoutMs, dialTimeoutMs, pipelineIdleMs, pipelineWorkersMax } from './limits.ts';
 
+/** What the member's settings say about its connections to peers. Null leaves each to the peer's URL. */
+export interface Dialling {
+  readonly localAddress: string | null;
+  /** The name that certificates must be for. */
+  readonly serverName: string | null;
+}
+
 export type ConnectionKind = 'stream' | 'pipeline';
 
 export interface PeerRequest {
@@ -32,11 +39,13 @@ export class Requester {
   readonly #clock: Clock;
   readonly #plain: Agents;
   readonly #tls: TlsSource | undefined;
+  readonly #dialling: Dialling;
   /** Null until a peer has an https URL. */
   #secure: Agents | null = null;
 
   /** Without `tls`, peers with https URLs need a certificate that the system trusts. */
-  constructor(clock: Clock, tls?: TlsSource) {
+  constructor(clock: Clock, tls?: TlsSource, dialling: Dialling = { localAddress: null, serverName: null }) {
+    this.#dialling = dialling;
     this.#clock = clock;
     this.#tls = tls;
     this.#plain = { stream: new PlainPeerAgent(), pipeline: new PlainPeerAgent(kept) };
@@ -45,7 +54,8 @@ export class Requester {
   #agents(isSecure: boolean): Agents {
     if (!isSecure) return this.#plain;
     if (this.#secure === null) {
-      const tls = this.#tls ?? trustOnly();
+      const source = this.#tls ?? trustOnly();
+      const tls = () => ({ ...source(), serverName: this.#dialling.serverName });
       this.#secure = { stream: securePeerAgent(tls), pipeline: securePeerAgent(tls, kept) };
     }
     return this.#secure;
@@ -59,6 +69,7 @@ export class Requester {
     const secure = request.url.startsWith('https:') || request.url.startsWith('unixs:');
     const options: http.RequestOptions = {
       ...addressOf(request.url),
+      localAddress: this.#dialling.localAddress ?? undefined,
       agent: this.#agents(secure)[request.kind],
       method: request.method,
       path: request.path,

@@ -8,13 +8,7 @@ import type { Message } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import { ChunkBuffer } from './chunk-buffer.ts';
 import type { PeerContext } from './context.ts';
-import {
-  linkHeartbeatMs,
-  streamMessagesMax,
-  streamPendingBytesMax,
-  streamWriteBytesMax,
-  streamWriteTimeoutMs,
-} from './limits.ts';
+import { linkHeartbeatsPerTimeout, streamMessagesMax, streamPendingBytesMax, streamWriteBytesMax } from './limits.ts';
 import type { PeerStatus } from './peer-status.ts';
 import { newStreamEncoder, type StreamEncoder, type StreamType, streamTypeName } from './stream-codec.ts';
 
@@ -85,7 +79,7 @@ export class StreamWriter {
       flushScheduled: false,
       flush: () => this.#flush(attachment),
       stalledSince: null,
-      heartbeat: clock.every(linkHeartbeatMs, () => this.#beat(attachment)),
+      heartbeat: clock.every(this.#context.timeouts.readMs / linkHeartbeatsPerTimeout, () => this.#beat(attachment)),
     };
     this.#attachment = attachment;
     // The end comes a turn before the close. What is proposed in that turn must not be written to a process that is gone.
@@ -168,7 +162,7 @@ export class StreamWriter {
 
   #beat(attachment: Attachment): void {
     const { stalledSince } = attachment;
-    if (stalledSince !== null && this.#context.clock.monotonicMs() - stalledSince >= streamWriteTimeoutMs) {
+    if (stalledSince !== null && this.#context.clock.monotonicMs() - stalledSince >= this.#context.timeouts.writeMs) {
       this.#fail(attachment, 'heartbeat', 'i/o timeout');
       return;
     }

@@ -15,7 +15,7 @@ import { FaultEnforcer } from './fault-enforcer.ts';
 import { type FaultVerdict, noFaults, type PeerFaults } from './faults.ts';
 import { answerNotFound } from './http-answers.ts';
 import { IncomingMessages } from './incoming-messages.ts';
-import { remotesMax } from './limits.ts';
+import { remotesMax, streamReadTimeoutMs, streamWriteTimeoutMs } from './limits.ts';
 import type { StructuredLogger } from './logger.ts';
 import { LossReports } from './loss-reports.ts';
 import { noPeerMetrics, type PeerMetrics } from './metrics.ts';
@@ -24,7 +24,7 @@ import { newPeerHandler } from './peer-handler.ts';
 import { PeerStatus } from './peer-status.ts';
 import { Pipeline } from './pipeline.ts';
 import { RepeatedWarnings } from './repeated-warnings.ts';
-import { Requester } from './requester.ts';
+import { type Dialling, Requester } from './requester.ts';
 import { noSnapshotReceiver, type SnapshotReceiver } from './snapshot-receiver.ts';
 import { UrlPicker } from './url-picker.ts';
 
@@ -48,6 +48,9 @@ export interface PeerTransportOptions extends Identity {
   readonly onSent?: (message: Message, verdict: FaultVerdict) => void;
   /** Returns the TLS options for peers with https URLs. */
   readonly tls?: TlsSource | undefined;
+  readonly dialling?: Dialling;
+  /** --raft-read-timeout and --raft-write-timeout. The default is etcd's. */
+  readonly timeouts?: PeerContext['timeouts'];
 }
 
 export class PeerTransport implements PeerLinks {
@@ -78,7 +81,8 @@ export class PeerTransport implements PeerLinks {
       clock: options.clock,
       logger: options.logger,
       metrics: options.metrics ?? noPeerMetrics,
-      requester: new Requester(options.clock, options.tls),
+      requester: new Requester(options.clock, options.tls, options.dialling),
+      timeouts: options.timeouts ?? { readMs: streamReadTimeoutMs, writeMs: streamWriteTimeoutMs },
       faults: options.faults ?? noFaults,
       receive: (message) => this.#incoming.receive(message),
       admit: (message) => this.#incoming.admit(message),

@@ -45,7 +45,7 @@ type Pair = Readonly<Record<'cert' | 'key', Buffer>>;
 /** Reads all files once. Returns null if there is no certificate: then only plain connections can be served. The error names the file. */
 export function openCredentials(
   files: TlsFiles,
-  config: TlsConfig,
+  config: Pick<TlsConfig, 'cipherSuites' | 'minVersion' | 'maxVersion'>,
   made: CertificateFiles | null,
   logger: Logger,
 ): Result<Credentials | null, string> {

@@ -23,8 +23,8 @@ const differences: Readonly<Record<string, string>> = {
   '--proxy on': 'refused with a reason: a flag of 3.4',
   '--enable-v2': 'accepted with a warning: a flag of 3.4',
   '--debug': 'accepted with a warning: a flag of 3.4',
-  '--discovery http://127.0.0.1:1/x': 'refused: not supported yet',
-  '--discovery-srv nope.invalid': 'refused: not supported yet',
+  '--discovery http://127.0.0.1:1/x': 'refused: v2 discovery',
+  '--discovery-srv nope.invalid': 'accepted: DNS is asked when the member starts',
   '--log-outputs /nonexistent/x.log --logger zap': 'accepted: the file is opened by startLogging',
 };
 

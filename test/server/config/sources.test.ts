@@ -69,7 +69,7 @@ describe('the flag table', () => {
   test('help says which flags have no effect, and what zeros and feature gates stand for', () => {
     const lineOf = (name: string) => flagHelp(defaultRelease).match(new RegExp(`^ *--${name}=.*`, 'm'))?.[0];
     for (const name of notYetEffective) expect(lineOf(name)).toMatch(/\(no effect yet\)$/);
-    expect(lineOf('discovery-srv')).toMatch(/\(not supported yet\)$/);
+    expect(lineOf('discovery')).toMatch(/\(not supported: use v3 discovery\)$/);
     expect(lineOf('compaction-batch-limit')).toMatch(/=0 .*, 0 for 1000$/);
     expect(lineOf('feature-gates')).toContain('StopGRPCServiceOnDefrag=false');
   });
@@ -100,7 +100,7 @@ describe('configuration', () => {
       log: { level: 'info', format: 'json', outputs: ['stderr'] },
     });
     const ours = command.lines.filter((line) => line.message.includes('no effect'));
-    expect(ours.map((line) => line.fields)).toEqual([{ flags: ['--enable-pprof'] }]);
+    expect(ours.map((line) => line.fields)).toEqual([]);
   });
 
   test('a member that has only a name is a cluster of its own', async () => {
@@ -230,7 +230,14 @@ describe('configuration', () => {
       ['--auto-compaction-retention=9223372036854775808'],
       'error parsing CompactionRetention: time: missing unit in duration "9223372036854775808"',
     ],
-    [['--discovery-srv=example.org'], '--discovery-srv is not supported yet: list the members in --initial-cluster'],
+    [
+      ['--discovery=http://127.0.0.1:1/x'],
+      '--discovery is v2 discovery, which etcd 3.7 has removed: use v3 discovery, with --discovery-token and --discovery-endpoints',
+    ],
+    [
+      ['--enable-log-rotation', '--log-outputs=a.log', '--log-rotation-config-json={"MaxSize": "1"}'],
+      'invalid log rotation config: maxsize must be a whole number from 0 on',
+    ],
   ])('refuses %j', async (args, error) => {
     expect(await finalError(args)).toBe(error);
   });
@@ -288,12 +295,26 @@ describe('flags on their way out', () => {
     });
   });
 
-  test('of feature gates, only those without effect are named', async () => {
-    const gates = '--feature-gates=CompactHashCheck=true,SetMemberLocalAddr=true,StopGRPCServiceOnDefrag=true';
-    const command = await parse([gates, '--corrupt-check-time=1s']);
-    if (command.type !== 'run') throw new Error(command.type);
-    const line = command.lines.find((one) => one.message.includes('no effect'));
-    expect(line?.fields).toEqual({ flags: ['--feature-gates=SetMemberLocalAddr'] });
+  test('SetMemberLocalAddr chooses the first advertised address that is neither a name nor loopback', async () => {
+    const local = async (urls: string, gate = true) =>
+      (
+        await configOf([
+          '--name=a',
+          `--feature-gates=SetMemberLocalAddr=${gate}`,
+          `--initial-advertise-peer-urls=${urls}`,
+        ])
+      ).peerDialling.localAddress;
+    const urls = 'http://0.0.0.0:1,http://127.0.0.2:1,http://[::1]:1,http://a:1';
+    expect([
+      await local(urls),
+      await local(`${urls},https://192.0.2.1:1`),
+      await local('http://192.0.2.1:1', false),
+    ]).toEqual([null, '192.0.2.1', null]);
+  });
+
+  test('the Raft timeouts are never shorter than their defaults', async () => {
+    const config = await configOf(['--raft-read-timeout=1s', '--raft-write-timeout=1m']);
+    expect([config.raftReadTimeoutMs, config.raftWriteTimeoutMs]).toEqual([5_000, 60_000]);
   });
 
   test('an experimental switch sets its feature gate', async () => {

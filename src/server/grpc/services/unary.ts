@@ -72,7 +72,7 @@ function nothing(): null {
 export const noRequest: RpcError = { code: statusCode.unknown, message: 'EOF' };
 
 /** Returns gRPC's error for the request of a unary call that cannot be decoded. Any other exception is a bug and is thrown again. */
-function decodeError(error: unknown): RpcError {
+export function decodeError(error: unknown): RpcError {
   return undecodable('grpc: error unmarshalling request', error);
 }
 

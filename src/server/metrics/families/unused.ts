@@ -2,7 +2,6 @@
 import type { Registry } from '../registry.ts';
 
 const v2Store = 'Always 0: clients have no access to the v2 store.';
-const grpcProxy = 'Always 0: a member is not a gRPC proxy.';
 
 /** The v2 store, which holds only the membership. */
 export function v2StoreMetrics(registry: Registry) {
@@ -22,16 +21,3 @@ export function v2StoreMetrics(registry: Registry) {
 }
 
 export type V2StoreMetrics = ReturnType<typeof v2StoreMetrics>;
-
-/** The gRPC proxy. */
-export function grpcProxyMetrics(registry: Registry) {
-  return {
-    cacheHitsTotal: registry.gauge('etcd_grpc_proxy_cache_hits_total', grpcProxy),
-    cacheKeysTotal: registry.gauge('etcd_grpc_proxy_cache_keys_total', grpcProxy),
-    cacheMissesTotal: registry.gauge('etcd_grpc_proxy_cache_misses_total', grpcProxy),
-    eventsCoalescingTotal: registry.counter('etcd_grpc_proxy_events_coalescing_total', grpcProxy),
-    watchersCoalescingTotal: registry.gauge('etcd_grpc_proxy_watchers_coalescing_total', grpcProxy),
-  };
-}
-
-export type GrpcProxyMetrics = ReturnType<typeof grpcProxyMetrics>;

@@ -1,0 +1,35 @@
+/** Runs a client program through a bundled proxy before bundled members, and compares what it sees with real etcd. */
+import { startCluster } from 'clusterctl';
+import { expect, onTestFinished } from 'vitest';
+import { story } from '../../support/client-program.ts';
+import { bundledEtcd } from '../../support/member.ts';
+import { startProxy } from '../../support/proxy.ts';
+import { realProgram } from '../../support/real-etcd.ts';
+import { clientPrograms, install } from './programs.ts';
+
+type ProxyKind = 'gateway' | 'grpc-proxy';
+
+/** No gRPC proxy serves the JSON API that some libraries use. */
+export function proxyKindsFor(name: string): readonly ProxyKind[] {
+  return ['etcd3gw', 'etcd3-py', 'Patroni'].includes(name) ? ['gateway'] : ['gateway', 'grpc-proxy'];
+}
+
+/** These programs use what the real gRPC proxy lacks, such as requests for progress. Their control talks to real members directly. */
+const beyondRealProxy = ['clientv3 for Go'];
+
+export async function compareProxies(name: string, kind: ProxyKind, skip: (reason: string) => void): Promise<void> {
+  const program = await install(clientPrograms.find((one) => one.name === name) ?? expect.unreachable());
+  if (!program.ok) return skip(program.error);
+  const told = async (etcd: string, binary: string | null) => {
+    const cluster = await startCluster({ etcd, flags: { 'bcrypt-cost': 4 } });
+    onTestFinished(() => cluster.close());
+    const proxy = binary === null ? null : await startProxy(kind, cluster.endpoints, { binary });
+    return story(program.value, cluster, proxy?.endpoint).catch((error) =>
+      process.env['PX'] ? String(error).split('\n') : Promise.reject(error),
+    );
+  };
+  const realEtcd = realProgram('etcd') ?? '';
+  const control = kind === 'grpc-proxy' && beyondRealProxy.includes(name) ? null : realEtcd;
+  const [bundled, real] = await Promise.all([told('bundled', bundledEtcd), told(realEtcd, control)]);
+  expect(bundled).toEqual(real);
+}
