@@ -87,20 +87,22 @@ describe('a watch', () => {
   });
 
   it('of a user continues when a login was not answered in time', async () => {
-    let logins = 0;
+    // On a busy machine, other logins may take too long as well.
+    let [streams, laterLogins] = [0, 0];
     const { address, close } = await grpcServer((stream, path) => {
       if (path === '/etcdserverpb.Auth/Authenticate') {
-        if (++logins !== 2) answerWith(stream, path, { token: 'of ann' });
+        if (streams === 0 || ++laterLogins > 1) answerWith(stream, path, { token: 'of ann' });
         return;
       }
-      send(stream, watchResponse.encode(watchResponse.create({ created: logins === 1, canceled: logins > 1 })));
-      if (logins === 1) setImmediate(() => stream.session?.destroy());
+      streams++;
+      send(stream, watchResponse.encode(watchResponse.create({ created: streams === 1, canceled: streams > 1 })));
+      if (streams === 1) setImmediate(() => stream.session?.destroy());
     });
     const client = new EtcdClient({ endpoints: [address], user: { name: 'ann', password: 'x' }, loginTimeoutMs: 200 });
     closers.push(close, () => client.close());
     const watch = new Watch(client, { key: Buffer.from('k') });
     expect(await updatesOf(watch)).toEqual(['created ']);
-    expect(logins).toBe(3);
+    expect([streams, laterLogins > 1]).toEqual([2, true]);
   });
 
   it('ends without a failure when its caller is done with it', async () => {

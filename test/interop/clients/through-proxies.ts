@@ -24,9 +24,7 @@ export async function compareProxies(name: string, kind: ProxyKind, skip: (reaso
     const cluster = await startCluster({ etcd, flags: { 'bcrypt-cost': 4 } });
     onTestFinished(() => cluster.close());
     const proxy = binary === null ? null : await startProxy(kind, cluster.endpoints, { binary });
-    return story(program.value, cluster, proxy?.endpoint).catch((error) =>
-      process.env['PX'] ? String(error).split('\n') : Promise.reject(error),
-    );
+    return story(program.value, cluster, proxy?.endpoint);
   };
   const realEtcd = realProgram('etcd') ?? '';
   const control = kind === 'grpc-proxy' && beyondRealProxy.includes(name) ? null : realEtcd;
