@@ -242,3 +242,18 @@ export async function hasEnded(pid: number, timeoutMs = 2_000): Promise<boolean>
 export function isCalled({ name, entry }: ProcessStatus, names: readonly string[]): boolean {
   return names.includes(name) || names.includes(entry);
 }
+
+/** Resolves to the same names, with the process in place of each `leader` or `infra1`. Unknown ones stay as they are. */
+export async function processNames(
+  { address, status }: ControlTarget,
+  names: readonly string[],
+): Promise<Result<readonly string[], string>> {
+  const own: string[] = [];
+  for (const name of names) {
+    const isOwn = status.processes.some((one) => isCalled(one, [name]));
+    const reply = isOwn ? null : await askSupervisor(address, { command: 'status', names: [name] });
+    if (reply?.ok === false && !reply.error.startsWith('unknown proc')) return reply;
+    own.push((reply?.ok === true ? reply.names?.[0] : undefined) ?? name);
+  }
+  return ok(own);
+}

@@ -8,6 +8,7 @@ import { durationText } from '../supervisor/observe/event-text.ts';
 import type { Observation } from '../supervisor/observe/model.ts';
 import { standardOutput, terminalErrors } from '../supervisor/output/open-output.ts';
 import type { Output } from '../supervisor/output/output.ts';
+import { outcomeOf } from '../supervisor/process/process-status.ts';
 import type { Dashboard } from '../ui/dashboard.ts';
 import { commandText } from '../ui/source.ts';
 import type { Language } from '../ui/tour/languages.ts';
@@ -16,8 +17,9 @@ import { nearby, wordsNaming } from './control-target.ts';
 import { actOn } from './dashboard-actions.ts';
 import { RunLoad } from './dashboard-load.ts';
 import type { DashboardSettings } from './dashboard-settings.ts';
+import { lastWords, watchFailures } from './last-words.ts';
 
-/** How many lines of the log are left on the screen when the dashboard closes. */
+/** How many lines of the log are left on the screen if the dashboard closes without anybody having asked for that. */
 const linesLeft = 10;
 /** How many messages on standard error are kept to be shown afterwards. */
 const saidMax = 100;
@@ -62,7 +64,8 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
   const errors = new HeldErrors();
   let dashboard: Pick<Dashboard, 'close' | 'say' | 'lent'> | null = null;
   let load: RunLoad | null = null;
-  let summary: () => string | null = () => null;
+  /** Null until the dashboard is open, and in a tour. */
+  let farewell: Farewell | null = null;
   let closed = false;
   let hasFailed = false;
   const close = () => {
@@ -71,10 +74,8 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
     load?.close();
     dashboard?.close();
     dashboard = null;
-    // The last lines of a tour's members are of no interest.
-    if (tour === null || hasFailed) held.release();
-    const text = summary();
-    if (text !== null) errors.add(text);
+    // Whoever has quit has seen the lines, and those of a tour's members are of no interest.
+    if (hasFailed || (tour === null && (farewell?.needsLines() ?? true))) held.release();
     // These follow the lines, which take a turn to be written.
     void held.output.flush(1_000).then(() => errors.release());
   };
@@ -82,7 +83,12 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
     output: held.output,
     lent: () => dashboard?.lent ?? null,
     close,
-    flush: async () => {}, // Node writes it once the terminal is free
+    async flush(timeoutMs) {
+      await held.output.flush(timeoutMs);
+      errors.release();
+      // The log history is complete by now.
+      if (farewell !== null) process.stderr.write(farewell.text());
+    },
     async open(run, onQuit) {
       const { supervisor, observer, history } = run;
       let ui: typeof import('../ui/open.ts');
@@ -98,7 +104,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
       errors.hold((text) => dashboard?.say(text));
       const named = wordsNaming(run.source);
       const logs = history === null ? null : commandText({ words: ['logs'] }, named);
-      if (tour === null) summary = () => summaryOf(observer.observation(), logs);
+      if (tour === null) farewell = farewellOf(run, logs);
       load = new RunLoad(run);
       dashboard = ui.openDashboard({
         source: {
@@ -140,20 +146,38 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
   };
 }
 
-/** Sums the run up in one line. `logs` is the command that prints its output, if that was kept. Returns null if nobody ever led. */
+/** What is left on the screen of a run whose dashboard has closed. */
+interface Farewell {
+  /** Whether the last lines of all processes are printed: if they have all done their work, or if a failure has no other record. */
+  needsLines(): boolean;
+  text(): string;
+}
+
+function farewellOf(run: Run, logs: string | null): Farewell {
+  const failures = watchFailures(run);
+  const areDone = () => run.supervisor.processes.every((one) => outcomeOf(one) === 'done');
+  return {
+    needsLines: () => (failures.size === 0 ? areDone() : run.history === null),
+    text() {
+      const observation = run.observer.observation();
+      return lastWords(failures, run.history, observation.startedMs) + summaryOf(observation, logs);
+    },
+  };
+}
+
+/** Sums the run up. `logs` is the command that prints its output, if that was kept. */
 export function summaryOf(
   { events, startedMs }: Pick<Observation, 'events' | 'startedMs'>,
   logs: string | null,
-): string | null {
+): string {
   const changes = events.filter((event) => event.type === 'leader-changed');
-  if (changes.length === 0) return null;
   const gaps = changes.flatMap((event) => (event.downtimeMs === null ? [] : [event.downtimeMs]));
   const faults = events.filter((event) => event.type === 'fault-injected').length;
   const parts = [`ran ${durationText(Date.now() - startedMs)}`];
-  parts.push(`${changes.length} ${changes.length === 1 ? 'leadership' : 'leaderships'}`);
+  if (changes.length > 0) parts.push(`${changes.length} ${changes.length === 1 ? 'leadership' : 'leaderships'}`);
   if (gaps.length > 0) parts.push(`at most ${durationText(Math.max(...gaps))} without a leader`);
   if (faults > 0) parts.push(`${faults} ${faults === 1 ? 'fault' : 'faults'}`);
-  return `clusterctl: ${parts.join(', ')}${logs === null ? '' : `; ${logs} shows their output`}\n`;
+  return `clusterctl: ${parts.join(', ')}\n${logs === null ? '' : `${logs} shows the output of the processes\n`}`;
 }
 
 /** Passes what would be written to standard error to `hear`. */

@@ -18,6 +18,7 @@ import { endsOf } from './links.ts';
 import { type FaultPlan, planFault } from './plan.ts';
 import type { Procedures } from './procedures.ts';
 import { type FaultCommand, type Injection, kindOf } from './table.ts';
+import { TargetResolver } from './target-resolver.ts';
 import { type FaultTools, findProcess, firstFailure, type Outcome, success } from './tools.ts';
 import type { ProcessView } from './view.ts';
 
@@ -82,6 +83,12 @@ export class FaultController {
       heal: (id) => this.#healInTime(id),
       flap: () => this.#turns.take(() => this.#setLinks()),
     });
+  }
+
+  /** Resolves to the name of the process that a target such as `leader` stands for now. */
+  async processOf(target: string): Promise<Result<string, string>> {
+    const found = new TargetResolver(await this.#options.views(), this.#options.random).process(target);
+    return found.ok ? ok(found.value.name) : found;
   }
 
   /** Returns the faults that nobody has healed, oldest first. */
@@ -257,7 +264,7 @@ export class FaultController {
     if (!outcome.ok) return outcome;
     const gone = known.filter((id) => !chosen.some(({ facts }) => facts.id === id));
     const lines = [
-      ...chosen.map(({ facts }) => `${facts.id} healed: ${facts.text}`),
+      ...chosen.map(({ facts }) => `${facts.id} healed: \`${facts.command}\` is undone`),
       ...gone.map((id) => `${id} was healed already`),
     ];
     const text = lines.length === 0 ? 'no fault is active' : lines.join('\n');

@@ -7,6 +7,8 @@ export interface FaultProcess {
   readonly name: string;
   /** The entry of the Procfile that it is an instance of. */
   readonly entry?: string;
+  /** Its name in its etcd cluster, such as `infra1`. */
+  readonly etcdName?: string | undefined;
   readonly state: 'running' | 'stopped' | 'changing';
   /** Whether its ready check has succeeded since the last start. For an etcd that means that it knows a leader. */
   readonly ready: boolean;

@@ -114,12 +114,19 @@ async function viewsOf(
       if (standing !== null) standings.set(name, standing);
     }),
   );
-  return all.map(({ name, entry = name, state, paused, isEtcd }) => {
+  return all.map(({ name, entry = name, etcdName, state, paused, isEtcd }) => {
     const standing = standings.get(name);
     // A member that is paused or still starting says nothing, but may have named its cluster earlier.
     const cluster = standing?.cluster ?? facts.get(name)?.clusterId ?? null;
     const member = { cluster, leads: leads(standing, [...standings.values()]) };
-    return { name, entry, state, paused, member: isEtcd ? member : declaredView(name, observer.observation()) };
+    return {
+      name,
+      entry,
+      etcdName,
+      state,
+      paused,
+      member: isEtcd ? member : declaredView(name, observer.observation()),
+    };
   });
 }
 
@@ -165,6 +172,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
     return processes.map((process) => ({
       name: process.spec.name,
       entry: process.spec.entry,
+      etcdName: process.spec.etcdName,
       state: process.over ? 'stopped' : process.settled && process.state.type === 'running' ? 'running' : 'changing',
       ready: process.ready,
       paused: process.paused,

@@ -55,6 +55,11 @@ export class TargetResolver {
     if (role !== null) return this.#byRole(role);
     const user = userIn(target);
     if (user !== null) return this.#usedBy(user);
+    const [member, other] = this.#processes.filter(({ etcdName }) => etcdName === target);
+    if (member !== undefined)
+      return other === undefined
+        ? ok(member)
+        : err(`${member.name} and ${other.name} are both called ${target}: name one of them`);
     const names = this.#processes.map(({ name }) => name).join(', ');
     return err(`there is no process ${target} (processes: ${names}; or leader, follower, random)`);
   }

@@ -11,6 +11,8 @@ export interface ProcessView {
   readonly cutFrom?: ReadonlySet<string>;
   /** The entry of the Procfile that it is an instance of. */
   readonly entry?: string;
+  /** Its name in its etcd cluster, such as `infra1`. */
+  readonly etcdName?: string | undefined;
   /** Absent if the run has no relay. */
   readonly relay?: RelayView;
   /** It is a client beside the run, which only faults on links can hit. */

@@ -293,6 +293,8 @@ export class RunningCluster implements Cluster {
   async #nameOf(target: Target): Promise<string> {
     const { status } = await this.#supervisor.ask({ command: 'status', names: [] });
     if (status.processes.some(({ name }) => name === target)) return target;
+    const isMember = status.processes.some(({ etcdName }) => etcdName === target);
+    if (isMember) return (await this.#supervisor.ask({ command: 'status', names: [target] })).names?.[0] ?? target;
     if (userIn(target) !== null)
       throw new ClusterError('refused', `${target} is only a target for faults: name the member`);
     const { observation } = await this.#supervisor.ask({ command: 'observation' });

@@ -16,6 +16,7 @@ import type { LogMux } from '../supervisor/output/log-mux.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { ControlSocket } from './control-socket.ts';
 import type { ControlOptions } from './options.ts';
+import { ownNames } from './own-names.ts';
 import type { Say } from './say.ts';
 
 /** What the remote control reaches. */
@@ -111,7 +112,11 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         const endpoints = await run.endpointsOf(request.name);
         return endpoints.ok ? { ok: true, status: status(), endpoints: endpoints.value } : endpoints;
       }
-      return replyTo(await supervisor.execute(request));
+      const specs = supervisor.processes.map(({ spec }) => spec);
+      const names = await ownNames(request, specs, faults);
+      if (!names.ok) return names;
+      const reply = replyTo(await supervisor.execute({ ...request, names: names.value }));
+      return reply.ok && names.value.length > 0 ? { ...reply, names: names.value } : reply;
     },
     follow: (sinceMs, hear) => {
       const past = sinceMs === null ? [] : observer.observation().events.filter((event) => event.atMs >= sinceMs);

@@ -115,10 +115,15 @@ function planFile(options: RunOptions, added: Readonly<Record<string, string>>, 
   return err('failed');
 }
 
+/** Returns the name that a command gives its etcd, or null. */
+export function etcdNameOf(command: string): string | null {
+  return isMember(command) ? commandOption(command, {})('name') : null;
+}
+
 /** Returns the entry whose etcd has this name, such as `etcd1` for `infra1`. Any other name stays as it is. */
-function entryCalled(name: string, entries: readonly Entry[]): string {
+export function entryCalled(name: string, entries: readonly Entry[]): string {
   if (entries.some((entry) => entry.name === name)) return name;
-  const members = entries.filter(({ command }) => isMember(command) && commandOption(command, {})('name') === name);
+  const members = entries.filter(({ command }) => etcdNameOf(command) === name);
   return (members.length === 1 ? members[0]?.name : undefined) ?? name;
 }
 

@@ -148,13 +148,24 @@ export class Frame {
     const command = state.lastAction === null ? null : commandText(state.lastAction, named);
     const copyKey = keymap.keysOf('copy').slice(0, 1).map(keyText)[0] ?? null;
     const selected = observation.processes.find((one) => one.name === state.selected) ?? null;
-    const situation = { selected, hasFaults: observation.faults.length > 0, isTyping: state.typing !== null, isOver };
+    const situation = {
+      selected,
+      hasFaults: observation.faults.length > 0,
+      isTyping: state.typing !== null,
+      isOver,
+      isFrozen: state.frozen !== null,
+    };
+    // Nobody can connect to a recording, the tour has clients of its own, and a dialog would cover half of the line.
+    const urls =
+      isOver || state.tour !== null || state.dialog !== null
+        ? []
+        : observation.processes.flatMap((one) => one.member?.clientUrl || []);
     const bar = keyBarView(state.focus, situation, keymap, width);
     const line = (name: string, text: Line, rect: Rect) =>
       this.#draw(name, text, () => <LineText line={text} width={rect.width} />, rect, theme);
     return {
       header: line('header', headerLine(title, observation, state.view, width), header),
-      status: line('status', statusLine(state.notice, command, copyKey, width), status),
+      status: line('status', statusLine(state.notice, command, copyKey, width, urls), status),
       keys: line('keys', bar.line, keys),
       hits: bar.hits,
     };

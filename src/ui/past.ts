@@ -1,5 +1,6 @@
 /** What was observed at earlier moments of a run, so that people can go back to them. Pure. */
 import type { Observation } from '../supervisor/observe/model.ts';
+import { faultsAfter } from '../supervisor/observe/run-events.ts';
 
 export interface Past {
   /** Returns what was known at a moment, in Unix time. */
@@ -35,7 +36,10 @@ export class RecentPast implements Past {
     const known = lastOf(this.#kept) ?? lastOf(this.#eventful) ?? this.#eventful[0];
     if (newest === null || known === undefined) throw new Error('nothing has been observed yet');
     const untilThen = <T extends { readonly atMs: number }>(all: readonly T[]) => all.filter((one) => one.atMs <= atMs);
-    return { ...known, atMs, events: untilThen(newest.events), messages: untilThen(newest.messages) };
+    const events = untilThen(newest.events);
+    const since = events.filter((event) => event.atMs >= known.atMs);
+    const faults = [...new Map(since.reduce(faultsAfter, known.faults).map((fault) => [fault.id, fault])).values()];
+    return { ...known, atMs, faults, events, messages: untilThen(newest.messages) };
   }
 }
 

@@ -4,6 +4,7 @@ import type { FrameInput } from './frame.tsx';
 import { RecentPast } from './past.ts';
 import type { DashboardSource } from './source.ts';
 import type { Layout, Size } from './view-model/layout.ts';
+import { agreedMoment } from './view-model/moment.ts';
 import { type Notice, settle, type UiState } from './view-model/ui-state.ts';
 
 /** Figures that change all the time are updated only with every second tick. Events are shown with the next one. */
@@ -85,7 +86,7 @@ export class Scene {
     const { title, load, past = this.#recent } = this.#source;
     const newest = this.#observation;
     const { frozen } = this.#state;
-    const observation = frozen === null ? newest : past.observationAt(frozen.atMs);
+    const observation = frozen === null ? newest : agreedMoment(past.observationAt(frozen.atMs));
     return { title, observation, newest, writes: load?.writes() ?? [], state: this.#state, size };
   }
 }

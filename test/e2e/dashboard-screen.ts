@@ -92,7 +92,7 @@ class Mask {
       ...this.#middle(rows.slice(timeline, logs)),
       this.#logTitle(rows[logs] ?? ''),
       ...rows.slice(logs + 1, -2).map((row) => this.#logLine(row)),
-      ...rows.slice(-2),
+      ...rows.slice(-2).map((row) => row.replace(/(?<=127\.0\.0\.1:)\d{5}/g, '#####')),
     ];
     return `${masked.map((row) => row.trimEnd()).join('\n')}\n`;
   }

@@ -135,12 +135,12 @@ describe('the dashboard', () => {
 
   it('gives the terminal back on q, says what there was, and leaves no process', async () => {
     const terminal = open(cluster, small);
-    await terminal.shows(/3\/3 up +★/); // the summary has nothing to say about a run that nobody has led
+    await terminal.shows(/3\/3 up +★/);
     terminal.type('qq');
     expect(await terminal.ended).toBe(0);
     const after = terminal.bytes.slice(terminal.bytes.lastIndexOf(leaveSequence));
     expect(after.startsWith(leaveSequence)).toBe(true);
-    expect(after).toMatch(/etcd\d \| .*terminated by|etcd\d \| .*exited with code/s);
+    expect(after).not.toMatch(/etcd\d|"level"/);
     expect(after).toMatch(/clusterctl: ran \d+/);
     await expect.poll(running, { timeout: 5_000 }).toEqual([]);
   });
@@ -227,7 +227,7 @@ describe('the dashboard', () => {
     await terminal.wrote(/Stopped[\s\S]*\[\?1049h/);
     await terminal.shows(/━━ Members/);
     terminal.type('qq');
-    await terminal.wrote(/\[\?1049h[\s\S]*\[\?1049l[\s\S]*terminated by SIG/);
+    await terminal.wrote(/\[\?1049h[\s\S]*\[\?1049l[\s\S]*clusterctl: ran /);
     terminal.type('exit\r');
   });
 });
@@ -248,6 +248,17 @@ describe('without a dashboard', () => {
     terminal.type('\x03');
     terminal.type('kill %1; wait; exit\r');
     await terminal.ended;
+  });
+
+  it('leaves the last lines only of what has failed', async () => {
+    writeFileSync(join(cwd, 'Procfile'), 'web: echo hello; exec sleep 60\nbad: echo no database; exit 3\n');
+    const terminal = open(['start'], small);
+    await terminal.shows(/bad +✗ down, exit 3/);
+    terminal.type('qq');
+    await terminal.ended;
+    const after = terminal.bytes.slice(terminal.bytes.lastIndexOf(leaveSequence));
+    expect(after).toMatch(/clusterctl: bad exited with code 3\s+no database\s+clusterctl: ran /);
+    expect(after).not.toContain('hello');
   });
 
   it.each([

@@ -73,7 +73,7 @@ describe('a member that is restarted', () => {
     await run.control('restart', 'etcd2');
     await run.until('it is back', async () => (await run.member('etcd2')) !== null);
     expect((await run.member('etcd2'))?.leader).toBe('0');
-    expect((await run.do('heal', id)).text).toBe(`${id} healed: etcd2 is cut off from etcd1, etcd3`);
+    expect((await run.do('heal', id)).text).toBe(`${id} healed: \`partition --isolate etcd2\` is undone`);
     expect((await run.do('heal', id)).text).toBe(`${id} was healed already`);
     expect((await run.do('heal', '--all')).text).toBe('no fault is active');
   });

@@ -131,7 +131,7 @@ describe('pause', () => {
     expect(await run.refusal('pause', name)).toBe(`${name} is paused already`);
     // The paused member gets its rules when it continues.
     const cut = await run.inject('partition', '--link', run.names.filter((one) => one !== name).join('='));
-    expect((await run.do('resume', name)).text).toBe(`${id} healed: ${name} is paused (SIGSTOP)`);
+    expect((await run.do('resume', name)).text).toBe(`${id} healed: \`pause ${name}\` is undone`);
     expect(await process(name)).toMatchObject({ state: 'running', paused: false });
     expect(stateOf((await process(name)).pid)).not.toBe('T');
     expect(await run.refusal('resume', name)).toBe(`${name} is not paused (nobody is)`);
@@ -217,7 +217,7 @@ describe('clusterctl fault', () => {
     );
     expect((await cli('status')).stdout).toMatch(/^idle +paused .*\nfault f\d+: etcd\d is cut off/m);
     const healed = await cli('fault', 'heal', '--all');
-    expect(healed.stdout).toMatch(/^f\d+ healed: etcd.*\nf\d+ healed: idle is paused \(SIGSTOP\)\n$/);
+    expect(healed.stdout).toMatch(/^f\d+ healed: `.*etcd.*` is undone\nf\d+ healed: `pause idle` is undone\n$/);
     expect((await cli('fault', 'list')).stdout).toBe('no fault is active\n');
   });
 

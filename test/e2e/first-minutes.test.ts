@@ -100,6 +100,26 @@ describe('a generated cluster', () => {
   });
 });
 
+it('`leader` and the name of an etcd stand for its process', async () => {
+  const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+  const urls = `--listen-client-urls ${client} --advertise-client-urls ${client} --listen-peer-urls ${peer}`;
+  write({ Procfile: `db: etcd --name infra1 ${urls}\nweb: false\n` });
+  expect((await type('start infra1 --detach')).stdout).toContain(`clients connect to ${client}\n`);
+  for (const line of ['logs -n 1 leader', 'logs -n 1 infra1']) expect((await type(line)).stdout).toContain(' db | ');
+  expect((await type('fault pause infra1')).stdout).toContain('db is paused');
+  expect((await type('fault resume infra1')).stdout).toBe('f1 healed: `pause db` is undone\n');
+  for (const line of ['wait leader', 'run restart leader', 'wait infra1'])
+    expect(await type(line)).toMatchObject(quiet);
+  expect((await type('run stop nobody')).stderr).toContain('unknown proc: nobody');
+  await type('stop');
+  expect((await type('logs -n 1 infra1')).stdout).toContain(' db | ');
+  write({ 's.yaml': 'cluster: { procfile: Procfile }\nsteps:\n  - { fault: throttle infra1 0.5, for: 1s }\n' });
+  expect(await type('chaos lint s.yaml')).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('s.yaml:3: warning: 0.5 is'),
+  });
+});
+
 describe('files for other tools', () => {
   it('get a hint if they call etcd by a path where there is none', async () => {
     write({ Procfile: 'etcd1: bin/etcd --version\netcd2: bin/etcd --version\n' });
@@ -145,6 +165,12 @@ describe('messages', () => {
     const { stderr } = await type(['exec', `ulimit -n 100; exec '${installation.bin}' test -m p=40 true`]);
     expect(stderr).toMatch(/p\.\d+ cannot start: too many open files \(raise the limit with ulimit -n\)/);
     expect(stderr).not.toMatch(/EMFILE|code 127/);
+  });
+
+  it('say what to do if the system has no etcd', async () => {
+    write({ Procfile: 'db: etcd --version\n', '.env': 'PATH=/nowhere\n' });
+    const { stdout } = await type('start --etcd system --env-rules foreman');
+    expect(stdout).toContain('db | etcd is not on the PATH: install it, or choose the bundled one');
   });
 
   it('lead from a mistyped or foreign command to the right one', async () => {

@@ -228,7 +228,7 @@ describe('a fault', () => {
     expect(faults.faults()).toMatchObject([{ id: 'f1', command: 'partition --isolate a', targets: ['a'] }]);
     expect(faults.faults()[0]?.bitMs).toBe(faults.faults()[0]?.effectiveMs);
     expect(await text(faults, 'list')).toBe('f1: a is cut off from b, c');
-    expect(await text(faults, 'heal f1')).toBe('f1 healed: a is cut off from b, c');
+    expect(await text(faults, 'heal f1')).toBe('f1 healed: `partition --isolate a` is undone');
     expect([links.rules, faults.faults()]).toEqual([[], []]);
     expect(told()).toEqual(['fault-injected f1', 'fault-effective f1', 'fault-healed f1']);
     expect(processes.calls).toEqual(['note a: fault f1: a is cut off from b, c', 'note a: fault f1: healed']);
@@ -239,7 +239,7 @@ describe('a fault', () => {
     links.hits = false;
     const said = text(faults, 'partition --link a>b');
     await until(() => told().length === 1);
-    expect(await text(faults, 'heal --all')).toBe('f1 healed: cut: a to b');
+    expect(await text(faults, 'heal --all')).toBe("f1 healed: `partition --link 'a>b'` is undone");
     expect(await said).toBe('f1: cut: a to b (healed before an effect was observed)');
   });
 
@@ -290,7 +290,7 @@ describe('a fault', () => {
     expect(await text(faults, 'resume leader')).toBe('refused: leader is not paused (nobody is)');
     await text(faults, 'pause leader');
     expect(await text(faults, 'resume follower')).toBe('refused: follower is not paused (paused: a)');
-    expect(await text(faults, 'resume leader')).toBe('f1 healed: a is paused (SIGSTOP)');
+    expect(await text(faults, 'resume leader')).toBe('f1 healed: `pause a` is undone');
     expect(processes.of('a').paused).toBe(false);
   });
 
@@ -437,7 +437,7 @@ describe('several faults', () => {
       20,
       { slowMs: 1_100, error: 'EIO', isFull: false },
     ]);
-    expect(await text(faults, 'heal f1 f4 f1')).toContain('f4 healed: syncs of a take 1s longer and fail with EIO');
+    expect(await text(faults, 'heal f1 f4 f1')).toContain('f4 healed: `disk --slow 1s --fail EIO a` is undone');
     expect([rule('a')?.delayMs, rule('b')?.delayMs, disks.get('a')]).toEqual([
       20,
       20,
@@ -464,7 +464,7 @@ describe('several faults', () => {
     const { faults, told } = setUp();
     await text(faults, 'pause a');
     const healed = await faults.execute({ type: 'heal', ids: ['f1', 'f1'] });
-    expect(healed).toMatchObject({ value: { text: 'f1 healed: a is paused (SIGSTOP)' } });
+    expect(healed).toMatchObject({ value: { text: 'f1 healed: `pause a` is undone' } });
     expect(told().filter((one) => one.startsWith('fault-healed'))).toHaveLength(1);
   });
 
@@ -513,7 +513,7 @@ describe('several faults', () => {
     links.failure = null;
     await text(faults, 'delay 5ms --link a=c');
     expect(links.rules.filter(({ cut }) => cut)).toEqual([]);
-    expect(await text(faults, 'heal --all')).toContain('f1 healed: cut: a and b');
+    expect(await text(faults, 'heal --all')).toContain('f1 healed: `partition --link');
     expect(told().filter((one) => one === 'fault-healed f1')).toHaveLength(1);
   });
 

@@ -10,6 +10,7 @@ import { etcdFor } from '../../run/etcd-choice.ts';
 import { headlessOptions } from '../../run/headless.ts';
 import type { RunOptions } from '../../run/options.ts';
 import { planRun, type RunPlan } from '../../run/plan.ts';
+import { etcdNameOf } from '../../run/planned-specs.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { portVariables, runVariable, variablesIn } from '../../run/variables.ts';
 import { allFlags } from '../../server/config/flags.ts';
@@ -93,6 +94,7 @@ function contentsOf({ planned, config, options }: RunPlan): RunContents {
   return {
     names: planned.specs.map(({ name }) => name),
     entries: planned.specs.map(({ entry }) => entry),
+    etcdNames: others.flatMap(({ command }) => etcdNameOf(command) ?? []),
     hasEtcd,
     declared: [...new Set(others.flatMap((spec) => clustersWith(config.clusters, spec)).map(({ name }) => name))],
     variables: [

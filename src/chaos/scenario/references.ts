@@ -22,6 +22,8 @@ export interface RunContents {
   readonly names: readonly string[];
   /** The entries that they are instances of. */
   readonly entries: readonly string[];
+  /** The names that its etcds have in their clusters. Faults take them too. */
+  readonly etcdNames?: readonly string[];
   readonly hasEtcd: boolean;
   /** The names of the declared clusters that have members. */
   readonly declared: readonly string[];
@@ -72,7 +74,7 @@ function probeReferences(probe: Probe, run: RunContents): readonly Complaint[] {
 function* stepComplaints({ action, expect, path }: Step, run: RunContents): Generator<Complaint> {
   if ('steps' in action) for (const step of action.steps) yield* stepComplaints(step, run);
   if (action.type === 'fault') {
-    const known = [...run.names, ...roleTargetsOf(run)];
+    const known = [...new Set([...run.names, ...(run.etcdNames ?? []), ...roleTargetsOf(run)])];
     const groups = isOnLinks(action.command) ? [...run.entries, ...(run.hasEtcd ? ['etcd'] : [])] : [];
     const unknown = targetsOf(action.command).flatMap((target) => {
       const user = userIn(target);

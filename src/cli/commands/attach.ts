@@ -6,7 +6,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { followLines, supervisorGone } from '../../supervisor/control/client.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed } from '../complain.ts';
-import { type ControlTarget, findSupervisor, findSupervisorToShow, hasEnded, isCalled } from '../control-target.ts';
+import {
+  type ControlTarget,
+  findSupervisor,
+  findSupervisorToShow,
+  hasEnded,
+  isCalled,
+  processNames,
+} from '../control-target.ts';
 import { connectTerminal } from '../distant-terminal.ts';
 import { exitCode } from '../exit-codes.ts';
 import type { Values } from '../flags.ts';
@@ -30,18 +37,21 @@ export const command = defineCommand({
   run: ({ words, flags }) => attach(words, flags),
 });
 
-async function attach(names: readonly string[], flags: OwnValues): Promise<number> {
+async function attach(given: readonly string[], flags: OwnValues): Promise<number> {
   const target = await findSupervisorToShow(flags);
   if (!target.ok) return failed(target.error);
+  const named = await processNames(target.value, given);
+  if (!named.ok) return failed(named.error);
+  const names = named.value;
   const { status, address } = target.value;
   const { processes } = status;
   const unknown = names.find((name) => !processes.some((one) => isCalled(one, [name])));
   if (unknown !== undefined) return failed(`unknown proc: ${unknown}`);
 
   if (process.stdin.isTTY && process.stdout.isTTY && !wantsLines(flags)) {
-    const [named] = names.length === 1 ? processes.filter((one) => isCalled(one, names)) : [];
+    const [only] = names.length === 1 ? processes.filter((one) => isCalled(one, names)) : [];
     // Only this folder's run, or the one that flags name, gets what somebody types.
-    if (named?.tty === true && (await findSupervisor(flags)).ok) return connectTerminal(target.value, named.name);
+    if (only?.tty === true && (await findSupervisor(flags)).ok) return connectTerminal(target.value, only.name);
     const [asking] = processes.filter((one) => one.tty && (names.length === 0 || isCalled(one, names)));
     if (asking !== undefined) complain(`clusterctl attach ${asking.name} lets you type into ${asking.name}`);
   }

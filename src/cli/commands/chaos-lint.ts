@@ -7,7 +7,8 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { lintScenario } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
-import type { Scenario } from '../../chaos/scenario/scenario.ts';
+import type { Scenario, Step } from '../../chaos/scenario/scenario.ts';
+import { bareShareWarning } from '../../faults/bare-share.ts';
 import { sayAll } from '../../run/say.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
@@ -50,8 +51,18 @@ export async function readScenarios(
 
 async function checkScenario(file: string, flags: ClusterFlags): Promise<Result<ScenarioFile, readonly string[]>> {
   const read = readScenario(file);
+  const { setup = [], steps = [] } = read.ok ? read.value.scenario : {};
+  sayAll(shareWarnings(file, [...setup, ...steps]), complain);
   const mistakes = read.ok ? await lintScenario(read.value.scenario, file, flags) : [];
   return mistakes.length === 0 ? read : err(mistakes);
+}
+
+function shareWarnings(file: string, steps: readonly Step[]): string[] {
+  return steps.flatMap(({ action, line }) => {
+    if ('steps' in action) return shareWarnings(file, action.steps);
+    const warning = action.type === 'fault' ? bareShareWarning(action.command, action.text.split(' ')) : null;
+    return warning === null ? [] : [`${file}:${line}: ${warning}`];
+  });
 }
 
 function readScenario(file: string): Result<ScenarioFile, readonly string[]> {

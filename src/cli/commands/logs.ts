@@ -1,7 +1,7 @@
 /** `clusterctl logs` prints what the processes of a run have printed, while it runs and afterwards. */
 import { accessSync, constants } from 'node:fs';
 import { err, ok, type Result } from '../../base/result.ts';
-import { controlFolder } from '../../supervisor/control/path.ts';
+import { controlFolder, type Source } from '../../supervisor/control/path.ts';
 import type { ProcessStatus } from '../../supervisor/control/protocol.ts';
 import { historyFolder, historyNames, lastWriteMs } from '../../supervisor/history/files.ts';
 import { defineCommand } from '../command.ts';
@@ -11,6 +11,7 @@ import {
   findRunHere,
   findSupervisorToShow,
   pastSourcesHere,
+  processNames,
   severalRunsProblem,
 } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
@@ -24,8 +25,10 @@ const followIntervalMs = 100;
 /** Where the log history is. */
 interface HistoryFolder {
   readonly folder: string;
-  /** The processes of the run that writes it. Empty if it has ended. */
-  readonly processes: readonly ProcessStatus[];
+  /** The run that writes it. Null if it has ended. */
+  readonly run: ControlTarget | null;
+  /** What that run was, if it has ended. */
+  readonly source?: Source;
 }
 
 const ownFlags = {
@@ -45,11 +48,15 @@ export const command = defineCommand({
   run: ({ words, flags }) => logs(words, flags),
 });
 
-async function logs(names: readonly string[], flags: OwnValues): Promise<number> {
+async function logs(given: readonly string[], flags: OwnValues): Promise<number> {
   const found = flags['control-tcp'] === null ? await folderHere(flags) : await folderOfRun(flags);
   if (!found.ok) return failed(found.error);
-  const { folder, processes } = found.value;
+  const { folder, run, source } = found.value;
+  const processes = run?.status.processes ?? [];
   const known = historyNames(folder);
+  const named = run === null ? ok(await entriesOf(given, known, source)) : await processNames(run, given);
+  if (!named.ok) return failed(named.error);
+  const names = named.value;
   const isCalled = chooser(processes, known);
   const unknown = names.find((name) => !known.some((one) => isCalled(one, name)));
   if (unknown !== undefined) return failed(`no log history of ${unknown} (there is: ${known.join(', ')})`);
@@ -99,17 +106,31 @@ function chooser(
   };
 }
 
+/** Resolves to the same names, with the entry of the Procfile in place of each name of an etcd that has no history of its own. */
+async function entriesOf(
+  names: readonly string[],
+  known: readonly string[],
+  source?: Source,
+): Promise<readonly string[]> {
+  if (source?.type !== 'procfile' || names.every((name) => known.includes(name))) return names;
+  const { entryCalled } = await import('../../run/planned-specs.ts');
+  const procfile = (await import('../../run/read-procfile.ts')).readProcfile(source.file, () => {});
+  return names.map((name) => (procfile.ok && !known.includes(name) ? entryCalled(name, procfile.value.entries) : name));
+}
+
 /** Returns the folder of the run that is here now, or else of the last one. */
 async function folderHere(flags: OwnValues): Promise<Result<HistoryFolder, string>> {
   const run = await findRunHere(flags);
   if (run !== null) return folderOf(run);
   const several = await severalRunsProblem(flags);
   if (several !== null) return err(several);
-  const folders = pastSourcesHere(flags).map((source) => historyFolder(source, process.env, controlFolder));
-  const [last] = folders
-    .flatMap((folder) => (folder.ok && historyNames(folder.value).length > 0 ? [folder.value] : []))
-    .sort((a, b) => lastWriteMs(b) - lastWriteMs(a));
-  if (last !== undefined) return ok({ folder: last, processes: [] });
+  const [last] = pastSourcesHere(flags)
+    .flatMap((source) => {
+      const folder = historyFolder(source, process.env, controlFolder);
+      return folder.ok && historyNames(folder.value).length > 0 ? [{ folder: folder.value, source }] : [];
+    })
+    .sort((a, b) => lastWriteMs(b.folder) - lastWriteMs(a.folder));
+  if (last !== undefined) return ok({ ...last, run: null });
   const target = await findSupervisorToShow(flags);
   return target.ok
     ? folderOf(target.value)
@@ -122,11 +143,12 @@ async function folderOfRun(flags: OwnValues): Promise<Result<HistoryFolder, stri
   return target.ok ? folderOf(target.value) : target;
 }
 
-function folderOf({ status: { history, pid, processes } }: ControlTarget): Result<HistoryFolder, string> {
+function folderOf(run: ControlTarget): Result<HistoryFolder, string> {
+  const { history, pid } = run.status;
   if (!history) return err(`process ${pid} keeps no log history: clusterctl attach shows new output`);
   try {
     accessSync(history, constants.R_OK | constants.X_OK);
-    return ok({ folder: history, processes });
+    return ok({ folder: history, run });
   } catch {
     return err(`${history}: the log history of process ${pid} is not yours to read`);
   }

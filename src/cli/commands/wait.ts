@@ -21,7 +21,7 @@ import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/probes.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
-import { findSupervisor, isCalled, mayRun } from '../control-target.ts';
+import { findSupervisor, isCalled, mayRun, processNames } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import { choiceFlag, type Values } from '../flags.ts';
 import { noCluster } from '../observed-run.ts';
@@ -43,6 +43,8 @@ interface Goal {
   isConnected: boolean;
   /** The source of the run whose exit is awaited. Null until it is found. */
   source: string | null;
+  /** The processes that were named. `leader` stands for the member that led at first. Null until they are known. */
+  names: readonly string[] | null;
 }
 
 const ownFlags = {
@@ -64,7 +66,7 @@ export const command = defineCommand({
 
 /** Waits until the condition holds, even if no supervisor runs yet. Without a deadline it waits forever. */
 async function wait(names: readonly string[], flags: OwnValues): Promise<number> {
-  const goal: Goal = { problemOf: null, isConnected: false, source: null };
+  const goal: Goal = { problemOf: null, isConnected: false, source: null, names: null };
   const startMs = performance.now();
   let lastReason = '';
   const poll = async () => {
@@ -86,7 +88,7 @@ async function wait(names: readonly string[], flags: OwnValues): Promise<number>
   return waited.ok ? exitCode.failed : exitCode.timedOut;
 }
 
-async function notYet(names: readonly string[], flags: OwnValues, goal: Goal): Promise<Missing> {
+async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): Promise<Missing> {
   const target = await findSupervisor(flags);
   if (!target.ok) {
     if (flags.for !== 'exit') return { type: 'later', reason: target.error };
@@ -98,6 +100,10 @@ async function notYet(names: readonly string[], flags: OwnValues, goal: Goal): P
   // Another run of this folder is found only once the first has ended.
   if (flags.for === 'exit' && goal.source !== status.source)
     return goal.isConnected ? { type: 'later', reason: 'the supervisor is ending' } : null;
+  const named = goal.names === null ? await processNames(target.value, given) : ok(goal.names);
+  if (!named.ok) return { type: 'later', reason: named.error };
+  const names = named.value;
+  goal.names = names;
   if (flags.for !== 'exit' && flags.for !== 'ready') return clustersMissing(flags.for, names, target.value, goal);
   const unknown = unknownName(names, status);
   if (unknown !== null) return unknown;

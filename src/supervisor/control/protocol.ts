@@ -128,6 +128,8 @@ export type ControlReply =
       readonly observation?: Observation;
       readonly fault?: FaultReply;
       readonly endpoints?: readonly string[];
+      /** The names of the request, with the process in place of each `leader` or `infra1`. */
+      readonly names?: readonly string[];
     }
   | { readonly ok: false; readonly error: string };
 

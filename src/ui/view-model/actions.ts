@@ -107,7 +107,7 @@ export function allChoices(observation: Observation): readonly Choice[] {
     ...faults.map(heal),
     ...(faults.length > 0 ? [healAll] : []),
     ...(leaderOf(observation) === null ? [] : [kill('Kill the leader', 'leader'), isolateLeader]),
-    ...(members.length > 2 ? shapes(members[0]?.name ?? '') : []),
+    ...(members.length > 2 ? shapes(members[0]?.name ?? '', members.length) : []),
     ...moves(observation),
     ...(processes.filter(isEtcd).length > 1 ? faultKinds.flatMap((kind) => kind.clusterOffers ?? []).map(offered) : []),
   ];
@@ -156,8 +156,8 @@ function wholeRun(count: number): Choice[] {
   ];
 }
 
-/** Returns cuts through the whole cluster. `name` is the member that a bridge goes through. */
-function shapes(name: string): Choice[] {
+/** Returns cuts through the whole cluster, which has `size` members. `name` is the member that a bridge goes through. */
+function shapes(name: string, size: number): Choice[] {
   return [
     partition('The leader with a minority', { type: 'minority' }),
     partition('The leader with the majority', { type: 'majority' }),
@@ -165,19 +165,19 @@ function shapes(name: string): Choice[] {
     partition('The leader hears nobody', { type: 'leader-inbound' }),
     partition('Two halves', { type: 'halves', group: null }),
     partition(`Two halves, joined by ${name}`, { type: 'bridge', target: name }),
-    partition('A ring: each hears two neighbours', { type: 'ring' }),
+    // Among three members, everybody is a neighbour.
+    ...(size > 3 ? [partition('A ring: each hears two neighbours', { type: 'ring' })] : []),
   ];
 }
 
+/** Each kind of cut keeps its place in the list, whoever is selected and whoever leads, so that people can learn its number. */
 function partitions(process: ProcessFacts, observation: Observation): Choice[] {
-  const leader = leaderOf(observation);
-  const ofLeader = leader === null || leader === process.name ? [] : [isolateLeader];
   const peers = peersOf(process, observation);
   const isMain = withClusters(observation).processes.some(({ name }) => name === process.name);
   return [
     isolate(process.name),
-    ...ofLeader,
-    ...(peers.length > 1 && isMain ? shapes(process.name) : []),
+    isolateLeader,
+    ...(peers.length > 1 && isMain ? shapes(process.name, peers.length + 1) : []),
     ...peers.flatMap((peer) => [cut(process.name, peer), cut(peer, process.name)]),
   ];
 }

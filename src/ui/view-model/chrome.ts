@@ -76,10 +76,18 @@ const noticeStyles: Readonly<Record<Notice['level'], StyleName>> = {
 };
 const noticeSigns: Readonly<Record<Notice['level'], string>> = { info: '·', busy: '…', done: '✓', failed: '✗' };
 
-/** Returns what was done and what came of it. `command` is what `copyKey` copies. */
-export function statusLine(notice: Notice | null, command: string | null, copyKey: string | null, width: number): Line {
+/** Returns what was done and what came of it, or else the URLs for clients. `command` is what `copyKey` copies. */
+export function statusLine(
+  notice: Notice | null,
+  command: string | null,
+  copyKey: string | null,
+  width: number,
+  urls: readonly string[] = [],
+): Line {
   const said =
-    notice === null ? [] : [span(`${noticeSigns[notice.level]} ${printable(notice.text)}`, noticeStyles[notice.level])];
+    notice === null
+      ? clientsLine(urls, width)
+      : [span(`${noticeSigns[notice.level]} ${printable(notice.text)}`, noticeStyles[notice.level])];
   if (command === null || copyKey === null) return padLine(said, width);
   if (notice?.text === command) return padLine([...said, span(`  ${copyKey} copies`, 'dim')], width);
   if (notice?.text.endsWith(command) === true) return padLine(said, width);
@@ -89,6 +97,19 @@ export function statusLine(notice: Notice | null, command: string | null, copyKe
   ];
   const hint = hints.find((one) => lineWidth(said) + lineWidth(one) + 1 <= width);
   return hint === undefined ? padLine(said, width) : spread(said, hint, width);
+}
+
+/** Returns the most complete form of the URLs that fits: as they are, without `http://`, or with their host only once. */
+function clientsLine(urls: readonly string[], width: number): Line {
+  if (urls.length === 0) return [];
+  const title = span(' clients ', 'dim');
+  const bare = urls.map((url) => url.replace(/^http:\/\//, ''));
+  const hostOf = (url = '') => url.replace(/:\d+$/, '');
+  const ports = bare.map((url, at) =>
+    at > 0 && hostOf(url) === hostOf(bare[at - 1]) ? url.slice(hostOf(url).length) : url,
+  );
+  const forms = [urls, bare, ports].map((form) => [title, span(printable(form.join(',')))]);
+  return forms.find((form) => lineWidth(form) <= width) ?? forms.at(-1) ?? [];
 }
 
 export interface KeyBarView {
@@ -105,6 +126,8 @@ export interface Situation {
   readonly isTyping: boolean;
   /** Whether this is a recording, to which nothing can be done. */
   readonly isOver: boolean;
+  /** Whether the screen stands still at a step. */
+  readonly isFrozen?: boolean;
 }
 
 const barOf: Readonly<Record<Exclude<SectionName, 'members'>, readonly AnyBinding[]>> = {
@@ -113,6 +136,13 @@ const barOf: Readonly<Record<Exclude<SectionName, 'members'>, readonly AnyBindin
   logs: namesOf(logBindings).filter(needsNaming),
 };
 const barOfRecording: readonly AnyBinding[] = ['earlier', 'later', 'closer', 'wider', 'live', 'first'];
+const barOfSteps: readonly AnyBinding[] = ['freeze', 'earlier', 'later', 'first', 'closer', 'wider'];
+/** What keys do instead while the screen stands still. */
+const frozenLabels: Readonly<Partial<Record<AnyBinding, string>>> = {
+  freeze: 'back to now',
+  earlier: 'step back',
+  later: 'step on',
+};
 /** Keys that are shown at the right end, whatever the width. */
 const always: readonly Binding[] = ['focus-next', 'zoom', 'palette', 'help', 'quit'];
 
@@ -135,6 +165,7 @@ function offered(focus: SectionName, situation: Situation, keymap: Keymap): read
   const { selected, hasFaults, isTyping, isOver } = situation;
   if (isTyping) return ['type-end'];
   if (isOver) return barOfRecording;
+  if (situation.isFrozen && focus !== 'logs') return barOfSteps;
   const own = focus === 'members' ? ofProcess(selected) : barOf[focus];
   const [key = ''] = keymap.keysOf('heal');
   const isHealable = hasFaults && (focus !== 'logs' || keymap.logBindingOf(key) === null);
@@ -172,7 +203,7 @@ export function keyBarView(focus: SectionName, situation: Situation, keymap: Key
     .map((binding) => keyCell(keymap, binding))
     .filter((one) => one !== null);
   const own = offered(focus, situation, keymap)
-    .map((name) => keyCell(keymap, name))
+    .map((name) => keyCell(keymap, name, situation.isFrozen ? frozenLabels[name] : undefined))
     .filter((one) => one !== null);
   while (right.length > 2 && cellsWidth(right) > width / 3) right.shift();
   const rightWidth = cellsWidth(right);
@@ -204,9 +235,9 @@ interface KeyCell {
   readonly key: string;
 }
 
-function keyCell(keymap: Keymap, binding: AnyBinding): KeyCell | null {
+function keyCell(keymap: Keymap, binding: AnyBinding, label = allBindings[binding].label): KeyCell | null {
   const [key] = keymap.keysOf(binding);
-  return key === undefined ? null : { spans: cellSpans(keyText(key), allBindings[binding].label), key };
+  return key === undefined ? null : { spans: cellSpans(keyText(key), label), key };
 }
 
 function cellSpans(key: string, label: string): Line {

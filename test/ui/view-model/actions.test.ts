@@ -95,3 +95,23 @@ describe('the leader', () => {
     expect(leaderOf({ processes: [gone, facts(1)] })).toBeNull();
   });
 });
+
+describe('the menu of partitions', () => {
+  const labels = (observation: typeof calm, at: number) => {
+    const intent = intentOf('partition', observation.processes[at] ?? null, observation);
+    return intent.type === 'choose' ? intent.choices.map(({ label }) => label.replace(/etcd\d/g, 'NAME')) : [];
+  };
+
+  it('has the same numbers whoever is selected', () => {
+    expect(labels(calm, 0).slice(0, 2)).toEqual(['Isolate NAME', 'Isolate the leader']);
+    for (const at of [1, 2]) expect(labels(calm, at)).toEqual(labels(calm, 0));
+  });
+
+  it('offers a ring only to more than three members, as does the palette', () => {
+    const more = calm.processes.slice(1, 2).map((one) => ({ ...one, name: 'etcd4' }));
+    const four = { ...calm, processes: [...calm.processes, ...more] };
+    const rings = (one: typeof calm) =>
+      [...labels(one, 0), ...allChoices(one).map(({ label }) => label)].filter((label) => label.startsWith('A ring'));
+    expect([rings(calm).length, rings(four).length]).toEqual([0, 2]);
+  });
+});

@@ -1,0 +1,61 @@
+/** What stays on the screen of the processes that have failed, when the dashboard has closed. */
+import { stripVTControlCharacters } from 'node:util';
+import { parseObject } from '../base/json-check.ts';
+import { plainText } from '../base/plain-text.ts';
+import type { Run } from '../run/run.ts';
+import { HistoryReader } from '../supervisor/history/reader.ts';
+import { lastLines } from '../supervisor/output/last-lines.ts';
+import { describeExit, type Exit } from '../supervisor/process/machine.ts';
+
+/** All failed processes share this many lines. */
+const linesMax = 12;
+/** Of further processes that have failed, only the number is told. */
+const processesMax = 3;
+/** A longer line is cut. */
+const lineLengthMax = 300;
+
+/** Returns the processes whose last instance has failed by itself, with their exits. The map is kept up to date. */
+export function watchFailures(run: Pick<Run, 'supervisor' | 'onExit'>): ReadonlyMap<string, Exit> {
+  const failures = new Map<string, Exit>();
+  for (const process of run.supervisor.processes) {
+    const { name, exit, state } = process.status(new Date());
+    if (exit !== null && exit.code !== 0 && state !== 'running') failures.set(name, exit);
+  }
+  run.onExit(({ spec, state }, exit) => {
+    if (state.type === 'running' && exit.code !== 0) failures.set(spec.name, exit);
+    else failures.delete(spec.name);
+  });
+  return failures;
+}
+
+/** Says how each of them has ended, with its last lines since `sinceMs` in the log history, if there is one. */
+export function lastWords(failures: ReadonlyMap<string, Exit>, history: string | null, sinceMs: number): string {
+  const shown = [...failures].slice(0, processesMax);
+  const lines = shown.flatMap(([name, exit]) => {
+    const said = history === null ? [] : linesOf(history, name, sinceMs, Math.floor(linesMax / shown.length));
+    return [`clusterctl: ${name} ${describeExit(exit)}`, ...said.map((line) => `  ${readableLine(line)}`)];
+  });
+  if (failures.size > shown.length) lines.push(`clusterctl: ${failures.size - shown.length} more have failed`);
+  return plainText(lines.map((line) => `${line}\n`).join(''));
+}
+
+function linesOf(history: string, name: string, sinceMs: number, count: number): string[] {
+  const isSaid = ({ stream, timeMs }: { stream: string; timeMs: number }) => stream !== 'n' && timeMs >= sinceMs;
+  const reader = new HistoryReader(history, name);
+  try {
+    reader.seekBack(count, sinceMs, (record) => Number(isSaid(record)));
+    const blocks = reader.read().flatMap((record) => (isSaid(record) ? [record.block] : []));
+    const text = lastLines(Buffer.concat(blocks), count).toString().trimEnd();
+    return text === '' ? [] : text.split(/\r?\n/);
+  } finally {
+    reader.close();
+  }
+}
+
+/** Returns a line without its colours. Of a record in JSON, as etcd logs them, only level, message and error are left. */
+export function readableLine(line: string): string {
+  const { level, msg, error } = parseObject(line) ?? {};
+  const parts = [level, msg, error].filter((part) => typeof part === 'string');
+  const text = stripVTControlCharacters(typeof msg === 'string' ? parts.join(': ') : line);
+  return text.length > lineLengthMax ? `${text.slice(0, lineLengthMax)}…` : text;
+}

@@ -1,0 +1,67 @@
+/**
+ * Makes a past moment agree with itself. The facts about processes are samples, whereas events and messages are exact, so at the moment of
+ * a step the last sample does not show it yet. Pure.
+ */
+import type { MemberFacts, Observation, ProcessFacts, Role, RunEvent } from '../../supervisor/observe/model.ts';
+
+/** The messages that only one role sends. */
+const senderRoles: Readonly<Record<string, Role>> = {
+  MsgVote: 'candidate',
+  MsgApp: 'leader',
+  MsgHeartbeat: 'leader',
+  MsgSnap: 'leader',
+};
+
+/** Returns the observation with the states, roles and terms that follow from its own events and messages. */
+export function agreedMoment(observation: Observation): Observation {
+  const processes = observation.processes.map((sampled) => {
+    const process = withLife(sampled, observation.events);
+    const { name, member, state } = process;
+    if (member === null || state !== 'running') return process;
+    return { ...process, member: withRole(name, withTerm(member, observation), observation) };
+  });
+  const clusters = observation.clusters?.map((cluster) => {
+    const last = observation.events.findLast((event) => isAboutLeader(event) && event.cluster === cluster.name);
+    return last === undefined ? cluster : { ...cluster, leader: last.type === 'leader-changed' ? last.to : null };
+  });
+  return { ...observation, processes, ...(clusters && { clusters }) };
+}
+
+function withLife(process: ProcessFacts, events: readonly RunEvent[]): ProcessFacts {
+  const last = events.findLast((event) => 'name' in event && event.name === process.name);
+  if (last?.type === 'member-exited')
+    return { ...process, state: 'stopped', pid: null, exit: { code: last.code, signal: last.signal } };
+  if (last?.type !== 'member-started' || process.pid !== null) return process;
+  const member = process.member && { ...process.member, role: null };
+  return { ...process, state: 'running', pid: last.pid, exit: null, member };
+}
+
+/** A member is at least in the term of the last message that it has sent. A pre-vote is about a term that has not begun. */
+function withTerm(member: MemberFacts, { messages }: Observation): MemberFacts {
+  const last = messages.findLast(({ from, type }) => from === member.memberId && !type.startsWith('MsgPreVote'));
+  if (last === undefined || member.term === null || last.term < member.term) return member;
+  const role = senderRoles[last.type] ?? (member.role === 'learner' ? 'learner' : 'follower');
+  const hasWon = member.role === 'candidate' && role === 'leader';
+  return last.term > member.term || hasWon ? { ...member, term: last.term, role } : member;
+}
+
+function withRole(name: string, member: MemberFacts, { events, atMs }: Observation): MemberFacts {
+  const last = events.findLast(
+    (event) =>
+      isAboutLeader(event) &&
+      (event.cluster === member.clusterId || (event.type === 'leader-changed' && event.to === name)),
+  );
+  if (last?.type === 'leader-changed' && last.to === name) {
+    const isLater = member.updatedMs <= atMs && (member.term ?? 0) > (last.term ?? Number.POSITIVE_INFINITY);
+    return isLater ? member : { ...member, role: 'leader', leader: member.memberId, term: last.term ?? member.term };
+  }
+  // A leader that is cut off may believe in itself for a while. Only a sample from after its loss shows that.
+  const lost = last?.type === 'leader-lost' && last.from === name && last.term === member.term ? last : null;
+  const isLost = lost !== null && member.updatedMs <= lost.atMs;
+  const isEarly = member.updatedMs > atMs;
+  return member.role === 'leader' && (isLost || isEarly) ? { ...member, role: 'follower', leader: '0' } : member;
+}
+
+function isAboutLeader(event: RunEvent): event is Extract<RunEvent, { type: 'leader-changed' | 'leader-lost' }> {
+  return event.type === 'leader-changed' || event.type === 'leader-lost';
+}

@@ -1,0 +1,52 @@
+import { describe, expect, it } from 'vitest';
+import type { Observation } from '../../../src/supervisor/observe/model.ts';
+import { RecentPast } from '../../../src/ui/past.ts';
+import { headerLine, keyBarView, statusLine } from '../../../src/ui/view-model/chrome.ts';
+import type { Line } from '../../../src/ui/view-model/line.ts';
+import { agreedMoment } from '../../../src/ui/view-model/moment.ts';
+import { keymap } from '../keymap.ts';
+import { calm, healed, leaderKilled } from '../observations.ts';
+
+const textOf = (line: Line) => line.map(({ text }) => text).join('');
+
+/** Returns the observation with members that were sampled at its moment. */
+function sampled({ processes, ...rest }: Observation, atMs: number): Observation {
+  const all = processes.map((one) => ({ ...one, member: one.member && { ...one.member, updatedMs: atMs } }));
+  return { ...rest, atMs, processes: all };
+}
+
+describe('a step between two samples', () => {
+  const elections = healed.events.filter((event) => event.type === 'leader-changed');
+  const past = new RecentPast();
+  past.add(sampled(calm, (elections[0]?.atMs ?? 0) + 1));
+  past.add(sampled(healed, healed.atMs));
+  const titleAt = (atMs: number) => textOf(headerLine('', agreedMoment(past.observationAt(atMs)), 'overview', 80));
+
+  it.each(elections)('has the leader and the term of its line in the title: $to', ({ atMs, to, term }) => {
+    expect(titleAt(atMs)).toContain(`★ ${to} term ${term}`);
+  });
+
+  it('shows a member as down from its exit on, and a fault from its beginning', () => {
+    const exit = leaderKilled.events.find((event) => event.type === 'member-exited');
+    expect(titleAt(exit?.atMs ?? 0)).toMatch(/3\/4 up +∘ no leader/);
+    const fault = healed.events.findLast((event) => event.type === 'fault-injected');
+    expect(titleAt(fault?.atMs ?? 0)).toContain('1 fault');
+  });
+});
+
+it('says in the key bar that Space leaves the steps', () => {
+  const situation = { selected: null, hasFaults: false, isTyping: false, isOver: false };
+  const bar = (isFrozen: boolean) => textOf(keyBarView('timeline', { ...situation, isFrozen }, keymap, 80).line);
+  expect(bar(false)).toContain('Space step');
+  expect(bar(true)).toMatch(/Space back to now +← step back +→ step on/);
+});
+
+it('shows all client addresses in the status line, as completely as they fit', () => {
+  const shown = (count: number, width: number) => {
+    const urls = Array.from({ length: count }, (_, at) => `http://127.0.0.1:${at + 1}2379`);
+    return textOf(statusLine(null, null, null, width, urls)).trim();
+  };
+  expect(shown(3, 80)).toBe('clients http://127.0.0.1:12379,http://127.0.0.1:22379,http://127.0.0.1:32379');
+  expect(shown(3, 60)).toBe('clients 127.0.0.1:12379,127.0.0.1:22379,127.0.0.1:32379');
+  expect(shown(5, 80)).toBe('clients 127.0.0.1:12379,:22379,:32379,:42379,:52379');
+});
