@@ -390,8 +390,11 @@ const pureFolders = [
   ...['api', 'choice', 'keys', 'outcome', 'pace', 'parts', 'plan', 'values', 'write-facts'].map(
     (file) => `src/chaos/load/${file}.ts`,
   ),
-  ...['record', 'references', 'scenario', 'schedule', 'sides', 'slips'].map((file) => `src/chaos/scenario/${file}.ts`),
+  ...['addressees', 'record', 'references', 'scenario', 'schedule', 'sides', 'slips'].map(
+    (file) => `src/chaos/scenario/${file}.ts`,
+  ),
   ...[
+    'all-target',
     'check-command',
     'compose',
     'healing-verbs',

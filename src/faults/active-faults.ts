@@ -5,12 +5,13 @@
 import type { Turns } from '../base/turns.ts';
 import type { FaultFacts, RunEvent } from '../supervisor/observe/model.ts';
 import { effectiveAt } from '../supervisor/observe/upgrade.ts';
+import { allTarget } from './all-target.ts';
 import { Flapping } from './flapping.ts';
 import { HealTimer } from './heal-timer.ts';
 import type { FaultKind } from './kind.ts';
 import { bringsBack, type Injected } from './lifting.ts';
 import { formatFault } from './parse.ts';
-import type { FaultPlan } from './plan.ts';
+import { type FaultPlan, targetsOf } from './plan.ts';
 import type { FaultProcesses } from './processes.ts';
 import { type Injection, kindOf } from './table.ts';
 import { findProcess, type Outcome } from './tools.ts';
@@ -104,6 +105,11 @@ export class ActiveFaults {
     const flapping = flapMs === undefined ? null : new Flapping(flapMs, () => this.#options.flap());
     const over = new AbortController();
     const active = { facts, request, plan, kind, starts: process?.starts ?? 0, wasRunning, over, timer, flapping };
+    if (targetsOf(request).includes(allTarget)) {
+      // Nothing may be left running, but somebody is going to heal that.
+      const release = this.#options.processes.hold();
+      over.signal.addEventListener('abort', () => void this.#options.turns.done.then(release));
+    }
     if (kind.lasts) this.#byId.set(facts.id, active);
     return active;
   }
@@ -114,10 +120,11 @@ export class ActiveFaults {
     return new HealTimer(forMs, { heal: () => heal(facts.id), onDelayed, over }, processes);
   }
 
-  /** Takes back the last fault, because it could not be applied. Nobody has heard of it. */
-  withdraw({ facts, timer, flapping }: ActiveFault): void {
+  /** Takes back a fault, because it could not be applied. Nobody has heard of it. */
+  withdraw({ facts, over, timer, flapping }: ActiveFault): void {
     this.#byId.delete(facts.id);
-    this.#lastId--;
+    if (facts.id === `f${this.#lastId}`) this.#lastId--;
+    over.abort();
     timer?.end(this.#options.turns.done);
     flapping?.end();
   }

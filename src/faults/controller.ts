@@ -11,11 +11,12 @@ import { Turns } from '../base/turns.ts';
 import { isSevered } from '../supervisor/observe/links.ts';
 import type { FaultFacts, RunEvent } from '../supervisor/observe/model.ts';
 import { type ActiveFault, ActiveFaults } from './active-faults.ts';
+import { planFaults } from './all-target.ts';
 import { composeLinks } from './compose.ts';
 import { settleLeftovers } from './leftovers.ts';
 import { lift, startAgain } from './lifting.ts';
 import { endsOf } from './links.ts';
-import { type FaultPlan, planFault } from './plan.ts';
+import type { FaultPlan } from './plan.ts';
 import type { Procedures } from './procedures.ts';
 import { type FaultCommand, type Injection, kindOf } from './table.ts';
 import { TargetResolver } from './target-resolver.ts';
@@ -167,18 +168,32 @@ export class FaultController {
   async #inject(command: Injection): Promise<Result<FaultOutcome, string>> {
     const begun = await this.#turns.take(async () => {
       if (this.#closing !== null) return err('everything is being stopped already');
-      const plan = planFault(command, await this.#views(), this.#options.random);
-      return plan.ok ? this.#begin(plan.value, command) : plan;
+      const plans = planFaults(command, await this.#views(), this.#options.random);
+      if (!plans.ok) return plans;
+      const admit = (plan: FaultPlan) => kindOf(command).admit?.(plan, this.#options, this.#active.plans) ?? success;
+      const admitted = firstFailure(plans.value.map(admit));
+      return admitted.ok ? ok(await Promise.all(plans.value.map((plan) => this.#begin(plan, command)))) : admitted;
     });
     if (!begun.ok) return begun;
-    const { active, done } = begun.value;
-    const outcome = await done;
-    if (!outcome.ok) return outcome;
+    const all = begun.value.flatMap((one) => (one.ok ? [one.value.active] : []));
+    const outcome = firstFailure(await Promise.all(begun.value.map((one) => (one.ok ? one.value.done : one))));
+    if (!outcome.ok) {
+      // The faults of one command stand or fall together.
+      if (begun.value.length > 1) await this.#heal(all.map(({ facts }) => facts.id));
+      return outcome;
+    }
+    const told = all.map((active) => this.#describe(active));
+    const hint = told.find((one) => one.hint !== null)?.hint ?? null;
+    const text = told.map(({ line }) => line).join('\n');
+    return ok({ text, faults: all.map(({ facts }) => facts), ...(hint !== null && { hint }) });
+  }
+
+  #describe(active: ActiveFault): { readonly line: string; readonly hint: string | null } {
     const { id, text, injectedMs, effectiveMs } = active.facts;
     const { kind, plan } = active;
     const hint = effectiveMs === null && 'hint' in kind ? kind.hint(plan, this.#options) : null;
     const shown = effectiveMs === null ? unseen(active, hint) : `after ${effectiveMs - injectedMs} ms`;
-    return ok({ text: `${id}: ${text} (${shown})`, faults: [active.facts], ...(hint !== null && { hint }) });
+    return { line: `${id}: ${text} (${shown})`, hint };
   }
 
   /** Returns who runs, who leads, and who is cut off from whom. */
@@ -191,8 +206,6 @@ export class FaultController {
 
   async #begin(plan: FaultPlan, request: Injection): Promise<Result<Begun, string>> {
     const kind = kindOf(request);
-    const admitted = kind.admit?.(plan, this.#options, this.#active.plans) ?? success;
-    if (!admitted.ok) return admitted;
     if ('steps' in kind) {
       const active = this.#active.add(plan, request);
       this.#active.injected(active);

@@ -8,6 +8,7 @@ export const resume: Verb<CommandOn<'resume'>> = {
   type: 'resume',
   usage: 'resume NAME',
   operands: 'targets',
+  takesAll: true,
   fields: { target: targetField },
   parse: (words) => withTarget(words, whom, { type: 'resume' }),
   format: ({ target }) => [target],

@@ -35,6 +35,8 @@ export interface Verb<C extends Command> {
   readonly usage: string;
   /** What completion offers after the verb: what a fault can hit, the ids of active faults, or the flags. Nothing if absent. */
   readonly operands?: 'targets' | 'faults' | 'flags';
+  /** The operand may be `all`. */
+  readonly takesAll?: true;
   readonly flags?: Flags;
   /** The fault stays until it is healed, and takes `--for`. Without this, it is over as soon as its steps are done. */
   readonly lasts?: true;
@@ -91,6 +93,8 @@ interface Traits<C extends Command> {
   readonly causesExits?: true;
   /** Whether the fault explains that its process has exited without being told to. If absent, such an exit is a crash. */
   explainsExit?(exit: { readonly isMember: boolean; readonly isHealed: boolean }): boolean;
+  /** The fault changes the whole cluster, and is refused while another one with this trait is in progress. */
+  readonly isExclusive?: true;
   /** The fault suspends and resumes its process all the time, which must not be shown as paused. */
   readonly isSuspending?: true;
   /** The fault is healed before others, because its member cannot be told to lift them until then. */

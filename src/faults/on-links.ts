@@ -1,6 +1,7 @@
 /** What all faults on links share. Their plans have rules, which this file admits, applies, observes and lifts. */
 import { err } from '../base/result.ts';
 import { composeLinks } from './compose.ts';
+import { directlyConnected } from './direct-connections.ts';
 import type { Plan } from './kind.ts';
 import type { LinkRule } from './link-backend.ts';
 import { endsOf, namesOf } from './links.ts';
@@ -50,9 +51,12 @@ function lackingInRelay({ messages, loss, cut, mode }: LinkRule): string | null 
   return cut && mode === 'drop' ? '--mode drop' : null;
 }
 
-function hint({ links: rules = [] }: Plan, { links }: FaultTools): string | null {
+function hint({ links: rules = [] }: Plan, { processes, links }: FaultTools): string | null {
   const relayed = rules.filter(({ isRelayed }) => isRelayed);
-  return relayed.length === 0 ? null : (links.whyUnused?.(relayed) ?? null);
+  if (relayed.length === 0) return null;
+  const direct = directlyConnected(relayed, processes.all());
+  if (direct === null) return links.whyUnused?.(relayed) ?? null;
+  return `${direct.from} and ${direct.to} have a connection that goes past the relay: take every address from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME, none from a configuration or the member list`;
 }
 
 function setLinks(_: Plan, { links }: FaultTools, active: readonly Plan[]): Promise<Outcome> {
@@ -61,7 +65,7 @@ function setLinks(_: Plan, { links }: FaultTools, active: readonly Plan[]): Prom
 
 /**
  * The effect shows when every link that can be probed has lost or delayed a message. One is enough if losses are rare or nothing can be sent.
- * Links of the relay cannot be probed, so one of them is enough as well.
+ * Links of the relay cannot be probed, so one of them is enough as well, unless a connection goes past the relay.
  */
 async function watch({ links: rules = [] }: Plan, { processes, links }: FaultTools): Promise<() => Promise<boolean>> {
   const hits = async () =>
@@ -74,7 +78,8 @@ async function watch({ links: rules = [] }: Plan, { processes, links }: FaultToo
     const now = await hits();
     const isHit = ({ from, to }: LinkRule) => (now.get(`${from}>${to}`) ?? 0) > (before.get(`${from}>${to}`) ?? 0);
     const relayed = rules.filter(({ isRelayed }) => isRelayed);
-    if (relayed.length > 0 && !relayed.some(isHit)) return false;
+    if (relayed.length > 0 && (!relayed.some(isHit) || directlyConnected(relayed, processes.all()) !== null))
+      return false;
     if (relayed.length === rules.length) return true;
     const isRare = live.some(({ cut, delayMs }) => !cut && delayMs === 0);
     const probed = links.probe === undefined ? [] : live.filter(({ from }) => links.probesFrom?.(from) ?? true);

@@ -39,6 +39,8 @@ export class Procedures {
   async begin(plan: FaultPlan): Promise<Outcome> {
     const kind = kindOf(plan.command);
     if (!('steps' in kind)) return success;
+    const rival = [...this.#running].find(([{ command }]) => kind.isExclusive && kindOf(command).isExclusive)?.[0];
+    if (rival !== undefined) return err(`fault ${rival.command.type} is still in progress: wait until it is done`);
     const over = new AbortController();
     const steps = kind.steps(plan, this.#tools);
     const subject = kind.subject?.(plan.command);

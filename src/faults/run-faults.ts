@@ -20,7 +20,7 @@ import { Procedures } from './procedures.ts';
 import type { FaultProcess, FaultProcesses } from './processes.ts';
 import type { RelayPorts } from './relay/relay-ports.ts';
 import { RelayedLinks } from './relay/relayed-links.ts';
-import { type Outcome, success } from './tools.ts';
+import { type FaultTools, type Outcome, success } from './tools.ts';
 import { declaredView, type ProcessView } from './view.ts';
 
 /**
@@ -42,9 +42,18 @@ export interface RunFaultsOptions {
   /** Carries the links of other processes. Null if the run has no relay. */
   readonly relay: RelayPorts | null;
   readonly onEvent: (event: RunEvent) => void;
+  /** What only the run can do, because it knows its files. */
+  readonly ofRun: Pick<FaultTools, 'newCertificates' | 'giveNewAddress'>;
 }
 
-export function newRunFaults({ supervisor, observer, fabric, relay, onEvent }: RunFaultsOptions): FaultController {
+export function newRunFaults({
+  supervisor,
+  observer,
+  fabric,
+  relay,
+  onEvent,
+  ofRun,
+}: RunFaultsOptions): FaultController {
   const processes = new SupervisedFaultProcesses(supervisor);
   const factsOf = async () => factsIn(await observer.poll(viewTimeoutMs));
   const admin = new AdminBackend(processes, async () => {
@@ -60,6 +69,7 @@ export function newRunFaults({ supervisor, observer, fabric, relay, onEvent }: R
   const relayed = relay === null ? null : new RelayedLinks(ofMembers, relay, tapped);
   const tools = {
     ...memberClients,
+    ...ofRun,
     processes,
     links: relayed ?? ofMembers,
     members: admin,

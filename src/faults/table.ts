@@ -23,6 +23,7 @@ import { replace } from './kinds/replace.ts';
 import { restart } from './kinds/restart.ts';
 import { restore, snapshot } from './kinds/restore.ts';
 import { rollingRestart } from './kinds/rolling-restart.ts';
+import { rotateCertificates } from './kinds/rotate-certificates.ts';
 import { stop } from './kinds/stop.ts';
 import { throttle } from './kinds/throttle.ts';
 
@@ -51,6 +52,7 @@ const table = [
   snapshot,
   restore,
   rollingRestart,
+  rotateCertificates,
   elections,
   throttle,
   limit,

@@ -34,10 +34,27 @@ export interface FaultTools {
   ): Promise<Result<void, { readonly message: string }>>;
   /** Makes a data directory from a snapshot. */
   restoreMember(options: RestoreOptions): Promise<Result<void, RestoreProblem>>;
+  /** Makes a new authority and certificates for the files of the run, and writes nothing. Null if the run has made none. */
+  newCertificates(): NewCertificates | null;
+  /** Gives a member of a generated cluster new ports, which it uses from its next start on. */
+  giveNewAddress(name: string): Promise<Outcome>;
   /** Returns who leads the cluster of these members, or null. */
   leaderOf(names: readonly string[]): Promise<string | null>;
   /** Resolves when the leadership has moved. */
   moveLeader(from: string, to: string): Promise<Outcome>;
+}
+
+export interface NewCertificates {
+  readonly authority: FileText;
+  /** The certificates that it has signed, and their keys. */
+  readonly issued: readonly FileText[];
+}
+
+export interface FileText {
+  readonly path: string;
+  readonly text: string;
+  /** Only its owner may read the file. */
+  readonly isSecret: boolean;
 }
 
 /** What is wrong with a disk. */

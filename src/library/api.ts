@@ -3,7 +3,10 @@
 /** Milliseconds, or a text such as `500ms`, `5s` or `1m30s`. */
 export type Time = number | string;
 
-/** The name of a process, or `leader`, `follower` or `random` for a member of the cluster. `used-by:NAME` is the member that NAME uses. */
+/**
+ * The name of a process, or `leader`, `follower` or `random` for a member of the cluster. `used-by:NAME` is the member that NAME uses. `all`
+ * makes a fault hit every member at once.
+ */
 export type Target = string;
 
 export interface ClusterOptions {
@@ -100,8 +103,8 @@ export interface Forceable {
 }
 
 export type ClusterChange =
-  /** Removes the member for good, and puts a new one without data in its place. */
-  | ({ readonly replace: Target; readonly learner?: boolean } & Forceable)
+  /** Removes the member for good, and puts a new one without data in its place. With `newAddress`, `members`, `endpoints` and `env` change. */
+  | ({ readonly replace: Target; readonly learner?: boolean; readonly newAddress?: boolean } & Forceable)
   /** Healing adds a new member in its place. */
   | ({ readonly remove: Target } & Forceable)
   /** Keeps the member down until it can catch up only by a snapshot. */
@@ -116,6 +119,8 @@ export type ClusterChange =
   | 'restore'
   /** `bumpRevision` raises the revision instead. `force` restores even if nothing was written since the snapshot. */
   | { readonly restore: { readonly bumpRevision?: number; readonly force?: boolean } }
+  /** Replaces the authority and all certificates in the files of `tls`. The old ones are refused afterwards. */
+  | 'rotate-certificates'
   | 'compact'
   | 'rolling-restart';
 

@@ -50,6 +50,10 @@ export class CheckedLoad implements Load {
     return { ok, failed, unknown };
   }
 
+  setEndpoints(endpoints: readonly string[]): void {
+    this.#load.setEndpoints(endpoints);
+  }
+
   /** Keeps the clients away while the cluster is restored. */
   restoring<T>(cluster: 'whole' | 'broken', restore: () => Promise<T>): Promise<T> {
     return this.#load.restoring(cluster, restore);

@@ -125,8 +125,14 @@ function untimedChange(change: ClusterChange): FaultCommand {
   if ('restore' in change)
     return { type: 'restore', bump: change.restore.bumpRevision ?? 0, isForced: change.restore.force === true };
   if ('replace' in change) {
-    const { replace: target, learner = false, force = false } = change;
-    return { type: 'replace', target, isLearnerFirst: learner, isForced: force };
+    const { replace: target, learner = false, force = false, newAddress } = change;
+    return {
+      type: 'replace',
+      target,
+      isLearnerFirst: learner,
+      isForced: force,
+      ...(newAddress === true && { hasNewAddress: true }),
+    };
   }
   if ('remove' in change) return { type: 'remove', target: change.remove, isForced: change.force === true };
   if ('outdate' in change) return { type: 'outdate', target: change.outdate };

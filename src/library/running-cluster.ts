@@ -9,6 +9,7 @@ import type { ProcessView } from '../faults/view.ts';
 import { declaredView } from '../faults/view.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
+import { endpointsValue, endpointsVariable } from '../supervisor/etcd/endpoint.ts';
 import {
   type ClusterMilestone,
   followedLeaders,
@@ -73,19 +74,25 @@ const followMs = 1_000;
 const pollMs = 20;
 
 export class RunningCluster implements Cluster {
-  readonly members: readonly Member[];
   readonly tls: Certificates | null;
   readonly #supervisor: SupervisorProcess;
+  #members: readonly Member[];
   #load: Promise<CheckedLoad> | null = null;
   /** Until a load is judged, no other one may begin, because it would write to the same file. */
   #isChecking = false;
   /** Why faults had shown no effect when they were injected, by their ids. */
   readonly #hints = new Map<string, string>();
+  /** The ids of the faults that `all` has injected together, by the first of them. */
+  readonly #companions = new Map<string, readonly string[]>();
 
   constructor(supervisor: SupervisorProcess) {
     this.#supervisor = supervisor;
-    this.members = supervisor.ready.members;
+    this.#members = supervisor.ready.members;
     this.tls = supervisor.ready.tls;
+  }
+
+  get members(): readonly Member[] {
+    return this.#members;
   }
 
   get endpoints(): readonly string[] {
@@ -93,7 +100,10 @@ export class RunningCluster implements Cluster {
   }
 
   get env(): Readonly<Record<string, string>> {
-    return this.#supervisor.ready.variables;
+    const { variables } = this.#supervisor.ready;
+    return this.members.length === 0
+      ? variables
+      : { ...variables, [endpointsVariable]: endpointsValue(this.endpoints) };
   }
 
   async endpointsOf(name: string): Promise<readonly string[]> {
@@ -194,6 +204,8 @@ export class RunningCluster implements Cluster {
 
   async change(change: ClusterChange, options: FaultOptions = {}): Promise<Fault> {
     const command = changeFault(change, options);
+    if (command.type === 'replace' && command.hasNewAddress)
+      return this.#inject(command).finally(() => this.#followMove());
     const load = command.type === 'restore' ? await this.#load : null;
     if (load === null) return this.#inject(command);
     if (this.#isChecking) throw stillChecking();
@@ -210,7 +222,8 @@ export class RunningCluster implements Cluster {
     let hadEffect = true;
     try {
       const result = await block(injected);
-      hadEffect = await this.#hadEffect(injected.id);
+      const ids = this.#companions.get(injected.id) ?? [injected.id];
+      hadEffect = (await Promise.all(ids.map((id) => this.#hadEffect(id)))).every((had) => had);
       if (hadEffect) return result;
     } finally {
       await injected.heal();
@@ -225,7 +238,8 @@ export class RunningCluster implements Cluster {
     if (this.#load !== null) throw new ClusterError('refused', 'there is a load already: call check() first');
     // A cluster that is closed or has ended says so. Its load would only say that nobody answers.
     const running = this.#execute({ type: 'list' });
-    const { load: target, stateDir } = this.#supervisor.ready;
+    const { load, stateDir } = this.#supervisor.ready;
+    const target = { ...load, endpoints: this.#endpointsOfLoad() };
     this.#load = running.then(() => CheckedLoad.start(target, stateDir, options));
     try {
       return await this.#load;
@@ -266,17 +280,39 @@ export class RunningCluster implements Cluster {
   }
 
   async #inject(command: FaultCommand): Promise<Fault> {
-    const {
-      faults: [fault],
-      hint,
-    } = await this.#execute(command);
+    const { faults: injected, hint } = await this.#execute(command);
+    const [fault] = injected;
     if (fault === undefined) throw new ClusterError('refused', `nothing has come of ${command.type}`);
     if (hint !== undefined) this.#hints.set(fault.id, hint);
     const heal = async (): Promise<void> => {
       const { faults } = await this.#execute({ type: 'list' });
-      if (faults.some(({ id }) => id === fault.id)) await this.#execute({ type: 'heal', ids: [fault.id] });
+      const ids = injected.map(({ id }) => id).filter((id) => faults.some((one) => one.id === id));
+      if (ids.length > 0) await this.#execute({ type: 'heal', ids });
     };
-    return { id: fault.id, targets: fault.targets, heal, [Symbol.asyncDispose]: heal };
+    if (injected.length > 1)
+      this.#companions.set(
+        fault.id,
+        injected.map(({ id }) => id),
+      );
+    const targets = [...new Set(injected.flatMap((one) => one.targets))];
+    return { id: fault.id, targets, heal, [Symbol.asyncDispose]: heal };
+  }
+
+  /** Takes over the new address of a member, also if its replacement has failed halfway. */
+  async #followMove(): Promise<void> {
+    const { observation } = await this.#supervisor.ask({ command: 'observation' });
+    this.#members = this.#members.map((member) => {
+      const endpoint = observation?.processes.find(({ name }) => name === member.name)?.member?.clientUrl;
+      return { ...member, endpoint: endpoint || member.endpoint };
+    });
+    (await this.#load?.catch(() => null))?.setEndpoints(this.#endpointsOfLoad());
+  }
+
+  #endpointsOfLoad(): readonly string[] {
+    const { members, load } = this.#supervisor.ready;
+    return load.endpoints.map(
+      (first) => this.#members[members.findIndex(({ endpoint }) => endpoint === first)]?.endpoint ?? first,
+    );
   }
 
   /** Tells whether a fault has shown its effect, also if it is over. */

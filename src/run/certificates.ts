@@ -1,8 +1,9 @@
 /** The certificates of a run whose clusters use TLS: one authority, a certificate for all members, and one for clients. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { newAuthority } from '../base/certificates/authority.ts';
+import { type Issued, newAuthority } from '../base/certificates/authority.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
+import type { NewCertificates } from '../faults/tools.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import { fabricHostPrefix, type GeneratedCluster, type MemberAddress, memberEnv } from '../supervisor/etcd/members.ts';
 import { makeFolder } from '../supervisor/make-folder.ts';
@@ -66,17 +67,32 @@ export function makeCertificates(stateDir: string): void {
   if (keptCertificates(stateDir) !== null) return;
   const paths = pathsIn(stateDir);
   makeFolder(dirname(paths.client.cacert), 0o700);
-  const authority = newAuthority('clusterctl', Date.now(), Date.now() + validityMs);
-  const issued = {
-    member: authority.issue('member', memberHosts),
-    // With a common name, the JSON gateway would refuse these clients while authentication is on.
-    client: authority.issue('clusterctl', [], 'organization'),
+  const { authority, issued } = newCertificates(paths, 'clusterctl');
+  for (const { path, text, isSecret } of [...issued, authority])
+    writeFileSync(path, text, isSecret ? { mode: 0o600 } : {});
+}
+
+/** Returns new contents for the files of this state folder, or null if it has none. Writes nothing. */
+export function renewedCertificates(stateDir: string): NewCertificates | null {
+  const paths = keptCertificates(stateDir);
+  // Some programs tell the old authority from the new one only by its name.
+  return paths === null ? null : newCertificates(paths, `clusterctl ${new Date().toISOString()}`);
+}
+
+function newCertificates({ member, client }: ClusterCertificates, authorityName: string): NewCertificates {
+  const authority = newAuthority(authorityName, Date.now(), Date.now() + validityMs);
+  const filesOf = (paths: Certificates, { cert, key }: Issued) => [
+    { path: paths.cert, text: cert, isSecret: false },
+    { path: paths.key, text: key, isSecret: true },
+  ];
+  return {
+    authority: { path: client.cacert, text: authority.cert, isSecret: false },
+    issued: [
+      ...filesOf(member, authority.issue('member', memberHosts)),
+      // With a common name, the JSON gateway would refuse these clients while authentication is on.
+      ...filesOf(client, authority.issue('clusterctl', [], 'organization')),
+    ],
   };
-  for (const name of ['member', 'client'] as const) {
-    writeFileSync(paths[name].cert, issued[name].cert);
-    writeFileSync(paths[name].key, issued[name].key, { mode: 0o600 });
-  }
-  writeFileSync(paths.client.cacert, authority.cert);
 }
 
 function pathsIn(stateDir: string): ClusterCertificates {

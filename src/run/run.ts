@@ -23,9 +23,11 @@ import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { endLeftBehind } from '../supervisor/run-record.ts';
 import { type RunResult, Supervisor } from '../supervisor/supervisor.ts';
+import { renewedCertificates } from './certificates.ts';
 import { openControl, type RunControl } from './control.ts';
 import { SourceFiles } from './files.ts';
 import { openHistory, type RunHistory } from './history.ts';
+import { giveNewAddress } from './move-member.ts';
 import { sourceOf, stateDirOf } from './options.ts';
 import { clientEndpoints } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
@@ -164,6 +166,16 @@ export class Run {
       fabric: resources.fabric,
       relay: resources.relay,
       onEvent: (event) => this.observer.record(event),
+      ofRun: {
+        newCertificates: () => renewedCertificates(stateDirOf(options)),
+        giveNewAddress: (name) =>
+          giveNewAddress(name, {
+            options,
+            processes: this.supervisor.processes,
+            files: this.#files,
+            ports: resources.ports,
+          }),
+      },
     });
     if (style === 'ndjson') {
       const sinceStartMs = (atMs: number) => Math.max(0, performance.now() - (Date.now() - atMs));

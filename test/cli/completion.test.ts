@@ -35,7 +35,7 @@ describe('completion', () => {
     ],
     [
       ['fault', 'kill', ''],
-      ['words', 'web.1', 'web.2', 'leader', 'follower', 'random'],
+      ['words', 'web.1', 'web.2', 'leader', 'follower', 'random', 'all'],
     ],
     [
       ['fault', 'partition', '--is'],
@@ -63,7 +63,7 @@ describe('completion', () => {
     ],
     [
       ['fault', 'disk', 'web.1', '--fail', 'EIO', ''],
-      ['words', 'web.2', 'leader', 'follower', 'random'],
+      ['words', 'web.2', 'leader', 'follower', 'random', 'all'],
     ],
     [
       ['fault', 'heal', 'f1', ''],

@@ -173,6 +173,8 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
       syncsHit: async (name) => (disks.has(name) ? 5 : 0),
       status: async () => null,
     },
+    newCertificates: () => null,
+    giveNewAddress: async () => success,
     leaderOf: async () => 'a',
     moveLeader: async () => moved,
   };
@@ -259,6 +261,20 @@ describe('a fault', () => {
       'start a',
       'release',
     ]);
+  });
+
+  it('on all hits each member that runs, and keeps the run alive until the last one is healed', async () => {
+    const { faults, processes } = setUp();
+    await text(faults, 'kill b');
+    expect(await text(faults, 'kill all')).toMatch(/^f2: a is killed .*\nf3: c is killed .*$/);
+    const count = (call: string) => processes.calls.filter((one) => one === call).length;
+    expect(count('hold') - count('release')).toBe(2);
+    await text(faults, 'heal --all');
+    await until(() => count('hold') === count('release'));
+    expect(processes.calls.lastIndexOf('start c')).toBeLessThan(processes.calls.indexOf('release'));
+    await text(faults, 'pause all');
+    expect(await text(faults, 'resume all')).toMatch(/^f4 healed: .*\nf5 healed: .*\nf6 healed: .*$/);
+    expect(await text(faults, 'remove all')).toBe('refused: remove takes one member at a time, not all');
   });
 
   it('that is healed before its time stays healed', async () => {

@@ -79,6 +79,11 @@ describe('the words of a fault', () => {
     ['limit a --files', { type: 'limit', target: 'a', limit: { resource: 'files', more: 0 } }],
     ['limit a --files=5', { type: 'limit', target: 'a', limit: { resource: 'files', more: 5 } }],
     ['limit a --memory 2M', { type: 'limit', target: 'a', limit: { resource: 'memory', more: 2_097_152 } }],
+    ['rotate-certificates', { type: 'rotate-certificates' }],
+    [
+      'replace a --new-address',
+      { type: 'replace', target: 'a', isLearnerFirst: false, isForced: false, hasNewAddress: true },
+    ],
     ['snapshot', { type: 'snapshot' }],
     ['restore --bump-revision 1000', { type: 'restore', bump: 1000, isForced: false }],
     ['outdate follower', { type: 'outdate', target: 'follower' }],

@@ -41,6 +41,8 @@ describe('the typed calls of a cluster', () => {
     ['damage a --wal --force', damageFault('a', 'wal', { force: true })],
     ['replace a --learner', changeFault({ replace: 'a', learner: true }, {})],
     ['remove a --for 5ms', changeFault({ remove: 'a' }, { for: 5 })],
+    ['rotate-certificates', changeFault('rotate-certificates', {})],
+    ['replace a --new-address', changeFault({ replace: 'a', newAddress: true }, {})],
     ['snapshot', changeFault('snapshot', {})],
     ['restore', changeFault('restore', {})],
     ['restore --bump-revision 5 --force', changeFault({ restore: { bumpRevision: 5, force: true } }, {})],

@@ -64,6 +64,8 @@ export interface RunningLoad {
    * failed or is closed.
    */
   finish(): Promise<void>;
+  /** Tells the clients where the members are, after one has got a new address. */
+  setEndpoints(endpoints: readonly string[]): void;
   /** How often `restoring` was called. */
   readonly restores: number;
   /**

@@ -23,6 +23,7 @@ export class Journal {
   readonly #originMs: number;
   #term = 0;
   #revision = 0;
+  #lastFailure: CallFailure | null = null;
 
   constructor(file: HistoryFile, tally: Tally, originMs: number) {
     this.#file = file;
@@ -38,6 +39,11 @@ export class Journal {
   /** The highest revision that an answer had. */
   get revision(): number {
     return this.#revision;
+  }
+
+  /** Why a request has failed last, or null if none has. */
+  get lastFailure(): CallFailure | null {
+    return this.#lastFailure;
   }
 
   write(line: object): void {
@@ -59,6 +65,7 @@ export class Journal {
     const answer = await send();
     const times = { client, call, return: this.now() };
     if (!answer.ok) {
+      this.#lastFailure = answer.error;
       this.note({ ...request, ...times, outcome: judge(answer.error) });
       return null;
     }

@@ -1,12 +1,11 @@
 /** Runs the clients of a load: starts operations when they are due, and does the last reads. Each restore begins another such run. */
 import type { Timer } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
-import { errorText } from '../../etcd/client/call-failure.ts';
 import { environmentUser } from '../../etcd/client/environment-user.ts';
 import { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import type { LoadSpec, LoadTarget } from './api.ts';
 import type { Choice, Operation, OperationKind } from './choice.ts';
-import { readHashes, readKeys } from './final-reads.ts';
+import { readHashes, readKeys, unanswered } from './final-reads.ts';
 import type { HistoryFile } from './history-file.ts';
 import { Journal } from './journal.ts';
 import { KeyClient } from './key-client.ts';
@@ -41,7 +40,7 @@ export interface SharedByRuns {
 }
 
 export class LoadRun {
-  readonly #options: LoadSpec;
+  #options: LoadSpec;
   readonly #tally: Tally;
   readonly #file: HistoryFile;
   readonly #journal: Journal;
@@ -70,11 +69,19 @@ export class LoadRun {
     this.#keyClients = this.#clients.map((client, at) => this.#client(client, at + 1));
   }
 
+  /** What the run was asked for, with the endpoints that the members have now. */
+  get options(): LoadSpec {
+    return this.#options;
+  }
+
+  setEndpoints(endpoints: readonly string[]): void {
+    this.#options = { ...this.#options, target: { ...this.#options.target, endpoints } };
+  }
+
   /** Resolves when the first operations start. Rejects if the cluster does not answer. */
   async start(): Promise<void> {
     const answer = await this.#firstRead();
-    if (!answer.ok)
-      throw new Error(`the cluster did not answer within ${firstAnswerMs / 1000} s: ${errorText(answer.error)}`);
+    if (!answer.ok) throw unanswered(`the cluster did not answer within ${firstAnswerMs / 1000} s`, answer.error);
     const { electionTimeoutMs } = this.#options.target;
     this.#journal.write({
       version: 1,

@@ -4,7 +4,7 @@ import { Turns } from '../../base/turns.ts';
 import { hrtimeOriginMs } from '../clock.ts';
 import type { LoadSpec, LoadTally, RunningLoad } from './api.ts';
 import { Tally } from './tally.ts';
-import type { LoadNews, LoadOrder, LoadThreadData } from './thread-protocol.ts';
+import type { LoadNews, LoadOrder, LoadThreadData, NewEndpoints } from './thread-protocol.ts';
 
 /**
  * Resolves when the first operations start. From then on, the load does not keep a program alive that has nothing else to do.
@@ -49,6 +49,10 @@ class LoadThread implements RunningLoad {
   hold(isHeld: boolean): void {
     if (isHeld) this.#worker.ref();
     else this.#worker.unref();
+  }
+
+  setEndpoints(endpoints: readonly string[]): void {
+    this.#worker.postMessage({ endpoints } satisfies NewEndpoints);
   }
 
   get restores(): number {

@@ -6,7 +6,7 @@ import { Choice } from './choice.ts';
 import { HistoryFile } from './history-file.ts';
 import { LoadRun } from './load-run.ts';
 import { Tally } from './tally.ts';
-import type { LoadNews, LoadOrder, LoadThreadData } from './thread-protocol.ts';
+import type { LoadNews, LoadOrder, LoadThreadData, NewEndpoints } from './thread-protocol.ts';
 
 async function main(): Promise<void> {
   const port = parentPort;
@@ -35,11 +35,14 @@ async function main(): Promise<void> {
     'finish-part': () => run.finish().then(suspended, fail),
     'close-part': () => run.close().then(suspended, fail),
     resume() {
-      run = new LoadRun(options, shared);
+      run = new LoadRun(run.options, shared);
       return run.resume().catch(fail);
     },
   };
-  port.on('message', (order: LoadOrder) => void orders[order]());
+  port.on('message', (order: LoadOrder | NewEndpoints) => {
+    if (typeof order === 'string') void orders[order]();
+    else run.setEndpoints(order.endpoints);
+  });
   await run.start().then(() => tell({ type: 'started' }), fail);
 }
 

@@ -17,6 +17,7 @@ import { clockMs, openRecording } from '../recording/recorder.ts';
 import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import { checkAnswers } from './answers.ts';
+import { enableAuth } from './auth.ts';
 import { Crashes } from './crashes.ts';
 import { checkResult, judge } from './judge.ts';
 import { LeaderChecks } from './leader-checks.ts';
@@ -87,6 +88,8 @@ class ScenarioRun {
   #unstarted: SupervisedProcess | undefined;
   /** A load of the user can only be ended. */
   #load: (Pick<RunningLoad, 'finish' | 'close'> & Partial<RunningLoad>) | null = null;
+  /** The names of the members that the load uses. */
+  #loaded: readonly string[] = [];
   /** How often the cluster was restored since the load began. */
   #restores = 0;
 
@@ -111,6 +114,7 @@ class ScenarioRun {
     this.#leaders = new LeaderChecks(run.observer, request.scenario.expect);
     this.#leave = run.observer.follow((event) => {
       if (this.#load !== null && isRestore(event)) this.#restores++;
+      if (event.type === 'member-started') this.#load?.setEndpoints?.(this.#endpointsOfLoad());
     });
   }
 
@@ -155,13 +159,14 @@ class ScenarioRun {
     }
   }
 
-  /** Starts all processes but the application. If there is a setup, only the etcds and what they wait for start before it. */
+  /** Starts all processes but the application. Only the etcds and what they wait for start before authentication and the setup. */
   async #startCluster(): Promise<Result<void, string>> {
     const { scenario, progress } = this.#request;
     const { supervisor, application } = this.#run;
     const all = supervisor.processes.filter((one) => one !== application);
     progress.begin('start the cluster', 0);
-    if (scenario.setup.length === 0) {
+    const { auth } = scenario.cluster;
+    if (scenario.setup.length === 0 && auth === null) {
       await this.#run.start(all);
       return this.#untilReady(all);
     }
@@ -169,6 +174,8 @@ class ScenarioRun {
     await this.#run.start(etcds);
     const ready = await this.#untilReady(all.filter((one) => one.starts > 0 || !one.over || etcds.includes(one)));
     if (!ready.ok) return ready;
+    const secured = auth === null ? ready : await enableAuth(await firstCluster(this.#run), auth);
+    if (!secured.ok) return secured;
     await this.#carryOut(scenario.setup);
     if (this.#steps.hasStopped) return ready;
     const others = all.filter((one) => one.starts === 0);
@@ -304,6 +311,9 @@ class ScenarioRun {
       return true;
     }
     const target = await firstCluster(this.#run);
+    this.#loaded = [...this.#context.members].flatMap(([name, { url }]) =>
+      target.endpoints.includes(url) ? [name] : [],
+    );
     try {
       const program = join(programsFolder, 'load.js');
       this.#load = await startLoad({ program, target, plan: load.plan, seed, history });
@@ -312,6 +322,11 @@ class ScenarioRun {
       this.#check(checkResult('load', 'inconclusive', messageOf(error)));
       return false;
     }
+  }
+
+  /** A member that starts may have replaced another one at a new address. */
+  #endpointsOfLoad(): readonly string[] {
+    return this.#loaded.flatMap((name) => this.#context.members.get(name)?.url ?? []);
   }
 
   async #judge(): Promise<void> {
@@ -367,6 +382,10 @@ class ScenarioRun {
           'passed',
           hasCluster || !this.#crashes.fatal.aborted ? goal : 'the processes that still run are ready',
         )
-      : checkResult('recovery', 'failed', `not within ${recoveryMs / 1_000} s: ${recovered.error}`);
+      : checkResult(
+          'recovery',
+          'failed',
+          `not within ${recoveryMs / 1_000} s: ${recovered.error}${await this.#context.memberTrouble()}`,
+        );
   }
 }

@@ -8,13 +8,20 @@ import type { Run } from '../../run/run.ts';
 import type { Refusal } from '../../run/say.ts';
 import { makeDataFolder } from '../evidence/folder.ts';
 import type { ScenarioResult } from '../evidence/result.ts';
+import { asRoot } from './auth.ts';
 import { LogFiles } from './log-files.ts';
 import { perform } from './perform.ts';
 import type { ScenarioRequest } from './request.ts';
 import { runOptionsOf } from './run-options.ts';
 
+type Ran = Result<ScenarioResult, Refusal | 'interrupted'>;
+
 /** Resolves to the result of the scenario. The user has already been told the error, unless it is `interrupted`. */
-export async function runScenario(request: ScenarioRequest): Promise<Result<ScenarioResult, Refusal | 'interrupted'>> {
+export function runScenario(request: ScenarioRequest): Promise<Ran> {
+  return asRoot(request.scenario.cluster.auth, () => runHeadless(request));
+}
+
+async function runHeadless(request: ScenarioRequest): Promise<Ran> {
   const wanted = runOptionsOf(request.scenario, request.file, request.flags);
   const ran = await withHeadlessRun(wanted, request.say, async (run, { folders, stateDir }) => {
     run.supervisor.ownFolders(request.isTemporary ? [...folders, request.folder] : folders);

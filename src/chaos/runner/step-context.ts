@@ -9,11 +9,13 @@ import type { Run } from '../../run/run.ts';
 import { besideRunEnv, withVariables } from '../../run/variables.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import { pollUntil } from '../../supervisor/observe/poll-until.ts';
+import { etcdHealth } from '../../supervisor/ready/probes.ts';
 import { FaultWatch } from './fault-watch.ts';
 import { Program } from './program.ts';
 
 /** How long to wait for members to say how they are. One that is paused or cut off does not answer. */
 const pollTimeoutMs = 300;
+const healthTimeoutMs = 2_000;
 /** The longest time between two polls of the cluster. */
 const pollMs = 250;
 /** How long a program may take to end before it is killed. */
@@ -96,6 +98,19 @@ export class StepContext {
     } finally {
       leave();
     }
+  }
+
+  /** Resolves to what a member that runs, but is not ready, says is wrong, in brackets. Empty if there is nothing to add. */
+  async memberTrouble(): Promise<string> {
+    const unready = this.run.supervisor.processes.find(
+      ({ spec, state, ready, paused }) => spec.endpoint !== null && state.type === 'running' && !ready && !paused,
+    );
+    if (unready?.spec.endpoint == null) return '';
+    const health = await etcdHealth(unready.spec.endpoint, healthTimeoutMs);
+    if (health.ok) return '';
+    return health.error.includes('NOSPACE')
+      ? ' (the cluster has the alarm NOSPACE and refuses writes: raise quota-backend-bytes in cluster.flags, or compact, defrag and run etcdctl alarm disarm)'
+      : ` (${health.error})`;
   }
 
   /** Starts a program of the user. Its log file gets this name, with a number if it is taken. */

@@ -9,7 +9,8 @@ import { shellWord } from '../../base/shell-word.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../faults/plan.ts';
 import { isInjection } from '../../faults/table.ts';
 import { programsFolder } from '../../run/programs.ts';
-import { endpointsValue } from '../../supervisor/etcd/endpoint.ts';
+import { etcdCluster } from '../../supervisor/config/clusters.ts';
+import { endpointsValue, endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
 import {
   followedLeaders,
   leaderProblem,
@@ -21,8 +22,10 @@ import { type FaultFacts, isMember, type Observation } from '../../supervisor/ob
 import { describeExit } from '../../supervisor/process/machine.ts';
 import type { Outcome, StepResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
-import type { Milestone } from '../scenario/scenario.ts';
+import { addresseesOf } from '../scenario/addressees.ts';
+import type { Addressee, Milestone } from '../scenario/scenario.ts';
 import type { PlannedStep, Task } from '../scenario/schedule.ts';
+import { sidesOf } from '../scenario/sides.ts';
 import { checkAnswers } from './answers.ts';
 import { lastWords } from './program.ts';
 import type { ProgressListener } from './progress.ts';
@@ -30,6 +33,7 @@ import type { StepContext } from './step-context.ts';
 
 const etcdctl = join(programsFolder, 'shims', 'etcdctl');
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
+const userFlag = /(?:^|[\s'"])--user(?:$|[\s=])/;
 /** How long a fault that depends on who leads waits until there is a leader. */
 const leaderWithinMs = 10_000;
 /** How long it may take until the effect of a fault is seen. A fault without an observed effect proves nothing. */
@@ -41,9 +45,9 @@ const expectWithinMs = 10_000;
 interface Done {
   readonly outcome: Outcome;
   readonly detail: string;
-  /** The fault that goes on after the step, if any. */
-  readonly fault?: string;
-  /** When that fault heals by itself, or a little earlier. */
+  /** The ids of the faults that go on after the step, if any. */
+  readonly faults?: readonly string[];
+  /** When these heal by themselves, or a little earlier. */
   readonly healsMs?: number;
 }
 
@@ -131,7 +135,7 @@ export class StepRunner {
     if (this.#context.interrupted.aborted) return;
     const { text, name, line } = step;
     this.#note({ text, name, line, startMs, endMs: clockMs(), outcome, detail });
-    if (done.fault !== undefined) this.#follow(this.#results.length - 1, done.fault);
+    for (const id of done.faults ?? []) this.#follow(this.#results.length - 1, id);
   }
 
   /** Checks what is expected after a group of steps. */
@@ -182,14 +186,8 @@ export class StepRunner {
       case 'wait':
         return this.#wait(task.until, task.withinMs);
       case 'run':
-        return this.#command(task.command, task.withinMs, {});
       case 'etcdctl':
-        return this.#command(`exec ${shellWord(etcdctl)} ${task.line}`, task.withinMs, {
-          // etcdctl refuses the flag if the variable is set as well.
-          ETCDCTL_ENDPOINTS: endpointsFlag.test(task.line)
-            ? undefined
-            : endpointsValue([...this.#context.members.values()].map(({ url }) => url)),
-        });
+        return this.#commandOn(task);
       default:
         return unreachable(task);
     }
@@ -215,13 +213,17 @@ export class StepRunner {
     const done = await (command.type === 'restore' ? this.#aroundRestore(execute) : execute());
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
-    const [fault] = done.value.faults;
-    if (fault === undefined || !isInjection(command)) return { outcome: 'passed', detail: done.value.text };
-    const afterMs = await this.#effectOf(fault);
-    const why = done.value.hint === undefined ? '' : `: ${done.value.hint}`;
-    return afterMs === null
-      ? { outcome: 'inconclusive', detail: `${fault.text}: no effect was observed${why}` }
-      : { outcome: 'passed', detail: `${fault.text} (after ${Math.round(afterMs)} ms)`, fault: fault.id, ...healsMs };
+    const { faults, text, hint } = done.value;
+    if (faults.length === 0 || !isInjection(command)) return { outcome: 'passed', detail: text.replaceAll('\n', '; ') };
+    const effects = await Promise.all(faults.map((fault) => this.#effectOf(fault)));
+    const unseen = faults[effects.indexOf(null)];
+    if (unseen !== undefined)
+      return {
+        outcome: 'inconclusive',
+        detail: `${unseen.text}: no effect was observed${hint === undefined ? '' : `: ${hint}`}`,
+      };
+    const detail = faults.map((fault, at) => `${fault.text} (after ${Math.round(effects[at] ?? 0)} ms)`).join('; ');
+    return { outcome: 'passed', detail, faults: faults.map(({ id }) => id), ...healsMs };
   }
 
   /** Resolves to the milliseconds that a fault took to show its effect, or to null if it shows none. Some show only with the next write. */
@@ -235,11 +237,44 @@ export class StepRunner {
     const startMs = clockMs();
     const waited = await this.#context.until(withinMs, checkOf(until));
     const tookMs = Math.round(clockMs() - startMs);
-    if (!waited.ok) return { outcome: 'failed', detail: `not within ${withinMs} ms: ${waited.error}` };
+    if (!waited.ok)
+      return {
+        outcome: 'failed',
+        detail: `not within ${withinMs} ms: ${waited.error}${await this.#context.memberTrouble()}`,
+      };
     return {
       outcome: 'passed',
       detail: `after ${tookMs} ms${reached(until, this.#context.run.observer.observation())}`,
     };
+  }
+
+  /** Runs a command with the endpoints of the members that it is meant for. */
+  async #commandOn(task: Extract<Task, { type: 'run' | 'etcdctl' }>): Promise<Done> {
+    const { members } = this.#context;
+    const names = task.on === undefined ? ok([...members.keys()]) : await this.#addressees(task.on);
+    if (!names.ok) return { outcome: 'inconclusive', detail: names.error };
+    const endpoints = endpointsValue(names.value.flatMap((name) => members.get(name)?.url ?? []));
+    const env = task.on === undefined ? {} : { [endpointsVariable]: endpoints };
+    if (task.type === 'run') return this.#command(task.command, task.withinMs, env);
+    const done = await this.#command(`exec ${shellWord(etcdctl)} ${task.line}`, task.withinMs, {
+      ...env,
+      // etcdctl refuses a flag if its variable is set as well.
+      ETCDCTL_ENDPOINTS: endpointsFlag.test(task.line) ? undefined : endpoints,
+      ...(userFlag.test(task.line) && { ETCDCTL_USER: undefined }),
+    });
+    if (done.outcome === 'passed' || task.on !== undefined || endpointsFlag.test(task.line)) return done;
+    const { minority } = sidesOf(await this.#context.poll());
+    const advice = `it may have asked ${minority.join(' or ')}, which is cut off: add on: majority to the step`;
+    return minority.length === 0 ? done : { ...done, detail: `${done.detail} (${advice})` };
+  }
+
+  async #addressees(on: Addressee): Promise<Result<readonly string[], string>> {
+    let names: Result<readonly string[], string> = ok([]);
+    await this.#context.until(on === 'minority' ? 0 : leaderWithinMs, (now) => {
+      names = addresseesOf(on, withClusters(now, [etcdCluster]));
+      return names.ok ? null : names.error;
+    });
+    return names;
   }
 
   async #command(command: string, withinMs: number, env: EnvironmentVariables): Promise<Done> {

@@ -54,6 +54,7 @@ function countOf(steps: readonly Step[]): number {
 const companions = {
   for: ['fault'],
   within: ['wait', 'run', 'etcdctl'],
+  on: ['run', 'etcdctl'],
   repeat: ['do'],
 } as const;
 
@@ -109,8 +110,9 @@ class StepParser {
         `as in wait: ${milestones[1]}`,
       );
     }
-    if (raw.run !== undefined) return { type: 'run', command: raw.run, withinMs: withinMs ?? commandWithinMs };
-    if (raw.etcdctl !== undefined) return { type: 'etcdctl', line: raw.etcdctl, withinMs: withinMs ?? commandWithinMs };
+    const ofCommand = { withinMs: withinMs ?? commandWithinMs, ...(raw.on !== undefined && { on: raw.on }) };
+    if (raw.run !== undefined) return { type: 'run', command: raw.run, ...ofCommand };
+    if (raw.etcdctl !== undefined) return { type: 'etcdctl', line: raw.etcdctl, ...ofCommand };
     const { do: steps, repeat: times = 1, random, parallel } = raw;
     if (steps !== undefined) return { type: 'repeat', times, steps: this.list(steps, [...path, 'do']) };
     if (random !== undefined) return { type: 'random', steps: this.list(random, [...path, 'random']) };

@@ -22,6 +22,8 @@ import { knownKeys, limitMs, type RawScenario, scenarioSchema, timeMs } from './
 import { explainSlips } from './slips.ts';
 
 const readyWithinDefault = '1m';
+/** The cluster exists only for one run, and listens only on this machine. */
+const passwordDefault = 'clusterctl';
 
 /** Parses the text of a file. Never throws on user input. */
 export function parseScenario(file: string, text: string): Result<Scenario, readonly Problem[]> {
@@ -63,14 +65,17 @@ function nameOfFile(file: string): string {
   return file.replace(/^.*\//, '').replace(/\.ya?ml$/, '');
 }
 
-/** Reads variables as the text in the file: VERSION: 1.10 must not become 1.1. */
+/** Reads variables and passwords as the text in the file: VERSION: 1.10 must not become 1.1. */
 const readScalar: ReadScalar = ({ value, source }, path) =>
-  path.length === 3 && path[0] === 'run' && path[1] === 'env' && value !== null ? (source ?? value) : value;
+  path.length === 3 && ['run.env', 'cluster.auth'].includes(path.slice(0, 2).join('.')) && value !== null
+    ? (source ?? value)
+    : value;
 
 function keysAt(path: YamlPath): readonly string[] {
   const last = path.at(-1);
   if (path.length === 0) return knownKeys.file;
   if (path.length === 2 && path[0] === 'probes') return knownKeys.probe;
+  if (path.join('.') === 'cluster.auth') return knownKeys.auth;
   if (typeof last === 'number') return knownKeys.step;
   if (last === 'expect') return path.length === 1 ? knownKeys.expect : knownKeys.stepExpect;
   if (path.length === 1 && (last === 'cluster' || last === 'load' || last === 'run')) return knownKeys[last];
@@ -122,7 +127,7 @@ function* endComplaints({ expect = {} }: RawScenario): Generator<Complaint> {
 }
 
 function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
-  const { members, etcd, flags = {}, tls, procfile, readyWithin = readyWithinDefault } = raw;
+  const { members, etcd, flags = {}, tls, auth = false, procfile, readyWithin = readyWithinDefault } = raw;
   return {
     members: members ?? null,
     procfile: procfile ?? null,
@@ -131,6 +136,7 @@ function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
       .map(([name, value]) => shellWord(`--${name}=${value}`))
       .join(' '),
     tls: tls ?? false,
+    auth: auth === true ? { password: passwordDefault } : auth || null,
     readyWithinMs: timeMs(readyWithin),
   };
 }

@@ -2,6 +2,7 @@
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
+import { allProblem, allTarget } from '../../faults/all-target.ts';
 import { isOnLinks, targetsOf } from '../../faults/plan.ts';
 import { roleIn, roleTargets, userIn } from '../../faults/target-resolver.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
@@ -53,6 +54,7 @@ export function referenceComplaints(scenario: Scenario, run: RunContents): reado
     ...scenario.probes.flatMap((probe) => probeReferences(probe, run)),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
     ...restoreComplaints(scenario, run),
+    ...rotationComplaints(scenario),
     ...expectComplaints(expect, ['expect'], run),
     ...leaderComplaints(expect, run),
     ...(run.hasEtcd ? untestedChecks(scenario) : checksOfEtcd(scenario)),
@@ -76,7 +78,11 @@ function* stepComplaints({ action, expect, path }: Step, run: RunContents): Gene
   if (action.type === 'fault') {
     const known = [...new Set([...run.names, ...(run.etcdNames ?? []), ...roleTargetsOf(run)])];
     const groups = isOnLinks(action.command) ? [...run.entries, ...(run.hasEtcd ? ['etcd'] : [])] : [];
+    const hasAll = targetsOf(action.command).includes(allTarget) && ![...known, ...groups].includes(allTarget);
+    const refusal = hasAll ? allProblem(action.command) : null;
+    if (refusal !== null) yield { path: [...path, 'fault'], target: 'value', message: refusal };
     const unknown = targetsOf(action.command).flatMap((target) => {
+      if (target === allTarget) return [];
       const user = userIn(target);
       const isKnown =
         user === null ? [...known, ...groups].includes(target) || isOfCluster(target, run) : run.names.includes(user);
@@ -87,6 +93,7 @@ function* stepComplaints({ action, expect, path }: Step, run: RunContents): Gene
       yield { path: [...path, 'fault'], target: 'value', message: `there is no process ${target}`, hint };
     }
   }
+  if ('on' in action && !run.hasEtcd) yield needsEtcd([...path, 'on']);
   const isLeaderWait = action.type === 'wait' && (action.until === 'leader' || action.until === 'new-leader');
   if (isLeaderWait && clusterNames(run).length === 0) yield needsCluster([...path, 'wait']);
   yield* expectComplaints(expect, [...path, 'expect'], run);
@@ -107,6 +114,14 @@ function* restoreComplaints({ setup, steps, load }: Scenario, { hasEtcd }: RunCo
       const message = 'the history of load.command cannot be checked across a restore';
       yield { ...at, message, hint: 'use the built-in load, or start your program with run' };
     }
+  }
+}
+
+function* rotationComplaints({ setup, steps, cluster }: Scenario): Generator<Complaint> {
+  for (const { action, path } of leavesOf([...setup, ...steps])) {
+    if (cluster.tls || action.type !== 'fault' || action.command.type !== 'rotate-certificates') continue;
+    const message = 'the cluster has no certificates to rotate';
+    yield { path: [...path, 'fault'], target: 'value', message, hint: 'add tls: true to cluster' };
   }
 }
 
@@ -146,7 +161,8 @@ function* untestedChecks(scenario: Scenario): Generator<Complaint> {
 }
 
 function* checksOfEtcd(scenario: Scenario): Generator<Complaint> {
-  const { load } = scenario;
+  const { load, cluster } = scenario;
+  if (cluster.auth !== null) yield needsEtcd(['cluster', 'auth']);
   if (load.type === 'plan' && !load.isDefault) yield needsEtcd(['load']);
   if (load.type === 'plan') for (const name of loadChecks(scenario)) yield needsEtcd(['expect', name]);
 }

@@ -31,8 +31,15 @@ export interface ClusterPlan {
   /** Flags for all members, as words for a shell. */
   readonly flags: string;
   readonly tls: boolean;
+  /** Null leaves authentication off. */
+  readonly auth: AuthPlan | null;
   /** How long the members and the processes of the Procfile may take to be ready. */
   readonly readyWithinMs: number;
+}
+
+export interface AuthPlan {
+  /** The password of root. */
+  readonly password: string;
 }
 
 export interface AppPlan {
@@ -117,14 +124,18 @@ export type Action =
   | { readonly type: 'pause'; readonly time: TimeSpan }
   | { readonly type: 'wait'; readonly until: Milestone; readonly withinMs: number }
   /** Runs a line for the shell. It has to exit with 0. */
-  | { readonly type: 'run'; readonly command: string; readonly withinMs: number }
+  | { readonly type: 'run'; readonly command: string; readonly withinMs: number; readonly on?: Addressee }
   /** `line` has the words after `etcdctl`, as for the shell. */
-  | { readonly type: 'etcdctl'; readonly line: string; readonly withinMs: number }
+  | { readonly type: 'etcdctl'; readonly line: string; readonly withinMs: number; readonly on?: Addressee }
   | { readonly type: 'repeat'; readonly times: number; readonly steps: readonly Step[] }
   /** One of the steps. */
   | { readonly type: 'random'; readonly steps: readonly Step[] }
   /** All steps at the same time. */
   | { readonly type: 'parallel'; readonly steps: readonly Step[] };
+
+/** The members that a command can be limited to. Without one of these, it gets the endpoints of all. */
+export const addressees = ['majority', 'minority', 'leader'] as const;
+export type Addressee = (typeof addressees)[number];
 
 /** What a step can wait for. */
 export const milestones = ['leader', 'new-leader', 'caught-up', 'healed'] as const;

@@ -8,7 +8,7 @@ import { seededRandom } from '../../base/prng.ts';
 import { targetsOf } from '../../faults/plan.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import { formatMs } from '../../faults/words.ts';
-import type { Milestone, Scenario, Step, StepExpectations, TimeSpan } from './scenario.ts';
+import type { Action, Addressee, Milestone, Scenario, Step, StepExpectations, TimeSpan } from './scenario.ts';
 
 export interface PlannedStep {
   /** The step as a person would type it: `fault kill leader --for 3s`. */
@@ -31,8 +31,7 @@ export type Task =
     }
   | { readonly type: 'pause'; readonly ms: number }
   | { readonly type: 'wait'; readonly until: Milestone; readonly withinMs: number }
-  | { readonly type: 'run'; readonly command: string; readonly withinMs: number }
-  | { readonly type: 'etcdctl'; readonly line: string; readonly withinMs: number }
+  | Extract<Action, { readonly type: 'run' | 'etcdctl' }>
   | { readonly type: 'sequence'; readonly steps: readonly PlannedStep[] }
   | { readonly type: 'parallel'; readonly steps: readonly PlannedStep[] };
 
@@ -74,9 +73,9 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
     case 'wait':
       return planned(`wait ${action.until}`, action);
     case 'run':
-      return planned(`run ${action.command}`, action);
+      return planned(`run ${action.command}${onText(action)}`, action);
     case 'etcdctl':
-      return planned(`etcdctl ${action.line}`, action);
+      return planned(`etcdctl ${action.line}${onText(action)}`, action);
     case 'repeat': {
       const rounds = Array.from({ length: action.times }, (_, at) => {
         const round = planned(`round ${at + 1} of ${action.times}`, { type: 'sequence', steps: planAll(action.steps) });
@@ -97,6 +96,10 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
     default:
       return unreachable(action);
   }
+}
+
+function onText({ on }: { readonly on?: Addressee }): string {
+  return on === undefined ? '' : ` (on the ${on})`;
 }
 
 function spanText({ minMs, maxMs }: TimeSpan): string {

@@ -1,7 +1,7 @@
 /** The schema of scenarios. Messages say what is expected, and editors show the descriptions. */
 import * as z from 'zod';
 import { parseDuration } from '../../base/duration.ts';
-import { milestones } from './scenario.ts';
+import { addressees, milestones } from './scenario.ts';
 
 const timeMaxMs = 24 * 60 * 60 * 1000;
 const repeatMax = 10_000;
@@ -135,6 +135,10 @@ const stepKeys = {
   run: words('Runs a command, which has to exit with 0', commandError).optional(),
   etcdctl: words('Runs the bundled etcdctl with these words', 'expected the words of etcdctl').optional(),
   within: time('How long a wait, run or etcdctl may take').optional(),
+  on: z
+    .enum(addressees, { error: 'expected majority, minority or leader' })
+    .optional()
+    .describe('With run or etcdctl: the members whose endpoints it gets (default: all)'),
   at: time('When the step begins, counted from the beginning of its list').optional(),
   repeat: whole(1, repeatMax).optional().describe('How often to carry out the steps below `do`'),
   expect: z
@@ -208,6 +212,7 @@ const loadSchema = z.strictObject(
 );
 
 const flagsError = 'expected flags of etcd, as in { snapshot-count: 100 }';
+const passwordError = 'expected a password that is not empty';
 
 const clusterSchema = z.strictObject(
   {
@@ -234,6 +239,18 @@ const clusterSchema = z.strictObject(
       .optional()
       .describe('Flags of etcd for all members, without dashes'),
     tls: z.boolean({ error: flagError }).optional().describe('Makes certificates for members and clients'),
+    auth: z
+      .union(
+        [
+          z.boolean(),
+          z.strictObject({ password: z.string({ error: passwordError }).regex(/^[^\0]+$/, { error: passwordError }) }),
+        ],
+        {
+          error: 'expected true, or { password: secret }',
+        },
+      )
+      .optional()
+      .describe('Turns authentication on before the setup. Everything logs in as root, named in ETCDCTL_USER'),
     procfile: words('Runs the processes of this Procfile; -f wins', 'expected the path of a Procfile').optional(),
     readyWithin: time('How long these processes may take to be ready (default 1m)').optional(),
   },
@@ -354,6 +371,7 @@ export type RawStep = z.output<typeof stepSchema>;
 export const knownKeys = {
   file: Object.keys(scenarioSchema.shape),
   cluster: Object.keys(clusterSchema.shape),
+  auth: ['password'],
   load: Object.keys(loadSchema.shape),
   run: ['command', 'env', 'ready', 'readyWithin'],
   probe: Object.keys(probeSchema.shape),

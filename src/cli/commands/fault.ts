@@ -22,7 +22,7 @@ const helpWidth = 80;
 const help = `Usage: clusterctl fault VERB … [--json]
 Breaks the running cluster, and waits until the effect shows. heal ends it.
 ${usageLines().join('\n')}
-NAME is a process, or leader, follower, random or used-by:PROCESS.
+NAME is a process, or leader, follower, random, all or used-by:PROCESS.
 --for 5s heals the fault after 5 s. --flap 2s makes a link fault come and go,
 and --messages MsgApp,MsgVote limits it to these Raft messages.
 Example: clusterctl fault partition --isolate leader

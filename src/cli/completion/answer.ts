@@ -30,7 +30,7 @@ export async function answer(wanted: Wanted, current: string, names: Names): Pro
     case 'processes':
       return list('words', fresh(await names.processes()), current);
     case 'targets':
-      return list('words', fresh([...(await names.processes()), ...roleTargets]), current);
+      return list('words', fresh([...(await names.processes()), ...roleTargets, ...(kind.more ?? [])]), current);
     case 'faults':
       return list('words', fresh(await names.faults()), current);
     case 'formation': {

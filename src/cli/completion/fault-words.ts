@@ -1,4 +1,5 @@
 /** Finds out what comes next in the words of a fault, which have flags of their own. Pure. */
+import { allTarget } from '../../faults/all-target.ts';
 import { flagsOf } from '../../faults/parse.ts';
 import { verbCalled } from '../../faults/table.ts';
 import type { Flag } from '../../faults/words.ts';
@@ -18,6 +19,7 @@ export function wantedOfFault(operands: readonly string[], current: string): Wan
     const own = [...flags].map(([name, { summary }]) => ({ word: `--${name}`, summary }));
     return { type: 'candidates', candidates: [...own, { word: '--json', summary: 'Print JSON' }] };
   }
+  if (verb.takesAll) return { type: 'kind', kind: { type: 'targets', more: [allTarget] }, prefix: '', used: operands };
   return { type: 'kind', kind: { type: verb.operands ?? 'anything' }, prefix: '', used: operands };
 }
 

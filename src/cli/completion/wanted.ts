@@ -10,7 +10,7 @@ export type Kind =
   /** The processes of the running supervisor, or entries of the Procfile if there is none. */
   | { readonly type: 'processes' }
   /** What a fault can hit. */
-  | { readonly type: 'targets' }
+  | { readonly type: 'targets'; readonly more?: readonly string[] }
   /** The ids of active faults. */
   | { readonly type: 'faults' }
   /** A formation such as `web=2,work=1`. */

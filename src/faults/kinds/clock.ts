@@ -28,6 +28,7 @@ export const clock: FaultKind<ClockCommand> = {
   type: 'clock',
   usage: 'clock NAME --jump 1h, --strobe 1h, --drift 10%',
   operands: 'targets',
+  takesAll: true,
   flags: {
     jump: { takes: 'value', summary: 'The clock is ahead, or behind (-1h)' },
     strobe: { takes: 'value', summary: 'The clock jumps back and forth' },

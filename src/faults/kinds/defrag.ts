@@ -9,6 +9,7 @@ export const defrag: FaultKind<CommandOn<'defrag'>> = {
   type: 'defrag',
   usage: 'defrag NAME',
   operands: 'targets',
+  takesAll: true,
   fields: { target: targetField },
   parse: (words) => withTarget(words, whichMember, { type: 'defrag' }),
   format: ({ target }) => [target],

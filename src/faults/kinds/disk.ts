@@ -15,6 +15,7 @@ export const disk: FaultKind<DiskCommand> = {
   type: 'disk',
   usage: 'disk NAME --slow 200ms, --fail EIO, --full',
   operands: 'targets',
+  takesAll: true,
   flags: {
     slow: { takes: 'value', summary: 'Each sync takes this much longer' },
     fail: { takes: 'value', summary: 'Syncs fail with this error', values: errors },

@@ -19,6 +19,7 @@ export const kill: FaultKind<KillCommand> = {
   type: 'kill',
   usage: 'kill NAME; with --lose-unsynced or --tear-wal as if the power had failed',
   operands: 'targets',
+  takesAll: true,
   flags: {
     'lose-unsynced': { summary: 'Lose what was not synced' },
     'tear-wal': { summary: 'End the log with a part of a record' },

@@ -38,6 +38,7 @@ export const limit: FaultKind<LimitCommand> = {
   type: 'limit',
   usage: 'limit NAME --files, --memory 100M',
   operands: 'targets',
+  takesAll: true,
   flags: {
     files: { takes: 'optional', summary: 'No more files and connections, or only this many' },
     memory: { takes: 'value', summary: 'Only this much more memory, such as 100M' },

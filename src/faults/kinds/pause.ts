@@ -8,6 +8,7 @@ export const pause: FaultKind<CommandOn<'pause'>> = {
   type: 'pause',
   usage: 'pause NAME',
   operands: 'targets',
+  takesAll: true,
   lasts: true,
   fields: { target: targetField },
   parse: (words) => withTarget(words, whom, { type: 'pause' }),

@@ -1,10 +1,10 @@
 /**
- * Replaces a member as an operator does who has lost its machine: the others remove it, add a new one at the same address, and that starts
- * with an empty folder. Observed when the new member runs, and votes.
+ * Replaces a member as an operator does who has lost its machine: the others remove it, add a new one at the same address or at another,
+ * and that starts with an empty folder. Observed when the new member runs, and votes.
  */
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { flag } from '../../base/json-check.ts';
+import { flag, orElse } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
@@ -17,6 +17,8 @@ import { type Flag, flagWords, targetField, whichMember, withTarget } from '../w
 interface ReplaceCommand extends CommandOn<'replace'> {
   readonly isLearnerFirst: boolean;
   readonly isForced: boolean;
+  /** The new member has other ports for clients and peers. Absent if not, because earlier releases refuse the field. */
+  readonly hasNewAddress?: boolean | undefined;
 }
 
 const startTimeoutMs = 60_000;
@@ -27,19 +29,24 @@ export const forceFlag: Flag = { summary: 'Even if no quorum is left' };
 
 export const replace: FaultKind<ReplaceCommand> = {
   type: 'replace',
-  usage: 'replace NAME [--learner]',
+  usage: 'replace NAME [--learner] [--new-address]',
   operands: 'targets',
-  flags: { learner: { summary: 'The new member joins as a learner' }, force: forceFlag },
-  fields: { target: targetField, isLearnerFirst: flag, isForced: flag },
+  flags: {
+    learner: { summary: 'The new member joins as a learner' },
+    'new-address': { summary: 'The new member has other ports' },
+    force: forceFlag,
+  },
+  fields: { target: targetField, isLearnerFirst: flag, isForced: flag, hasNewAddress: orElse(flag, undefined) },
   parse: (words) =>
     withTarget(words, whichMember, {
       type: 'replace',
       isLearnerFirst: words.flags.has('learner'),
       isForced: words.flags.has('force'),
+      ...(words.flags.has('new-address') && { hasNewAddress: true }),
     }),
-  format: ({ target, isLearnerFirst, isForced }) => [
+  format: ({ target, isLearnerFirst, isForced, hasNewAddress = false }) => [
     target,
-    ...flagWords({ learner: isLearnerFirst, force: isForced }),
+    ...flagWords({ learner: isLearnerFirst, 'new-address': hasNewAddress, force: isForced }),
   ],
   memberOffers: (target) => [
     [
@@ -52,7 +59,8 @@ export const replace: FaultKind<ReplaceCommand> = {
     const name = resolver.removable(command.target, command.isForced);
     if (!name.ok) return name;
     const learns = command.isLearnerFirst ? ', which learns before it votes' : '';
-    return ok(planOn(name.value, command, `${name.value} is replaced by a new member without data${learns}`));
+    const where = command.hasNewAddress ? ' at a new address' : '';
+    return ok(planOn(name.value, command, `${name.value} is replaced by a new member without data${where}${learns}`));
   },
   admit: ({ command }, tools) => mayChangeData(command.target, tools),
   causesExits: true,
@@ -69,7 +77,7 @@ export function membershipOf({ target }: CommandOn<string>): string {
 }
 
 async function replaceMember(
-  { target, isLearnerFirst }: ReplaceCommand,
+  { target, isLearnerFirst, hasNewAddress }: ReplaceCommand,
   tools: FaultTools,
   over: AbortSignal,
 ): Promise<Outcome> {
@@ -82,7 +90,9 @@ async function replaceMember(
     if (!isWaiting) await tools.processes.kill(target);
     writeFaultNote(dataDir, { type: 'removed' });
     await removeMember(client, peerUrl, over);
-    const id = await addMember(client, peerUrl, isLearnerFirst, over);
+    const moved = hasNewAddress ? await tools.giveNewAddress(target) : success;
+    if (!moved.ok) return notReplaced(target, moved.error);
+    const id = await addMember(client, ownMember(target, tools).peerUrl, isLearnerFirst, over);
     // The old data are useless from here on, because their member no longer exists.
     await rm(join(dataDir, 'member'), { recursive: true, force: true });
     writeFaultNote(dataDir, { type: 'joining' });

@@ -7,6 +7,7 @@ export const restart: FaultKind<CommandOn<'restart'>> = {
   type: 'restart',
   usage: 'restart NAME',
   operands: 'targets',
+  takesAll: true,
   fields: { target: targetField },
   parse: (words) => withTarget(words, whom, { type: 'restart' }),
   format: ({ target }) => [target],

@@ -47,18 +47,19 @@ const conflicts: readonly string[] = ['alarm', 'damage', 'remove'];
 
 export const snapshot: FaultKind<{ readonly type: 'snapshot' }> = {
   type: 'snapshot',
-  usage: 'snapshot (saves what restore goes back to)',
+  usage: 'snapshot',
   fields: {},
   parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'snapshot' }) : err('it takes no names')),
   format: () => [],
   plan: (command, resolver) => planOnCluster(resolver, command, 'a snapshot of the cluster is saved'),
   admit,
-  steps: ({ targets }, tools) => ({ begin: (over) => inTurn(targets, tools, () => save(targets, tools, over)) }),
+  isExclusive: true,
+  steps: ({ targets }, tools) => ({ begin: (over) => save(targets, tools, over) }),
 };
 
 export const restore: FaultKind<RestoreCommand> = {
   type: 'restore',
-  usage: 'restore [--bump-revision N] (all members go back to the snapshot)',
+  usage: 'restore [--bump-revision N] (back to that snapshot)',
   operands: 'flags',
   flags: {
     'bump-revision': { takes: 'value', summary: 'Raise the revision by this much, and mark it compacted' },
@@ -78,10 +79,11 @@ export const restore: FaultKind<RestoreCommand> = {
     return planOnCluster(resolver, command, `the cluster is restored from the snapshot, and ${revisions}`);
   },
   admit,
+  isExclusive: true,
   causesExits: true,
   bringsNewMember: true,
   steps: ({ command, targets }, tools) => ({
-    begin: (over) => inTurn(targets, tools, () => restoreAll(command, targets, tools, over)),
+    begin: (over) => restoreAll(command, targets, tools, over),
   }),
 };
 
@@ -92,16 +94,6 @@ function admit({ targets }: Plan, tools: FaultTools, active: readonly Plan[]): O
   if (!own.ok) return own;
   const isWhole = targets.every((name) => processCalled(name, tools).cluster().peers.size === targets.length);
   return isWhole ? success : err('the run must have exactly one cluster, with all its members');
-}
-
-/** The folders of the snapshots that are being saved or restored. */
-const inUse = new Set<string>();
-
-async function inTurn(names: readonly string[], tools: FaultTools, work: () => Promise<Outcome>): Promise<Outcome> {
-  const { folder } = filesOf(names, tools);
-  if (inUse.has(folder)) return err('a snapshot is being saved or restored: wait until that is done');
-  inUse.add(folder);
-  return work().finally(() => inUse.delete(folder));
 }
 
 function filesOf([first = '']: readonly string[], tools: FaultTools) {

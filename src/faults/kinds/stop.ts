@@ -8,6 +8,7 @@ export const stop: FaultKind<CommandOn<'stop'>> = {
   type: 'stop',
   usage: 'stop NAME',
   operands: 'targets',
+  takesAll: true,
   lasts: true,
   fields: { target: targetField },
   parse: (words) => withTarget(words, whom, { type: 'stop' }),

@@ -20,6 +20,7 @@ export const throttle: FaultKind<ThrottleCommand> = {
   type: 'throttle',
   usage: 'throttle NAME 20%',
   operands: 'targets',
+  takesAll: true,
   lasts: true,
   fields: { target: targetField, share: where(shareField, (share) => share < 1, 'less than 1') },
   parse({ operands }) {

@@ -111,6 +111,33 @@ export async function renewCluster(
   return writeClusters(stateDir, { ...others, [cluster]: { token: newToken(cluster), members: members.value, peers } });
 }
 
+/** Gives a member free ports that are not `taken`, and keeps them for later starts. Resolves to the names of all members of its cluster. */
+export async function moveMember(
+  stateDir: string,
+  name: string,
+  taken: ReadonlySet<number>,
+  { start, known }: Omit<PortOptions, 'first'>,
+): Promise<Result<readonly string[], string>> {
+  const before = readClusters(stateDir);
+  if (!before.ok) return before;
+  const moved = await allocate(
+    [name],
+    new Set([...taken, ...portsOf(before.value)]),
+    start,
+    portsElsewhere(known, stateDir),
+  );
+  if (!moved.ok) return moved;
+  // Another member may have moved meanwhile.
+  const clusters = readClusters(stateDir);
+  if (!clusters.ok) return clusters;
+  const found = Object.entries(clusters.value).find(([, { members }]) => members.some((one) => one.name === name));
+  if (found === undefined) return err(`no cluster in ${stateDir} has a member ${name}`);
+  const [key, cluster] = found;
+  const members = cluster.members.flatMap((one) => (one.name === name ? moved.value : [one]));
+  const written = writeClusters(stateDir, { ...clusters.value, [key]: { ...cluster, members } });
+  return written.ok ? ok(members.map((one) => one.name)) : written;
+}
+
 /** Returns the members with the ports that the user asks for. They keep theirs if `first` is null or fits them already. */
 async function membersAt(
   first: PortOptions['first'],

@@ -34,6 +34,11 @@ it.each([
     'steps:\n  - do: [{ fault: kill leeder }]',
     'a.yaml:2:19: there is no process leeder (there are etcd1, etcd2, etcd3, leader,',
   ],
+  ['steps: [{ fault: replace all }]', 'a.yaml:1:18: replace takes one member at a time, not all'],
+  ['steps: [{ fault: delay 1s --member all }]', 'a.yaml:1:18: all is no end of a link: write etcd'],
+  ['steps: [{ fault: rotate-certificates }]', 'a.yaml:1:18: the cluster has no certificates to rotate'],
+  [`${plain}\nsteps: [{ run: a, on: majority }]`, 'a.yaml:2:19: on: no process is an etcd'],
+  [`cluster: { procfile: Procfile, auth: true }\n${wait}`, 'a.yaml:1:32: auth: no process is an etcd'],
   ['steps: [{ fault: restore }, { fault: snapshot }]', 'a.yaml:1:18: there is no snapshot to restore'],
   [
     'load: { command: a }\nsteps: [{ fault: snapshot }, { fault: restore }]',
