@@ -55,6 +55,8 @@ export class WatchClient {
   /** The client has had all events up to this revision. */
   #seenRevision: number;
   #watches = 0;
+  /** The names of the watches that are over, and have no `canceled` line. */
+  readonly #closed: string[] = [];
   #running: RunningWatch | null = null;
   /** The last revision of the load. Null while it goes on. */
   #lastRevision: number | null = null;
@@ -71,6 +73,10 @@ export class WatchClient {
   /** Watches until the last revision that `finish` names, or until the pause ends. */
   async run(pause: Pause): Promise<void> {
     while (!pause.isOver && !this.#isDone) await this.#watchOnce(pause);
+    if (this.#lastRevision !== null) return;
+    // The load ends under faults, which may be why no watch has got further. The history must not show that as a stall.
+    const { journal } = this.#setting;
+    for (const watch of this.#closed) journal.write({ type: 'canceled', watch, at: journal.now() });
   }
 
   /** Ends the watch once it has had all events up to the last revision of the load. If they do not come, the history says so. */
@@ -117,8 +123,7 @@ export class WatchClient {
     if (watch.compactRevision !== null) {
       journal.write({ type: 'canceled', watch: name, at: journal.now(), compactRevision: watch.compactRevision });
       this.#seenRevision = Math.max(this.#seenRevision, watch.compactRevision - 1);
-    } else if (pause.isOver && this.#lastRevision === null)
-      journal.write({ type: 'canceled', watch: name, at: journal.now() });
+    } else this.#closed.push(name);
     if (watch.failure !== null) await pause.take(restartMs);
   }
 
