@@ -40,6 +40,7 @@ const late = {
   recording: 'src/chaos/recording/read.ts',
   judge: 'src/chaos/runner/judge.ts',
   'go-yaml': 'src/base/files/go-yaml.ts',
+  'file-watch': 'src/supervisor/watch/file-watch.ts',
   yaml: 'yaml',
   execa: 'execa',
   restore: 'src/server/restore/restore.ts',

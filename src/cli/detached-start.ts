@@ -92,7 +92,7 @@ function choiceOf({ basedir, procfile, 'state-dir': stateDir, members, 'rpc-port
 function outcomeOf(child: ChildProcess): Promise<Ready | number> {
   return new Promise((resolve) => {
     let interrupted: NodeJS.Signals | null = null;
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const) {
       if (launch().ignoredSignals.includes(signal)) continue;
       process.on(signal, () => {
         interrupted ??= signal;
@@ -135,7 +135,7 @@ class DetachedTask implements RunTask {
     // If there is no control, the reason has been reported already.
     const became = run.hasControl ? await becomeReady(run, this.#timeoutMs) : err(exitCode.failed);
     process.off('disconnect', left);
-    const specs = run.supervisor.processes.map(({ spec }) => spec);
+    const specs = run.supervisor.processes.filter((one) => !one.dormant).map(({ spec }) => spec);
     const endpoints = specs.flatMap(({ endpoint }) => endpoint?.url ?? []);
     const ready: Ready = { processes: specs.length, endpoints, certificates: madeCertificatesEnv(specs) };
     if (became.ok && process.connected) {

@@ -7,7 +7,7 @@ import { hasTerminal } from './terminal-use.ts';
 
 /** npm passes on a Ctrl-C that the terminal has sent us already. A second signal this soon after the first is the same one. */
 const sameSignalMs = 150;
-const endingSignals = ['SIGINT', 'SIGTERM'] as const;
+const endingSignals = ['SIGINT', 'SIGTERM', 'SIGQUIT'] as const;
 
 /**
  * The first signal stops the run and the second one kills it. SIGHUP reloads, unless it says that the terminal is gone. That stops the run,

@@ -57,7 +57,7 @@ async function host(request: ClusterRequest): Promise<HostEnd> {
   };
   const ran = await withHeadlessRun(request.cluster, hear, async (run, { folders, stateDir }): Promise<HostEnd> => {
     const stop = (signal: NodeJS.Signals) => run.stop(signal === 'SIGINT' ? signal : 'SIGTERM');
-    for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, stop);
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT']) process.on(signal, stop);
     try {
       run.supervisor.ownFolders(folders);
       const ready = await Promise.race([becomeReady(run, request, stateDir), programIsGone]);
@@ -69,7 +69,7 @@ async function host(request: ClusterRequest): Promise<HostEnd> {
       return { type: end === 'gone' || end === 'ended' ? 'over' : 'closed' };
     } finally {
       await closeQuickly(run, isRealEtcd);
-      for (const signal of ['SIGINT', 'SIGTERM']) process.off(signal, stop);
+      for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT']) process.off(signal, stop);
     }
   });
   return ran.ok ? ran.value : { type: 'failed', code: 'not-ready' };

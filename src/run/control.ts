@@ -28,6 +28,7 @@ export interface ControlledRun {
   /** The folder of the logs, or null if none is kept. */
   readonly history: string | null;
   chooseEtcd(name: string, etcd: string): Promise<Result<null, string>>;
+  scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>>;
   endpointsOf(name: string): Promise<Result<readonly string[], string>>;
 }
 
@@ -107,6 +108,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         return { ok: true, status: status(), observation };
       }
       if (request.command === 'fault') return executeFault(request);
+      if (request.command === 'scale') return replyTo(await run.scale(request.counts));
       if (request.command === 'choose-etcd') return replyTo(await run.chooseEtcd(request.name, request.etcd));
       if (request.command === 'endpoints-of') {
         const endpoints = await run.endpointsOf(request.name);

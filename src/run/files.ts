@@ -5,9 +5,9 @@ import { dependenciesOf } from '../supervisor/config/settings.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { countOf } from '../supervisor/formation.ts';
 import type { RunFiles } from '../supervisor/orders.ts';
-import { planProcesses, type Spec } from '../supervisor/plan.ts';
+import { planProcesses, type Scaled, type Spec } from '../supervisor/plan.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
-import type { ReloadPlan } from '../supervisor/reload-plan.ts';
+import { programText, type ReloadPlan } from '../supervisor/reload-plan.ts';
 import { procfileOf, type RunOptions } from './options.ts';
 import { planRun, type RunPlan } from './plan.ts';
 import { alsoRunning } from './planned-specs.ts';
@@ -19,6 +19,7 @@ import type { Say } from './say.ts';
 export class SourceFiles implements RunFiles {
   #options: RunOptions;
   #specs: readonly Spec[];
+  #scaled: Scaled = new Map();
   readonly #resources: RunResources;
   readonly #reader: Reader;
 
@@ -61,9 +62,11 @@ export class SourceFiles implements RunFiles {
       wanted = [...names, ...needed];
       options = alsoRunning(this.#options, wanted, entries);
     }
-    const read = await this.#readFor(withoutMissing(options), silently);
+    const scaled = new Map([...this.#scaled].filter(([entry, count]) => count > 0 || !wanted.includes(entry)));
+    const read = await this.#readFor(withoutMissing(options), silently, scaled);
     if (!read.ok) return read;
     this.#options = options;
+    this.#scaled = scaled;
     // Others may be new in the files. They start with the next reload.
     const more = read.value.filter(
       ({ spec: { name, entry } }) =>
@@ -71,6 +74,44 @@ export class SourceFiles implements RunFiles {
     );
     this.#specs = [...this.#specs, ...more.map((one) => one.spec)];
     return ok(more.map((one) => one.process));
+  }
+
+  /** Resolves to the names of the entries that the files have now, or to what is wrong with them. */
+  async entries(): Promise<Result<readonly string[], string>> {
+    const said: string[] = [];
+    const reader = { ...this.#reader, say: (message: string) => void said.push(message) };
+    const plan = await planRun(withoutMissing(this.#options), reader, this.#scaled);
+    return plan.ok ? ok(plan.value.planned.entries) : err(said.join('\n'));
+  }
+
+  /**
+   * Resolves to what is to run if these entries have these counts. Of the `running` processes, those that stay learn the new addresses for
+   * their next start, unless their command or variables have changed in the files: that waits for a reload.
+   */
+  async scaled(counts: Scaled, running: readonly ProcessSpec[]): Promise<Result<readonly ProcessSpec[], string>> {
+    const { names } = this.#options;
+    const isOther = (name: string) => !this.#specs.some((spec) => spec.name === name && counts.has(spec.entry));
+    const options =
+      names.length === 0 ? this.#options : { ...this.#options, names: [...names.filter(isOther), ...counts.keys()] };
+    const scaled = new Map([...this.#scaled, ...counts]);
+    const read = await this.#readFor(withoutMissing(options), silently, scaled);
+    if (!read.ok) return read;
+    const fresh = new Map(read.value.map((one) => [one.spec.name, one]));
+    const staying = this.#specs.flatMap((spec) => {
+      const [now, before] = [fresh.get(spec.name), running.find(({ name }) => name === spec.name)];
+      if (before === undefined || (now === undefined && counts.has(spec.entry))) return [];
+      const isSame = now !== undefined && programText(now.process) === programText(before);
+      return { spec: now?.spec ?? spec, process: isSame ? now.process : before };
+    });
+    const added = read.value.filter(
+      ({ spec }) => counts.has(spec.entry) && !staying.some((one) => one.spec.name === spec.name),
+    );
+    const order = [...fresh.keys()];
+    const all = [...staying, ...added].sort((a, b) => order.indexOf(a.spec.name) - order.indexOf(b.spec.name));
+    this.#options = options;
+    this.#scaled = scaled;
+    this.#specs = all.map(({ spec }) => spec);
+    return ok(all.map(({ process }) => process));
   }
 
   /** Resolves to the process as it would start now. It must be one that runs. */
@@ -86,14 +127,14 @@ export class SourceFiles implements RunFiles {
   }
 
   /** The error has all messages that were shown meanwhile. */
-  async #readFor(options: RunOptions, tell: Say): Promise<Result<readonly Prepared[], string>> {
+  async #readFor(options: RunOptions, tell: Say, scaled = this.#scaled): Promise<Result<readonly Prepared[], string>> {
     const said: string[] = [];
     const say = (message: string) => {
       said.push(message);
       tell(message);
     };
     try {
-      const plan = await planRun(options, { ...this.#reader, say });
+      const plan = await planRun(options, { ...this.#reader, say }, scaled);
       if (!plan.ok) return err(said.join('\n'));
       const prepared = await prepare(plan.value, this.#specs, this.#resources);
       if (prepared.ok) return prepared;

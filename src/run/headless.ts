@@ -48,7 +48,11 @@ export function headlessOptions(wanted: Partial<RunOptions>): RunOptions {
  */
 export function closeQuickly(run: Run, isKilled: (spec: ProcessSpec) => boolean): Promise<void> {
   const closed = run.close();
-  for (const process of run.supervisor.processes) if (isKilled(process.spec)) process.kill();
+  for (const process of run.supervisor.processes) {
+    if (!isKilled(process.spec)) continue;
+    if (process.queued) void process.until(() => !process.queued).then(() => process.kill());
+    else process.kill();
+  }
   return closed;
 }
 

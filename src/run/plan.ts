@@ -3,6 +3,7 @@ import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { ok, type Result } from '../base/result.ts';
 import type { Config } from '../supervisor/config/settings.ts';
 import { effective } from '../supervisor/env-file/merge.ts';
+import type { Scaled } from '../supervisor/plan.ts';
 import { missingEtcdWarnings } from './missing-etcd.ts';
 import type { RunOptions } from './options.ts';
 import { type Planned, planAll } from './planned-specs.ts';
@@ -19,14 +20,17 @@ export interface RunPlan {
 }
 
 /** Returns what a run with these options consists of. Starts and changes nothing. */
-export async function planRun(options: RunOptions, reader: Reader): Promise<Result<RunPlan, Refusal>> {
+export async function planRun(options: RunOptions, reader: Reader, scaled?: Scaled): Promise<Result<RunPlan, Refusal>> {
   const variables = readEnvFiles(options, reader.say);
   if (!variables.ok) return variables;
   const added = effective(variables.value);
-  const planned = planAll(options, added, reader.say);
+  const planned = planAll(options, added, reader.say, scaled);
   if (!planned.ok) return planned;
   const { entries, all } = planned.value;
-  const config = await readConfig(options, { entries, specs: all }, reader);
+  // The settings may name members that have been scaled away.
+  const unscaled = (scaled?.size ?? 0) === 0 ? null : planAll(options, added, () => {});
+  const former = unscaled?.ok === true ? unscaled.value.all.map(({ name }) => name) : [];
+  const config = await readConfig(options, { entries: [...entries, ...former], specs: all }, reader);
   if (!config.ok) return config;
   sayAll(missingEtcdWarnings(planned.value.specs, config.value, options), reader.say);
   return ok({ options, environment: { ...process.env, ...added }, planned: planned.value, config: config.value });

@@ -14,6 +14,7 @@ import {
   portStep,
   programOf,
   programWord,
+  type Scaled,
   type Spec,
 } from '../supervisor/plan.ts';
 import type { Entry } from '../supervisor/procfile/parse.ts';
@@ -58,8 +59,12 @@ export function planAll(
   options: RunOptions,
   added: Readonly<Record<string, string>>,
   say: Say,
+  scaled: Scaled = new Map(),
 ): Result<Planned, Refusal> {
-  const others = options.members === null ? planFile(options, added, say) : planCluster(options, options.members, say);
+  const others =
+    options.members === null
+      ? planFile(options, added, scaled, say)
+      : planCluster(options, scaled.get('etcd') ?? options.members, say);
   const planned = others.ok ? ok(withApplication(others.value, options)) : others;
   const hasCluster = planned.ok && planned.value.specs.some((spec) => spec.cluster !== null);
   if (!hasCluster || options.stateDir !== null) return planned;
@@ -88,7 +93,12 @@ function planCluster(options: RunOptions, members: number, say: Say): Result<Pla
   return specs.ok ? ok({ specs: specs.value, all, entries: ['etcd'] }) : specs;
 }
 
-function planFile(options: RunOptions, added: Readonly<Record<string, string>>, say: Say): Result<Planned, Refusal> {
+function planFile(
+  options: RunOptions,
+  added: Readonly<Record<string, string>>,
+  scaled: Scaled,
+  say: Say,
+): Result<Planned, Refusal> {
   const procfile = readProcfile(procfileOf(options), say);
   if (!procfile.ok) return procfile;
   const combined = withCluster(procfile.value.entries, options);
@@ -101,7 +111,7 @@ function planFile(options: RunOptions, added: Readonly<Record<string, string>>, 
   // Only generated clusters get certificates or the data of a snapshot.
   const isIsolated = options.isIsolated || options.tls || options.snapshot !== null;
   const basePort = options.basePort ?? basePortIn(options, added) ?? defaultBasePort;
-  const choice = { formation, basePort, setPorts, isIsolated, ...cluster };
+  const choice = { formation, basePort, setPorts, isIsolated, scaled, ...cluster };
   const planned = planProcesses(entries, { ...choice, only: names.map((name) => entryCalled(name, entries)) });
   if (planned.ok) {
     const all = names.length === 0 ? planned : planProcesses(entries, { ...choice, only: [] });
@@ -160,9 +170,11 @@ function withFlags(entry: Entry, flags: string): Entry {
 }
 
 function chosenMembers(members: readonly Spec[], names: readonly string[], say: Say): Result<readonly Spec[], Refusal> {
-  const unknown = names.find((name) => !members.some((member) => member.name === name));
+  const unknown = names.find((name) => !members.some((member) => member.name === name || member.entry === name));
   if (unknown === undefined)
-    return ok(names.length === 0 ? members : members.filter((one) => names.includes(one.name)));
+    return ok(
+      names.length === 0 || names.includes('etcd') ? members : members.filter((one) => names.includes(one.name)),
+    );
   say(`unknown proc: ${unknown} (members: ${members.map((member) => member.name).join(', ')})`);
   return err('failed');
 }

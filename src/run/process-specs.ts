@@ -28,8 +28,8 @@ import type { RunPlan } from './plan.ts';
 import { clustersOf, portOptions } from './planned-specs.ts';
 import { etcdOptionOf } from './process-endpoint.ts';
 import { readyCheckOf } from './process-ready.ts';
-import { processSettings } from './process-settings.ts';
-import { certificateVariables } from './variables.ts';
+import { filledIn, lifeOf, processSettings, settingsEnv } from './process-settings.ts';
+import { certificateVariables, portVariables, unlessSet } from './variables.ts';
 
 /** A spec, and what is needed to spawn it. */
 export interface Prepared {
@@ -83,13 +83,20 @@ export async function prepare(
   }
   const all = prepared.map(({ process }) => process);
   const added = neighbourEnv(all, process.env[endpointsVariable]);
+  const ports = portVariables(all);
   const withAddresses = async (process: ProcessSpec): Promise<ProcessSpec> =>
     relay === null || process.endpoint !== null
-      ? { ...process, env: { ...process.env, ...added(process) } }
+      ? {
+          ...process,
+          env: { ...process.env, ...added(process), ...(process.generated === null && unlessSet(ports, process.env)) },
+        }
       : withOwnAddresses(process, all, relay);
-  return ok(
-    await Promise.all(prepared.map(async ({ spec, process }) => ({ spec, process: await withAddresses(process) }))),
-  );
+  const completed = async ({ spec, process }: Prepared): Promise<Prepared> => {
+    const { env, ...rest } = await withAddresses(process);
+    const names = Object.keys(processSettings(spec, plan.config, options).all.env);
+    return { spec, process: { ...rest, env: { ...env, ...filledIn(env, names, env) } } };
+  };
+  return ok(await Promise.all(prepared.map(completed)));
 }
 
 /** Returns the process with the tap's launcher, if there is one. Bundled members and those on the fabric have their own ways. */
@@ -160,6 +167,7 @@ async function processSpec(
   const isOneOfSeveral = cluster !== undefined && (cluster.members.length > 1 || options.isIsolated);
   // A port or a folder that the caller names is meant for the member only if there is no other.
   const meant = (cluster?.members.length ?? 1) === 1 ? options.variables : {};
+  const own = settingsEnv(settings, { ...environment, PATH: etcd.path, ...spec.env });
   const env: Record<string, string | undefined> = {
     ...environment,
     ...(isOneOfSeveral && withoutThoseOfOneEtcd),
@@ -167,8 +175,8 @@ async function processSpec(
     ...(hasTls && !isEtcd && certificateVariables(stateDir)),
     PATH: etcd.path,
     ...spec.env,
-    ...settings.env,
-    ...(options.isIsolated && dataApart(spec.command, { ...environment, ...settings.env }, dataDir, meant)),
+    ...own,
+    ...(options.isIsolated && dataApart(spec.command, { ...environment, ...own }, dataDir, meant)),
     ...told,
     // With a config file, etcd would ignore what it is told here, and perhaps open the data of another one.
     ...(member !== undefined && { ETCD_CONFIG_FILE: undefined }),
@@ -209,6 +217,7 @@ async function processSpec(
     restart: restartOf(settings, ready),
     tty: settings.tty ?? false,
     stopSignal,
+    ...lifeOf(spec, ofProcess, options),
   });
 }
 

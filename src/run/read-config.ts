@@ -1,14 +1,16 @@
 /** Reads the `clusterctl.yaml` that the user means, and says what is wrong with it. */
 import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, isAbsolute, join } from 'node:path';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
-import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
+import { type Config, emptyConfig, overEnv, type Settings } from '../supervisor/config/settings.ts';
+import { effective } from '../supervisor/env-file/merge.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
 import { checkTrust } from './file-trust.ts';
 import { procfileOf, type RunOptions } from './options.ts';
+import { readEnvFiles } from './read-env.ts';
 import { procfilesIn } from './read-procfile.ts';
 import { type Refusal, type Say, sayProblems } from './say.ts';
 
@@ -32,7 +34,7 @@ export interface Reader {
 
 /** Returns an empty config if there is no file. If `known` is null, the file may name any process. */
 export async function readConfig(
-  options: ConfigChoice,
+  options: ConfigChoice & Pick<RunOptions, 'envRules'>,
   known: KnownProcesses | null,
   { say, checkKeys }: Reader,
 ): Promise<Result<Config, Refusal>> {
@@ -55,7 +57,30 @@ export async function readConfig(
   const all = known === null ? null : { ...known, entries: [...new Set([...known.entries, ...entriesBeside(file)])] };
   const { config, problems } = parseConfig(file, text, all, checkKeys);
   sayProblems(problems, say);
-  return problems.length > 0 ? err('usage') : ok(config);
+  return problems.length > 0 ? err('usage') : withEnvFiles(config, options, say);
+}
+
+/** Returns the paths of the env files that some settings name. */
+export function ownEnvFiles({ envFiles }: Settings, options: ConfigChoice): readonly string[] {
+  return envFiles.map((name) => (isAbsolute(name) ? name : join(dirname(configFile(options)), name)));
+}
+
+/** Adds the variables of the env files that the settings name to their `env`, which wins. */
+function withEnvFiles(config: Config, options: Parameters<typeof readConfig>[0], say: Say): Result<Config, Refusal> {
+  const complete = (settings: Settings): Result<Settings, Refusal> => {
+    if (settings.envFiles.length === 0) return ok(settings);
+    const read = readEnvFiles({ ...options, envFiles: ownEnvFiles(settings, options) }, say, {});
+    return read.ok ? ok({ ...settings, env: overEnv(effective(read.value), settings.env) }) : read;
+  };
+  const defaults = complete(config.defaults);
+  if (!defaults.ok) return defaults;
+  const processes = new Map<string, Settings>();
+  for (const [name, settings] of config.processes) {
+    const completed = complete(settings);
+    if (!completed.ok) return completed;
+    processes.set(name, completed.value);
+  }
+  return ok({ ...config, defaults: defaults.value, processes });
 }
 
 /**

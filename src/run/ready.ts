@@ -65,7 +65,9 @@ export async function untilReady(
 
 /** Returns how far these processes are from being ready. */
 export function standingNow(processes: readonly SupervisedProcess[]): Standing {
-  return standingOf(processes.map((one) => ({ status: one.status(new Date()), check: one.spec.ready })));
+  return standingOf(
+    processes.filter((one) => !one.dormant).map((one) => ({ status: one.status(new Date()), check: one.spec.ready })),
+  );
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
  * A run: processes under a supervisor, with their log, their remote control and their faults. Whoever opens a run also starts and closes
- * it. It knows no terminal and no signals.
+ * it. It knows no terminal, and of the signals only those that it passes on to its processes.
  */
 
 import { setMaxListeners } from 'node:events';
@@ -39,6 +39,8 @@ import type { Refusal, Say } from './say.ts';
 
 /** How often a run checks whether others can still reach it. */
 const pollMs = 1_000;
+/** These go on to the processes, as with foreman. */
+const forwardedSignals = ['SIGUSR1', 'SIGUSR2'] as const;
 
 export interface RunSurroundings extends Reader {
   /** Where the lines of the processes go. */
@@ -54,6 +56,9 @@ export async function openRun(plan: RunPlan, surroundings: RunSurroundings): Pro
     say(message);
     return err('failed');
   };
+  // Node can wait only for children that it has started itself.
+  if (process.pid === 1)
+    say('warning: as process 1, clusterctl cannot reap orphans, which stay as zombies: use `docker run --init`');
   const resources = await openResources(plan, say);
   if (!resources.ok) return failed(resources.error);
   let run: Run | null = null;
@@ -84,7 +89,9 @@ async function endOthers(say: Say): Promise<void> {
 
 /** Returns false if a process could not listen, after saying why. The ports of generated clusters have just been tested. */
 async function portsAreFree(prepared: readonly Prepared[], say: Say): Promise<boolean> {
-  const others = prepared.filter(({ spec, process }) => spec.cluster === null || process.port !== null);
+  const others = prepared.filter(
+    ({ spec, process }) => process.isManual !== true && (spec.cluster === null || process.port !== null),
+  );
   if (others.length === 0) return true;
   const { refused, warnings } = await portConflicts(others.map((one) => one.process));
   for (const warning of warnings) say(`warning: ${warning}`);
@@ -118,6 +125,7 @@ export class Run {
   #isOver = false;
   #closing: Promise<void> | null = null;
   readonly #killNow = () => this.supervisor.killNow();
+  readonly #forward = (signal: Signal) => this.supervisor.forward(signal);
 
   /** Only `openRun` calls this. */
   constructor(
@@ -182,6 +190,7 @@ export class Run {
       this.observer.follow((event) => output.write(runEventRecord(event, sinceStartMs(event.atMs))));
     }
     process.on('exit', this.#killNow);
+    for (const signal of forwardedSignals) process.on(signal, this.#forward);
     void this.ended.then(() => {
       this.#isOver = true;
     });
@@ -237,6 +246,20 @@ export class Run {
     return this.#closing;
   }
 
+  /** Changes how many instances of these entries run. */
+  async scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>> {
+    const { scale } = await import('./scale.ts');
+    const { supervisor, faults, ending } = this;
+    return scale(counts, {
+      supervisor,
+      faults,
+      ending,
+      files: this.#files,
+      options: this.#plan.options,
+      say: this.#say,
+    });
+  }
+
   /** Lets a process find another etcd from its next start on: `bundled`, `system` or an absolute path. */
   async chooseEtcd(name: string, etcd: string): Promise<Result<null, string>> {
     const process = this.supervisor.processes.find(({ spec }) => spec.name === name);
@@ -263,7 +286,7 @@ export class Run {
 
   /** Returns `next`, or why the process cannot go on with the etcd that has been chosen for it. */
   #checkChange({ name, adminSocket }: ProcessSpec, next: ProcessSpec): Result<ProcessSpec, string> {
-    if (next.env['PATH'] !== this.#resources.etcds.of(name).path)
+    if (next.env['PATH']?.includes(this.#resources.etcds.of(name).path) !== true)
       return err(`the settings of ${name} have a PATH, which decides which etcd it runs: remove it there`);
     const isOtherKind = (next.adminSocket === null) !== (adminSocket === null);
     const fault = isOtherKind ? this.faults.faultTiedTo(name) : null;
@@ -318,6 +341,7 @@ export class Run {
     await this.#history.close();
     await this.#resources.close();
     process.off('exit', this.#killNow);
+    for (const signal of forwardedSignals) process.off(signal, this.#forward);
   }
 
   #started(spec: ProcessSpec, pid: number): void {
@@ -363,7 +387,9 @@ export class Run {
 
   #signalFor(received: Signal): Signal {
     const { stopSignal } = this.#plan.options;
-    return stopSignal === null || stopSignal === 'same' ? received : stopSignal;
+    if (stopSignal !== null) return stopSignal === 'same' ? received : stopSignal;
+    // Most programs dump core on SIGQUIT, without cleaning up.
+    return received === 'SIGQUIT' ? 'SIGTERM' : received;
   }
 
   #colourIndexOf(name: string): number {
@@ -375,7 +401,11 @@ export class Run {
     if (known !== undefined) return known;
     const channel = this.#mux.channel(name, this.#colourIndexOf(name));
     this.#keep(name, channel);
-    channel.listen(this.observer.tap(name), this.#observing.signal);
+    const observe = this.observer.tap(name);
+    const isDeclared = () => this.supervisor.processes.some(({ spec }) => spec.name === name && spec.membership);
+    channel.listen(observe, this.#observing.signal);
+    // The user's patterns for roles see unfinished lines too. An etcd ends all of its lines.
+    channel.listenToUnfinished((block) => isDeclared() && observe(block), this.#observing.signal);
     this.#channels.set(name, channel);
     return channel;
   }

@@ -1,4 +1,5 @@
 /** The environment variables that tell programs beside a run about it. */
+import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { endpointsValue, endpointsVariable } from '../supervisor/etcd/endpoint.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -51,12 +52,19 @@ export function portVariables(specs: readonly Pick<ProcessSpec, 'name' | 'entry'
   return variables;
 }
 
+/** Returns those of the variables `ports` that the user has not set for a process. What it has only inherited does not count. */
+export function unlessSet(ports: Variables, env: EnvironmentVariables): Variables {
+  return Object.fromEntries(
+    Object.entries(ports).filter(([name]) => env[name] === undefined || env[name] === process.env[name]),
+  );
+}
+
 /** Returns the names of the variables that `withVariables` looks for in a text. */
 export function variablesIn(text: string): readonly string[] {
   return [...text.matchAll(mention)].map(([, bare, braced]) => bare ?? braced ?? '');
 }
 
 /** Replaces `$PORT` and `$CLUSTERCTL_…` in a text. Those without a value stay, as does everything else that begins with `$`. */
-export function withVariables(text: string, variables: Variables): string {
+export function withVariables(text: string, variables: EnvironmentVariables): string {
   return text.replace(mention, (whole, bare, braced) => variables[bare ?? braced] ?? whole);
 }

@@ -14,6 +14,7 @@ import type { ProcessSet, Refused } from './process-set.ts';
 import { steadyMs } from './ready/standing.ts';
 import type { ReloadPlan } from './reload-plan.ts';
 import { rollingRestart } from './rolling-restart.ts';
+import { followsFiles } from './watch/watches.ts';
 
 /** The files that say what runs. */
 export interface RunFiles {
@@ -38,6 +39,11 @@ export interface RunToChange {
   /** Called after the processes have been replaced. */
   changed(): void;
 }
+
+/** Changes which processes there are. `apply` starts, stops and restarts processes until those run that the specs describe. */
+export type Change = (
+  apply: (specs: readonly ProcessSpec[]) => Promise<Result<unknown, string>>,
+) => Promise<Result<null, string>>;
 
 /** How long a rolling restart waits for one process or its cluster to be ready again, unless the request says otherwise. */
 const rollingTimeoutMs = 60_000;
@@ -88,7 +94,7 @@ export class Orders {
         await this.#run.stopAll();
         break;
       case 'restart-all':
-        await this.#restart(processes.all);
+        await this.#restart(processes.all.filter((one) => !one.dormant));
         break;
       case 'rolling-restart': {
         const running = () => processes.all.filter((one) => one.state.type === 'running');
@@ -112,6 +118,7 @@ export class Orders {
       const found = await this.#run.files.leftOut(names);
       if (!found.ok) return found;
       this.#run.processes.add(found.value);
+      this.#run.changed();
       return ok(null);
     });
   }
@@ -130,10 +137,10 @@ export class Orders {
   async #stop(processes: readonly SupervisedProcess[]): Promise<void> {
     const stopped = processes.map((process) => {
       const before = process.starts;
-      this.#run.processes.stop(process);
       // Another request may have started it again before we look.
       return process.until(() => process.over || process.starts > before);
     });
+    this.#run.processes.stop(processes);
     await Promise.all(stopped);
   }
 
@@ -146,14 +153,37 @@ export class Orders {
     await Promise.all(restarted);
   }
 
-  #rollingRestart(processes: readonly SupervisedProcess[], stepTimeoutMs: number): Promise<Result<null, string>> {
+  /**
+   * Restarts processes whose files have changed. Instances of one entry, and etcds, restart one at a time, unless they are down anyway. That
+   * ends early if `superseded` aborts.
+   */
+  async renew(processes: readonly SupervisedProcess[], superseded: AbortSignal): Promise<Result<null, string>> {
+    if (this.#run.isStopping()) return ok(null);
+    const hasOthers = ({ spec }: SupervisedProcess) =>
+      processes.some(
+        (one) =>
+          one.spec !== spec &&
+          (one.spec.entry === spec.entry || (one.spec.endpoint !== null && spec.endpoint !== null)),
+      );
+    const rolling = processes.filter((one) => one.state.type === 'running' && hasOthers(one));
+    await this.#restart(processes.filter((one) => !rolling.includes(one)));
+    if (rolling.length === 0) return ok(null);
+    return this.#turns.take(() => this.#rollingRestart(rolling.filter(followsFiles), rollingTimeoutMs, superseded));
+  }
+
+  #rollingRestart(
+    processes: readonly SupervisedProcess[],
+    stepTimeoutMs: number,
+    superseded?: AbortSignal,
+  ): Promise<Result<null, string>> {
+    const calledOff = new Promise<false>((resolve) => superseded?.addEventListener('abort', () => resolve(false)));
     const rolling = processes.map((process) => ({
       name: process.spec.name,
       health: process.spec.endpoint === null ? null : this.#healthAround(process, stepTimeoutMs),
-      restart: () => this.#restart([process]),
+      restart: () => this.#restart(this.#run.isStopping() || superseded?.aborted ? [] : [process]),
       ready: async () => {
         const isOver = () => process.over || this.#run.isStopping();
-        const inTime = await process.until(() => process.ready || isOver(), stepTimeoutMs);
+        const inTime = await Promise.race([process.until(() => process.ready || isOver(), stepTimeoutMs), calledOff]);
         if (!inTime) return err(`${stepTimeoutMs / 1000} s have passed`);
         // Without a check, a process that cannot run looks ready until it ends, and again once its restart policy has started it.
         const hasEnded = () => isOver() || process.state.type === 'waiting';
@@ -187,29 +217,47 @@ export class Orders {
 
   /** Reads the files again and changes what runs. Unless the error says that it reloaded, everything is left as it was. */
   reload(): Promise<Result<ReloadPlan, string>> {
+    return this.#inTurn(async () => {
+      const { files } = this.#run;
+      const specs = await files.read();
+      return specs.ok ? this.#apply(specs.value, (plan) => files.applied(plan), 'reloaded, but ') : specs;
+    });
+  }
+
+  change(work: Change): Promise<Result<null, string>> {
+    return this.#inTurn(async () =>
+      this.#run.isStopping() ? stopped : work((specs) => this.#apply(specs, () => {}, '')),
+    );
+  }
+
+  /** Runs `work` after all changes before it, and keeps the run from ending meanwhile. */
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
     return this.#turns.take(async () => {
       const release = this.#run.hold();
       try {
-        return await this.#reload();
+        return await work();
       } finally {
         release();
       }
     });
   }
 
-  async #reload(): Promise<Result<ReloadPlan, string>> {
-    const { processes, files } = this.#run;
-    const specs = await files.read();
-    if (!specs.ok) return specs;
+  /** `excuse` begins the error if some processes cannot have their ports. */
+  async #apply(
+    specs: readonly ProcessSpec[],
+    applied: (plan: ReloadPlan) => void,
+    excuse: string,
+  ): Promise<Result<ReloadPlan, string>> {
+    const { processes } = this.#run;
     if (this.#run.isStopping()) return stopped;
-    const refused = await this.#refusedOf(specs.value);
+    const refused = await this.#refusedOf(specs);
     if (this.#run.isStopping()) return stopped;
-    const plan = processes.replace(specs.value, refused);
+    const plan = processes.replace(specs, refused);
     this.#run.changed();
-    files.applied(plan);
+    applied(plan);
     const started = processes.all.filter(({ spec }) => plan.start.includes(spec.name));
     await Promise.all(started.map((process) => process.until(() => process.settled)));
-    return refused.size === 0 ? ok(plan) : err(`reloaded, but ${refusal(refused)}`);
+    return refused.size === 0 ? ok(plan) : err(`${excuse}${refusal(refused)}`);
   }
 
   /** Returns which of the new processes cannot have their ports. If one cannot, those that a reload removes give up theirs first. */

@@ -35,7 +35,11 @@ export interface PlanOptions {
   readonly isIsolated?: boolean;
   /** Makes one entry a cluster of so many members, and leaves the names of the others alone. It must be one that `isGenerable`. */
   readonly members?: { readonly entry: string; readonly count: number };
+  readonly scaled?: Scaled;
 }
+
+/** The counts that entries have been given while the run lasts, keyed by their names. Instances that are there keep their names. */
+export type Scaled = ReadonlyMap<string, number>;
 
 /** The distance between the ports of two entries, as in goreman and foreman. Instances of one entry are 1 apart. */
 export const portStep = 100;
@@ -71,7 +75,7 @@ export function planProcesses(entries: readonly Entry[], options: PlanOptions): 
 function instancesOf(entry: Entry, options: PlanOptions, errors: string[]): Spec[] {
   const { formation } = options;
   const size = options.members?.entry === entry.name ? options.members.count : null;
-  const count = size ?? countOf(formation, entry.name);
+  const count = options.scaled?.get(entry.name) ?? size ?? countOf(formation, entry.name);
   const conflict = conflictingEtcdFlag(entry.command);
   const isNumbered = formation !== null || size !== null;
   const generated = (isNumbered || options.isIsolated === true) && isGenerable(entry.command);
@@ -80,12 +84,18 @@ function instancesOf(entry: Entry, options: PlanOptions, errors: string[]): Spec
       `formation: ${entry.name} sets ${conflict} itself, so its instances would be one member: remove the flag`,
     );
   }
-  const members = !generated ? [] : isNumbered ? memberNames(entry.name, count) : [entry.name];
+  if (!generated && count > 1 && isGenerable(entry.command))
+    errors.push(
+      `${entry.name} runs on etcd's default ports, so it cannot grow: start it with -m all=1,${entry.name}=1`,
+    );
+  const members = !generated
+    ? []
+    : memberNames(entry.name, count).map((name, at) => (at > 0 || isNumbered ? name : entry.name));
   return Array.from({ length: count }, (_, at) => {
     const instance = at + 1;
     const port = options.setPorts ? options.basePort + portStep * entry.index + at : null;
     return {
-      name: members[at] ?? (formation === null ? entry.name : `${entry.name}.${instance}`),
+      name: members[at] ?? (formation === null && at === 0 ? entry.name : `${entry.name}.${instance}`),
       entry: entry.name,
       instance,
       command: entry.command,

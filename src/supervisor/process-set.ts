@@ -46,7 +46,11 @@ export class ProcessSet {
 
   /** Returns the processes with this name, or all instances of the entry with this name. */
   called(name: string): readonly SupervisedProcess[] {
-    return this.#all.filter((one) => one.spec.name === name || one.spec.entry === name);
+    const found = this.#all.filter((one) => one.spec.name === name || one.spec.entry === name);
+    // An entry that was scaled up has kept the name of its first instance.
+    return found.length > 0
+      ? found
+      : this.#all.filter(({ spec }) => spec.name === spec.entry && `${spec.name}.1` === name);
   }
 
   /** Returns these processes, and those that they wait for, directly or indirectly, and that have ended. A task that has succeeded is done. */
@@ -81,7 +85,7 @@ export class ProcessSet {
   }
 
   /**
-   * Restarts processes. Those that depend on others of them end at once, but start only when the others are ready. `starting` are the names
+   * Restarts processes. Those that depend on others of them end first, but start only when the others are ready. `starting` are the names
    * of processes that are about to start, which count as well.
    */
   restart(processes: readonly SupervisedProcess[], starting: readonly string[] = []): void {
@@ -91,11 +95,12 @@ export class ProcessSet {
       const others = process.spec.dependsOn.filter((name) => !coming.has(name) && this.#stateOf(name) !== 'ready');
       return { process, names, others };
     });
+    const turns = this.#turnsOf(processes);
     this.#orders++;
     for (const { process, names, others } of awaited) {
-      if (names.length === 0 || isHeld(process)) process.restart(this.#stopSignal);
+      if (names.length === 0 || isHeld(process)) process.restart(this.#stopSignal, turns.get(process));
       else {
-        if (process.state.type === 'running') process.stop(this.#stopSignal);
+        if (process.state.type === 'running') process.stop(this.#stopSignal, turns.get(process));
         this.#hold(process, names, others);
       }
     }
@@ -133,10 +138,32 @@ export class ProcessSet {
     }
   }
 
-  /** Asks a process to end, and leaves it down until somebody starts it. */
-  stop(process: SupervisedProcess): void {
-    this.#givenUp.delete(process);
-    process.stop(this.#stopSignal);
+  /** Asks processes to end, each after those that depend on it, and leaves them down until somebody starts them. */
+  stop(processes: readonly SupervisedProcess[], signal = this.#stopSignal): void {
+    const turns = this.#turnsOf(processes);
+    for (const process of processes) {
+      this.#givenUp.delete(process);
+      process.stop(signal, turns.get(process));
+    }
+  }
+
+  /** Returns when each of these may be asked to end: after all that depend on it, directly or not, and end too. Those without an entry may now. */
+  #turnsOf(ending: readonly SupervisedProcess[]): ReadonlyMap<SupervisedProcess, Promise<unknown>> {
+    const dependencies = new Map(this.#all.map(({ spec }) => [spec.name, spec.dependsOn]));
+    const dependents = this.#all
+      .filter((one) => one.spec.dependsOn.length > 0 && isAlive(one))
+      .filter((one) => ending.includes(one) || one.state.type !== 'running')
+      .map((one) => {
+        const { starts, spec } = one;
+        const ended = one.until(() => !isAlive(one) || (one.starts > starts && one.state.type === 'running'));
+        return { one, ended, needs: withDependencies(dependencies, spec.dependsOn) };
+      });
+    const turns = new Map<SupervisedProcess, Promise<unknown>>();
+    for (const process of ending) {
+      const first = dependents.filter(({ one, needs }) => one !== process && needs.has(process.spec.name));
+      if (first.length > 0) turns.set(process, Promise.all(first.map(({ ended }) => ended)));
+    }
+    return turns;
   }
 
   /**
@@ -180,7 +207,8 @@ export class ProcessSet {
       const returns = this.#leaving.delete(process);
       const reasons = refused.get(spec.name);
       for (const reason of reasons ?? []) process.note(`not started: ${reason}`);
-      if (plan.start.includes(spec.name) && !returns && reasons === undefined) started.push(process);
+      if (plan.start.includes(spec.name) && !returns && reasons === undefined && !process.dormant)
+        started.push(process);
       if (returns || (plan.restart.includes(spec.name) && !isDown(process))) restarted.push(process);
       return process;
     });
@@ -188,13 +216,15 @@ export class ProcessSet {
     for (const process of gone) this.#leaving.add(process);
     this.#all = [...present, ...gone];
     started.push(...this.#givenUpBefore([...plan.start, ...plan.restart]));
+    started.push(...this.withNeeded(started).filter((process) => process.dormant && !started.includes(process)));
     const starting = started.map(({ spec }) => spec.name);
+    this.stop(gone);
     this.restart(restarted, starting);
     this.start(started);
-    for (const process of gone) process.stop(this.#stopSignal);
     this.#orders--;
     this.startHeld();
-    return { ...plan, start: plan.start.filter((name) => !refused.has(name)) };
+    const dormant = present.filter((process) => process.dormant).map(({ spec }) => spec.name);
+    return { ...plan, start: plan.start.filter((name) => !refused.has(name) && !dormant.includes(name)) };
   }
 
   /** Returns the processes that were given up and may start after all, because they have changed or wait for some that have. */
@@ -218,6 +248,10 @@ export class ProcessSet {
 /** True if nobody but a user or a reload will start it again. */
 function isDown({ state }: SupervisedProcess): boolean {
   return state.type === 'idle' && !state.retry;
+}
+
+function isAlive({ state }: SupervisedProcess): boolean {
+  return state.type !== 'idle' && state.type !== 'waiting';
 }
 
 function isHeld({ state }: SupervisedProcess): boolean {

@@ -30,19 +30,22 @@ export function planReload(before: readonly ProcessSpec[], after: readonly Proce
 }
 
 /**
- * Returns equal texts for equal programs. The variable with the addresses of the etcds is left out: a process is not restarted because an
- * etcd came or went beside it. It gets the new addresses at its next start. Whether a generated member founds its cluster or joins it matters
- * only until it has data.
+ * Returns equal texts for equal programs. The variables with the addresses of the others are left out: a process is not restarted because
+ * another came or went beside it. It gets the new addresses at its next start. Whether a generated member founds its cluster or joins it, and
+ * with whom, matters only until it has data.
  */
-function programText({ command, cwd, env, tty, generated }: ProcessSpec): string {
+export function programText({ command, cwd, env, tty, generated }: ProcessSpec): string {
   const isLeftOut = (name: string) =>
-    name === endpointsVariable || (generated !== null && Object.hasOwn(joiningEnv, name));
+    name === endpointsVariable ||
+    name.startsWith('CLUSTERCTL_PORT_') ||
+    (generated !== null && (name === 'ETCD_INITIAL_CLUSTER' || Object.hasOwn(joiningEnv, name)));
   const variables = Object.entries(env).filter(([name, value]) => value !== undefined && !isLeftOut(name));
   return JSON.stringify([command, cwd, tty, variables.sort(([a], [b]) => (a < b ? -1 : 1))]);
 }
 
-function treatmentText({ graceMs, stopSignal, restart, ready, dependsOn, endpoint, membership }: ProcessSpec): string {
-  return JSON.stringify([graceMs, stopSignal, restart, ready, dependsOn, endpoint, membership]);
+function treatmentText(spec: ProcessSpec): string {
+  const { daemon, watch, graceMs, stopSignal, restart, ready, dependsOn, endpoint, membership } = spec;
+  return JSON.stringify([daemon, watch, graceMs, stopSignal, restart, ready, dependsOn, endpoint, membership]);
 }
 
 /** The distance between the ports of two entries. */

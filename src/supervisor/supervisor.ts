@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Result } from '../base/result.ts';
 import type { ControlRequest } from './control/protocol.ts';
-import { Orders, type RunFiles } from './orders.ts';
+import { type Change, Orders, type RunFiles } from './orders.ts';
 import type { LogChannel } from './output/log-mux.ts';
 import { portConflicts } from './ports/preflight.ts';
 import { Guard } from './process/guard.ts';
@@ -13,6 +13,7 @@ import { ProcessScan } from './process/scan.ts';
 import type { ProcessSpec } from './process/spec.ts';
 import { ProcessSet } from './process-set.ts';
 import type { ReloadPlan } from './reload-plan.ts';
+import { awaitsChange, Watches } from './watch/watches.ts';
 
 export interface ExitPolicy {
   /** The first process that fails ends all others, and the run fails. */
@@ -84,7 +85,10 @@ export class Supervisor {
   #isOver = false;
   #holds = 0;
   readonly #wereReady = new WeakSet<SupervisedProcess>();
-  #slowTimer: NodeJS.Timeout | null = null;
+  readonly #watches = new Watches(
+    () => this.processes,
+    (processes, superseded) => this.#orders.renew(processes, superseded),
+  );
   #vigil: NodeJS.Timeout | null = null;
 
   /** `log` returns the log channel of a spec, `files` are read on a reload, and `watcher` hears of everything that happens. */
@@ -113,7 +117,10 @@ export class Supervisor {
         this.stopAll(stopSignal);
         return this.#result;
       },
-      changed: () => this.#changed(),
+      changed: () => {
+        if (!this.#stopping) this.#watches.update();
+        this.#changed();
+      },
     });
     this.#result = new Promise((resolve) => {
       this.#finish = resolve;
@@ -147,6 +154,7 @@ export class Supervisor {
         this.#watcher.started(created.spec, groupId);
       },
       onExited: (exit) => this.#watcher.exited(created.spec, exit),
+      onDaemon: (pid) => this.#guard.groupStarted(pid, []),
       onGone: (groupId) => this.#guard.groupOver(groupId),
       onEnded: (exit, wanted, again) => this.#ended(spec.name, exit, wanted, again),
       onChanged: () => {
@@ -157,11 +165,14 @@ export class Supervisor {
     return created;
   }
 
-  /** Starts these processes with those that they wait for, unless the run has already been told to end. */
+  /** Starts these processes with those that they wait for, unless the run has already been told to end. Dormant ones start only for others. */
   run(processes = this.processes): void {
     if (this.#stopping) return;
     this.#vigil = setInterval(() => {}, keepAliveMs);
-    this.#processes.start(this.#processes.withNeeded(processes));
+    this.#watches.update();
+    this.#processes.start(this.#processes.withNeeded(processes.filter((one) => !one.dormant)));
+    for (const { dormant, spec } of this.processes)
+      if (dormant) this.#log(spec).note(`autostart is off: clusterctl run start ${spec.name} starts it`);
     this.#running = true;
     this.#changed();
   }
@@ -192,7 +203,7 @@ export class Supervisor {
     return this.#stopping;
   }
 
-  /** Ends all processes at once, and the run with them. What is still alive after its grace period is killed. */
+  /** Ends all processes, each after those that depend on it, and the run with them. What is still alive after its grace period is killed. */
   stopAll(signal: Signal): void {
     if (this.#stopping) return;
     this.#stopping = true;
@@ -205,9 +216,15 @@ export class Supervisor {
   }
 
   #signalAll(signal: Signal): void {
-    for (const process of this.processes) process.stop(signal);
-    this.#slowTimer = setTimeout(() => this.#nameTheLiving(signal), slowAfterMs);
+    this.#watches.close();
+    this.#processes.stop(this.processes, signal);
+    for (const process of this.processes) void nameIfSlow(process, signal);
     this.#finishIfOver();
+  }
+
+  /** Passes a signal on to every process that runs. */
+  forward(signal: Signal): void {
+    for (const process of this.processes) process.forward(signal);
   }
 
   /** Kills all processes without a grace period. */
@@ -225,6 +242,11 @@ export class Supervisor {
   /** Reads the files again and changes what runs. Unless the error says that it reloaded, everything is left as it was. */
   reload(): Promise<Result<ReloadPlan, string>> {
     return this.#orders.reload();
+  }
+
+  /** Lets `work` change which processes there are. Reloads and other such changes wait meanwhile. */
+  change(work: Change): Promise<Result<null, string>> {
+    return this.#orders.change(work);
   }
 
   /** Kills all processes without waiting for them. Used right before the supervisor itself exits. */
@@ -262,9 +284,10 @@ export class Supervisor {
 
   #finishIfOver(): void {
     if (!this.processes.every((process) => process.over)) return;
-    if (!this.#stopping && (!this.#policy.exitOnStop || !this.#running || this.#holds > 0)) return;
+    if (!this.#stopping && (!this.#policy.exitOnStop || !this.#running || this.#holds > 0 || this.#awaitsUser()))
+      return;
     this.#isOver = true;
-    clearTimeout(this.#slowTimer ?? undefined);
+    this.#watches.close();
     clearInterval(this.#vigil ?? undefined);
     this.#pipes.close();
     void this.#guard.close().then(() => {
@@ -272,12 +295,17 @@ export class Supervisor {
     });
   }
 
-  #nameTheLiving(signal: Signal): void {
-    for (const process of this.processes) {
-      if (process.over) continue;
-      const leftMs = process.spec.graceMs - slowAfterMs;
-      if (leftMs <= 0) continue;
-      process.note(`still running ${slowAfterMs / 1000} s after ${signal}: killed in ${leftMs / 1000} s, or by Ctrl-C`);
-    }
+  /** Whether the run is meant to stay although nothing runs: a changed file will start a process, or nothing has been asked for yet. */
+  #awaitsUser(): boolean {
+    const { processes } = this;
+    return processes.some(awaitsChange) || (processes.length > 0 && processes.every((one) => one.dormant));
   }
+}
+
+async function nameIfSlow(process: SupervisedProcess, signal: Signal): Promise<void> {
+  await process.until(() => !process.queued);
+  const { graceMs, daemon } = process.spec;
+  if (graceMs <= slowAfterMs || (await process.until(() => process.over, slowAfterMs))) return;
+  const after = `${slowAfterMs / 1000} s after ${daemon?.stop ? 'its stop command' : signal}`;
+  process.note(`still running ${after}: killed in ${(graceMs - slowAfterMs) / 1000} s, or by Ctrl-C`);
 }

@@ -16,7 +16,7 @@ it('lets a cluster run in the folder of a project whose settings are for its Pro
   const said: string[] = [];
   const reader = { say: (message: string) => void said.push(message), checkKeys: () => [] };
   const known = { entries: ['etcd'], specs: [{ name: 'etcd1', entry: 'etcd' }] };
-  const read = () => readConfig({ config, members: 1, procfile: null }, known, reader);
+  const read = () => readConfig({ config, members: 1, procfile: null, envRules: 'goreman' }, known, reader);
   expect((await read()).ok).toBe(false);
   expect(said).toHaveLength(2);
   writeFileSync(join(folder, 'Procfile'), 'web: true\nwbe: true\n');
@@ -32,7 +32,11 @@ it('is one file for all Procfiles of a folder', async () => {
   const reader = { say: (message: string) => void said.push(message), checkKeys: () => [] };
   const read = (...names: readonly string[]) => {
     const known = { entries: names, specs: names.map((name) => ({ name, entry: name })) };
-    return readConfig({ config: null, members: null, procfile: join(folder, 'Procfile') }, known, reader);
+    return readConfig(
+      { config: null, members: null, procfile: join(folder, 'Procfile'), envRules: 'goreman' },
+      known,
+      reader,
+    );
   };
   expect((await read('web', 'worker')).ok).toBe(false);
   expect(said[0]).toContain('there is no process css (there are web, worker)');

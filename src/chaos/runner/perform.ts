@@ -178,7 +178,7 @@ class ScenarioRun {
     if (!secured.ok) return secured;
     await this.#carryOut(scenario.setup);
     if (this.#steps.hasStopped) return ready;
-    const others = all.filter((one) => one.starts === 0);
+    const others = all.filter((one) => one.starts === 0 && !one.dormant);
     const started = await supervisor.execute({ command: 'start', names: others.map(({ spec }) => spec.name) });
     return started.ok ? this.#untilReady(others) : started;
   }

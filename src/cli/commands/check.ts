@@ -3,8 +3,8 @@
 import { missingEtcdWarnings } from '../../run/missing-etcd.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
 import { readyCheckOf } from '../../run/process-ready.ts';
-import { processSettings } from '../../run/process-settings.ts';
-import { readConfig } from '../../run/read-config.ts';
+import { leftAsText, processSettings } from '../../run/process-settings.ts';
+import { configFile, readConfig } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfile } from '../../run/read-procfile.ts';
 import { sayAll } from '../../run/say.ts';
@@ -55,6 +55,7 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
   // Errors in env files are for start to say: the Procfile is valid all the same.
   const variables = readEnvFiles(run, (message) => message.includes('warning: ') && complain(message));
   const env = { ...process.env, ...(variables.ok && effective(variables.value)) };
+  for (const warning of leftAsText(config.value, env)) complain(`${configFile(run)}: warning: ${warning}`);
   const unready: string[] = [];
   for (const spec of planned.value) {
     const settings = processSettings(spec, config.value, run);

@@ -6,10 +6,12 @@ import { suggest } from '../../base/suggest.ts';
 import { madeCertificatesEnv } from '../../run/certificates.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
 import { procfileOf } from '../../run/options.ts';
+import { filledIn, settingsEnv } from '../../run/process-settings.ts';
 import { configFile, readConfig } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfile } from '../../run/read-procfile.ts';
-import { emptyConfig, over, ownSettings } from '../../supervisor/config/settings.ts';
+import { portVariables, unlessSet } from '../../run/variables.ts';
+import { emptyConfig, over, ownSettings, variablesMentioned } from '../../supervisor/config/settings.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable, neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
@@ -66,19 +68,27 @@ export async function exec(
   const { defaults } = config;
   const settings = ofEntry === null ? defaults : over(defaults, ownSettings(config, { name: program, entry: program }));
   const environment: NodeJS.ProcessEnv = { ...process.env, ...effective(variables.value) };
-  // What the user sets for this command wins, as in `DATABASE_URL=test clusterctl exec …`.
-  for (const [key, value] of Object.entries(settings.env)) if (process.env[key] === undefined) environment[key] = value;
   const etcd = etcdFor(wanted, environment['PATH'] ?? '', false);
   if (!etcd.ok) return failed(etcd.error);
   const run = await findRunHere(flags);
   const etcds = run?.status.processes.map(({ endpoint }) => ({ endpoint })) ?? [];
-  const added = neighbourEnv(etcds, process.env[endpointsVariable])({ endpoint: null, env: environment });
-  // Every shell has a PATH, so the one in the file would never count if the user's won.
+  // What the user sets for this command wins, as in `DATABASE_URL=test clusterctl exec …`, unless the file extends it. Every shell has a
+  // PATH, so the one in the file would never count if the user's won.
+  const own = Object.entries(settingsEnv(settings, { ...environment, PATH: etcd.value.path })).filter(
+    ([key]) =>
+      process.env[key] === undefined || key === 'PATH' || variablesMentioned(settings.env[key] ?? '').includes(key),
+  );
+  const set = { ...environment, PATH: etcd.value.path, ...Object.fromEntries(own) };
+  const added = neighbourEnv(etcds, process.env[endpointsVariable])({ endpoint: null, env: set });
+  const told = { ...set, ...added, ...unlessSet(portVariables(run?.status.processes ?? []), set) };
   const env = {
     ...madeCertificatesEnv(etcds),
-    ...environment,
-    ...added,
-    PATH: settings.env['PATH'] ?? etcd.value.path,
+    ...told,
+    ...filledIn(
+      told,
+      own.map(([key]) => key),
+      told,
+    ),
   };
   if (others.length > 0 && ofEntry === null && isUnknown(program, env.PATH)) {
     etcd.value.close();

@@ -6,7 +6,8 @@ import { suggest } from '../../base/suggest.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { procfileOf } from '../../run/options.ts';
 import { planAll } from '../../run/planned-specs.ts';
-import { configFile, readConfig } from '../../run/read-config.ts';
+import { processSettings } from '../../run/process-settings.ts';
+import { configFile, ownEnvFiles, readConfig } from '../../run/read-config.ts';
 import { envFilesOf, readEnvFiles } from '../../run/read-env.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { applicationName, type ExportFile, exportMode } from '../../supervisor/export/application.ts';
@@ -24,7 +25,7 @@ import { defineCommand, type Invocation } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { files, oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
-import { type Exported, localUnits, portableUnit, systemPath } from '../export/units.ts';
+import { type Exported, localUnits, portableUnit, settingsLeftOut, systemPath } from '../export/units.ts';
 import { writeExport } from '../export/write.ts';
 import { switchFlag, textFlag } from '../flags.ts';
 import { makeLogFolder } from '../log-folder.ts';
@@ -117,9 +118,13 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
     ? forEngine(format, app, exported, invocation)
     : forInitSystem(format, app, exported, invocation));
   if (!generated.ok) return failedAll(generated.error);
-  for (const message of generated.value.warnings) complain(`warning: ${message}`);
+  for (const message of [...generated.value.warnings, ...settingsLeftOut(exported, isEngine(format))])
+    complain(`warning: ${message}`);
 
-  const mode = exportMode([...envFilesOf(options), procfileOf(options), configFile(options)].flatMap(modeOf));
+  const ofProcesses = specs.flatMap((spec) => ownEnvFiles(processSettings(spec, config.value, options).all, options));
+  const mode = exportMode(
+    [...envFilesOf(options), ...ofProcesses, procfileOf(options), configFile(options)].flatMap(modeOf),
+  );
   const folder = resolve(from, location);
   try {
     const changed = writeExport(folder, generated.value.files, { format, app, force: flags.force, mode });

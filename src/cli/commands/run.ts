@@ -1,6 +1,7 @@
 /** `clusterctl run` is goreman's remote control, and foreman's one-off command. goreman's words are never taken for a command. */
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import { controlCommands, type ProcessStatus } from '../../supervisor/control/protocol.ts';
+import { parseFormation } from '../../supervisor/formation.ts';
 import { defineCommand } from '../command.ts';
 import { failed, misused } from '../complain.ts';
 import { oneOf } from '../completion/wanted.ts';
@@ -10,8 +11,8 @@ import { printResult } from '../output.ts';
 import { deadlineFlags, fileFlags, outputFlags, processFlags, targetFlags } from '../shared-flags.ts';
 import { faultLines } from './status.ts';
 
-/** goreman's words after `run`. Any other word begins a command line of the user. */
-export const remoteWords = ['list', 'status', 'start', 'stop', 'restart', 'stop-all', 'restart-all', 'reload'];
+/** goreman's words after `run`, and two of our own. Any other word begins a command line of the user. */
+export const remoteWords = ['list', 'status', 'start', 'stop', 'restart', 'stop-all', 'restart-all', 'reload', 'scale'];
 const needNames = ['start', 'stop', 'restart'];
 
 const ownFlags = {
@@ -49,6 +50,7 @@ export const command = defineCommand({
   async run({ words, flags }) {
     const [word, ...names] = words;
     if (word === undefined) return misused(`run needs one of ${remoteWords.join(', ')}, or a command`);
+    if (word === 'scale') return scale(names, flags);
     return remoteWords.includes(word)
       ? remote(word, names, flags)
       : (await import('./exec.ts')).exec(words, flags, remoteWords);
@@ -83,6 +85,25 @@ async function remote(word: string, names: readonly string[], flags: OwnValues):
   const reply = await askSupervisor(address, { command: request, names, ...more });
   if (reply === null) return failed(`the supervisor (process ${status.pid}) ended without an answer`);
   return reply.ok ? printResult(flags, reply.status, []) : failed(reply.error);
+}
+
+/** Carries out `run scale web=3 worker=0`. */
+async function scale(words: readonly string[], flags: OwnValues): Promise<number> {
+  const example = 'as in clusterctl run scale web=3';
+  if (words.length === 0) return misused(`run scale needs entries with their counts, ${example}`);
+  if (flags.tty) return misused('--tty is for run restart NAME, not for run scale');
+  const formation = parseFormation(words.join(','));
+  if (!formation.ok) return misused(`run scale: ${formation.error}, ${example}`);
+  if (/(?:^|,)\s*all\s*=/.test(words.join(',')))
+    return misused(`run scale: name each entry instead of all, ${example}`);
+  const target = await findSupervisor(flags);
+  if (!target.ok) return failed(target.error);
+  const { address, status } = target.value;
+  const reply = await askSupervisor(address, { command: 'scale', counts: Object.fromEntries(formation.value.counts) });
+  if (reply === null) return failed(`the supervisor (process ${status.pid}) ended without an answer`);
+  if (reply.ok) return printResult(flags, reply.status, []);
+  const isOld = reply.error === 'unknown command scale';
+  return failed(isOld ? `the supervisor (process ${status.pid}) is too old to scale: start it again` : reply.error);
 }
 
 /** Returns a line as goreman prints it. Paused processes are marked, which goreman does not know. */

@@ -107,7 +107,7 @@ async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): P
   if (flags.for !== 'exit' && flags.for !== 'ready') return clustersMissing(flags.for, names, target.value, goal);
   const unknown = unknownName(names, status);
   if (unknown !== null) return unknown;
-  const chosen = status.processes.filter((one) => names.length === 0 || isCalled(one, names));
+  const chosen = status.processes.filter((one) => (names.length === 0 ? one.dormant !== true : isCalled(one, names)));
   switch (flags.for) {
     case 'exit': {
       if (!goal.isConnected) {

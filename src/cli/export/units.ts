@@ -7,8 +7,15 @@ import { bundledFolders, etcdFolder } from '../../run/etcd-choice.ts';
 import { type RunOptions, stateDirOf } from '../../run/options.ts';
 import { clustersOf, portOptions } from '../../run/planned-specs.ts';
 import { endpointOf } from '../../run/process-endpoint.ts';
-import { processSettings } from '../../run/process-settings.ts';
-import { type Config, dependenciesOf, restartPolicy } from '../../supervisor/config/settings.ts';
+import { filledIn, processSettings, settingsEnv } from '../../run/process-settings.ts';
+import { portVariables } from '../../run/variables.ts';
+import {
+  type Config,
+  dependenciesOf,
+  restartPolicy,
+  type Settings,
+  variablesMentioned,
+} from '../../supervisor/config/settings.ts';
 import { neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
 import type { GeneratedCluster } from '../../supervisor/etcd/members.ts';
 import type { Unit } from '../../supervisor/export/application.ts';
@@ -27,14 +34,22 @@ export interface Exported {
   readonly options: RunOptions;
 }
 
-/** Returns an instance without the paths and addresses of this machine. */
-export function portableUnit(spec: Spec, { specs, config, added, options }: Exported): Unit {
+/** Returns an instance without the paths and addresses of this machine. `path` is what a PATH in its settings extends. */
+export function portableUnit(
+  spec: Spec,
+  { specs, config, added, options }: Exported,
+  path = added['PATH'] ?? systemPath,
+): Unit {
   const { all, cwd, graceMs, stopSignal } = processSettings(spec, config, options);
   // An init system has no signal of its own that could be passed on.
   const ofAll = options.stopSignal === null || options.stopSignal === 'same' ? 'SIGTERM' : options.stopSignal;
   const finishes = (one: Spec) => processSettings(one, config, options).all.ready?.type === 'finished';
   const needed = dependenciesOf(config, spec, specs);
-  const own = { ...spec.env, ...all.env };
+  const ports = portVariables(specs.map((one) => ({ ...one, port: processSettings(one, config, options).port })));
+  // It gets only the ports that its command mentions. Otherwise every new entry would change the files of all others.
+  const used = Object.entries(ports).filter(([name]) => variablesMentioned(spec.command).includes(name));
+  const set = settingsEnv(all, { ...added, PATH: path, ...spec.env });
+  const own = { ...Object.fromEntries(used), ...spec.env, ...filledIn(set, Object.keys(set), ports) };
   return {
     entry: spec.entry,
     instance: spec.instance,
@@ -81,9 +96,9 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
   const units: Unit[] = [];
   const endpoints: (MemberEndpoint | null)[] = [];
   for (const spec of specs) {
-    const unit = portableUnit(spec, exported);
     const { all } = processSettings(spec, config, options);
     const path = pathFor(spec);
+    const unit = portableUnit(spec, exported, path ?? systemPath);
     const env = {
       ...unit.env,
       ...(path !== null && all.env['PATH'] === undefined && { PATH: path }),
@@ -100,11 +115,29 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
     undefined,
   );
   return ok(
-    units.map((unit, at) => ({
-      ...unit,
-      env: { ...unit.env, ...told({ endpoint: endpoints[at] ?? null, env: unit.env }) },
-    })),
+    units.map((unit, at) => {
+      const addresses = told({ endpoint: endpoints[at] ?? null, env: unit.env });
+      const own = Object.keys(unit.env).filter((name) => !unit.fromEnvFiles.includes(name));
+      return { ...unit, env: { ...unit.env, ...filledIn(unit.env, own, addresses), ...addresses } };
+    }),
   );
+}
+
+/** Returns a warning for each setting that only clusterctl itself can carry out. */
+export function settingsLeftOut({ specs, config, options }: Exported, isForContainers: boolean): readonly string[] {
+  const warning = (isSet: (settings: Settings) => boolean, text: (entries: string) => string) => {
+    const owners = specs.filter((spec) => isSet(processSettings(spec, config, options).all));
+    return owners.length === 0 ? [] : [text([...new Set(owners.map(({ entry }) => entry))].join(', '))];
+  };
+  const leftOut = (key: string) => (entries: string) => `the exported files leave out the setting ${key} of ${entries}`;
+  return [
+    ...(['watch', 'stop', 'pidFile'] as const).flatMap((key) => warning((all) => Boolean(all[key]), leftOut(key))),
+    ...warning(({ autostart }) => autostart === false, leftOut('autostart')),
+    ...warning(
+      ({ envFiles }) => isForContainers && envFiles.length > 0,
+      (entries) => `the variables of the envFile of ${entries} are written out like those of env, not as secrets`,
+    ),
+  ];
 }
 
 /**

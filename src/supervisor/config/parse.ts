@@ -9,6 +9,7 @@ import { findCycles } from '../dependency-order.ts';
 import type { Spec } from '../plan.ts';
 import type { Signal } from '../process/machine.ts';
 import type { RestartPolicy } from '../process/restart-policy.ts';
+import { defaultDebounceMs } from '../watch/settings.ts';
 import { clustersWith, type DeclaredCluster } from './clusters.ts';
 import {
   configSchema,
@@ -197,9 +198,25 @@ function toSettings(raw: RawSettings): Settings {
     stopSignal: raw.stopSignal === undefined ? null : toSignal(raw.stopSignal),
     graceMs: raw.grace === undefined ? null : durationMs(raw.grace),
     env: Object.fromEntries(env.map(([key, value]) => [key, String(value)])),
+    envFiles: [raw.envFile ?? []].flat(),
+    stop: raw.stop ?? null,
+    pidFile: raw.pidFile ?? null,
+    autostart: raw.autostart ?? null,
+    watch: raw.watch === undefined ? null : toWatch(raw.watch),
     cwd: raw.cwd ?? null,
     tty: raw.tty ?? null,
     etcd: toEtcd(raw.etcd ?? {}),
+  };
+}
+
+function toWatch(raw: NonNullable<RawSettings['watch']>): Settings['watch'] {
+  if (raw === false) return raw;
+  const { paths, ignore = [], debounce } = typeof raw === 'string' || Array.isArray(raw) ? { paths: raw } : raw;
+  const all = [paths].flat();
+  return {
+    paths: all.filter((one) => !one.startsWith('!')),
+    ignore: [...all.filter((one) => one.startsWith('!')), ...[ignore].flat()].map((one) => one.replace(/^!/, '')),
+    debounceMs: debounce === undefined ? defaultDebounceMs : durationMs(debounce),
   };
 }
 

@@ -124,7 +124,40 @@ const env = z
     z.union([z.string(), z.number(), z.boolean()], { error: 'expected a text, a number, true or false' }),
     { error: 'expected variables, as in { LOG: debug }' },
   )
-  .describe('Variables for the process, over those of env files and of the supervisor');
+  .describe(
+    'Variables for the process, over those of env files and of the supervisor; PATH: ./tools:$PATH extends one',
+  );
+
+/** A text, or a list of at least one. */
+function oneOrMore(text: z.ZodString, error: string) {
+  return z.union([text, z.array(text, { error }).min(1, { error, abort: true })], { error });
+}
+
+const globError = 'expected a file, a folder or a pattern such as "src/**"';
+/** Matching takes long for patterns that are longer still. */
+const globLengthMax = 500;
+const glob = z
+  .string({ error: globError })
+  .regex(/^!?[^!\0][^\0]*$/, { error: globError })
+  .max(globLengthMax, { error: `expected at most ${globLengthMax} characters` });
+const watchError = 'expected what to watch, as in ["src/**"], or false';
+const watchedPaths = oneOrMore(glob, watchError).refine((given) => [given].flat().some((one) => !one.startsWith('!')), {
+  error: 'expected at least one pattern without !',
+});
+const watch = z
+  .union(
+    [
+      z.literal(false),
+      watchedPaths,
+      z.strictObject({
+        paths: watchedPaths,
+        ignore: oneOrMore(glob, globError).optional().describe('Changes of these do not count'),
+        debounce: duration('How long nothing must have changed (default 200ms)').optional(),
+      }),
+    ],
+    { error: watchError },
+  )
+  .describe('Restarts the process when these files change; relative to this file, and ! before a pattern excludes it');
 
 const pairError = 'cert and key belong together';
 const pairRule = { dependentRequired: { cert: ['key'], key: ['cert'] } };
@@ -162,7 +195,20 @@ const common = {
   restart: restart.optional(),
   stopSignal: stopSignal.optional(),
   grace: duration('From the stop signal to SIGKILL (default 10s)').optional(),
+  stop: words(
+    'A command that ends the process or its daemon, instead of the stop signal',
+    'expected a command',
+  ).optional(),
+  pidFile: words('The file into which its daemon writes its id, relative to this file', 'expected a file').optional(),
+  autostart: z
+    .boolean({ error: 'expected true or false' })
+    .optional()
+    .describe('Whether it starts with the run (default: true); false leaves that to clusterctl run start'),
+  watch: watch.optional(),
   env: env.optional(),
+  envFile: oneOrMore(z.string().min(1, { error: 'expected a file' }), 'expected a file or a list of files')
+    .optional()
+    .describe('Env files for this process, relative to this file'),
   cwd: words('The folder to run in, relative to this file', 'expected a folder').optional(),
   tty: z
     .boolean({ error: 'expected true or false' })

@@ -6,6 +6,7 @@ import type { Spec } from '../plan.ts';
 import type { Signal } from '../process/machine.ts';
 import { defaultRestart, type RestartPolicy } from '../process/restart-policy.ts';
 import { defaultExecTiming, defaultTiming, type ReadyCheck, type Timing } from '../ready/check.ts';
+import type { WatchSettings } from '../watch/settings.ts';
 import type { DeclaredCluster } from './clusters.ts';
 
 /** `$PORT` in a check stands for the PORT of the instance. */
@@ -26,7 +27,16 @@ export interface Settings {
   readonly restart: Partial<RestartPolicy> | null;
   readonly stopSignal: Signal | null;
   readonly graceMs: number | null;
+  /** `$NAME` in the value of NAME stands for the value that it would have otherwise: see `extended`. */
   readonly env: Readonly<Record<string, string>>;
+  /** Relative to the folder of the file. Whoever reads the file adds their variables to `env`. */
+  readonly envFiles: readonly string[];
+  readonly stop: string | null;
+  /** Relative to the folder of the file. `$PORT` and `$PS` stand for those of the instance. */
+  readonly pidFile: string | null;
+  readonly autostart: boolean | null;
+  /** False turns off what other settings ask for. */
+  readonly watch: Omit<WatchSettings, 'folder'> | false | null;
   /** Relative to the folder of the file. */
   readonly cwd: string | null;
   readonly tty: boolean | null;
@@ -66,6 +76,11 @@ const nothing: Settings = {
   stopSignal: null,
   graceMs: null,
   env: {},
+  envFiles: [],
+  stop: null,
+  pidFile: null,
+  autostart: null,
+  watch: null,
   cwd: null,
   tty: null,
   etcd: { endpoint: null, cacert: null, cert: null, key: null },
@@ -94,7 +109,12 @@ export function over(less: Settings, more: Settings): Settings {
     restart: overRestart(less.restart, more.restart),
     stopSignal: more.stopSignal ?? less.stopSignal,
     graceMs: more.graceMs ?? less.graceMs,
-    env: { ...less.env, ...more.env },
+    env: overEnv(less.env, more.env),
+    envFiles: [...less.envFiles, ...more.envFiles],
+    stop: more.stop ?? less.stop,
+    pidFile: more.pidFile ?? less.pidFile,
+    autostart: more.autostart ?? less.autostart,
+    watch: more.watch ?? less.watch,
     cwd: more.cwd ?? less.cwd,
     tty: more.tty ?? less.tty,
     etcd: {
@@ -104,6 +124,28 @@ export function over(less: Settings, more: Settings): Settings {
       key: more.etcd.key ?? less.etcd.key,
     },
   };
+}
+
+type Env = Settings['env'];
+
+/** Merges two sets of variables. One that extends itself extends the value in `less`, if there is one. */
+export function overEnv(less: Env, more: Env): Env {
+  return { ...less, ...extended(more, (name) => (Object.hasOwn(less, name) ? less[name] : `\${${name}}`)) };
+}
+
+/** Matches `$NAME` and `${NAME}`. */
+export const variableMention = /\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})/g;
+
+/** Returns the names of the variables that a text mentions. */
+export function variablesMentioned(text: string): readonly string[] {
+  return [...text.matchAll(variableMention)].map(([, bare, braced]) => bare ?? braced ?? '');
+}
+
+/** Returns the variables with each mention of their own name replaced by what `before` returns for it, or by nothing, as in a shell. */
+export function extended(env: Env, before: (name: string) => string | undefined): Env {
+  const extend = (name: string, value: string) =>
+    value.replace(variableMention, (whole, bare, braced) => ((bare ?? braced) === name ? (before(name) ?? '') : whole));
+  return Object.fromEntries(Object.entries(env).map(([name, value]) => [name, extend(name, value)]));
 }
 
 function overRestart(less: Settings['restart'], more: Settings['restart']): Settings['restart'] {

@@ -18,6 +18,7 @@ import {
 } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import { instancesMax } from '../formation.ts';
 import type { FaultFacts, Observation, RunEvent } from '../observe/model.ts';
 import type { TerminalSize } from '../process/leader.ts';
 import type { Exit } from '../process/machine.ts';
@@ -108,7 +109,14 @@ export interface EndpointsRequest {
   readonly name: string;
 }
 
+/** Changes how many instances run. `counts` is keyed by the names of entries. */
+export interface ScaleRequest {
+  readonly command: 'scale';
+  readonly counts: Readonly<Record<string, number>>;
+}
+
 export type AnyRequest =
+  | ScaleRequest
   | ControlRequest
   | ObserveRequest
   | FaultRequest
@@ -178,6 +186,8 @@ export interface ProcessStatus {
   readonly exit: Exit | null;
   /** What it means that the process has ended by itself. Null if it is alive, was told to end, or starts again. */
   readonly outcome: Outcome | null;
+  /** Set if the process has `autostart: false`, and nobody has started it yet. */
+  readonly dormant?: true;
 }
 
 /** A longer request is refused. */
@@ -217,6 +227,8 @@ export function parseRequest(line: string): Result<AnyRequest, string> {
       const client = atLeast({ name: anyText })(value, command);
       return client.ok ? ok({ command, ...client.value }) : err('endpoints-of needs a name for the client');
     }
+    case 'scale':
+      return scaleRequest(value['counts']);
     case 'choose-etcd': {
       const choice = atLeast({ name: anyText, etcd: anyText })(value, command);
       return choice.ok ? ok({ command, ...choice.value }) : err('choose-etcd needs the name of a process, and an etcd');
@@ -224,6 +236,18 @@ export function parseRequest(line: string): Result<AnyRequest, string> {
     default:
       return requestWithNames(value);
   }
+}
+
+function scaleRequest(given: unknown): Result<ScaleRequest, string> {
+  const wrong = err(`scale needs counts from 0 to ${instancesMax}, such as {"web":3}`);
+  const entries = typeof given === 'object' && given !== null && !Array.isArray(given) ? Object.entries(given) : [];
+  const counts: [string, number][] = [];
+  for (const [entry, value] of entries) {
+    const count = integerFrom(0, instancesMax)(value, entry);
+    if (!count.ok) return wrong;
+    counts.push([entry, count.value]);
+  }
+  return counts.length === 0 ? wrong : ok({ command: 'scale', counts: Object.fromEntries(counts) });
 }
 
 function requestWithNames({

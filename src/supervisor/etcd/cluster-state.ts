@@ -10,9 +10,9 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { releasePort } from '../ports/claims.ts';
 import { allocate, allocateFrom, checkPorts, claimProblem, firstPort, portProblem } from './cluster-ports.ts';
 import { type Clusters, hasClusters, readClusters, writeClusters } from './clusters-file.ts';
-import { dropFaultNote, removeAlarmNote, snapshotFolder } from './fault-notes.ts';
+import { dropFaultNote, removeAlarmNote, snapshotFolder, writeFaultNote } from './fault-notes.ts';
 import { otherStateFolders, rememberStateFolder } from './known-clusters.ts';
-import type { GeneratedCluster, MemberAddress, PeerLinks } from './members.ts';
+import { type GeneratedCluster, type MemberAddress, type PeerLinks, peerUrl } from './members.ts';
 
 /** Which ports a new cluster gets. */
 export interface PortOptions {
@@ -136,6 +136,48 @@ export async function moveMember(
   const members = cluster.members.flatMap((one) => (one.name === name ? moved.value : [one]));
   const written = writeClusters(stateDir, { ...clusters.value, [key]: { ...cluster, members } });
   return written.ok ? ok(members.map((one) => one.name)) : written;
+}
+
+/** Gives a cluster one more member, noted as one that has yet to be added. Resolves to the URL by which the others are to know it. */
+export async function withNewMember(
+  stateDir: string,
+  cluster: string,
+  name: string,
+  portChoice: PortOptions,
+): Promise<Result<string, string>> {
+  const known = readClusters(stateDir);
+  if (!known.ok) return known;
+  const { kept, others } = oneOf(known.value, cluster);
+  if (kept === undefined) return err(`${stateDir} has lost the cluster ${cluster}`);
+  const old = recordsOf(stateDir, name).find((folder) => existsSync(folder));
+  if (old !== undefined) return err(`${old} has the data of another ${name}: move it away`);
+  const taken = portsOf(known.value);
+  const found =
+    portChoice.first === null
+      ? await allocate([name], taken, portChoice.start, portsElsewhere(portChoice.known, stateDir))
+      : await allocateFrom(portChoice.first, [name], taken);
+  const [member] = found.ok ? found.value : [];
+  if (member === undefined) return found.ok ? err(`there are no free ports for ${name}`) : found;
+  const grown = { ...kept, members: [...kept.members, member] };
+  writeFaultNote(memberDataDir(stateDir, name), { type: 'removed' });
+  const written = writeClusters(stateDir, { ...others, [cluster]: grown });
+  return written.ok ? ok(peerUrl(grown, member)) : written;
+}
+
+/** Forgets the last member of a cluster, and deletes its data. It must have ended, and the others must have removed it. */
+export async function dropLastMember(stateDir: string, cluster: string): Promise<Result<void, string>> {
+  const known = readClusters(stateDir);
+  if (!known.ok) return known;
+  const { kept, others } = oneOf(known.value, cluster);
+  const last = kept?.members.at(-1);
+  if (kept === undefined || last === undefined) return err(`${stateDir} has lost the cluster ${cluster}`);
+  const dataDir = memberDataDir(stateDir, last.name);
+  for (const folder of recordsOf(stateDir, last.name)) rmSync(folder, { recursive: true, force: true });
+  removeIfEmpty(dataDir);
+  const written = writeClusters(stateDir, { ...others, [cluster]: { ...kept, members: kept.members.slice(0, -1) } });
+  if (written.ok) dropFaultNote(dataDir);
+  await releasePort(last.clientPort);
+  return written;
 }
 
 /** Returns the members with the ports that the user asks for. They keep theirs if `first` is null or fits them already. */

@@ -41,7 +41,7 @@ export function peerHost({ members, peers }: GeneratedCluster, member: MemberAdd
   return peers.route === 'direct' ? host : `${fabricHostPrefix}${members.indexOf(member) + 1}`;
 }
 
-function peerUrl(cluster: GeneratedCluster, member: MemberAddress): string {
+export function peerUrl(cluster: GeneratedCluster, member: MemberAddress): string {
   return `${cluster.peers.scheme}://${peerHost(cluster, member)}:${member.peerPort}`;
 }
 

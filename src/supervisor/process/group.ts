@@ -12,7 +12,7 @@ import type { Exit, Signal } from './machine.ts';
 import { startOnPipes } from './on-pipes.ts';
 import { startOnTerminal, type TerminalLeader } from './on-terminal.ts';
 import type { Pipes } from './pipes.ts';
-import { type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
+import { groupExists, groupOf, type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /** The explanation of the system error E2BIG. */
@@ -72,12 +72,33 @@ export class ProcessGroup {
   /** The processes that had left the group at the last survey. */
   #strays: readonly number[] = [];
   #paused = false;
+  /** The daemon that the leader has started, which gets all signals as well. */
+  #daemon: number | null = null;
+  /** The group has no member any more, so the system may give its id to another one. */
+  #isGone = false;
 
   constructor(leader: GroupLeader, id: number, terminal: TerminalLeader | null, outputs: readonly string[]) {
     this.id = id;
     this.leader = leader;
     this.terminal = terminal;
     this.outputs = outputs;
+  }
+
+  /** The id of the daemon, if one is known, or else of the leader. */
+  get pid(): number {
+    return this.#daemon ?? this.id;
+  }
+
+  /** Treats this process as a part of the group, or no longer with null. */
+  follow(daemon: number | null): void {
+    this.#daemon = daemon;
+  }
+
+  /** Returns true at the first call that finds no member. Call this often while a daemon outlives the leader. */
+  forgetIfEmpty(): boolean {
+    if (this.#isGone || groupExists(this.id)) return false;
+    this.#isGone = true;
+    return true;
   }
 
   /** True if the group is suspended, and nobody has resumed it yet. */
@@ -87,17 +108,29 @@ export class ProcessGroup {
 
   pause(): void {
     this.#paused = true;
-    trySignal(-this.id, 'SIGSTOP');
+    this.#send('SIGSTOP');
   }
 
   resume(): void {
-    if (this.#paused) trySignal(-this.id, 'SIGCONT');
+    if (this.#paused) this.#send('SIGCONT');
     this.#paused = false;
   }
 
   signal(signal: Signal): void {
-    trySignal(-this.id, signal);
+    this.#send(signal);
     this.resume(); // a suspended process reacts to no signal but SIGKILL
+  }
+
+  /** Sends a signal to the daemon or the leader alone. */
+  signalFirst(signal: Signal): void {
+    if (this.#daemon !== null || !this.#isGone) trySignal(this.pid, signal);
+  }
+
+  #send(signal: NodeJS.Signals): void {
+    const daemon = this.#daemon;
+    if (!this.#isGone) trySignal(-this.id, signal);
+    if (daemon !== null && daemon !== this.id && groupOf(daemon) !== this.id)
+      trySignal(groupExists(daemon) ? -daemon : daemon, signal);
   }
 
   signalStrays(signal: Signal): void {
@@ -108,12 +141,12 @@ export class ProcessGroup {
   async survey(scan: ProcessScan, tag: string): Promise<Leftovers> {
     const leftovers = await scan.leftovers({ groupId: this.id, tag, outputs: this.outputs });
     this.#strays = leftovers.strays;
-    return leftovers;
+    return this.#isGone ? { ...leftovers, group: false } : leftovers;
   }
 
   /** Names the group, and the processes that had left it at the last survey. */
   describe(): string {
-    return `process group ${this.id}${this.#strays.length === 0 ? '' : ` and process ${this.#strays.join(', ')}`}`;
+    return `process group ${this.pid}${this.#strays.length === 0 ? '' : ` and process ${this.#strays.join(', ')}`}`;
   }
 
   /** Returns true if the group belongs to another user, so that our signals have no effect. */

@@ -8,10 +8,11 @@ import { isatty } from 'node:tty';
 import { within } from '../../base/within.ts';
 import { controlFolder } from '../control/path.ts';
 import { RunRecord } from '../run-record.ts';
+import { markDescriptor } from './pipes.ts';
 
 /**
  * The guard reads these lines:
- * - `+ID` for a group that has started, and `+OUTPUT` for the pipes or a socket that it writes to; the same with `-` when it is over
+ * - `+ID` for a group or a daemon that has started, and `+OUTPUT` for the pipes or a socket that it writes to; the same with `-` when it is over
  * - `/FOLDER` for a folder that is removed with the run
  * - `undo TEXT` for the text that gives the terminal back at the moment
  * - `bye` before an orderly end
@@ -43,14 +44,14 @@ for one in $known; do
 }$one" ;;
     s*) outputs="$outputs\${outputs:+
 }socket:[\${one#s}]" ;;
-    *) kill -s KILL -- "-$one" ;;
+    *) kill -s KILL -- "-$one" || kill -s KILL "$one" ;;
   esac
 done
 round=0
 empty=0
 while [ $round -lt 10 ] && [ $empty -lt 2 ] && [ -d /proc/self ]; do
   found=$(grep -lsF "$1" /proc/[0-9]*/environ
-    [ -z "$outputs" ] || ls -ln /proc/[0-9]*/fd/[12] 2>/dev/null | grep -F "$outputs" | sed 's/ -> .*//; s/.* //')
+    [ -z "$outputs" ] || ls -ln /proc/[0-9]*/fd/[12] /proc/[0-9]*/fd/${markDescriptor} 2>/dev/null | grep -F "$outputs" | sed 's/ -> .*//; s/.* //')
   empty=$((empty + 1))
   [ -z "$found" ] || empty=0
   for file in $found; do

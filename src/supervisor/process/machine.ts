@@ -37,8 +37,8 @@ export type State =
   /** Nothing is alive. The process starts when its dependencies are ready, or when the delay before a restart is over. */
   | { readonly type: 'waiting'; readonly for: 'dependencies' | 'delay' }
   | { readonly type: 'running' }
-  /** The leader lives and has been told to end. */
-  | { readonly type: 'stopping'; readonly sent: Signal; readonly next: Next }
+  /** The leader lives and has been told to end. `isQueued`: it gets the signal only at its `turn`, because others have to end first. */
+  | { readonly type: 'stopping'; readonly sent: Signal; readonly next: Next; readonly isQueued?: true }
   /** The leader is gone. Its leftovers are being found and ended. */
   | {
       readonly type: 'sweeping';
@@ -61,9 +61,10 @@ export type Input =
   /** The restart policy starts the process again after this delay. */
   | { readonly type: 'retry'; readonly delayMs: number }
   | { readonly type: 'delayElapsed' }
-  /** `signal` asks politely; SIGKILL follows when the grace period is over. */
-  | { readonly type: 'stop'; readonly signal: Signal }
-  | { readonly type: 'restart'; readonly signal: Signal }
+  /** `signal` asks politely; SIGKILL follows when the grace period is over. With `isQueued`, both wait for a `turn`, which must follow. */
+  | { readonly type: 'stop'; readonly signal: Signal; readonly isQueued?: boolean }
+  | { readonly type: 'restart'; readonly signal: Signal; readonly isQueued?: boolean }
+  | { readonly type: 'turn' }
   /** Kills without a grace period. */
   | { readonly type: 'kill' }
   | { readonly type: 'exited'; readonly exit: Exit }
@@ -144,6 +145,7 @@ function stepIdle(state: StateOf<'idle'>, input: Input): Transition {
     case 'kill':
       return same(idle);
     case 'exited':
+    case 'turn':
     case 'graceElapsed':
     case 'surveyed':
     case 'delayElapsed':
@@ -169,6 +171,7 @@ function stepWaiting(state: StateOf<'waiting'>, input: Input): Transition {
       return { state: { type: 'waiting', for: 'dependencies' }, effects: disarm };
     case 'retry':
     case 'exited':
+    case 'turn':
     case 'graceElapsed':
     case 'surveyed':
       return same(state);
@@ -180,11 +183,11 @@ function stepWaiting(state: StateOf<'waiting'>, input: Input): Transition {
 function stepRunning(state: StateOf<'running'>, input: Input): Transition {
   switch (input.type) {
     case 'stop':
-    case 'restart':
-      return {
-        state: { type: 'stopping', sent: input.signal, next: input.type === 'restart' ? 'start' : 'rest' },
-        effects: [{ type: 'signal', target: 'group', signal: input.signal }, { type: 'armGrace' }],
-      };
+    case 'restart': {
+      const next = input.type === 'restart' ? 'start' : 'rest';
+      if (input.isQueued === true) return same({ type: 'stopping', sent: input.signal, next, isQueued: true });
+      return asked(input.signal, next);
+    }
     case 'kill':
       return {
         state: { type: 'stopping', sent: 'SIGKILL', next: 'rest' },
@@ -196,6 +199,7 @@ function stepRunning(state: StateOf<'running'>, input: Input): Transition {
     case 'hold':
     case 'retry':
     case 'delayElapsed':
+    case 'turn':
     case 'graceElapsed':
     case 'surveyed':
       return same(state);
@@ -204,13 +208,22 @@ function stepRunning(state: StateOf<'running'>, input: Input): Transition {
   }
 }
 
+function asked(signal: Signal, next: Next): Transition {
+  return {
+    state: { type: 'stopping', sent: signal, next },
+    effects: [{ type: 'signal', target: 'group', signal }, { type: 'armGrace' }],
+  };
+}
+
 function stepStopping(state: StateOf<'stopping'>, input: Input): Transition {
   switch (input.type) {
+    case 'turn':
+      return state.isQueued ? asked(state.sent, state.next) : same(state);
     case 'kill':
     case 'graceElapsed': {
       if (state.sent === 'SIGKILL') return input.type === 'kill' ? same({ ...state, next: 'rest' }) : survivedKill();
       return {
-        state: { ...state, sent: 'SIGKILL', next: input.type === 'kill' ? 'rest' : state.next },
+        state: { type: 'stopping', sent: 'SIGKILL', next: input.type === 'kill' ? 'rest' : state.next },
         effects: [{ type: 'signal', target: 'group', signal: 'SIGKILL' }, { type: 'armLast' }],
       };
     }
@@ -221,7 +234,7 @@ function stepStopping(state: StateOf<'stopping'>, input: Input): Transition {
     case 'stop':
       return same({ ...state, next: 'rest' });
     case 'exited':
-      return leaderGone(input.exit, state.sent, state.next);
+      return leaderGone(input.exit, state.isQueued ? null : state.sent, state.next, true);
     case 'surveyed':
     case 'retry':
     case 'delayElapsed':
@@ -270,6 +283,7 @@ function stepSweeping(state: StateOf<'sweeping'>, input: Input): Transition {
       return same({ ...state, next: nextAfter(input, state.next) });
     case 'stop':
       return same({ ...state, next: 'rest', told: true });
+    case 'turn':
     case 'exited':
     case 'retry':
     case 'delayElapsed':
@@ -279,14 +293,14 @@ function stepSweeping(state: StateOf<'sweeping'>, input: Input): Transition {
   }
 }
 
-function leaderGone(exit: Exit, sent: Signal | null, next: Next): Transition {
+function leaderGone(exit: Exit, sent: Signal | null, next: Next, told = sent !== null): Transition {
   const strays = sent === 'SIGKILL' ? 'SIGKILL' : null;
   return {
     state: {
       type: 'sweeping',
       exit,
       next,
-      told: sent !== null,
+      told,
       group: sent,
       strays,
       graced: sent !== null,

@@ -7,7 +7,7 @@ import { Socket } from 'node:net';
 import { directCommand, inShell } from './direct-command.ts';
 import { type Program, underLauncher } from './launcher.ts';
 import type { GroupLeader } from './leader.ts';
-import { closeEnds, type Pipes } from './pipes.ts';
+import { closeEnds, markDescriptor, type Pipes } from './pipes.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /**
@@ -50,9 +50,13 @@ function spawnLeader({ command, cwd, launcher }: Program, env: ProcessSpec['env'
     // A shell would correct the PWD that it inherits, so we do it here.
     env: direct !== null && env['PWD'] !== undefined ? { ...env, PWD: cwd } : env,
     // Standard input stays open and silent as long as the process lives: watchers such as `esbuild --watch` exit when it ends.
-    stdio: pipes === null ? 'pipe' : [...pipes.theirs],
+    stdio: pipes === null ? 'pipe' : withMark(pipes),
     detached: true, // a session and group of its own: Ctrl-C reaches it only through us
   });
+}
+
+function withMark({ theirs }: Pipes): (number | 'ignore')[] {
+  return [...theirs, ...Array<'ignore'>(markDescriptor - theirs.length).fill('ignore'), theirs[0]];
 }
 
 function readFrom(descriptor: number): Socket {

@@ -26,6 +26,12 @@ export interface Pipes {
 /** What shows whether a process gets pipes. */
 type Program = Pick<ProcessSpec, 'tty' | 'generated' | 'command' | 'cwd' | 'env'>;
 
+/**
+ * A process has its standard input a second time under this number. A daemon such as Redis overwrites its environment and reopens its
+ * standard streams, but keeps this one, and is found by it. Shell scripts use the numbers up to 9, and shells the next few.
+ */
+export const markDescriptor = 19;
+
 /** Returns the id of the pipes that a link in /proc/PID/fd shows, or null if it shows something else. */
 export function pipesIdIn(link: string): string | null {
   return /clusterctl-pipes-[0-9a-f]{16}/.exec(link)?.[0] ?? null;

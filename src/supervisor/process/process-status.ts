@@ -10,6 +10,7 @@ export interface Described {
   /** Nothing is alive or about to start, and all output has been read. */
   readonly over: boolean;
   readonly ready: boolean;
+  readonly dormant?: boolean;
   readonly paused: boolean;
   readonly terminal: { readonly isOpen: boolean };
   /** 0 if the newest instance could not be started, and before the first start. */
@@ -42,6 +43,7 @@ export function statusOf(process: Described, now: Date): ProcessStatus {
     restarts: Math.max(0, starts - 1),
     exit,
     outcome: outcomeOf(process),
+    ...(process.dormant === true && { dormant: true }),
   };
 }
 

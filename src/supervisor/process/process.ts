@@ -3,6 +3,7 @@ import { unreachable } from '../../base/assert.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import { Readiness } from '../ready/readiness.ts';
+import { Daemon } from './daemon.ts';
 import { type ProcessGroup, type Streams, startGroup, taggedEnvironment } from './group.ts';
 import { describeExit, type Effect, type Exit, type Input, idle, type Signal, type State, step } from './machine.ts';
 import { needsPipes, type PipePool } from './pipes.ts';
@@ -18,7 +19,9 @@ export interface ProcessEvents {
   onStarted(groupId: number, outputs: readonly string[]): void;
   /** The process itself has ended. Other processes of its group may still be alive. */
   onExited(exit: Exit): void;
-  /** No process of the group is alive any more. */
+  /** The process has left a daemon with this id behind. */
+  onDaemon(pid: number): void;
+  /** No process of the group, or no daemon with this id, is alive any more. */
   onGone(groupId: number): void;
   /**
    * Nothing of the instance is alive any more, and all of its output has been read. `wanted`: it was told to end. `again`: it will start
@@ -47,6 +50,8 @@ export class SupervisedProcess {
   #group: ProcessGroup | null = null;
   /** The same group, until the exit of its leader is known. */
   #led: ProcessGroup | null = null;
+  /** Null unless the newest instance has a stop command or a pid file. */
+  #daemon: Daemon | null = null;
   #grace: NodeJS.Timeout | null = null;
   readonly #inputs: Input[] = [];
   #stepping = false;
@@ -99,11 +104,24 @@ export class SupervisedProcess {
 
   /**
    * True if the process runs and its check has succeeded since the start and does not fail now. If the check asks for the process to
-   * finish, true once it has finished with code 0.
+   * finish, true once it has finished with code 0, or the launcher of its daemon has.
    */
   get ready(): boolean {
-    if (this.#spec.ready.type === 'finished') return this.over && this.#exit?.code === 0;
-    return this.#readiness.isReady && this.#state.type === 'running';
+    const { type } = this.#spec.ready;
+    const isRunning = this.#state.type === 'running';
+    if (type === 'finished' && this.#daemon !== null) return isRunning && this.#daemon.hasLaunched;
+    if (type === 'finished') return this.over && this.#exit?.code === 0;
+    return isRunning && this.#readiness.isReady && (type !== 'started' || this.#daemon?.lacksPid !== true);
+  }
+
+  /** True if it starts only when somebody asks for it, and nobody has yet. */
+  get dormant(): boolean {
+    return this.#spec.isManual === true && this.#starts === 0 && this.over;
+  }
+
+  /** True if it is to end, but waits for others to end first. */
+  get queued(): boolean {
+    return this.#state.type === 'stopping' && this.#state.isQueued === true;
   }
 
   get state(): State {
@@ -138,9 +156,9 @@ export class SupervisedProcess {
     this.#changed();
   }
 
-  /** The process id of the leader, which is also the id of its group. 0 before the first start. */
+  /** The process id of the leader, which is also the id of its group, or that of its daemon. 0 before the first start. */
   get pid(): number {
-    return this.#group?.id ?? 0;
+    return this.#group?.pid ?? 0;
   }
 
   start(): void {
@@ -154,14 +172,26 @@ export class SupervisedProcess {
     this.#feed({ type: 'hold' });
   }
 
-  /** Asks the whole group to end. What has not ended after the grace period is killed. */
-  stop(signal: Signal): void {
-    this.#feed({ type: 'stop', signal: this.#spec.stopSignal ?? signal });
+  /** Asks the whole group to end, once `turn` has resolved. What has not ended after the grace period is killed. */
+  stop(signal: Signal, turn?: Promise<unknown>): void {
+    this.#end('stop', signal, turn);
   }
 
-  restart(signal: Signal): void {
+  restart(signal: Signal, turn?: Promise<unknown>): void {
     this.#restarts.forget();
-    this.#feed({ type: 'restart', signal: this.#spec.stopSignal ?? signal });
+    this.#end('restart', signal, turn);
+  }
+
+  #end(type: 'stop' | 'restart', signal: Signal, turn: Promise<unknown> | undefined): void {
+    const starts = this.#starts;
+    const isQueued = turn !== undefined && this.#state.type === 'running' && this.#group !== null;
+    this.#feed({ type, signal: this.#spec.stopSignal ?? signal, isQueued });
+    if (isQueued) void turn.then(() => this.#starts === starts && this.#feed({ type: 'turn' }));
+  }
+
+  /** Sends a signal to the process itself, or to its daemon, but not to their children. */
+  forward(signal: Signal): void {
+    if (this.#led !== null) this.#group?.signalFirst(signal);
   }
 
   kill(): void {
@@ -211,6 +241,7 @@ export class SupervisedProcess {
     for (let next = this.#inputs.shift(); next !== undefined; next = this.#inputs.shift()) {
       const { state, effects } = step(this.#state, next);
       this.#state = state;
+      this.#told ||= state.type === 'stopping';
       for (const effect of effects) this.#carryOut(effect);
     }
     this.#stepping = false;
@@ -230,12 +261,12 @@ export class SupervisedProcess {
         this.#trySpawn();
         return;
       case 'signal':
-        this.#told ||= this.#state.type === 'stopping';
         if (this.#spawnWaits) {
           this.#spawnWaits = false;
           this.#feed({ type: 'exited', exit: { code: null, signal: effect.signal } });
-        } else if (effect.target === 'group') this.#group?.signal(effect.signal);
-        else this.#group?.signalStrays(effect.signal);
+        } else if (effect.target === 'strays') this.#group?.signalStrays(effect.signal);
+        else if (this.#daemon !== null && this.#led !== null) this.#daemon.end(effect.signal);
+        else this.#group?.signal(effect.signal);
         return;
       case 'armGrace':
         clearTimeout(this.#grace ?? undefined);
@@ -301,6 +332,8 @@ export class SupervisedProcess {
     const { greeting, cwd, ready } = this.#spec;
     for (const line of greeting) this.#log.note(line, { type: 'starting' });
     const env = taggedEnvironment(this.#spec.env, this.#tag);
+    const stalePidFile = Daemon.stampOf(this.#spec);
+    this.#daemon = null;
     const group = startGroup(this.#spec, env, streams, (exit) => this.#feed({ type: 'exited', exit }));
     if (group === null) return;
     this.#group = group;
@@ -310,16 +343,26 @@ export class SupervisedProcess {
     const { stdout, stderr } = group.leader;
     if (stdout !== null) this.#log.attach(stdout, 'stdout', group.id);
     if (stderr !== null) this.#log.attach(stderr, 'stderr', group.id);
-    group.leader.once('exit', (code, signal) => {
+    const onOver = (exit: Exit) => {
       if (this.#led !== group) return; // it was given up long ago
-      this.#leaderOver({ code, signal });
-      this.#feed({ type: 'exited', exit: { code, signal } });
-    });
+      this.#leaderOver(exit);
+      this.#feed({ type: 'exited', exit });
+    };
+    if (this.#spec.daemon === undefined) group.leader.once('exit', (code, signal) => onOver({ code, signal }));
+    else {
+      const instance = { spec: this.#spec, env, group, log: this.#log, stalePidFile };
+      this.#daemon = new Daemon(this.#spec.daemon, instance, {
+        ...this.#events,
+        onOver,
+        onChanged: () => this.#changed(),
+      });
+    }
     this.#readiness.begin(ready, { cwd, env: { ...env, ...this.#spec.readyEnv } });
   }
 
   #leaderOver(exit: Exit): void {
     this.#led = null;
+    this.#daemon?.close();
     this.#readiness.end();
     // Processes that the leader leaves behind must not stay suspended, or they would miss the signal to end.
     this.#group?.resume();
@@ -328,7 +371,13 @@ export class SupervisedProcess {
 
   #survey(): void {
     const found = this.#group?.survey(this.#scan, this.#tag) ?? Promise.resolve({ group: false, strays: [] });
-    void found.then(({ group, strays }) => this.#feed({ type: 'surveyed', group, strays: strays.length > 0 }));
+    void found.then(({ group, strays }) => {
+      const state = this.#state;
+      const isFirstAfterSuccess = state.type === 'sweeping' && !state.told && !state.graced && state.exit.code === 0;
+      if (isFirstAfterSuccess && (group || strays.length > 0) && this.#daemon === null)
+        this.#log.note('ending what it has left running; to keep a daemon, set pidFile or stop in clusterctl.yaml');
+      this.#feed({ type: 'surveyed', group, strays: strays.length > 0 });
+    });
   }
 
   #graceElapsed(): void {
@@ -344,11 +393,11 @@ export class SupervisedProcess {
 
   #ended(exit: Exit): void {
     this.terminal.replace(null);
-    this.#events.onGone(this.pid);
+    this.#events.onGone(this.#group?.id ?? 0);
     this.#draining++;
     const wanted = this.#told;
     const leftBehind = this.#leftBehind;
-    void this.#log.drain().then(() => {
+    void Promise.all([this.#log.drain(), this.#daemon?.closed]).then(() => {
       this.#draining--;
       this.#exit = exit;
       if (!leftBehind) this.#log.note(describeExit(exit), { type: 'exited', ...exit });

@@ -1,13 +1,13 @@
 /**
  * Finds what is left of an instance after its leader has ended: the rest of its process group, and strays that started a session of their
  * own but still carry the instance's tag in their environment. This reads /proc on Linux, and the output of ps elsewhere. Daemons may
- * overwrite their environment or start with an empty one. On Linux they are recognised by the output that they share with the leader, if
- * they have kept it.
+ * overwrite their environment or start with an empty one. On Linux they are recognised by the output that they share with the leader, or
+ * else by a descriptor that they do not know of.
  */
 
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
-import { pipesIdIn } from './pipes.ts';
+import { markDescriptor, pipesIdIn } from './pipes.ts';
 import { processTable } from './table.ts';
 
 /** The variable that marks every process of an instance. Its value is a path: a supervisor inside another appends to it. */
@@ -145,7 +145,7 @@ function taggedProcesses(
  */
 export function outputsOf(pid: number): string[] {
   if (process.platform !== 'linux') return [];
-  const outputs = [1, 2].flatMap((descriptor) => {
+  const outputs = [1, 2, markDescriptor].flatMap((descriptor) => {
     const link = linkOf(`/proc/${pid}/fd/${descriptor}`);
     const [, socket] = /^socket:\[(\d+)\]$/.exec(link) ?? [];
     return pipesIdIn(link) ?? (socket === undefined ? [] : `s${socket}`);
@@ -223,7 +223,12 @@ function readProc(pid: number, file: string): string | null {
   }
 }
 
-function groupExists(groupId: number): boolean {
+/** Returns the id of the group of a process. Only Linux tells it. */
+export function groupOf(pid: number): number | null {
+  return statOf(pid)?.groupId ?? null;
+}
+
+export function groupExists(groupId: number): boolean {
   try {
     process.kill(-groupId, 0);
     return true;

@@ -54,6 +54,11 @@ processes:
       stopSignal: 'SIGINT',
       graceMs: null,
       env: { LOG: 'debug', LEVEL: '3', ON: 'true' },
+      envFiles: [],
+      stop: null,
+      pidFile: null,
+      autostart: null,
+      watch: null,
       cwd: 'sub',
       tty: true,
       etcd: { endpoint: null, cacert: null, cert: null, key: null },
@@ -129,7 +134,7 @@ processes:
     ['processes:\n  web: {ready: {prot: 80}}', '2:17: web.ready: unknown key prot'],
     [
       'processes:\n  web:\n    retsart: always',
-      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, grace, env, cwd, tty, etcd, dependsOn)',
+      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, tty, etcd, dependsOn)',
     ],
     ['proceses: {}', '1:1: unknown key proceses (known are defaults, processes, clusters, tui, theme, keys)'],
     [
@@ -166,7 +171,7 @@ processes:
     ['processes:\n  web:\n', '2:3: web: expected settings, as in { restart: on-failure }'],
     [
       'defaults: {dependsOn: [web]}',
-      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, grace, env, cwd, tty, etcd)',
+      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, tty, etcd)',
     ],
     ['processes:\n  web: {\n', '3:1: Flow map in block collection must be sufficiently indented and end with a }'],
     [
@@ -225,15 +230,20 @@ processes:
     const schema = JSON.parse(JSON.stringify(configJsonSchema()));
     const settings = schema.properties.processes.additionalProperties.properties;
     expect(Object.keys(settings).sort()).toEqual([
+      'autostart',
       'cwd',
       'dependsOn',
       'env',
+      'envFile',
       'etcd',
       'grace',
+      'pidFile',
       'ready',
       'restart',
+      'stop',
       'stopSignal',
       'tty',
+      'watch',
     ]);
     for (const setting of Object.values(settings)) expect(setting).toHaveProperty('description');
     expect(settings.etcd.dependentRequired).toEqual({ cert: ['key'], key: ['cert'] });

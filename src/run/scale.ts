@@ -1,0 +1,76 @@
+/** Changes how many instances of entries run, while the others keep running. The instances with the highest numbers come and go. */
+import { err, ok, type Result } from '../base/result.ts';
+import type { FaultController } from '../faults/controller.ts';
+import type { Scaled } from '../supervisor/plan.ts';
+import type { Supervisor } from '../supervisor/supervisor.ts';
+import type { SourceFiles } from './files.ts';
+import type { RunOptions } from './options.ts';
+import type { Say } from './say.ts';
+import { GeneratedMembers } from './scale-members.ts';
+
+export interface ScaledRun {
+  readonly supervisor: Supervisor;
+  readonly faults: Pick<FaultController, 'faults'>;
+  /** Aborted when all processes are being ended. */
+  readonly ending: AbortSignal;
+  readonly files: SourceFiles;
+  readonly options: RunOptions;
+  readonly say: Say;
+}
+
+/** The most members of a cluster, as for `--members`. Certificates have no addresses for more. */
+const membersMax = 9;
+
+/** Resolves when the new instances have been started, and nothing of those that go is alive. */
+export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun): Promise<Result<null, string>> {
+  const { supervisor, files } = run;
+  return supervisor.change(async (apply) => {
+    const counts = Object.entries(wanted);
+    const entries = await files.entries();
+    if (!entries.ok) return entries;
+    const problem = counts
+      .map(([entry, count]) => problemOf(entry, count, entries.value, run))
+      .find((one) => one !== null);
+    if (problem !== undefined) return err(problem);
+    const runWith = async (scaled: Scaled): Promise<Result<unknown, string>> => {
+      const before = supervisor.processes;
+      const specs = await files.scaled(
+        scaled,
+        before.map(({ spec }) => spec),
+      );
+      if (!specs.ok) return specs;
+      const applied = await apply(specs.value);
+      const gone = before.filter(({ spec }) => !specs.value.some(({ name }) => name === spec.name));
+      await Promise.all(gone.map((process) => process.until(() => process.over)));
+      return applied;
+    };
+    const clusters = counts.filter(([entry]) => membersOf(entry, run).length > 0);
+    const others = counts.filter((one) => !clusters.includes(one));
+    const scaled = others.length === 0 ? ok(null) : await runWith(new Map(others));
+    if (!scaled.ok) return scaled;
+    for (const [entry, count] of clusters) {
+      const members = new GeneratedMembers(entry, { ...run, runWith: (size) => runWith(new Map([[entry, size]])) });
+      const resized = await members.resize(count);
+      if (!resized.ok) return resized;
+    }
+    run.say(`scaled: ${counts.map(([entry, count]) => `${entry}=${count}`).join(', ')}`);
+    return ok(null);
+  });
+}
+
+/** Returns why the entry cannot have this many instances, or null if it can. */
+function problemOf(entry: string, count: number, entries: readonly string[], run: ScaledRun): string | null {
+  if (!entries.includes(entry)) return `there is no entry ${entry} to scale (entries: ${entries.join(', ')})`;
+  const members = membersOf(entry, run);
+  const [first] = members;
+  if (first === undefined) return null;
+  if (count < 1 || count > membersMax) return `a cluster has 1 to ${membersMax} members: ${entry} cannot have ${count}`;
+  const missing = first.clusterMembers.filter((name) => !members.some((member) => member.name === name));
+  if (missing.length > 0) return `start all members of ${entry} first: clusterctl run start ${missing.join(' ')}`;
+  const [fault] = count === members.length ? [] : run.faults.faults();
+  return fault === undefined ? null : `members cannot come or go under a fault: heal ${fault.id} first (${fault.text})`;
+}
+
+function membersOf(entry: string, { files }: ScaledRun) {
+  return files.specs.filter(({ cluster }) => cluster === entry);
+}

@@ -1,0 +1,199 @@
+/**
+ * Follows an instance that has a pid file or a stop command. Its command may be only a launcher, which exits with 0 and leaves a daemon. The
+ * instance then lasts until the process in the pid file has ended, or without such a file until the stop command has.
+ */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { statSync } from 'node:fs';
+import { within } from '../../base/within.ts';
+import type { LogChannel } from '../output/log-mux.ts';
+import { readIfThere } from '../small-files.ts';
+import { isAlive } from './alive.ts';
+import { type ProcessGroup, startGroup } from './group.ts';
+import { describeExit, type Exit, type Signal } from './machine.ts';
+import type { DaemonSettings, ProcessSpec } from './spec.ts';
+
+/** The time between two looks at a daemon that runs, and at one that is expected to come or go. */
+const pollMs = { steady: 200, changing: 20 };
+/** A daemon that has not written its pid file this long after its launcher has exited counts as failed. */
+const pidFileMs = 10_000;
+/** How long the end of an instance that was killed waits for its stop command, which goes on afterwards. */
+const lastStopMs = 1_000;
+/** Runs its argument unless it reads a line. So the command also runs if the supervisor is killed. */
+const standbyScript = 'read -r line || eval "$1"';
+
+export interface DaemonInstance {
+  readonly spec: ProcessSpec;
+  /** The environment with the tag of the instance. */
+  readonly env: ProcessSpec['env'];
+  readonly group: ProcessGroup;
+  readonly log: LogChannel;
+  /** What `stampOf` has returned before the start. */
+  readonly stalePidFile: string;
+}
+
+export interface DaemonEvents {
+  onDaemon(pid: number): void;
+  /** This id of a group or a daemon is no longer one of the instance. */
+  onGone(id: number): void;
+  onChanged(): void;
+  /** The instance has ended. `close` must follow. */
+  onOver(exit: Exit): void;
+}
+
+export class Daemon {
+  readonly #settings: DaemonSettings;
+  readonly #instance: DaemonInstance;
+  readonly #events: DaemonEvents;
+  readonly #standby: ChildProcess | null;
+  /** How the launcher has ended, and when, on the clock of `performance.now`. */
+  #launcher: { readonly exit: Exit; readonly atMs: number } | null = null;
+  #pid: number | null = null;
+  /** The last signal that the instance was to get. */
+  #told: Signal | null = null;
+  #stop: 'unused' | 'running' | 'done' | 'failed' = 'unused';
+  #isLost = false;
+  #isClosed = false;
+  #timer: NodeJS.Timeout | undefined;
+  /** Resolves when the next instance may start. */
+  closed: Promise<unknown> = Promise.resolve();
+
+  /** Returns a text that changes whenever the pid file is written. An old file may name a process that has nothing to do with us. */
+  static stampOf({ daemon }: ProcessSpec): string {
+    try {
+      const stat = daemon?.pidFile ? statSync(daemon.pidFile, { bigint: true }) : null;
+      return stat === null ? '' : `${stat.ino} ${stat.ctimeNs}`;
+    } catch {
+      return '';
+    }
+  }
+
+  constructor(settings: DaemonSettings, instance: DaemonInstance, events: DaemonEvents) {
+    this.#settings = settings;
+    this.#instance = instance;
+    this.#events = events;
+    this.#standby = settings.stop === null ? null : standBy(settings.stop, instance.spec);
+    instance.group.leader.once('exit', (code, signal) => {
+      this.#launcher = { exit: { code, signal }, atMs: performance.now() };
+      this.#look();
+      events.onChanged();
+    });
+    this.#timer = setTimeout(() => this.#look(), pollMs.changing);
+  }
+
+  /** True while there is to be a pid file, but it names no living process yet. */
+  get lacksPid(): boolean {
+    return this.#settings.pidFile !== null && this.#pid === null;
+  }
+
+  get hasLaunched(): boolean {
+    return this.#launcher?.exit.code === 0 && !this.lacksPid;
+  }
+
+  /** Ends the instance with its stop command, or with the signal if there is none, if that fails, or if the signal is SIGKILL. */
+  end(signal: Signal): void {
+    const { stop } = this.#settings;
+    this.#told = signal;
+    if (stop === null || signal === 'SIGKILL') this.#instance.group.signal(signal);
+    else this.#runStop(stop, signal);
+    this.#lookIn(0);
+  }
+
+  /** Call this when the instance is over. If it was killed or lost, and no pid is known, only the stop command can still end the daemon. */
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+    const standby = this.#standby;
+    const isNeeded = this.#pid === null && this.#stop === 'unused' && (this.#told === 'SIGKILL' || this.#isLost);
+    if (standby !== null && isNeeded)
+      this.closed = within(new Promise((resolve) => standby.once('exit', resolve)), lastStopMs);
+    standby?.stdin?.end(isNeeded ? '' : '\n');
+    const { group } = this.#instance;
+    group.follow(null);
+    if (this.#pid !== null && this.#pid !== group.id) this.#events.onGone(this.#pid);
+    if (this.#stop === 'done') group.signal('SIGTERM'); // what is left of the group has had no signal yet
+  }
+
+  #runStop(command: string, signal: Signal): void {
+    const { spec, env, group, log } = this.#instance;
+    const ended = (exit: Exit) => {
+      if (this.#isClosed) return;
+      this.#stop = exit.code === 0 ? 'done' : 'failed';
+      if (exit.code !== 0) {
+        log.note(`the stop command has failed (${describeExit(exit)}): sending ${signal}`);
+        group.signal(signal);
+      }
+      this.#lookIn(0);
+    };
+    this.#stop = 'running';
+    group.resume();
+    const stopper = startGroup({ command, cwd: spec.cwd }, env, { pipes: null }, ended);
+    if (stopper === null) return;
+    const { leader, id } = stopper;
+    if (leader.stdout !== null) log.attach(leader.stdout, 'stdout', id);
+    if (leader.stderr !== null) log.attach(leader.stderr, 'stderr', id);
+    leader.once('exit', (code, by) => ended({ code, signal: by }));
+  }
+
+  #lookIn(delayMs: number): void {
+    clearTimeout(this.#timer);
+    if (!this.#isClosed) this.#timer = setTimeout(() => this.#look(), delayMs);
+  }
+
+  #look(): void {
+    if (this.#isClosed) return;
+    const { group } = this.#instance;
+    if (this.lacksPid) this.#readPid();
+    if (this.#launcher !== null && group.forgetIfEmpty()) this.#events.onGone(group.id);
+    const exit = this.#exit();
+    if (exit !== null) this.#events.onOver(exit);
+    else this.#lookIn(this.#told !== null || this.lacksPid ? pollMs.changing : pollMs.steady);
+  }
+
+  #readPid(): void {
+    const { spec, group, stalePidFile } = this.#instance;
+    if (Daemon.stampOf(spec) === stalePidFile) return;
+    // PostgreSQL writes more lines after the first.
+    const pid = Number(/^\s*(\d{1,9})(?:\s|$)/.exec(readIfThere(this.#settings.pidFile ?? ''))?.[1] ?? 0);
+    if (pid <= 1 || pid === process.pid || !isAlive(pid)) return;
+    this.#pid = pid;
+    if (pid !== group.id) {
+      group.follow(pid);
+      this.#events.onDaemon(pid);
+      // It has missed the signal.
+      if (this.#told !== null && this.#stop !== 'running' && this.#stop !== 'done') group.signal(this.#told);
+    }
+    this.#events.onChanged();
+  }
+
+  /** Returns how the instance has ended, or null if it has not. Nobody learns the exit code of a daemon, so one that ends unasked has 1. */
+  #exit(): Exit | null {
+    const { group, log } = this.#instance;
+    const isKilled = this.#told === 'SIGKILL';
+    if (this.#launcher === null || (this.#stop === 'running' && !isKilled)) return null;
+    const { exit, atMs } = this.#launcher;
+    if (this.#pid === group.id || (this.#pid === null && exit.code !== 0)) return exit;
+    if (this.#pid !== null && isAlive(this.#pid)) return null;
+    if (isKilled) return { code: null, signal: 'SIGKILL' };
+    if (!this.lacksPid && this.#told !== null) return exit;
+    if (this.#pid !== null) log.note(`its daemon (process ${this.#pid}) has ended, which counts as a failure`);
+    else if (this.lacksPid && performance.now() - atMs > pidFileMs) {
+      this.#isLost = true;
+      log.note(`no daemon has written its id to ${this.#settings.pidFile} within ${pidFileMs / 1000} s: check pidFile`);
+    } else return this.#stop === 'done' ? exit : null;
+    return { code: 1, signal: null };
+  }
+}
+
+/** The shell has no tag, or the guard would kill it together with the run. */
+function standBy(command: string, { cwd, env }: ProcessSpec): ChildProcess {
+  const child = spawn('/bin/sh', ['-c', standbyScript, 'clusterctl-stop', command], {
+    cwd,
+    env,
+    stdio: ['pipe', 'ignore', 'ignore'],
+    detached: true,
+  });
+  child.on('error', () => {}); // the usual stop does not need it
+  child.stdin?.on('error', () => {});
+  child.unref();
+  return child;
+}

@@ -1,0 +1,78 @@
+/** Restarts the processes of a run when their files change. Processes with equal settings share a watcher, which is loaded only if there is one. */
+import { plainText } from '../../base/plain-text.ts';
+import type { Result } from '../../base/result.ts';
+import type { SupervisedProcess } from '../process/process.ts';
+import { isWanted } from '../process/process-status.ts';
+import type { WatchSettings } from './settings.ts';
+
+/** Restarts processes. `superseded` aborts when their files change again. */
+type Renew = (processes: readonly SupervisedProcess[], superseded: AbortSignal) => Promise<Result<null, string>>;
+
+/** Whether a process has ended by itself, so that the next change of its files starts it again. */
+export function awaitsChange({ spec, state }: SupervisedProcess): boolean {
+  return spec.watch !== undefined && state.type === 'idle' && state.retry;
+}
+
+/** Whether a change restarts the process. One that somebody has stopped or killed stays down. */
+export function followsFiles(process: SupervisedProcess): boolean {
+  return isWanted(process) || awaitsChange(process);
+}
+
+export class Watches {
+  readonly #processes: () => readonly SupervisedProcess[];
+  readonly #renew: Renew;
+  /** What ends each watcher, keyed by its settings as JSON. */
+  readonly #open = new Map<string, AbortController>();
+
+  constructor(processes: () => readonly SupervisedProcess[], renew: Renew) {
+    this.#processes = processes;
+    this.#renew = renew;
+  }
+
+  /** Call this when there may be other processes or settings. */
+  update(): void {
+    const all = this.#processes().flatMap(({ spec }) => spec.watch ?? []);
+    const wanted = new Map(all.map((settings) => [JSON.stringify(settings), settings]));
+    for (const [key, open] of this.#open) if (!wanted.has(key) && this.#open.delete(key)) open.abort();
+    for (const [key, settings] of wanted) {
+      if (this.#open.has(key)) continue;
+      const open = new AbortController();
+      this.#open.set(key, open);
+      void this.#watch(key, settings, open.signal);
+    }
+  }
+
+  close(): void {
+    for (const open of this.#open.values()) open.abort();
+    this.#open.clear();
+  }
+
+  async #watch(key: string, settings: WatchSettings, closed: AbortSignal): Promise<void> {
+    const sinceMs = Date.now();
+    const { watchFiles } = await import('./file-watch.ts');
+    if (closed.aborted) return;
+    const watching = () => this.#processes().filter(({ spec }) => JSON.stringify(spec.watch) === key);
+    let last = new AbortController();
+    const close = watchFiles(settings, sinceMs, {
+      onNote: (text) => tell(watching(), text),
+      onChanged: ([first = '', ...others]) => {
+        last.abort();
+        last = new AbortController();
+        const { signal } = last;
+        const processes = watching().filter(followsFiles);
+        const more = others.length === 0 ? 'has' : `and ${others.length} more have`;
+        tell(processes, `${plainText(first).replaceAll('\n', ' ')} ${more} changed: restarting`);
+        void this.#renew(processes, signal).then((renewed) => {
+          if (!renewed.ok && !signal.aborted && !closed.aborted) tell(processes.slice(0, 1), renewed.error);
+        });
+      },
+    });
+    closed.addEventListener('abort', close);
+  }
+}
+
+/** Writes to the log of the first instance of each entry. */
+function tell(processes: readonly SupervisedProcess[], text: string): void {
+  const firsts = new Map(processes.toReversed().map((process) => [process.spec.entry, process]));
+  for (const process of firsts.values()) process.note(text);
+}

@@ -1,0 +1,26 @@
+import { expect, it } from 'vitest';
+import { parseConfig } from '../../../src/supervisor/config/parse.ts';
+import { extended, overEnv } from '../../../src/supervisor/config/settings.ts';
+
+it('extends a variable through all levels, and leaves other dollars alone', () => {
+  const env = overEnv({ PATH: 'a:$PATH' }, { PATH: `b:\${PATH}:$PATHS`, NEW: '$NEW.x', KEY: 'pa$SWORD$&' });
+  expect(extended(env, (name) => (name === 'PATH' ? '/$&/bin' : undefined))).toEqual({
+    PATH: 'b:a:/$&/bin:$PATHS',
+    NEW: '.x',
+    KEY: 'pa$SWORD$&',
+  });
+});
+
+it.each([
+  ['watch: []', 'a.watch: expected what to watch'],
+  ['watch: true', 'a.watch: expected what to watch'],
+  ['watch: ["!src"]', 'a.watch: expected at least one pattern without !'],
+  ['watch: { paths: src, debounce: 5 }', 'a.watch.debounce: expected a duration'],
+  ['watch: { paths: src, ignores: x }', 'a.watch: unknown key ignores'],
+  ['envFile: 5', 'a.envFile: expected a file'],
+  ['autostart: never', 'a.autostart: expected true or false'],
+  ['stop: ""', 'a.stop: expected a command'],
+])('refuses %s', (setting, message) => {
+  const { problems } = parseConfig('c.yaml', `processes: { a: { ${setting} } }`, null);
+  expect(problems.map((problem) => problem.message)).toEqual([expect.stringContaining(message)]);
+});
