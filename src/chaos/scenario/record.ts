@@ -71,7 +71,11 @@ function faultsIn(events: readonly RunEvent[], members: readonly string[]): read
     const { forMs: _, ...command } = timed;
     const endMs = verbOf(command).lasts ? healedMs(fault, events.slice(at)) : null;
     return [
-      { startMs: fault.injectedMs, endMs, command: byRole(command, leaderAt(events, fault.injectedMs), members) },
+      {
+        startMs: fault.injectedMs,
+        endMs,
+        command: byRole(command, leaderAt(events, fault.injectedMs, members), members),
+      },
     ];
   });
 }
@@ -80,9 +84,11 @@ function healedMs({ id, healsMs }: FaultFacts, later: readonly RunEvent[]): numb
   return later.find((event) => event.type === 'fault-healed' && event.id === id)?.atMs ?? healsMs;
 }
 
-/** Returns who led at this moment, or last before it. */
-function leaderAt(events: readonly RunEvent[], ms: number): string | null {
-  const last = events.findLast((event) => event.type === 'leader-changed' && event.atMs <= ms);
+/** Returns which of the members led at this moment, or last before it. */
+function leaderAt(events: readonly RunEvent[], ms: number, members: readonly string[]): string | null {
+  const last = events.findLast(
+    (event) => event.type === 'leader-changed' && event.atMs <= ms && members.includes(event.to),
+  );
   return last?.type === 'leader-changed' ? last.to : null;
 }
 
@@ -109,7 +115,7 @@ function stopsIn(events: readonly RunEvent[], members: readonly string[]): reado
     );
     if (isFault) return [];
     const back = events.slice(at).find((one) => one.type === 'member-started' && one.name === name);
-    const command = byRole({ type: 'stop', target: name }, leaderAt(events, atMs), members);
+    const command = byRole({ type: 'stop', target: name }, leaderAt(events, atMs, members), members);
     return [{ startMs: atMs, endMs: back?.atMs ?? null, command }];
   });
 }

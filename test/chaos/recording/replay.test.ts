@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { electionsOf } from '../../../src/chaos/evidence/elections.ts';
 import { leaderlessText, storyOf } from '../../../src/chaos/evidence/story.ts';
+import { changesBetween } from '../../../src/chaos/recording/changes.ts';
 import { recordSchema } from '../../../src/chaos/recording/format.ts';
 import { readRecording } from '../../../src/chaos/recording/read.ts';
 import { Replay } from '../../../src/chaos/recording/replay.ts';
@@ -88,4 +89,19 @@ it('tells who led when, when nobody did, and which faults there were', () => {
   ]);
   // Nobody was there before the start, and etcd1 not after it was killed.
   expect(story.members.map(({ name, down }) => `${name} ${down.length}`)).toEqual(['etcd1 2', 'etcd2 1', 'etcd3 1']);
+});
+
+it('brings back who called whom, and who led a declared cluster', () => {
+  const { atMs, ...start } = replay.observationAt(replay.fromMs);
+  const moments = [1, 0].map((connections) => ({
+    ...{ ...start, atMs, calls: [{ caller: 'web', server: 'a', connections }] },
+    clusters: [{ name: 'db', leader: connections > 0 ? 'a' : null, rivals: connections > 0 ? ['a', 'b'] : [] }],
+  }));
+  const written = moments.flatMap((now, at) => changesBetween(moments[at - 1] ?? null, now, heading.at + at));
+  const again = new Replay({
+    heading,
+    records: written.map((one) => recordSchema.parse(JSON.parse(JSON.stringify(one)))),
+  });
+  for (const [at, { calls, clusters }] of moments.entries())
+    expect(again.observationAt(heading.at + at)).toMatchObject({ calls, clusters });
 });

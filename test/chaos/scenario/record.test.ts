@@ -63,6 +63,11 @@ expect: { lostWrites: 0, linearizable: true }
     expect(parseScenario('a.yaml', text ?? '').ok).toBe(true);
   });
 
+  it('does not take the etcd that leads for a follower when another cluster has changed its leader', () => {
+    const events = [leads(0, 'etcd1'), leads(5, 'pg2'), injected('f1', 10, 'kill etcd1', 'etcd1')];
+    expect(recordedScenario(events, members)).toContain('fault: kill leader');
+  });
+
   it('gives a time only to what lasts, and leaves words alone that contain a name', () => {
     const text = recordedScenario(
       [
