@@ -9,14 +9,15 @@ import { clientOf, memberOf, scratchFolder } from '../support/clusters.ts';
 import { newMember } from '../support/discovery.ts';
 import { bundledEtcd } from '../support/member.ts';
 import { freePorts } from '../support/ports.ts';
+import { startWritten } from '../support/procfile.ts';
 import { startProxy, type TestProxy } from '../support/proxy.ts';
 import { run } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';
 
 const key = Buffer.from('k');
 
-async function cluster(members: number): Promise<Cluster> {
-  const started = await startCluster({ members, flags: { 'bcrypt-cost': 4 } });
+async function cluster(members: number, flags = {}): Promise<Cluster> {
+  const started = await startCluster({ members, flags: { 'bcrypt-cost': 4, ...flags } });
   onTestFinished(() => started.close());
   return started;
 }
@@ -104,7 +105,7 @@ describe('a gRPC proxy', () => {
   });
 
   it('keeps its clients in a namespace, registers there, and passes on streams', async () => {
-    const { endpoints } = await cluster(1);
+    const { endpoints } = await cluster(1, { 'etcd-version': '3.7' });
     const flags = ['--namespace=app/', '--resolver-prefix=proxies', '--resolver-ttl=60'];
     const [proxy, second] = await Promise.all([
       startProxy('grpc-proxy', endpoints, { flags }),
@@ -120,6 +121,7 @@ describe('a gRPC proxy', () => {
     await clientOf(proxy).put('k', '1');
     expect(await ctl(endpoint, 'txn', 'value("k") = "1"\n\nput l 2\nget k\n\n\n')).toBe('SUCCESS\n\nOK\n\nk\n1\n');
     expect(await ctl(direct, 'get app/a app/m')).toBe('app/k\n1\napp/l\n2\n');
+    expect(await ctl(endpoint, '--etcd-version=3.7 get k m --stream')).toBe('k\n1\nl\n2\n');
     expect(await ctl(endpoint, 'del k m --range --prev-kv')).toBe('2\nk\n1\nl\n2\n');
     await expect.poll(() => told).toEqual(['created', 'k@5', 'k@7']);
     expect((await clientOf(proxy).snapshot()).length).toBeGreaterThan(4096);
@@ -165,6 +167,19 @@ describe('a gRPC proxy', () => {
       stderr: expect.stringContaining('cert has non empty Common Name (server)'),
     });
   });
+});
+
+it('a run shows a proxy as one, and takes it for no member', async () => {
+  const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  const entries = [`front: etcd grpc-proxy start --listen-addr=${address} --endpoints=$CLUSTERCTL_ENDPOINTS`];
+  const started = await startWritten(['etcd'], { entries });
+  onTestFinished(() => started.close());
+  expect(await clientOf({ endpoint: `http://${address}` }).get('k')).toMatchObject({ ok: true });
+  expect(started.members.map(({ name }) => name)).toEqual(['etcd1']);
+  const clusterctl = join(dirname(bundledEtcd), '../../bin/clusterctl');
+  expect((await run(clusterctl, ['status', '--cluster'], started.env)).stdout).toContain(
+    `\nfront: a proxy at ${address}, running\n`,
+  );
 });
 
 it('a gateway leaves out members that are down, and uses one that is back at once if it has no other', async () => {

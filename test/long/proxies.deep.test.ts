@@ -4,7 +4,7 @@ import { clientPrograms } from '../interop/clients/programs.ts';
 import { compareProxies, proxyKindsFor } from '../interop/clients/through-proxies.ts';
 import { realProgram } from '../support/real-etcd.ts';
 
-describe.skipIf(realProgram('etcd') === null)('bundled and real proxies look the same to (needs REAL_ETCD_DIR)', () => {
+describe.skipIf(realProgram('etcd') === null)('bundled proxies look like real etcd to (needs REAL_ETCD_DIR)', () => {
   const cases = clientPrograms.flatMap(({ name }) => proxyKindsFor(name).map((kind) => [name, kind] as const));
   it.for(cases)('%s through a %s', ([name, kind], { skip }) => compareProxies(name, kind, skip));
 });

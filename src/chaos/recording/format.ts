@@ -97,6 +97,7 @@ const process = z.object({
   restarts: number.optional(),
   cpu: number.nullable().optional(),
   rssBytes: number.nullable().optional(),
+  proxy: text.optional(),
 });
 
 /** What has changed about a member. The first record of a member has all fields. */

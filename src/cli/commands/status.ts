@@ -137,6 +137,9 @@ function etcdLines({ processes }: Observation): string[] {
   return [
     ...tableLines([columns, ...etcds.map((one) => memberRow(one, one.member, names))]),
     ...etcds.flatMap(silenceOf),
+    ...processes.flatMap(({ name, state, proxy }) =>
+      proxy === undefined ? [] : [`${name}: a proxy at ${proxy}, ${state}`],
+    ),
   ];
 }
 

@@ -103,6 +103,12 @@ export function isMember(command: string): boolean {
   return programOf(command) === 'etcd' && !/^(?:gateway|grpc-proxy)\b/.test(words[program + 1] ?? '');
 }
 
+/** Returns where clients reach the proxy that a command runs, or null if it runs none. Proxies read no flags from the environment. */
+export function proxyAddress(command: string, env: EnvironmentVariables): string | null {
+  if (programOf(command) !== 'etcd' || isMember(command)) return null;
+  return commandOption(command, { ...env, ETCD_LISTEN_ADDR: '' })('listen-addr') ?? '127.0.0.1:23790';
+}
+
 /** Reads flags as etcd does: from the command line, and where that does not set them, from the environment. */
 export function commandOption(command: string, env: EnvironmentVariables): EtcdOption {
   return (flag) => {

@@ -94,6 +94,8 @@ export interface ProcessFacts {
   readonly rssBytes: number | null;
   /** Null if the process is neither an etcd nor a member of a declared cluster. */
   readonly member: MemberFacts | null;
+  /** Present if the process is `etcd gateway` or `etcd grpc-proxy`: the host and port on which it listens. */
+  readonly proxy?: string | undefined;
 }
 
 /** One direction of a link between two members, which are named by their processes. */

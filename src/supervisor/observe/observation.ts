@@ -1,4 +1,5 @@
 /** Puts together what is known about a run. Whatever has not changed is the same object as before. */
+import { proxyAddress } from '../etcd/endpoint.ts';
 import { describeExit } from '../process/machine.ts';
 import type { SupervisedProcess } from '../process/process.ts';
 import { linksOf } from './links.ts';
@@ -63,6 +64,7 @@ function processFacts(before: Observation, process: ObservedProcess, observed: O
   const { name, state, ready, paused, tty, pid, port, startedAt, restarts, exit } = process.status(new Date());
   const usage = observed.usage.of(name, pid);
   const lastExit = state === 'stopped' || state === 'waiting' ? exit : null;
+  const proxy = proxyAddress(process.spec.command, process.spec.env);
   const facts: ProcessFacts = {
     name,
     colourIndex: observed.colourIndexOf(name),
@@ -78,6 +80,7 @@ function processFacts(before: Observation, process: ObservedProcess, observed: O
     cpu: usage?.cpu ?? null,
     rssBytes: usage?.rssBytes ?? null,
     member: observed.members.get(name)?.facts ?? null,
+    ...(proxy !== null && { proxy }),
   };
   const known = before.processes.find((one) => one.name === name);
   return known !== undefined && sameFields(facts, known) ? known : facts;

@@ -176,7 +176,7 @@ const columns: readonly Column[] = [
     priority: 50,
     widthMax: 28,
     cell: (one) => {
-      const where = one.member?.clientUrl || (one.port === null ? null : `:${one.port}`);
+      const where = one.member?.clientUrl || one.proxy || (one.port === null ? null : `:${one.port}`);
       return where === null ? nothing : span(printable(where.replace(/^http:\/\//, '')));
     },
   },

@@ -40,8 +40,8 @@ export function roleView(process: ProcessFacts, reach: Reach): RoleView {
 function runningRole(process: ProcessFacts): RoleView {
   const { member, ready } = process;
   const isUnreadable = member?.clientError != null && !isEtcd(process);
-  if (member === null)
-    return { badge: '●', text: ready ? 'running' : 'running, not ready', style: ready ? 'good' : 'warn' };
+  const what = process.proxy === undefined ? 'running' : 'proxy';
+  if (member === null) return { badge: '●', text: ready ? what : `${what}, not ready`, style: ready ? 'good' : 'warn' };
   switch (member.role) {
     case 'leader':
       return { badge: '★', text: 'leader', style: 'leader' };

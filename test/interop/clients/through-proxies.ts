@@ -14,20 +14,23 @@ export function proxyKindsFor(name: string): readonly ProxyKind[] {
   return ['etcd3gw', 'etcd3-py', 'Patroni'].includes(name) ? ['gateway'] : ['gateway', 'grpc-proxy'];
 }
 
-/** These programs use what the real gRPC proxy lacks, such as requests for progress. Their control talks to real members directly. */
-const beyondRealProxy = ['clientv3 for Go'];
-
+/**
+ * The control for the gateway is the real gateway. That for the gRPC proxy is real members without a proxy, because most programs fail at
+ * the real one: it ignores requests for progress, cancels a renewal whose client has ended its side, and loses the codes of errors.
+ */
 export async function compareProxies(name: string, kind: ProxyKind, skip: (reason: string) => void): Promise<void> {
   const program = await install(clientPrograms.find((one) => one.name === name) ?? expect.unreachable());
   if (!program.ok) return skip(program.error);
+  // Programs then see the real list of members.
+  const flags = kind === 'gateway' ? [] : ['--advertise-client-url='];
   const told = async (etcd: string, binary: string | null) => {
     const cluster = await startCluster({ etcd, flags: { 'bcrypt-cost': 4 } });
     onTestFinished(() => cluster.close());
-    const proxy = binary === null ? null : await startProxy(kind, cluster.endpoints, { binary });
+    const proxy = binary === null ? null : await startProxy(kind, cluster.endpoints, { binary, flags });
     return story(program.value, cluster, proxy?.endpoint);
   };
   const realEtcd = realProgram('etcd') ?? '';
-  const control = kind === 'grpc-proxy' && beyondRealProxy.includes(name) ? null : realEtcd;
+  const control = kind === 'gateway' ? realEtcd : null;
   const [bundled, real] = await Promise.all([told('bundled', bundledEtcd), told(realEtcd, control)]);
   expect(bundled).toEqual(real);
 }

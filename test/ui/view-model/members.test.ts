@@ -39,6 +39,13 @@ describe('the table of members', () => {
     for (const row of [header ?? [], ...rows]) expect(lineWidth(row)).toBeLessThanOrEqual(width);
   });
 
+  it('shows a proxy as one, with its address', () => {
+    const processes = [facts(1, { member: null, proxy: '127.0.0.1:23790' })];
+    expect(text(membersView({ ...calm, processes }, null, 200, 9).rows[0] ?? [])).toMatch(
+      /● proxy .* 127\.0\.0\.1:23790/,
+    );
+  });
+
   it('says how soon a follower campaigns, unless it stands still', () => {
     const row = (changes: Partial<ProcessFacts>) => {
       const processes = [facts(1, { member: { ...member(1), heardMs: 700, campaignInMs: 600 }, ...changes })];
