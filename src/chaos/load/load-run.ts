@@ -76,6 +76,7 @@ export class LoadRun {
 
   setEndpoints(endpoints: readonly string[]): void {
     this.#options = { ...this.#options, target: { ...this.#options.target, endpoints } };
+    for (const client of this.#clients) client.setEndpoints(endpoints);
   }
 
   /** Resolves when the first operations start. Rejects if the cluster does not answer. */

@@ -64,6 +64,10 @@ export class LeaderChecks {
     const ids = this.#members(cluster).flatMap(({ member }) => member.clusterId ?? []);
     const hasLed = (id: string) => this.#timeline.periods.some((period) => period.cluster === id);
     if (ids.length === 0 || !ids.every(hasLed)) return checkResult(title, 'inconclusive', 'no leader was ever seen');
+    // A restore gives a cluster another id if one of its members has a new address.
+    const isOurs = (leader: string) => this.#members(cluster).some(({ name }) => name === leader);
+    if (this.#timeline.periods.some((period) => isOurs(period.leader) && !ids.includes(period.cluster)))
+      return checkResult(title, 'inconclusive', 'the cluster has got another id, so its downtime is not known');
     const longestMs = this.#timeline.longestLeaderlessMs(Date.now(), ids);
     const said = `at most ${Math.round(longestMs)} ms without a leader`;
     return longestMs <= limitMs
