@@ -31,6 +31,7 @@ export function runOptions(some: Partial<Values<typeof runFlags>>, names: readon
     setPorts: flags['set-ports'],
     clientPort: flags['client-port'],
     etcd: flags.etcd,
+    etcdVersion: flags['etcd-version'],
     memberEtcds: [],
     variables: {},
     fabric: flags.fabric,

@@ -1,6 +1,8 @@
 /** The flags that several commands take, in groups, with the spellings of goreman and foreman. Pure. */
+
 import { uintFlag } from '../base/go/flags.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { parseReleaseName, releaseNames } from '../etcd/releases.ts';
 import { parseFormation } from '../supervisor/formation.ts';
 import { files, folders, oneOf } from './completion/wanted.ts';
 import {
@@ -62,6 +64,7 @@ export const processFlags = {
   'client-port': portFlag('Client port of the first generated member'),
   'etcd-flags': textFlag('Flags of etcd for generated members'),
   etcd: textFlag('Etcd to run: bundled, system, or a path', { type: 'wordsOrFiles', words: ['bundled', 'system'] }),
+  'etcd-version': valueFlag('Version of the bundled etcd (default 3.6)', parseReleaseName, oneOf(...releaseNames)),
   'state-dir': textFlag('Data of generated clusters (default .clusterctl)', folders),
   grace: { ...durationFlag('Time from the stop signal to SIGKILL (default 10s)'), aliases: ['t', 'timeout'] },
   'stop-signal': valueFlag(
@@ -74,6 +77,7 @@ export const processFlags = {
 /** What wins over the `cluster` of a chaos scenario. */
 export const scenarioFlags = {
   etcd: processFlags.etcd,
+  'etcd-version': processFlags['etcd-version'],
   members: projectFlags.members,
   procfile: { ...projectFlags.procfile, summary: 'Run the processes of this Procfile' },
   formation: formationFlags.formation,

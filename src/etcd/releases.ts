@@ -129,6 +129,11 @@ export function parseRelease(text: string): Result<Release, string> {
   return found === undefined ? err(`expected ${releaseNames.join(' or ')}`) : ok(found);
 }
 
+export function parseReleaseName(text: string): Result<ReleaseName, string> {
+  const release = parseRelease(text);
+  return release.ok ? ok(release.value.name) : release;
+}
+
 /**
  * Takes --etcd-version out of the words of a bundled program, wherever it stands before `--`. It decides which other flags exist, so it is
  * read first. The last one wins, and any wins over the variable.

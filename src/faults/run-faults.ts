@@ -43,7 +43,7 @@ export interface RunFaultsOptions {
   readonly relay: RelayPorts | null;
   readonly onEvent: (event: RunEvent) => void;
   /** What only the run can do, because it knows its files. */
-  readonly ofRun: Pick<FaultTools, 'newCertificates' | 'giveNewAddress'>;
+  readonly ofRun: Pick<FaultTools, 'chooseRelease' | 'newCertificates' | 'giveNewAddress'>;
 }
 
 export function newRunFaults({

@@ -1,9 +1,11 @@
 /** What a fault can use while it is carried out. Names are those of processes. */
+
 import { pause } from '../base/pause.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { AdminClockRule, AdminStatus } from '../etcd/admin-protocol.ts';
 import type { EtcdClient } from '../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
+import type { ReleaseName } from '../etcd/releases.ts';
 import type { RestoreOptions, RestoreProblem } from '../server/restore/restore.ts';
 import type { LinkBackend } from './link-backend.ts';
 import { type FaultProcess, type FaultProcesses, type GeneratedMember, notGenerated } from './processes.ts';
@@ -38,6 +40,8 @@ export interface FaultTools {
   newCertificates(): NewCertificates | null;
   /** Gives a member of a generated cluster new ports, which it uses from its next start on. */
   giveNewAddress(name: string): Promise<Outcome>;
+  /** Lets a bundled member be this release from its next start on. Returns what takes that back. */
+  chooseRelease(name: string, release: ReleaseName): Result<() => void, string>;
   /** Returns who leads the cluster of these members, or null. */
   leaderOf(names: readonly string[]): Promise<string | null>;
   /** Resolves when the leadership has moved. */

@@ -22,6 +22,8 @@ export interface ClusterOptions {
    * that releases can be mixed.
    */
   readonly etcd?: string | readonly string[];
+  /** The version that bundled members behave like. The default is 3.6. */
+  readonly etcdVersion?: '3.6' | '3.7';
   /** etcd flags for all members, without dashes: `{ 'quota-backend-bytes': 8e9 }`. */
   readonly flags?: Readonly<Record<string, string | number | boolean>>;
   /**
@@ -80,6 +82,8 @@ export interface RestartOptions {
    * healed.
    */
   readonly etcd?: string;
+  /** Starts a bundled member as this version of etcd, on the same data. It keeps the version. */
+  readonly etcdVersion?: '3.6' | '3.7';
 }
 
 export interface KillOptions extends FaultOptions {

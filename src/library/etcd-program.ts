@@ -1,5 +1,7 @@
 /** Checks the names of etcds in options. */
+
 import { resolve } from 'node:path';
+import { parseReleaseName, type ReleaseName } from '../etcd/releases.ts';
 
 const expected = "expected 'bundled', 'system' or the path of a program";
 
@@ -19,4 +21,11 @@ export function etcdPrograms(programs: unknown): readonly string[] {
 
 function shown(value: unknown): string {
   return JSON.stringify(value) ?? String(value);
+}
+
+/** Checks the option `etcdVersion`. */
+export function releaseName(wanted: string): ReleaseName {
+  const name = parseReleaseName(String(wanted));
+  if (!name.ok) throw new TypeError(`etcdVersion: ${name.error}, not ${wanted}`);
+  return name.value;
 }

@@ -2,7 +2,9 @@
  * The messages between a program and the process that runs clusters for it, one after the other, over their IPC channel. If the channel
  * closes, the host ends everything.
  */
+
 import type { LoadTarget } from '../chaos/load/api.ts';
+import type { ReleaseName } from '../etcd/releases.ts';
 import type { Certificates, ClusterErrorCode, Member } from './api.ts';
 
 /** What a program asks for. `close` ends the cluster; another one may follow. */
@@ -23,6 +25,7 @@ export interface WantedCluster {
   readonly etcd: string | null;
   /** The same for each member. Empty if they do not differ. */
   readonly memberEtcds: readonly string[];
+  readonly etcdVersion: ReleaseName | null;
   /** The variables for all processes, which the environment of the host has, too. */
   readonly variables: Readonly<Record<string, string>>;
   /** More flags for the members, as words for a shell. */

@@ -46,7 +46,7 @@ import {
   type WaitOptions,
 } from './api.ts';
 import { CheckedLoad } from './checked-load.ts';
-import { etcdProgram } from './etcd-program.ts';
+import { etcdProgram, releaseName } from './etcd-program.ts';
 import {
   changeFault,
   clockFault,
@@ -144,11 +144,12 @@ export class RunningCluster implements Cluster {
     return this.#inject(processFault('pause', target, options));
   }
 
-  async restart(target: Target, { etcd }: RestartOptions = {}): Promise<void> {
+  async restart(target: Target, { etcd, etcdVersion }: RestartOptions = {}): Promise<void> {
+    const release = etcdVersion === undefined ? {} : { etcdVersion: releaseName(etcdVersion) };
     const name = etcd === undefined ? target : await this.#nameOf(target);
     if (etcd !== undefined)
       await this.#supervisor.ask({ command: 'choose-etcd', name, etcd: etcdProgram(etcd, 'etcd') });
-    await this.#execute({ type: 'restart', target: name });
+    await this.#execute({ type: 'restart', target: name, ...release });
     if (etcd !== undefined) await this.#becomeReady(name);
   }
 

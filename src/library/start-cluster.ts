@@ -1,7 +1,7 @@
 /** The entry point of the package: starts clusters inside tests and other programs. */
 import { shellWord } from '../base/shell-word.ts';
 import type { Cluster, ClusterOptions, SecuredCluster } from './api.ts';
-import { etcdProgram, etcdPrograms } from './etcd-program.ts';
+import { etcdProgram, etcdPrograms, releaseName } from './etcd-program.ts';
 import { RunningCluster } from './running-cluster.ts';
 import { startSupervisor } from './supervisor-process.ts';
 import { milliseconds } from './time.ts';
@@ -17,6 +17,7 @@ const knownOptions: Record<keyof ClusterOptions, true> = {
   members: true,
   procfile: true,
   etcd: true,
+  etcdVersion: true,
   flags: true,
   tls: true,
   links: true,
@@ -63,6 +64,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     procfile: procfile ?? null,
     etcd: typeof wanted === 'string' ? etcdProgram(wanted, 'etcd') : null,
     memberEtcds: programs,
+    etcdVersion: options.etcdVersion === undefined ? null : releaseName(options.etcdVersion),
     variables: env,
     etcdFlags: flags === undefined ? '' : flagWords(flags),
     stateDir: stateDir ?? null,

@@ -1,7 +1,9 @@
 /** Finds the etcd that the options choose, among the programs of this installation or elsewhere. */
+
 import { statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { err, ok, type Result } from '../base/result.ts';
+import { releaseVariable } from '../etcd/releases.ts';
 import { type BundledFolders, chooseEtcd, type EtcdChoice } from '../supervisor/etcd/binary.ts';
 import type { RunOptions } from './options.ts';
 import { programsFolder } from './programs.ts';
@@ -18,6 +20,20 @@ export const bundledFolders: BundledFolders = {
 export function etcdFor({ etcd }: EtcdOptions, path: string, needed: boolean): Result<EtcdChoice, string> {
   const chosen = chooseEtcd(etcd ?? 'bundled', bundledFolders, path, process.cwd());
   return chosen.ok || needed ? chosen : ok({ path, description: '', isBundled: false, isProgram: false, close() {} });
+}
+
+/** Returns the variable that makes the bundled programs the release that the options choose. It is an error if no member is bundled. */
+export function releaseEnvOf({
+  etcd,
+  memberEtcds,
+  etcdVersion,
+}: Pick<RunOptions, 'etcd' | 'memberEtcds' | 'etcdVersion'>): Result<Readonly<Record<string, string>>, string> {
+  if (etcdVersion === null) return ok({});
+  const programs = memberEtcds.length > 0 ? memberEtcds : [etcd ?? 'bundled'];
+  if (programs.includes('bundled')) return ok({ [releaseVariable]: etcdVersion });
+  return err(
+    `only the bundled etcd can be told to be ${etcdVersion}, not ${programs[0]}: choose either the program or the version`,
+  );
 }
 
 /** Returns a permanent folder that must come first in a PATH for the chosen etcd to be found, or null if PATH stays as it is. */

@@ -1,6 +1,9 @@
 /** Which `etcd` each process of a run finds. The members of a generated cluster may differ, and change while they run. */
+
 import { err, ok, type Result } from '../base/result.ts';
+import { type ReleaseName, releaseVariable } from '../etcd/releases.ts';
 import { type EtcdChoice, findOnPath } from '../supervisor/etcd/binary.ts';
+import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { etcdFor } from './etcd-choice.ts';
 import type { RunPlan } from './plan.ts';
 
@@ -8,6 +11,8 @@ export class Etcds {
   readonly #usual: EtcdChoice;
   readonly #path: string;
   readonly #chosen = new Map<string, EtcdChoice>();
+  /** The releases that faults have chosen for members. They outlast a reload. */
+  readonly #releases = new Map<string, string | undefined>();
   /** Includes those that are no longer used, because a process may still run in one of their folders. */
   readonly #all: EtcdChoice[];
 
@@ -47,6 +52,31 @@ export class Etcds {
     this.#all.push(choice.value);
     this.#chosen.set(name, choice.value);
     return ok(() => void this.#chosen.set(name, before));
+  }
+
+  /** Returns the variable that tells a process which release a fault has chosen for it, if one has. */
+  releaseEnv(name: string): Readonly<Record<string, string | undefined>> {
+    return this.#releases.has(name) ? { [releaseVariable]: this.#releases.get(name) } : {};
+  }
+
+  /** Lets a bundled member be this release from its next start on. Returns what takes that back. */
+  chooseRelease(
+    name: string,
+    release: ReleaseName,
+    processes: readonly SupervisedProcess[],
+  ): Result<() => void, string> {
+    const process = processes.find(({ spec }) => spec.name === name);
+    if (process === undefined || process.spec.adminSocket === null)
+      return err(`${name} is not a bundled member, and only those can change their version: leave out --etcd-version`);
+    if (process.spec.command.includes('--etcd-version'))
+      return err(`the command of ${name} has an --etcd-version of its own: remove it there`);
+    const set = (value: string | undefined): void => {
+      this.#releases.set(name, value);
+      process.adopt({ ...process.spec, env: { ...process.spec.env, ...this.releaseEnv(name) } });
+    };
+    const before = process.spec.env[releaseVariable];
+    set(release);
+    return ok(() => set(before));
   }
 
   /** Whether any of them offers an admin socket. */

@@ -2,7 +2,9 @@
  * What a run is asked to do. Null means that nobody has asked, so files may decide, or the default applies. Paths are relative to the
  * working folder of this process.
  */
+
 import { dirname, resolve } from 'node:path';
+import type { ReleaseName } from '../etcd/releases.ts';
 import type { FabricChoice } from '../faults/fabric/cluster-fabric.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import type { EnvRules } from '../supervisor/env-file/parse.ts';
@@ -39,6 +41,8 @@ export interface RunOptions {
   readonly clientPort: number | null;
   /** Which `etcd` the processes find: `bundled`, `system`, or a path. The default is the bundled one. */
   readonly etcd: string | null;
+  /** The release that the bundled programs are. Null leaves it to their environment. */
+  readonly etcdVersion: ReleaseName | null;
   /** The same for each member of the generated cluster, in their order. Empty if they do not differ. */
   readonly memberEtcds: readonly string[];
   /** Variables that are meant for this run. Those of the environment may be meant for others. */
@@ -128,6 +132,7 @@ export const defaultOptions: RunOptions = {
   setPorts: true,
   clientPort: null,
   etcd: null,
+  etcdVersion: null,
   memberEtcds: [],
   variables: {},
   fabric: 'auto',

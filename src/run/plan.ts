@@ -1,9 +1,11 @@
 /** Reads the files of a run. They say what to run, and with which settings. */
+
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
-import { ok, type Result } from '../base/result.ts';
+import { err, ok, type Result } from '../base/result.ts';
 import type { Config } from '../supervisor/config/settings.ts';
 import { effective } from '../supervisor/env-file/merge.ts';
 import type { Scaled } from '../supervisor/plan.ts';
+import { releaseEnvOf } from './etcd-choice.ts';
 import { missingEtcdWarnings } from './missing-etcd.ts';
 import type { RunOptions } from './options.ts';
 import { type Planned, planAll } from './planned-specs.ts';
@@ -23,7 +25,12 @@ export interface RunPlan {
 export async function planRun(options: RunOptions, reader: Reader, scaled?: Scaled): Promise<Result<RunPlan, Refusal>> {
   const variables = readEnvFiles(options, reader.say);
   if (!variables.ok) return variables;
-  const added = effective(variables.value);
+  const release = releaseEnvOf(options);
+  if (!release.ok) {
+    reader.say(release.error);
+    return err('usage');
+  }
+  const added = { ...effective(variables.value), ...release.value };
   const planned = planAll(options, added, reader.say, scaled);
   if (!planned.ok) return planned;
   const { entries, all } = planned.value;

@@ -182,6 +182,7 @@ async function processSpec(
     ...(member !== undefined && { ETCD_CONFIG_FILE: undefined }),
     ...(hasToJoin(dataDir) && joiningEnv),
     ...fabric.envOf(spec.name),
+    ...etcds.releaseEnv(spec.name),
     ...(adminSocket !== null && { [adminSocketVariable]: adminSocket }),
   };
   const checked = await readyCheckOf(spec.command, env, ofProcess, options);

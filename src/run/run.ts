@@ -175,6 +175,7 @@ export class Run {
       relay: resources.relay,
       onEvent: (event) => this.observer.record(event),
       ofRun: {
+        chooseRelease: (name, release) => resources.etcds.chooseRelease(name, release, this.supervisor.processes),
         newCertificates: () => renewedCertificates(stateDirOf(options)),
         giveNewAddress: (name) =>
           giveNewAddress(name, {

@@ -1,5 +1,6 @@
 /** The environment variables that tell programs beside a run about it. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { releaseVariable } from '../etcd/releases.ts';
 import { endpointsValue, endpointsVariable } from '../supervisor/etcd/endpoint.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -34,8 +35,11 @@ export function certificateVariables(stateDir: string): Variables {
 
 function variablesOf(specs: readonly ProcessSpec[], stateDir: string): Variables {
   const urls = specs.flatMap(({ endpoint }) => endpoint?.url ?? []);
+  const release = specs.find(({ adminSocket }) => adminSocket !== null)?.env[releaseVariable];
   return {
     [runVariable]: stateDir,
+    // The bundled tools are then those of the members.
+    ...(release !== undefined && { [releaseVariable]: release }),
     ...(urls.length > 0 && { [endpointsVariable]: endpointsValue(urls) }),
     ...portVariables(specs),
   };

@@ -12,7 +12,7 @@ const flags = new Map(all.flatMap(([, command]) => Object.entries(command.flags)
 const json = 'json output';
 const target = 'procfile members basedir state-dir rpc-port control-tcp control-token-file';
 const envFiles = 'procfile members basedir env env-rules';
-const processes = `${envFiles} config formation base-port set-ports client-port etcd-flags etcd state-dir grace stop-signal`;
+const processes = `${envFiles} config formation base-port set-ports client-port etcd-flags etcd etcd-version state-dir grace stop-signal`;
 const run = `${processes} fresh tls snapshot fabric links exit-on-any exit-on-error rpc-server control-tcp control-token-file history history-files history-size`;
 const lines = `${target} ${json} lines since grep timestamps prefix color`;
 
@@ -34,9 +34,9 @@ const effective: Readonly<Record<string, string>> = {
   attach: lines,
   wait: `${target} ${json} for deadline`,
   'fault list': `${target} ${json} for`,
-  'chaos run': `${json} seed repeat until-fail etcd members procfile formation report junit color`,
+  'chaos run': `${json} seed repeat until-fail etcd etcd-version members procfile formation report junit color`,
   'chaos init': `${json} from`,
-  'chaos lint': `${json} etcd members procfile formation`,
+  'chaos lint': `${json} etcd etcd-version members procfile formation`,
   'chaos record': `${target} ${json}`,
   'chaos check': `${json} write-gap`,
   replay: `${json} basedir color tui`,

@@ -175,6 +175,7 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
     },
     newCertificates: () => null,
     giveNewAddress: async () => success,
+    chooseRelease: () => ok(() => {}),
     leaderOf: async () => 'a',
     moveLeader: async () => moved,
   };

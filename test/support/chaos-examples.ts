@@ -13,7 +13,7 @@ export const examples = readdirSync(`${root}/examples/chaos`).flatMap((file) =>
 /** CI runs these on every change, and the others with the long tests. */
 export const frequentExamples = ['leader-loss', 'partition-majority', 'torn-wal'];
 /** Their faults are within the member. */
-export const bundledExamples = ['clock-jump', 'full-disk', 'slow-disk'];
+export const bundledExamples = ['clock-jump', 'full-disk', 'slow-disk', 'upgrade'];
 
 /** Runs an example, and fails with everything that did not pass. `etcd` is what `--etcd` takes. */
 export async function passes(name: string, etcd: string): Promise<void> {

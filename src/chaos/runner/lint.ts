@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
-import { parseFlags } from '../../base/go/flags.ts';
 import { shellWords } from '../../base/shell-word.ts';
+import { defaultRelease, releases } from '../../etcd/releases.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
 import { headlessOptions } from '../../run/headless.ts';
 import type { RunOptions } from '../../run/options.ts';
@@ -13,7 +13,7 @@ import { planRun, type RunPlan } from '../../run/plan.ts';
 import { etcdNameOf } from '../../run/planned-specs.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { portVariables, runVariable, variablesIn } from '../../run/variables.ts';
-import { allFlags } from '../../server/config/flags.ts';
+import { hasFlag, parseEtcdFlags } from '../../server/config/flags.ts';
 import { clustersWith } from '../../supervisor/config/clusters.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable, isMember } from '../../supervisor/etcd/endpoint.ts';
@@ -64,11 +64,12 @@ function etcdProblem({ options, environment, planned }: RunPlan): string | null 
 }
 
 /** Only the flags of the bundled member are known. Other releases of etcd have others. */
-function* flagComplaints({ cluster }: Scenario, { etcd }: RunOptions): Generator<Complaint> {
+function* flagComplaints({ cluster }: Scenario, { etcd, etcdVersion }: RunOptions): Generator<Complaint> {
+  const release = releases[etcdVersion ?? defaultRelease.name];
   for (const word of shellWords(cluster.flags) ?? []) {
     const name = word.slice('--'.length, word.indexOf('='));
     const path = ['cluster', 'flags', name];
-    const parsed = parseFlags(allFlags, [word]);
+    const parsed = parseEtcdFlags(release, [word]);
     // With a config file, etcd ignores the variables that the other flags of this kind would contradict.
     if (name !== 'config-file' && !isGenerable(`etcd --${name}`))
       yield {
@@ -78,10 +79,15 @@ function* flagComplaints({ cluster }: Scenario, { etcd }: RunOptions): Generator
         hint: 'leave it out',
       };
     else if (parsed.ok || (etcd ?? 'bundled') !== 'bundled') continue;
-    else if (parsed.error.type === 'usage' && Object.hasOwn(allFlags, name))
+    else if (parsed.error.type === 'usage' && hasFlag(release, name))
       yield { path, target: 'value', message: `cluster.flags: ${parsed.error.message}` };
     else
-      yield { path, target: 'key', message: `cluster.flags: etcd has no flag ${name}`, hint: 'etcd --help lists them' };
+      yield {
+        path,
+        target: 'key',
+        message: `cluster.flags: etcd ${etcdVersion === null ? '' : `${etcdVersion} `}has no flag ${name}`,
+        hint: 'etcd --help lists them',
+      };
   }
 }
 

@@ -24,9 +24,15 @@ export interface ScenarioRequest {
 }
 
 /** Returns the flags that a repetition of the run needs, as words. Results name the etcd by themselves. */
-export function flagWords({ members, procfile, formation }: ClusterFlags): readonly string[] {
+export function flagWords({
+  members,
+  procfile,
+  formation,
+  'etcd-version': release = null,
+}: ClusterFlags): readonly string[] {
   const counts = formation === null ? [] : [['all', formation.others], ...formation.counts];
   return [
+    ...(release === null ? [] : ['--etcd-version', release]),
     ...(members === null ? [] : ['--members', String(members)]),
     ...(procfile === null ? [] : ['-f', procfile]),
     ...(formation === null ? [] : ['-m', counts.map((count) => count.join('=')).join(',')]),

@@ -1,5 +1,7 @@
 /** Works out what a scenario asks its run to do. */
+
 import { dirname, resolve } from 'node:path';
+import type { ReleaseName } from '../../etcd/releases.ts';
 import { linkEndsOf } from '../../faults/plan.ts';
 import type { RunOptions } from '../../run/options.ts';
 import type { Formation } from '../../supervisor/formation.ts';
@@ -10,6 +12,7 @@ const membersDefault = 3;
 /** The flags of the command line. They win over the scenario unless they are null. */
 export interface ClusterFlags {
   readonly etcd: string | null;
+  readonly 'etcd-version'?: ReleaseName | null;
   readonly members: number | null;
   /** Relative to the working folder. */
   readonly procfile: string | null;
@@ -30,6 +33,8 @@ export function runOptionsOf(
     members: flags.members ?? cluster.members ?? (procfile === null ? membersDefault : null),
     formation: flags.formation,
     etcd: flags.etcd ?? cluster.etcd,
+    // A real etcd on the command line has a version of its own.
+    etcdVersion: flags['etcd-version'] ?? ((flags.etcd ?? 'bundled') === 'bundled' ? cluster.etcdVersion : null),
     etcdFlags: cluster.flags,
     tls: cluster.tls,
     links: linkEndsIn([...setup, ...steps]),

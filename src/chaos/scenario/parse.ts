@@ -1,4 +1,5 @@
 /** Reads a scenario from YAML, collecting every problem with its line and column. */
+
 import { toJSONSchema } from 'zod';
 import { type Complaint, readYaml } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
@@ -6,6 +7,7 @@ import type { YamlPath } from '../../base/files/yaml.ts';
 import type { ReadScalar } from '../../base/files/yaml-values.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { releaseNames } from '../../etcd/releases.ts';
 import type { LoadPlan } from '../load/api.ts';
 import { loadPlan, usualLoad } from '../load/plan.ts';
 import { probeComplaints, probeOf } from './parse-probes.ts';
@@ -132,6 +134,7 @@ function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
     members: members ?? null,
     procfile: procfile ?? null,
     etcd: etcd ?? null,
+    etcdVersion: releaseNames.find((name) => name === String(raw.etcdVersion)) ?? null,
     flags: Object.entries(flags)
       .map(([name, value]) => shellWord(`--${name}=${value}`))
       .join(' '),

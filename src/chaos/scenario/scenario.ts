@@ -1,7 +1,9 @@
 /** A chaos scenario: what to start, how to break it, and what must hold. Read from YAML by parse.ts, put in order by schedule.ts. */
+
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
+import type { ReleaseName } from '../../etcd/releases.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import type { LoadPlan } from '../load/api.ts';
 
@@ -28,6 +30,7 @@ export interface ClusterPlan {
   readonly procfile: string | null;
   /** `bundled`, `system` or a path, or null for whatever the command line says. */
   readonly etcd: string | null;
+  readonly etcdVersion: ReleaseName | null;
   /** Flags for all members, as words for a shell. */
   readonly flags: string;
   readonly tls: boolean;

@@ -1,6 +1,8 @@
 /** The schema of scenarios. Messages say what is expected, and editors show the descriptions. */
+
 import * as z from 'zod';
 import { parseDuration } from '../../base/duration.ts';
+import { releaseNames } from '../../etcd/releases.ts';
 import { addressees, milestones } from './scenario.ts';
 
 const timeMaxMs = 24 * 60 * 60 * 1000;
@@ -223,6 +225,10 @@ const clusterSchema = z.strictObject(
       'bundled, system, or the path of an etcd; --etcd wins',
       'expected bundled, system or a path',
     ).optional(),
+    etcdVersion: z
+      .literal([...releaseNames, ...releaseNames.map(Number)], { error: `expected ${releaseNames.join(' or ')}` })
+      .optional()
+      .describe('The version of the bundled etcd at the start (default 3.6); --etcd-version wins'),
     flags: z
       .record(
         z.string().regex(/^[a-z][a-z0-9-]*$/, {

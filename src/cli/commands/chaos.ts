@@ -11,7 +11,7 @@ that it keeps its promises. docs/guides/chaos.md describes scenarios.
       --seed N           Make the same random choices as an earlier run
       --repeat N         Run N times, each time with the next seed
       --until-fail       Repeat until a round does not pass, or for --repeat N
-      --etcd WHICH       bundled (default), system, or the path of an etcd
+      --etcd WHICH       bundled (default), system or a path; --etcd-version 3.7
       --members N, -f PROCFILE, -m web=2   Run these, whatever a scenario says
       --report DIR       Keep the evidence of all runs (default: if not passed)
       --junit FILE       Write the results for CI systems

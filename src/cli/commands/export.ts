@@ -1,9 +1,11 @@
 /** `clusterctl export FORMAT LOCATION` writes the files with which an init system or an engine for containers runs the Procfile. */
+import { defaultRelease, releases } from '../../etcd/releases.ts';
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { suggest } from '../../base/suggest.ts';
 import { messageOf } from '../../base/thrown.ts';
+import { releaseEnvOf } from '../../run/etcd-choice.ts';
 import { procfileOf } from '../../run/options.ts';
 import { planAll } from '../../run/planned-specs.ts';
 import { processSettings } from '../../run/process-settings.ts';
@@ -49,7 +51,7 @@ which then run the Procfile as start does: commands, PORT, env files, order.
   -m, --formation F      Instances: web=2 (no others), or all=1,web=2
   -p, --base-port N      PORT of the first entry; +100 for each (default 5000)
       --members N        No Procfile, but a cluster of N etcd members
-      --etcd WHICH       bundled (default), system, or the path of an etcd
+      --etcd WHICH       bundled (default), system or a path; --etcd-version 3.7
   -t, --grace TIME       From the stop signal to SIGKILL (default 10s)
       --stop-signal SIG  TERM (default), INT, HUP or QUIT
       --json             Print the paths of the files as JSON
@@ -71,7 +73,7 @@ const ownFlags = {
 type OwnInvocation = Invocation<typeof ownFlags>;
 
 const formats = [...exportFormats, ...engineNames];
-const etcdImage = 'gcr.io/etcd-development/etcd:v3.6.5';
+const etcdImages = 'gcr.io/etcd-development/etcd';
 
 export const command = defineCommand({
   summary: 'Write files for an init system, Compose or Kubernetes',
@@ -107,7 +109,9 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   // The init system has none of the variables of this shell, but a PATH.
   const variables = readEnvFiles(options, complain, { PATH: systemPath });
   if (!variables.ok) return exitCode[variables.error];
-  const added = effective(variables.value);
+  const release = releaseEnvOf(options);
+  if (!release.ok) return misused(release.error);
+  const added = { ...effective(variables.value), ...(!isEngine(format) && release.value) };
   const planned = planAll(options, added, complain);
   if (!planned.ok) return exitCode[planned.error];
   const { entries, specs, all } = planned.value;
@@ -151,7 +155,7 @@ function flagMistake(app: string, flags: OwnInvocation['flags']): string | null 
     return `--app ${JSON.stringify(app)}: expected letters and digits, with single . _ - between them`;
   if (!/^(?:[A-Za-z0-9_][\w.-]*)?$/.test(flags.user ?? app))
     return `--user ${JSON.stringify(flags.user)} is not a valid user name`;
-  const wrong = (['image', 'etcd-image'] as const).find((flag) => !/^\w[\w.:/@-]*$/.test(flags[flag] ?? etcdImage));
+  const wrong = (['image', 'etcd-image'] as const).find((flag) => !/^\w[\w.:/@-]*$/.test(flags[flag] ?? etcdImages));
   return wrong === undefined ? null : `--${wrong} ${JSON.stringify(flags[wrong])}: expected a name such as shop:1.4`;
 }
 
@@ -192,7 +196,7 @@ async function forEngine(
     units: exported.specs.map((spec) => portableUnit(spec, exported)),
     root: process.cwd(),
     image: flags.image,
-    etcdImage: flags['etcd-image'] ?? etcdImage,
+    etcdImage: flags['etcd-image'] ?? `${etcdImages}:v${releases[flags['etcd-version'] ?? defaultRelease.name].version}`,
     snapshot: snapshot.value,
   });
 }

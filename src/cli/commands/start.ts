@@ -24,7 +24,7 @@ Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
   -b, --base-port N      PORT of the first (default 5000), or --set-ports=false
       --members N        No Procfile, but N etcds; --client-port N, --etcd-flags
       --tls              Give them certificates; --snapshot FILE: begin with it
-      --etcd WHICH       bundled (default), system, or the path of an etcd
+      --etcd WHICH       bundled (default), system or a path; --etcd-version 3.7
       --state-dir DIR    Cluster data (default .clusterctl); --fresh deletes it
       --links            Link faults on any process; real members: --fabric F
       --detach           Return when all is ready; clusterctl stop ends it

@@ -1,20 +1,39 @@
 /** Stops a process if it runs, and starts it again. */
+
 import { ok } from '../../base/result.ts';
 import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import {
+  type ReleaseChange,
+  releaseFields,
+  releaseFlags,
+  releaseIn,
+  releaseText,
+  releaseWords,
+  restartAs,
+} from '../release-change.ts';
 import { targetField, whom, withTarget } from '../words.ts';
 
-export const restart: FaultKind<CommandOn<'restart'>> = {
+export const restart: FaultKind<CommandOn<'restart'> & ReleaseChange> = {
   type: 'restart',
   usage: 'restart NAME',
   operands: 'targets',
   takesAll: true,
-  fields: { target: targetField },
-  parse: (words) => withTarget(words, whom, { type: 'restart' }),
-  format: ({ target }) => [target],
+  flags: releaseFlags,
+  fields: { target: targetField, ...releaseFields },
+  parse(words) {
+    const release = releaseIn(words);
+    return release.ok ? withTarget(words, whom, { type: 'restart', ...release.value }) : release;
+  },
+  format: (command) => [command.target, ...releaseWords(command)],
   plan(command, resolver) {
     const found = resolver.process(command.target);
-    return found.ok ? ok(planOn(found.value.name, command, `${found.value.name} is restarted`)) : found;
+    return found.ok
+      ? ok(planOn(found.value.name, command, `${found.value.name} is restarted${releaseText(command)}`))
+      : found;
   },
   causesExits: true,
-  steps: ({ command }, { processes }) => ({ begin: () => processes.control('restart', command.target) }),
+  steps: ({ command }, tools) => ({
+    begin: (over) =>
+      restartAs(command, [command.target], () => tools.processes.control('restart', command.target), tools, over),
+  }),
 };

@@ -1,17 +1,31 @@
 /** Restarts the members one after the other, or all running processes if there is no cluster. */
 import { err, ok } from '../../base/result.ts';
 import type { FaultKind } from '../kind.ts';
+import {
+  type ReleaseChange,
+  releaseFields,
+  releaseFlags,
+  releaseIn,
+  releaseText,
+  releaseWords,
+  restartAs,
+} from '../release-change.ts';
 
-export const rollingRestart: FaultKind<{ readonly type: 'rolling-restart' }> = {
+export const rollingRestart: FaultKind<{ readonly type: 'rolling-restart' } & ReleaseChange> = {
   type: 'rolling-restart',
   usage: 'rolling-restart',
-  fields: {},
-  parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'rolling-restart' }) : err('it takes no names')),
-  format: () => [],
+  flags: releaseFlags,
+  fields: releaseFields,
+  parse(words) {
+    if (words.operands.length > 0) return err('it takes no names');
+    const release = releaseIn(words);
+    return release.ok ? ok({ type: 'rolling-restart', ...release.value }) : release;
+  },
+  format: releaseWords,
   plan(command, resolver) {
     if (resolver.hasCluster) {
       const cluster = resolver.mainCluster();
-      const text = 'the cluster is restarted, one member after the other';
+      const text = `the cluster is restarted${releaseText(command)}, one member after the other`;
       return cluster.ok ? ok({ command, text, targets: cluster.value.map(({ name }) => name) }) : cluster;
     }
     const targets = resolver.awake().map(({ name }) => name);
@@ -19,5 +33,7 @@ export const rollingRestart: FaultKind<{ readonly type: 'rolling-restart' }> = {
     return targets.length === 0 ? err('no process runs') : ok({ command, text, targets });
   },
   causesExits: true,
-  steps: ({ targets }, { processes }) => ({ begin: () => processes.rollingRestart(targets) }),
+  steps: ({ command, targets }, tools) => ({
+    begin: (over) => restartAs(command, targets, () => tools.processes.rollingRestart(targets), tools, over),
+  }),
 };
