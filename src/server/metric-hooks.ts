@@ -1,6 +1,8 @@
 /** Connects the metrics to what they measure. Some are updated with each event, the others are refreshed when metrics are requested. */
+
 import { Duration } from '../base/duration.ts';
 import type { Clock } from '../base/ports.ts';
+import { statusCode } from '../etcd/grpc/status.ts';
 import { defaultQuotaBytes } from './apply/quota.ts';
 import { formatId } from './cluster/ids.ts';
 import { alarmNames, type HealthCounters } from './gateway/health.ts';
@@ -197,11 +199,15 @@ export function healthCounters({ server }: EtcdMetrics, logger: Logger): HealthC
   };
 }
 
+/** etcd counts these as Unavailable when their deadline passes. Its alerts leave out Canceled, so they would miss a lost quorum. */
+const writes = ['Put', 'DeleteRange', 'Txn', 'Compact', 'LeaseGrant', 'LeaseRevoke'];
+
 /** Copies the gRPC server's own counts into the metrics each time metrics are requested. */
 export function measureGrpc({ registry, grpc, etcd }: AllMetrics, server: GrpcServer): void {
   const methods = [...server.methods()].map(({ service, name, counters }) => {
     const path = `/${service}/${name}`;
     if (grpc.timesCalls) counters.timer = callTimer(server.options.clock, () => grpc.method(path)?.handlingSeconds);
+    if (writes.includes(name)) counters.expiredAs = statusCode.unavailable;
     return { path, counters };
   });
   const { clientGrpcReceivedBytesTotal, clientGrpcSentBytesTotal } = etcd.network;

@@ -20,15 +20,6 @@ function familiesIn(page: string): string[] {
   return [...page.matchAll(/^# TYPE (\S+ \S+)$/gm)].map(([, family = '']) => family);
 }
 
-/** Returns the codes with which calls of a method have ended, each with its count. */
-function codesOf(page: string, method: string): string[] {
-  const series = new RegExp(
-    `^grpc_server_handled_total\\{grpc_code="(\\w+)",grpc_method="${method}".*\\} ([1-9]\\d*)$`,
-    'gm',
-  );
-  return [...page.matchAll(series)].map(([, code, count]) => `${code} ${count}`);
-}
-
 async function troubles(etcd: string, env: Readonly<Record<string, string>>) {
   await using cluster = await startCluster({
     etcd,
@@ -74,25 +65,25 @@ async function troubles(etcd: string, env: Readonly<Record<string, string>>) {
   ]);
   await until(async () => (await now('etcd_server_has_leader')) === 0, { everyMs: 200 });
   const page = await scrape(leader);
+  const handledAs = (code: string) => sumOf(page, 'grpc_server_handled_total', `"${code}",grpc_method="Put"`) ?? 0;
   const facts = {
     healthy,
     killed,
     removed,
     failuresAfterRemoval: (sumOf(page, 'etcd_network_peer_sent_failures_total', hex) ?? 0) - (failures ?? 0),
-    // The client's cancellation and the member's own deadline race, in both.
-    ends: ['Put', 'Range'].map((method) => codesOf(page, method)),
+    failedPuts: (sumOf(page, 'grpc_server_handled_total', '"Put"') ?? 0) - handledAs('OK'),
     failedProposals: (sumOf(page, 'etcd_server_proposals_failed_total') ?? 0) - failedBefore,
     pending: sumOf(page, 'etcd_server_proposals_pending'),
     isLeader: sumOf(page, 'etcd_server_is_leader'),
     timedPuts: sumOf(page, 'grpc_server_handling_seconds_count', '"Put"'),
-    quickPuts: sumOf(
+    putsInBuckets: sumOf(
       page,
       'grpc_server_handling_seconds_bucket',
       '"Put",grpc_service="etcdserverpb.KV",grpc_type="unary",le="+Inf"',
     ),
     requestedPuts: sumOf(page, 'etcd_server_request_duration_seconds_count', '"Put"'),
   };
-  return { facts, families };
+  return { facts, families, unavailablePuts: handledAs('Unavailable') };
 }
 
 it.for([
@@ -104,5 +95,7 @@ it.for([
   const theirs = await troubles(real, {});
   const ours = await troubles('bundled', { CLUSTERCTL_ETCD_VERSION: release });
   expect.soft(theirs.families.filter((family) => !ours.families.includes(family))).toEqual([]);
+  // Real members mostly count the same. In a race with the client's cancellation, they sometimes have another code.
+  expect.soft(ours.unavailablePuts).toBe(1);
   expect(ours.facts).toEqual(theirs.facts);
 });

@@ -157,7 +157,7 @@ export abstract class Call extends ServerStream implements CallContext, Caller, 
     this.settled = true;
     this.counters.open--;
     if (this.isAdmitted) {
-      this.counters.ended(code);
+      this.counters.ended(code === statusCode.ok ? code : this.#countedAs(code));
       this.counters.timer?.end(this.#begun);
     }
     if (this.#deadline !== null) this.server.deadlines.remove(this.#deadline);
@@ -166,6 +166,12 @@ export abstract class Call extends ServerStream implements CallContext, Caller, 
       this.assembler = null;
     }
     return true;
+  }
+
+  #countedAs(code: number): number {
+    const isLate =
+      code === statusCode.canceled && this.#deadline !== null && this.server.deadlines.isNear(this.#deadline);
+    return isLate || code === statusCode.deadlineExceeded ? (this.counters.expiredAs ?? code) : code;
   }
 
   #cancel(): void {

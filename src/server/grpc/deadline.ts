@@ -27,6 +27,9 @@ export class Deadline {
 /** The most by which an expiry is late, apart from delays of the event loop. */
 export const tickMs = 10;
 
+/** The time for a request's way to the member, in milliseconds, with a margin. */
+const nearMs = 50;
+
 /** One turn of the wheel takes 5.12 s, which is about the time-out that clients use. */
 const slots = 512;
 
@@ -63,6 +66,11 @@ export class DeadlineWheel {
     member.next = null;
     member.previous = null;
     this.count--;
+  }
+
+  /** Returns whether a deadline has passed or is about to. A client's own clock gets there first, and it cancels the call. */
+  isNear({ expiresAtMs }: Deadline): boolean {
+    return expiresAtMs <= this.#tick * tickMs + nearMs;
   }
 
   /** Expires all deadlines that are due. */

@@ -19,6 +19,8 @@ export class MethodCounters {
   messagesSent = 0;
   /** Null if calls are not timed. It must be set before the first call. */
   timer: CallTimer | null = null;
+  /** The status that counts for calls whose deadline has passed, also if the client said so first. Null counts them as they end. */
+  expiredAs: number | null = null;
   readonly #endMessages: number;
   readonly #canceledAs: number;
 

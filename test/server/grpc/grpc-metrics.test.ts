@@ -39,6 +39,32 @@ it('calls are timed with --metrics=extensive only', async () => {
   expect(await observed('basic')).toEqual([]);
 });
 
+it.each([
+  ['Unavailable', 10_000],
+  ['Unavailable', 9_980],
+  ['Canceled', 5_000],
+])('a write counts as %s if its client gives up after %i of 10000 ms, as in etcd', async (code, afterMs) => {
+  const clock = new ManualClock();
+  const { grpc, port } = await startPort({}, { clock });
+  const leaving = new AbortController();
+  const cancelled = new Promise<void>((done) =>
+    grpc.addUnary('/etcdserverpb.KV/Put', (_request, call) => {
+      call.admitted();
+      call.onCancel(done);
+      void clock.advance((call.deadlineMs ?? 0) - 10_000 + afterMs).then(() => leaving.abort());
+    }),
+  );
+  const metrics = createMetrics({ mode: 'basic', features: [] });
+  measureGrpc(metrics, grpc);
+  const client = new TestClient(`http://127.0.0.1:${port}`);
+  await client.call('etcdserverpb.KV/Put', {}, { deadlineMs: 10_000, signal: leaving.signal });
+  await cancelled;
+  client.close();
+  expect(metrics.scrape()).toMatch(
+    new RegExp(`^grpc_server_handled_total\\{grpc_code="${code}",grpc_method="Put".* 1$`, 'm'),
+  );
+});
+
 it('Lock and Election are printed from their first call on, as by etcd', async () => {
   const { grpc, port } = await startPort();
   grpc.addUnary('/v3lockpb.Lock/Lock', (_request, call) => {
