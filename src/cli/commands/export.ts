@@ -1,10 +1,11 @@
 /** `clusterctl export FORMAT LOCATION` writes the files with which an init system or an engine for containers runs the Procfile. */
-import { defaultRelease, releases } from '../../etcd/releases.ts';
+
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { suggest } from '../../base/suggest.ts';
 import { messageOf } from '../../base/thrown.ts';
+import { defaultRelease, releases } from '../../etcd/releases.ts';
 import { releaseEnvOf } from '../../run/etcd-choice.ts';
 import { procfileOf } from '../../run/options.ts';
 import { planAll } from '../../run/planned-specs.ts';
@@ -196,7 +197,8 @@ async function forEngine(
     units: exported.specs.map((spec) => portableUnit(spec, exported)),
     root: process.cwd(),
     image: flags.image,
-    etcdImage: flags['etcd-image'] ?? `${etcdImages}:v${releases[flags['etcd-version'] ?? defaultRelease.name].version}`,
+    etcdImage:
+      flags['etcd-image'] ?? `${etcdImages}:v${releases[flags['etcd-version'] ?? defaultRelease.name].version}`,
     snapshot: snapshot.value,
   });
 }
