@@ -27,6 +27,7 @@ const files = {
     }, 100);`,
   Procfile: names.map((name) => `${name}: node ${cwd}/peer.cjs ${name}\n`).join(''),
   Short: 'one: exit 3\n',
+  Ports: 'one: echo one sees $CLUSTERCTL_PORT_TWO\ntwo: echo two has $PORT\n',
   Stubborn: 'one: setsid sleep 1000 & echo pids $PPID $$ $!; wait\n',
   'ring.yaml':
     'cluster: { procfile: Procfile }\nsteps: [{ fault: partition --ring, for: 5s }, { fault: heal --all }]\n',
@@ -115,6 +116,11 @@ describe.skipIf(whyNoTap !== null)(`--links${whyNoTap ?? ''}`, () => {
     const cached = await clusterctl(start, without);
     expect(cached.all).toMatch(/links: the tap sends.*exited with (?:code )?3/s);
     expect(cached.exitCode).toBe(first.exitCode);
+  });
+
+  it('gives a process the real ports of the others, in the variables that own addresses use', async () => {
+    const { all } = await clusterctl('start --links -f Ports');
+    expect(all).toContain(`one sees ${/two has (\d+)/.exec(all)?.[1]}`);
   });
 
   it('refuses a choice that it does not know', async () => {
