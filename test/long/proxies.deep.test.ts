@@ -1,4 +1,4 @@
-/** Every client program of test/interop/clients.test.ts through both kinds of proxies. CI tries only clientv3 there. */
+/** The client programs of test/interop/clients.test.ts through the proxies. CI tries only clientv3 there. */
 import { describe, it } from 'vitest';
 import { clientPrograms } from '../interop/clients/programs.ts';
 import { compareProxies, proxyKindsFor } from '../interop/clients/through-proxies.ts';

@@ -9,9 +9,13 @@ import { clientPrograms, install } from './programs.ts';
 
 type ProxyKind = 'gateway' | 'grpc-proxy';
 
-/** No gRPC proxy serves the JSON API that some libraries use. */
+/**
+ * No gRPC proxy serves the JSON API that some libraries use. A gateway may join a client to the leader that is killed, so it takes a
+ * program that connects again, whichever member it has lost.
+ */
 export function proxyKindsFor(name: string): readonly ProxyKind[] {
-  return ['etcd3gw', 'etcd3-py', 'Patroni'].includes(name) ? ['gateway'] : ['gateway', 'grpc-proxy'];
+  if (name === 'clientv3 for Go') return ['gateway', 'grpc-proxy'];
+  return ['etcd3gw', 'etcd3-py', 'Patroni'].includes(name) ? [] : ['grpc-proxy'];
 }
 
 /**
