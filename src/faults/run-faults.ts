@@ -211,7 +211,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
 
   async control(command: 'start' | 'stop' | 'restart', name: string): Promise<Outcome> {
     if (command === 'stop') this.#noteEnd(this.#find(name));
-    const done = await this.#supervisor.execute({ command, names: [name] });
+    const done = await this.#supervisor.execute({ command, names: [this.#supervisor.nameOfOnly(name)] });
     return done.ok ? success : done;
   }
 

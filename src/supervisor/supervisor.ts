@@ -131,6 +131,12 @@ export class Supervisor {
     return this.#processes.all;
   }
 
+  /** Returns a name by which requests mean only this process. The first instance of an entry that was scaled up is called like the entry. */
+  nameOfOnly(name: string): string {
+    const called = this.#processes.called(name);
+    return called.length > 1 && called.some(({ spec }) => spec.name === name) ? `${name}.1` : name;
+  }
+
   /** Returns a tag for a process that somebody else starts. The process ends with the run if the supervisor is killed. */
   newTag(): string {
     return `${this.#runTag}${this.#instances++}`;

@@ -96,6 +96,8 @@ describe('run scale', () => {
     );
     await command('run', 'reload');
     expect(await names()).toEqual(['web', 'web.2', 'web.3', 'other']);
+    await command('fault', 'stop', 'web');
+    expect((await processes()).map(({ state }) => state)).toEqual(['stopped', 'running', 'running', 'running']);
     await command('run', 'scale', 'web=0', 'other=2');
     expect(await names()).toEqual(['other', 'other.2']);
     await command('run', 'start', 'web');
