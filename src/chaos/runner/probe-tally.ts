@@ -31,7 +31,7 @@ export class ProbeTally {
   #attempts = 0;
   #failures = 0;
   #failedAtOnce = false;
-  #slowestMs = 0;
+  #slowest: Span = { fromMs: 0, toMs: 0 };
   /** Shares are weighted by time. Otherwise a hang of seconds would count as little as one quick answer. */
   readonly #weights = { all: 0, good: 0, slow: 0 };
   #open: Outage | null = null;
@@ -72,7 +72,7 @@ export class ProbeTally {
       this.#extend({ ...span, reason: `answered only after ${durationText(tookMs)}` });
     this.#open = null;
     this.#weights.good += weight;
-    this.#slowestMs = Math.max(this.#slowestMs, tookMs);
+    if (tookMs > lengthOf(this.#slowest)) this.#slowest = span;
     if (limits.latency === null || tookMs <= limits.latency.ms) return;
     this.#weights.slow += weight;
     addSpan(this.#bad, span);
@@ -101,7 +101,7 @@ export class ProbeTally {
     const facts = [
       `${this.#attempts - this.#failures} of ${this.#attempts} answers were good`,
       ...(this.#longest === null ? [] : [`the longest outage lasted ${durationText(lengthOf(this.#longest))}`]),
-      `the slowest answer took ${durationText(this.#slowestMs)}`,
+      `the slowest answer took ${durationText(lengthOf(this.#slowest))}`,
     ];
     return { outcome: 'passed', detail: facts.join('; ') };
   }
@@ -130,10 +130,11 @@ export class ProbeTally {
     const { slow, good } = this.#weights;
     const percent = 100 * (1 - slow / good);
     if (latency === null || slow === 0 || percent >= latency.percentile) return null;
-    const slowest = `the slowest answer took ${durationText(this.#slowestMs)}`;
+    const slowest = `the slowest answer took ${durationText(lengthOf(this.#slowest))}`;
+    const when = `from ${clockText(this.#slowest.fromMs - this.#startMs)}`;
     return latency.percentile === 100
-      ? `${slowest}, more than ${durationText(latency.ms)}`
-      : `within ${durationText(latency.ms)} ${percentText(percent)} of the time, less than ${latency.percentile}%: ${slowest}`;
+      ? `${slowest}, more than ${durationText(latency.ms)}, ${when}`
+      : `within ${durationText(latency.ms)} ${percentText(percent)} of the time, less than ${latency.percentile}%: ${slowest}, ${when}`;
   }
 
   #begin({ fromMs, reason }: Outage): string {

@@ -8,6 +8,8 @@ import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
 import type { StepContext } from './step-context.ts';
 
+const portInAddress = /:(\d+)(?:$|[/?#])/;
+
 export class Probes {
   readonly #context: StepContext;
   readonly #startMs: number;
@@ -19,6 +21,7 @@ export class Probes {
   readonly #listening = new AbortController();
   readonly #results: ProbeResult[] = [];
   readonly #polls: Promise<ProbeReport>[] = [];
+  #failed: readonly PolledProbe[] = [];
   #hasStarted = false;
 
   /** Begins to read the output of the processes, so that a line counts even if it is printed during their start. */
@@ -36,9 +39,13 @@ export class Probes {
     return this.#results;
   }
 
-  /** The processes that have printed a forbidden line. */
+  /** The processes at whose PORT a probe has failed, and those that have printed a forbidden line. */
   get culprits(): readonly string[] {
-    return this.#watches.flatMap(({ culprit }) => culprit ?? []);
+    const ports = this.#failed.flatMap(({ question }) =>
+      question.type === 'command' ? [] : Number(portInAddress.exec(this.#context.expand(question.address))?.[1]),
+    );
+    const asked = this.#context.run.supervisor.processes.filter(({ spec }) => ports.some((port) => port === spec.port));
+    return [...asked.map(({ spec }) => spec.name), ...this.#watches.flatMap(({ culprit }) => culprit ?? [])];
   }
 
   /** Begins to ask. Resolves when each probe has made one attempt, so that the first one shows how things are without any fault. */
@@ -58,7 +65,9 @@ export class Probes {
   /** Asks for the last time. Resolves to a check for each probe that asks. */
   async judgeAnswers(): Promise<readonly CheckResult[]> {
     this.#ending.abort();
-    return this.#checksOf(await Promise.all(this.#polls));
+    const reports = await Promise.all(this.#polls);
+    this.#failed = this.#polled.filter((_, at) => reports[at]?.verdict.outcome === 'failed');
+    return this.#checksOf(reports);
   }
 
   /** Returns a check for each probe that reads output. Silence proves nothing in a run that has ended early. */

@@ -42,7 +42,7 @@ describe('the verdict on a probe', () => {
     ['..x', { goodPercent: 50 }, 'failed: still down in the end'],
     ['.x..', { goodPercent: 75 }, 'passed'],
     [`.h${'.'.repeat(19)}`, { goodPercent: 90 }, 'failed: good 50% of the time, less than 90%'],
-    ['.s.', latency(100), 'failed: the slowest answer took 1.5 s, more than 200 ms'],
+    ['.s.', latency(100), 'failed: the slowest answer took 1.5 s, more than 200 ms, from 0.1 s'],
     ['.x.', latency(100), 'failed: 1 of 3 attempts failed'],
     [`s${'.'.repeat(15)}`, latency(50), 'passed'],
     [`s${'.'.repeat(15)}`, latency(90), 'failed: within 200 ms 50% of the time, less than 90%'],
