@@ -2,9 +2,7 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Run } from '../../run/run.ts';
-import { lastLinesOf, shortLine, textLines } from './log-tail.ts';
-
-const lastWordsLines = 3;
+import { gistOf, gistSourceLines, lastLinesOf, shortLine, textLines } from './log-tail.ts';
 
 export class LogFiles {
   readonly #run: Pick<Run, 'allUnfinished'>;
@@ -32,7 +30,7 @@ export class LogFiles {
 
   /** Returns the last lines of a process, as one. Empty if it has printed nothing. */
   lastWords(name: string): string {
-    return this.lastLines(name, lastWordsLines).join('\n').trim().replaceAll('\n', ' / ');
+    return gistOf(this.lastLines(name, gistSourceLines));
   }
 
   /** Returns the last lines of a process. There are none if it has printed nothing. */

@@ -6,6 +6,9 @@ import { stripVTControlCharacters } from 'node:util';
 const tailBytesMax = 256 * 1024;
 /** Longer lines are cut. */
 const lineLengthMax = 1_000;
+/** How many of the last lines `gistOf` needs to find the beginning of a stack trace, and how many it quotes otherwise. */
+export const gistSourceLines = 60;
+const gistLines = 3;
 
 /** Returns the last `count` lines of a file, of those after the byte `from`. */
 export function lastLinesOf(path: string, count: number, from = 0): readonly string[] {
@@ -20,6 +23,13 @@ export function lastLinesOf(path: string, count: number, from = 0): readonly str
   } finally {
     closeSync(file);
   }
+}
+
+/** Returns what these lines say in the end, as one line. A crash of Node ends with a stack and a version, so its error is quoted instead. */
+export function gistOf(lines: readonly string[]): string {
+  const isNodeCrash = /^Node\.js v\d/.test(lines.at(-1) ?? '');
+  const error = isNodeCrash ? lines.findLast((line) => /^\w*(?:Error|Exception)\b/.test(line)) : undefined;
+  return error ?? lines.slice(-gistLines).join('\n').trim().replaceAll('\n', ' / ');
 }
 
 /** Splits output into lines, without their ends and colours. */

@@ -8,7 +8,7 @@ import { trySignal } from '../../supervisor/process/alive.ts';
 import { endStrays } from '../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../supervisor/process/group.ts';
 import type { Exit } from '../../supervisor/process/machine.ts';
-import { lastLinesOf } from './log-tail.ts';
+import { gistOf, gistSourceLines, lastLinesOf } from './log-tail.ts';
 
 export interface ProgramOptions {
   /** A line for the shell. */
@@ -90,9 +90,7 @@ export class Program {
   }
 }
 
-const lastWordsLines = 3;
-
 /** Returns the last lines that a program has written, as one. */
 export function lastWords({ log, logStart }: Pick<Program, 'log' | 'logStart'>): string {
-  return lastLinesOf(log, lastWordsLines, logStart).join('\n').trim().replaceAll('\n', ' / ');
+  return gistOf(lastLinesOf(log, gistSourceLines, logStart));
 }

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,6 +14,25 @@ it('keeps the logs of processes whatever their names are', () => {
     new LogFiles({ listen, allUnfinished: () => [] }, folder).close();
     expect(readdirSync(folder)).toEqual(['db.log', 'web%2Fapi.log']);
   } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
+
+it.each([
+  ['throw new TypeError("no such user")', 'TypeError: no such user'],
+  [
+    'throw Object.assign(new Error("fetch failed", { cause: new Error("refused") }), { code: 7 })',
+    'Error: fetch failed',
+  ],
+  ['console.error("Error: long ago\\na\\nb\\nc")', 'a / b / c'],
+])('the last words of node -e %j are %j, not the version of Node', (script, words) => {
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+  const { stderr } = spawnSync(process.execPath, ['-e', script]);
+  const logs = new LogFiles({ listen: (hear) => hear('web', stderr), allUnfinished: () => [] }, folder);
+  try {
+    expect(logs.lastWords('web')).toBe(words);
+  } finally {
+    logs.close();
     rmSync(folder, { recursive: true });
   }
 });
