@@ -178,6 +178,16 @@ steps: [{ run: test -e asked }]`;
     expect.soft(checks[1]).toMatchObject({ name: 'probe calm', outcome: 'inconclusive' });
   });
 
+  it('begins the last lines with the process that a failed probe has asked', async () => {
+    write('Procfile.noisy', ['a', 'b', 'c', 'web'].map((name) => `${name}: echo ${name}; exec sleep 1000`).join('\n'));
+    const text = `cluster: { procfile: Procfile.noisy }
+probes: { page: { http: "http://localhost:$CLUSTERCTL_PORT_WEB/" } }
+steps: [{ run: "true" }]`;
+    const run = chaos('run', write('noisy.yaml', text), '--report', 'noisy');
+    expect((await run.ended).code, run.stdout.toString() + run.stderr).toBe(1);
+    expect(resultIn('noisy').output?.map(({ name }) => name)).toEqual(['web', 'a', 'b']);
+  });
+
   it('names the limit when the application is not ready in time', async () => {
     const app = 'run: { command: sleep 1000, ready: "http://localhost:$PORT/", readyWithin: 100ms }';
     const run = chaos(
@@ -398,6 +408,20 @@ describe('clusterctl chaos init and lint', () => {
     expect(JSON.parse(readFileSync(join(folder, 'chaos.schema.json'), 'utf8'))).toHaveProperty('properties.steps');
     const again = chaos('init', 'mine.yaml');
     expect([(await again.ended).code, again.stderr]).toEqual([1, 'clusterctl: mine.yaml exists already\n']);
+  });
+
+  it('begin with an application and its scenario, in a new folder', async () => {
+    const init = chaos('init', 'my locks', '--from', 'two-holders');
+    expect((await init.ended).code, init.stderr).toBe(0);
+    expect(init.stdout.toString()).toBe(
+      "my locks is written; clusterctl chaos run 'my locks/two-holders.yaml' runs it\n",
+    );
+    expect(readdirSync(join(folder, 'my locks'))).toEqual(expect.arrayContaining(['buggy.mjs', 'chaos.schema.json']));
+    expect(readFileSync(join(folder, 'my locks/two-holders.yaml'), 'utf8')).toContain('$schema=./chaos.schema.json');
+    const lint = chaos('lint', 'my locks/two-holders.yaml');
+    expect([(await lint.ended).code, lint.stderr]).toEqual([0, '']);
+    const again = chaos('init', 'my locks', '--from', 'black-hole');
+    expect([(await again.ended).code, again.stderr]).toEqual([1, 'clusterctl: my locks exists already\n']);
   });
 
   it('say where the mistake is', async () => {

@@ -1,6 +1,7 @@
-/** `clusterctl chaos init` writes a scenario to begin with, and the schema by which editors help with it. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+/** `clusterctl chaos init` writes a scenario to begin with, alone or in a folder with its application, and the schema for editors. */
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { invariant } from '../../base/assert.ts';
 import { errnoCode, errnoText } from '../../base/go/errno.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { scenarioJsonSchema } from '../../chaos/scenario/parse.ts';
@@ -24,19 +25,45 @@ export const command = defineCommand({
   flags: { from: textFlag('Which example to copy'), ...outputFlags },
   run({ words, flags }) {
     const name = flags.from ?? defaultExample;
-    const names = readdirSync(examplesFolder).flatMap((file) => (file.endsWith('.yaml') ? [file.slice(0, -5)] : []));
-    const [file = `${name}.yaml`, ...others] = words;
+    const entries = readdirSync(examplesFolder, { withFileTypes: true });
+    const scenarios = entries.flatMap((one) => (one.name.endsWith('.yaml') ? [basename(one.name, '.yaml')] : []));
+    const applications = entries.flatMap((one) => (one.isDirectory() ? [one.name] : []));
+    const isApplication = applications.includes(name);
+    const [path = isApplication ? name : `${name}.yaml`, ...others] = words;
     if (others.length > 0) return misused('one file at a time');
-    if (!names.includes(name)) return misused(`there is no example ${name}; there are ${names.join(', ')}`);
-    const schema = join(dirname(file), schemaFile);
+    if (!isApplication && !scenarios.includes(name))
+      return misused(
+        `there is no example ${name}; there are ${scenarios.join(', ')}, and with an application ${applications.join(', ')}`,
+      );
     try {
-      writeFileSync(file, readFileSync(join(examplesFolder, `${name}.yaml`)), { flag: 'wx' });
+      const file = isApplication ? copyApplication(name, path) : copyScenario(name, path);
+      const schema = join(dirname(file), schemaFile);
       writeFileSync(schema, `${JSON.stringify(scenarioJsonSchema(), null, 2)}\n`);
+      return printResult(flags, { version: 1, file, schema }, [
+        `${path} is written; clusterctl chaos run ${shellWord(file)} runs it`,
+      ]);
     } catch (error) {
-      return failed(errnoCode(error) === 'EEXIST' ? `${file} exists already` : `${file}: ${errnoText(error)}`);
+      return failed(errnoCode(error) === 'EEXIST' ? `${path} exists already` : `${path}: ${errnoText(error)}`);
     }
-    return printResult(flags, { version: 1, file, schema }, [
-      `${file} is written; clusterctl chaos run ${shellWord(file)} runs it`,
-    ]);
   },
 });
+
+/** Returns the path of the scenario. Throws if the file exists. */
+function copyScenario(name: string, file: string): string {
+  writeFileSync(file, readFileSync(join(examplesFolder, `${name}.yaml`)), { flag: 'wx' });
+  return file;
+}
+
+/** Returns the path of the application's scenario. Throws if the folder exists. */
+function copyApplication(name: string, folder: string): string {
+  const source = join(examplesFolder, name);
+  const files = readdirSync(source, { withFileTypes: true }).flatMap((one) => (one.isFile() ? [one.name] : []));
+  const scenario = files.find((file) => file.endsWith('.yaml') && file !== 'clusterctl.yaml');
+  invariant(scenario !== undefined, `the example ${name} has no scenario`);
+  mkdirSync(folder);
+  for (const file of files) {
+    const text = readFileSync(join(source, file), 'utf8');
+    writeFileSync(join(folder, file), text.replace(`$schema=../${schemaFile}`, `$schema=./${schemaFile}`));
+  }
+  return join(folder, scenario);
+}

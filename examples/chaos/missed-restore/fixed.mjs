@@ -1,0 +1,18 @@
+// A web page that shows a price from its cache. A watch keeps the cache up to date, and starts again if it breaks.
+import { createServer } from 'node:http';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { read, watch } from './etcd.mjs';
+
+let cache = await read('price');
+
+createServer((_, response) => response.end(cache.value)).listen(process.env.PORT, '127.0.0.1');
+
+for (; ; await sleep(250)) {
+  try {
+    cache = await read('price'); // anything may have happened since the last watch
+    console.log(`the price is ${cache.value}; watching it after revision ${cache.revision}`);
+    for await (cache of watch('price', cache.revision)) console.log(`the price is now ${cache.value}`);
+  } catch (error) {
+    console.log(`the watch has broken: ${error.cause?.message ?? error.message}`);
+  }
+}

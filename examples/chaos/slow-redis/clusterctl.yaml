@@ -1,0 +1,4 @@
+defaults: { cwd: . }
+processes:
+  redis: { ready: port }
+  web: { dependsOn: [redis], ready: { http: / } }
