@@ -184,7 +184,7 @@ export class StepRunner {
         await pause(task.ms, this.#context.interrupted);
         return { outcome: 'passed', detail: '' };
       case 'wait':
-        return this.#wait(task.until, task.withinMs);
+        return this.#wait(task.until, task.withinMs + (task.afterFaults ? this.#faultsLeftMs() : 0));
       case 'run':
       case 'etcdctl':
         return this.#commandOn(task);
@@ -231,6 +231,11 @@ export class StepRunner {
     if (effectiveMs !== null) return effectiveMs - injectedMs;
     const late = pause(effectWithinMs, this.#context.interrupted).then(() => null);
     return Promise.race([this.#context.faults.effect(id), late]);
+  }
+
+  /** Returns how long it takes until the last fault with a time is due to heal. */
+  #faultsLeftMs(): number {
+    return Math.max(0, ...this.#context.run.faults.faults().map(({ healsMs }) => (healsMs ?? 0) - Date.now()));
   }
 
   async #wait(until: Milestone, withinMs: number): Promise<Done> {

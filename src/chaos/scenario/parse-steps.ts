@@ -150,7 +150,8 @@ class StepParser {
 }
 
 function waitFor(until: Milestone, withinMs: number | null): Action {
-  return { type: 'wait', until, withinMs: withinMs ?? milestoneWithinMs };
+  const isAfterFaults = withinMs === null && (until === 'healed' || until === 'caught-up');
+  return { type: 'wait', until, withinMs: withinMs ?? milestoneWithinMs, ...(isAfterFaults && { afterFaults: true }) };
 }
 
 function spanOf(text: string): TimeSpan {

@@ -125,7 +125,8 @@ export type Action =
   /** `text` is the command as its author has written it, by which reports name the step. */
   | { readonly type: 'fault'; readonly command: FaultCommand; readonly text: string; readonly time: TimeSpan | null }
   | { readonly type: 'pause'; readonly time: TimeSpan }
-  | { readonly type: 'wait'; readonly until: Milestone; readonly withinMs: number }
+  /** With `afterFaults`, the time counts from the moment when the faults with `for` are due to heal. */
+  | { readonly type: 'wait'; readonly until: Milestone; readonly withinMs: number; readonly afterFaults?: true }
   /** Runs a line for the shell. It has to exit with 0. */
   | { readonly type: 'run'; readonly command: string; readonly withinMs: number; readonly on?: Addressee }
   /** `line` has the words after `etcdctl`, as for the shell. */

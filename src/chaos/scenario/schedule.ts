@@ -8,7 +8,7 @@ import { seededRandom } from '../../base/prng.ts';
 import { targetsOf } from '../../faults/plan.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import { formatMs } from '../../faults/words.ts';
-import type { Action, Addressee, Milestone, Scenario, Step, StepExpectations, TimeSpan } from './scenario.ts';
+import type { Action, Addressee, Scenario, Step, StepExpectations, TimeSpan } from './scenario.ts';
 
 export interface PlannedStep {
   /** The step as a person would type it: `fault kill leader --for 3s`. */
@@ -30,8 +30,7 @@ export type Task =
       readonly order: readonly string[];
     }
   | { readonly type: 'pause'; readonly ms: number }
-  | { readonly type: 'wait'; readonly until: Milestone; readonly withinMs: number }
-  | Extract<Action, { readonly type: 'run' | 'etcdctl' }>
+  | Extract<Action, { readonly type: 'wait' | 'run' | 'etcdctl' }>
   | { readonly type: 'sequence'; readonly steps: readonly PlannedStep[] }
   | { readonly type: 'parallel'; readonly steps: readonly PlannedStep[] };
 

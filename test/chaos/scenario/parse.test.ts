@@ -174,3 +174,8 @@ describe('examples/chaos', () => {
     expect(schema).toEqual(JSON.parse(JSON.stringify(scenarioJsonSchema())));
   });
 });
+
+it('does not let wait: healed time out while a fault with for still lasts, unless within says so', () => {
+  const scenario = parseScenario('a.yaml', 'steps: [{ wait: healed }, { wait: healed, within: 10s }]');
+  expect(scenario.ok && scenario.value.steps.map(({ action }) => 'afterFaults' in action)).toEqual([true, false]);
+});
