@@ -76,8 +76,8 @@ export class Program {
     return this.#exit;
   }
 
-  /** Asks the program to end. Resolves when nothing of it is alive, after the grace period at the latest. */
-  async end(graceMs: number): Promise<void> {
+  /** Asks the program to end. Resolves when nothing of it is alive: to false if that took the whole grace period, and SIGKILL. */
+  async end(graceMs: number): Promise<boolean> {
     if (this.#exit === null && this.#pid !== null) trySignal(-this.#pid, 'SIGTERM');
     const hurry = new AbortController();
     const timer = setTimeout(() => {
@@ -87,6 +87,7 @@ export class Program {
     await this.ended;
     await endStrays(this.#tag, graceMs, hurry.signal);
     clearTimeout(timer);
+    return !hurry.signal.aborted;
   }
 }
 

@@ -52,7 +52,7 @@ function stageWith(url: string, interrupted = never): Parameters<typeof checkAns
     poll: async () => ({ ...calm, processes: [facts(0)] }),
     start: (command) =>
       new Program({ command, cwd: folder, env: process.env, log: join(folder, 'log'), tag: 'answers-test' }),
-    end: (program) => program.end(1_000),
+    end: async (program) => void (await program.end(1_000)),
   };
 }
 

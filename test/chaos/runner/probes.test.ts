@@ -65,7 +65,7 @@ describe('a probe that runs a command', () => {
     expand: (address) => address,
     startAppending: (command, name) =>
       new Program({ command, cwd: folder, env: process.env, log: join(folder, name), tag: `probes-${process.pid}` }),
-    end: (program) => program.end(1_000),
+    end: async (program) => void (await program.end(1_000)),
   };
 
   /** Asks in a run that is over already. */

@@ -12,18 +12,38 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-it('finds the place for its history, although it runs in the folder of the scenario', async () => {
-  const cwd = join(folder, 'project/chaos/own');
-  mkdirSync(cwd, { recursive: true });
-  const context = {
+function contextIn(cwd: string): StepContext {
+  return {
     start: (command: string, name: string, env: Readonly<Record<string, string>>) =>
       new Program({ command, cwd, env: { ...process.env, ...env }, log: join(folder, name), tag: 'user-load-test' }),
     end: (program: Program) => program.end(1_000),
   } as unknown as StepContext;
+}
+
+it('does not take the history of a load that had to be killed for a whole one', async () => {
+  const command = `trap '' TERM; echo {} > "$CLUSTERCTL_HISTORY"; exec sleep 60`;
+  const load = startUserLoad(command, join(folder, 'h'), contextIn(folder), 100);
+  await expect.poll(() => existsSync(join(folder, 'h'))).toBe(true);
+  await expect(load.finish()).rejects.toThrow('its history may be cut short');
+});
+
+it('notices a load that crashes in its last reads', async () => {
+  const load = startUserLoad(
+    `sh -c 'trap "echo no answer; exit 1" TERM; echo {} > "$CLUSTERCTL_HISTORY"; sleep 60 & wait'; true`,
+    join(folder, 'h'),
+    contextIn(folder),
+  );
+  await expect.poll(() => existsSync(join(folder, 'h'))).toBe(true);
+  await expect(load.finish()).rejects.toThrow('exited with code 1: no answer');
+});
+
+it('finds the place for its history, although it runs in the folder of the scenario', async () => {
+  const cwd = join(folder, 'project/chaos/own');
+  mkdirSync(cwd, { recursive: true });
   const load = startUserLoad(
     'echo {} > "$CLUSTERCTL_HISTORY"; exec sleep 60',
     relative('', join(folder, 'h')),
-    context,
+    contextIn(cwd),
   );
   await expect.poll(() => existsSync(join(folder, 'h'))).toBe(true);
   await load.finish();
