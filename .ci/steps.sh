@@ -104,20 +104,15 @@ tools() {
     tail -20 "$reports/real-etcd.log"
     return 1
   }
-  if ! command -v etcdctl > /dev/null || ! command -v curl > /dev/null || ! command -v tmux > /dev/null; then
-    apt-get update -q > /dev/null && apt-get install -y -q etcd-server etcd-client curl tmux > /dev/null
-  fi
-  # The tests of `clusterctl export` verify and run units with these programs, and are skipped without them.
-  if ! command -v systemd-analyze > /dev/null || ! command -v supervisord > /dev/null || ! command -v plistutil > /dev/null; then
-    apt-get update -q > /dev/null && apt-get install -y -q systemd supervisor libplist-utils python3 > /dev/null
-  fi
+  # The tests of `clusterctl export` verify and run units with systemd, supervisor and libplist-utils.
+  apt etcd-server etcd-client curl tmux systemd supervisor libplist-utils python3 nats-server redis-server gcc libc6-dev
   [ -x "$REAL_ETCD_DIR/etcdctl" ]
 }
 
 # conda NAME PACKAGE…: installs programs from conda-forge, once, and puts them at the end of the PATH. Without micromamba, the tests that need
-# them are skipped.
+# them are skipped. Some tests run them as another user, who cannot read our home folder.
 conda() {
-  local folder=$HOME/.cache/clusterctl/$1
+  local folder=/var/tmp/clusterctl-ci/$1
   PATH=$PATH:$folder/bin
   [ -d "$folder/bin" ] || ! command -v micromamba > /dev/null || micromamba create -y -q -p "$folder" -c conda-forge "${@:2}"
 }

@@ -174,6 +174,7 @@ async function processSpec(
     ...(cluster !== undefined && meant),
     ...(hasTls && !isEtcd && certificateVariables(stateDir)),
     PATH: etcd.path,
+    CLUSTERCTL_STATE_DIR: stateDir,
     ...spec.env,
     ...own,
     ...(options.isIsolated && dataApart(spec.command, { ...environment, ...own }, dataDir, meant)),
