@@ -1,6 +1,6 @@
 /**
  * A connection with many watchers of one key, which does as little as possible with what comes: it must not be what limits a server. Used by
- * bench/watch.ts and test/long/scale.test.ts.
+ * bench/watch.ts and test/long/scale.deep.test.ts.
  */
 import { connect, type Socket } from 'node:net';
 import { declaredLength, MessageAssembler, prefixBytes } from '../../src/etcd/grpc/framing.ts';
