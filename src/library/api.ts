@@ -5,7 +5,7 @@ export type Time = number | string;
 
 /**
  * The name of a process, or `leader`, `follower` or `random` for a member of the cluster. `used-by:NAME` is the member that NAME uses. `all`
- * makes a fault hit every member at once.
+ * makes a fault hit every member at once. With several clusters, `leader:NAME` is the leader of that one.
  */
 export type Target = string;
 

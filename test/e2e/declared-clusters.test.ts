@@ -59,7 +59,7 @@ it('follows the lines of a log, and a reload that declares the cluster', async (
 });
 
 it('fails a scenario that forbids two leaders, and shows them in the report and the replay', async () => {
-  const shown = `"${process.execPath}" -e "setInterval(() => /two-leaders/.test(require('fs').readFileSync('out/recording.jsonl')) && process.exit(), 50)"`;
+  const shown = `"${process.execPath}" -e "setInterval(() => /two[-]leaders/.test(require('fs').readFileSync('out/recording.jsonl')) && process.exit(), 50)"`;
   const steps = [{ run: 'echo primary > b.role' }, { run: shown }, { run: 'echo replica > a.role' }];
   const expected = { oneLeader: 'always', leaderless: '< 1m' };
   here.write({

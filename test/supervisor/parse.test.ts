@@ -33,6 +33,7 @@ describe('the Procfile grammar', () => {
       [14, 'last', 'echo no newline at end of file; sleep 1'],
     ]);
     expect(problems).toEqual([
+      'Procfile:8:1: warning: the name of this entry looks like part of a command (a Procfile has no continuation lines: put the command on one line, or in a script)',
       'Procfile:9:1: warning: ignored: no name before the `:` (an entry is `name: command`)',
       'Procfile:10:7: warning: empty has no command',
       'Procfile:11:8: warning: empty2 has no command',

@@ -1,6 +1,8 @@
 /** Writes the report of a scenario: one HTML file that needs nothing else, neither a network nor a script. */
+
 import { createHash } from 'node:crypto';
 import { durationText } from '../../supervisor/observe/event-text.ts';
+import { counted } from '../check/describe.ts';
 import { causesOf, outputTitle, rerunCommand } from './causes.ts';
 import type { Election } from './elections.ts';
 import type { LoadSeries } from './load-series.ts';
@@ -94,7 +96,8 @@ function heading(result: ScenarioResult, [cause, ...others]: readonly CheckResul
   const { name, outcome, checks, seed, durationMs, etcd, members, startedAt } = result;
   const more = others.length === 0 ? '' : `, and ${others.length} more`;
   const why = cause === undefined ? `${checks.length} of ${checks.length} checks passed` : `${cause.name}${more}`;
-  const cluster = members.length === 0 ? '' : ` · ${members.length} members of etcd ${etcd.version} (${etcd.program})`;
+  const cluster =
+    members.length === 0 ? '' : ` · ${counted(members.length, 'member')} of etcd ${etcd.version} (${etcd.program})`;
   const when = startedAt.replace('T', ' ').replace(/(:\d\d)\.?\d*Z$/, '$1 UTC');
   return html`<h1>${name}</h1>
 <p class="verdict">${badge(outcome)} · ${why}</p>

@@ -1,6 +1,8 @@
 /** Writes the result of a scenario for the page of a CI job, in Markdown. Pure. */
+
 import { plainText } from '../../base/plain-text.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
+import { counted } from '../check/describe.ts';
 import { timeAxis } from '../check/time-axis.ts';
 import { causesOf, outputTitle, rerunCommand } from './causes.ts';
 import { type CheckResult, type ScenarioResult, sinceStart } from './result.ts';
@@ -16,7 +18,7 @@ export function summaryMarkdown(result: ScenarioResult, story: Story | null): st
   const facts = [
     ...(outcome === 'passed' ? [`${checks.length} of ${checks.length} checks passed`] : []),
     durationText(durationMs),
-    ...(members.length === 0 ? [] : [`${members.length} members (${etcd.program} ${etcd.version})`]),
+    ...(members.length === 0 ? [] : [`${counted(members.length, 'member')} (${etcd.program} ${etcd.version})`]),
     `seed ${seed}`,
   ];
   const blamed = causesOf(result);

@@ -25,7 +25,7 @@ import { tableLines } from '../table.ts';
 
 const ownFlags = {
   ...targetFlags,
-  cluster: switchFlag('Show the members of clusters: roles, terms, indexes'),
+  cluster: switchFlag('Show the members: roles, terms, indexes'),
   ...outputFlags,
 };
 type OwnValues = Values<typeof ownFlags>;

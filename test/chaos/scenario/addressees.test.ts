@@ -8,7 +8,14 @@ import type { Observation } from '../../../src/supervisor/observe/model.ts';
 function aIsCutOff(...leaders: readonly (readonly [leader: string, term: number])[]): Observation {
   const processes = leaders.map(([leader, term], at) => {
     const name = 'abc'.charAt(at);
-    const member = { memberId: name, clusterId: '1', leader, term, role: leader === name ? 'leader' : 'follower' };
+    const member = {
+      source: 'admin',
+      memberId: name,
+      clusterId: '1',
+      leader,
+      term,
+      role: leader === name ? 'leader' : 'follower',
+    };
     return { name, state: 'running', member };
   });
   const links = ['ab', 'ba', 'ac', 'ca'].map(([from, to]) => ({ from, to, cut: true, loss: 0, delayMs: 0 }));
