@@ -300,7 +300,7 @@ export class Applier {
     const write = v2WriteOf(request);
     if (write === null) invariant(false, v2KeysProblem(request, this.#state.release));
     if (write.type === 'version') this.#setClusterVersion(request.val);
-    else {
+    else if (write.type === 'attributes') {
       const { name, clientUrls } = parseAttributes(request.val);
       this.#setAttributes(write.memberId, name, clientUrls);
     }

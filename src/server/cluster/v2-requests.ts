@@ -6,10 +6,14 @@ import { type Entry, entryType } from '../../etcd/proto/raftpb.ts';
 import type { Release } from '../../etcd/releases.ts';
 import { parseId } from './ids.ts';
 
-export type V2Write = { readonly type: 'version' } | { readonly type: 'attributes'; readonly memberId: bigint };
+export type V2Write =
+  | { readonly type: 'nothing' | 'version' }
+  | { readonly type: 'attributes'; readonly memberId: bigint };
 
 /** Returns what a member sets with this request, or null if it is one of a v2 client. */
 export function v2WriteOf({ method, path }: V2Request): V2Write | null {
+  // etcd 3.4 answers /health with such a read through the log. It loses no key, although etcd 3.6 refuses it too.
+  if (method === 'QGET') return { type: 'nothing' };
   if (method !== 'PUT') return null;
   if (path === '/0/version') return { type: 'version' };
   const memberId = parseId(/^\/0\/members\/([0-9a-f]+)\/attributes$/.exec(path)?.[1] ?? '');

@@ -19,6 +19,7 @@ it.each([
   ['DELETE', '/0/version', true],
   ['POST', '/1/queue', true],
   ['SYNC', '', true],
+  ['QGET', '', false],
 ])('%s %s is of a v2 client: %s', (method, path, expected) => {
   const raw = rawOf(method, path);
   for (const data of [encodeBareRequest(7n, raw), encodeInternalRequest(7n, internalField.v2, raw)])
