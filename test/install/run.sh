@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# run.sh [NODE_VERSION…]: packs a fresh clone of the last commit, and installs the package into empty folders: with npm, pnpm, Yarn 1 and
+# run.sh [--quick]: packs a fresh clone of the last commit, and installs the package into empty folders: with npm, pnpm, Yarn 1 and
 # Yarn 4, and with npm from the git URL. Runs a three-member cluster from each, and uses the first with other versions of Node. Fails if any
-# of this fails. The package managers and Nodes come from npm.
+# of this fails. The package managers and Nodes come from npm. --quick leaves out git, the examples, and all Nodes but one.
 set -uo pipefail
 root=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
@@ -70,15 +70,16 @@ tar -xzOf "$tarball" package/dist/THIRD-PARTY-LICENSES.txt | grep -c '^Copyright
 echo "packed: $(du -k "$tarball" | cut -f1) KB ($SECONDS s)"
 
 try npm "npx --no" npm install --no-audit --no-fund "$tarball"
-examples
 # Node 22.0 lacks functions that 20.19 has.
-[ $# -gt 0 ] || set -- 20.19.0 22.0.0 22 24 26
-for version in "$@"; do on_node "$version"; done
+on_node 22.0.0
 pnpm=$(manager pnpm pnpm) || exit
 try pnpm "$pnpm exec" "$pnpm" add "$tarball"
 yarn=$(manager yarn yarn) || exit
 try yarn1 "$yarn --silent" "$yarn" add "$tarball"
 yarn=$(manager yarn @yarnpkg/cli-dist) || exit
 try yarn4 "$yarn" "$yarn" add "$tarball"
+[ "${1:-}" != --quick ] || exit $failed
+examples
+for version in 20.19.0 22 24 26; do on_node "$version"; done
 try git "npx --no" npm install --no-audit --no-fund "git+file://$work/clone"
 exit $failed
