@@ -118,6 +118,15 @@ it('`leader` and the name of an etcd stand for its process', async () => {
     code: 0,
     stderr: expect.stringContaining('s.yaml:3: warning: 0.5 is'),
   });
+  write({
+    Procfile: `db: etcd --name infra1 ${urls}\n`,
+    's.yaml':
+      'cluster: { procfile: Procfile }\nload: false\nprobes: { mute: { never: ., in: infra1 } }\nsteps: [{ wait: leader }]\n',
+  });
+  expect(await type('chaos run s.yaml --report out')).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('Cause: probe mute'),
+  });
 });
 
 describe('files for other tools', () => {

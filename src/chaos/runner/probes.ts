@@ -2,7 +2,7 @@
 import { setMaxListeners } from 'node:events';
 import type { CheckResult, ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
-import type { PolledProbe, Probe } from '../scenario/scenario.ts';
+import { isInstanceOf, type PolledProbe, type Probe } from '../scenario/scenario.ts';
 import { checkResult } from './judge.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
@@ -29,7 +29,14 @@ export class Probes {
     this.#context = context;
     this.#startMs = startMs;
     this.#polled = probes.filter((probe) => probe.type === 'polled');
-    this.#watches = probes.filter((probe) => probe.type === 'log').map((probe) => new LogWatch(probe, startMs));
+    const specs = context.run.supervisor.processes.map(({ spec }) => spec);
+    const ownName = (given: string | null) =>
+      given === null || specs.some(({ name }) => isInstanceOf(name, given))
+        ? given
+        : (specs.find(({ etcdName }) => etcdName === given)?.name ?? given);
+    this.#watches = probes
+      .filter((probe) => probe.type === 'log')
+      .map((probe) => new LogWatch({ ...probe, process: ownName(probe.process) }, startMs));
     setMaxListeners(0, this.#ending.signal, this.#interrupted.signal, this.#listening.signal);
     if (this.#watches.length > 0) context.run.listen((name, block) => this.#hear(name, block), this.#listening.signal);
   }

@@ -23,7 +23,7 @@ export interface RunContents {
   readonly names: readonly string[];
   /** The entries that they are instances of. */
   readonly entries: readonly string[];
-  /** The names that its etcds have in their clusters. Faults take them too. */
+  /** The names that its etcds have in their clusters. Faults and probes take them too. */
   readonly etcdNames?: readonly string[];
   readonly hasEtcd: boolean;
   /** The names of the declared clusters that have members. */
@@ -68,7 +68,8 @@ function probeReferences(probe: Probe, run: RunContents): readonly Complaint[] {
     return question.type === 'command' ? [] : unknownVariables(question.address, [...path, question.type], run);
   }
   const { process } = probe;
-  if (process === null || run.names.some((name) => isInstanceOf(name, process))) return [];
+  if (process === null || run.etcdNames?.includes(process)) return [];
+  if (run.names.some((name) => isInstanceOf(name, process))) return [];
   const hint = `there are ${run.names.join(', ')}`;
   return [{ path: [...path, 'in'], target: 'value', message: `there is no process ${process}`, hint }];
 }
