@@ -18,7 +18,7 @@ export const otherClusters = [
   {
     name: 'sentinel',
     needs: 'valkey-server',
-    cause: /^lost writes: the last acknowledged write to order-\d+ was lost/,
+    cause: /^lost writes: the last acknowledged write to order-\d+ .*was lost/,
   },
   { name: 'patroni', needs: 'patroni', cause: null },
 ] as const;

@@ -59,7 +59,7 @@ it('the chunks together are the range at the start, whatever is written between 
     countOnly: fc.boolean(),
     revision: fc.integer({ min: -1, max: 61 }),
   });
-  fc.assert(
+  void fc.assert(
     fc.property(
       fields,
       fc.integer({ min: 1, max: 2000 }),
