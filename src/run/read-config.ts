@@ -70,7 +70,9 @@ function withEnvFiles(config: Config, options: Parameters<typeof readConfig>[0],
   const complete = (settings: Settings): Result<Settings, Refusal> => {
     if (settings.envFiles.length === 0) return ok(settings);
     const read = readEnvFiles({ ...options, envFiles: ownEnvFiles(settings, options) }, say, {});
-    return read.ok ? ok({ ...settings, env: overEnv(effective(read.value), settings.env) }) : read;
+    if (!read.ok) return read;
+    const added = effective(read.value);
+    return ok({ ...settings, env: overEnv(added, settings.env), fromEnvFiles: Object.keys(added) });
   };
   const defaults = complete(config.defaults);
   if (!defaults.ok) return defaults;

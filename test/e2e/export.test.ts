@@ -277,3 +277,15 @@ function runUpstart(job: string): string {
   const options = { ...exact, cwd: folder, env: Object.fromEntries(variables), extendEnv: false };
   return execaSync('/bin/sh', ['-e', '-c', `exec ${all('exec')[0]}`], options).stdout;
 }
+
+it.each(['compose', 'kubernetes'])('export %s keeps the values of all env files from other users', async (engine) => {
+  write('Procfile', 'web: ./web\n');
+  write('.env', 'FIRST=hidden\nLONGER=hidden\n');
+  write('web.env', 'SECOND=hidden\n');
+  write('clusterctl.yaml', 'processes: { web: { envFile: web.env, env: { LONGER: $LONGER-more, OPEN: shown } } }\n');
+  expect(await run('export', engine, 'out', '--image=shop:1')).toMatchObject({ code: 0, stderr: '' });
+  const files = readdirSync(join(folder, 'out')).map((name) => join(folder, 'out', name));
+  const modesWith = (name: string) =>
+    files.filter((file) => readFileSync(file, 'utf8').includes(name)).map((file) => statSync(file).mode & 0o777);
+  expect(['FIRST', 'SECOND', 'LONGER', 'OPEN'].map(modesWith)).toEqual([[0o600], [0o600], [0o600], [0o644]]);
+});

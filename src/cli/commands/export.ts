@@ -1,5 +1,4 @@
 /** `clusterctl export FORMAT LOCATION` writes the files with which an init system or an engine for containers runs the Procfile. */
-
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -123,8 +122,7 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
     ? forEngine(format, app, exported, invocation)
     : forInitSystem(format, app, exported, invocation));
   if (!generated.ok) return failedAll(generated.error);
-  for (const message of [...generated.value.warnings, ...settingsLeftOut(exported, isEngine(format))])
-    complain(`warning: ${message}`);
+  for (const message of [...generated.value.warnings, ...settingsLeftOut(exported)]) complain(`warning: ${message}`);
 
   const ofProcesses = specs.flatMap((spec) => ownEnvFiles(processSettings(spec, config.value, options).all, options));
   const mode = exportMode(

@@ -50,12 +50,13 @@ export function portableUnit(
   const used = Object.entries(ports).filter(([name]) => variablesMentioned(spec.command).includes(name));
   const set = settingsEnv(all, { ...added, PATH: path, ...spec.env });
   const own = { ...Object.fromEntries(used), ...spec.env, ...filledIn(set, Object.keys(set), ports) };
+  const keepsValue = (key: string) => !Object.hasOwn(own, key) || variablesMentioned(all.env[key] ?? '').includes(key);
   return {
     entry: spec.entry,
     instance: spec.instance,
     command: spec.command,
     env: { ...added, ...own },
-    fromEnvFiles: Object.keys(added).filter((key) => !Object.hasOwn(own, key)),
+    fromEnvFiles: [...Object.keys(added).filter(keepsValue), ...(all.fromEnvFiles ?? [])],
     cwd,
     stopSignal: stopSignal ?? ofAll,
     graceMs,
@@ -100,6 +101,7 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
     const path = pathFor(spec);
     const unit = portableUnit(spec, exported, path ?? systemPath);
     const env = {
+      ...(variablesMentioned(spec.command).includes('CLUSTERCTL_STATE_DIR') && { CLUSTERCTL_STATE_DIR: stateDir }),
       ...unit.env,
       ...(path !== null && all.env['PATH'] === undefined && { PATH: path }),
       ...(spec.cluster !== null && memberOf(clusters.value, spec.name, stateDir)),
@@ -117,14 +119,14 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
   return ok(
     units.map((unit, at) => {
       const addresses = told({ endpoint: endpoints[at] ?? null, env: unit.env });
-      const own = Object.keys(unit.env).filter((name) => !unit.fromEnvFiles.includes(name));
+      const own = Object.keys(unit.env).filter((name) => unit.env[name] !== added[name]);
       return { ...unit, env: { ...unit.env, ...filledIn(unit.env, own, addresses), ...addresses } };
     }),
   );
 }
 
 /** Returns a warning for each setting that only clusterctl itself can carry out. */
-export function settingsLeftOut({ specs, config, options }: Exported, isForContainers: boolean): readonly string[] {
+export function settingsLeftOut({ specs, config, options }: Exported): readonly string[] {
   const warning = (isSet: (settings: Settings) => boolean, text: (entries: string) => string) => {
     const owners = specs.filter((spec) => isSet(processSettings(spec, config, options).all));
     return owners.length === 0 ? [] : [text([...new Set(owners.map(({ entry }) => entry))].join(', '))];
@@ -133,10 +135,6 @@ export function settingsLeftOut({ specs, config, options }: Exported, isForConta
   return [
     ...(['watch', 'stop', 'pidFile'] as const).flatMap((key) => warning((all) => Boolean(all[key]), leftOut(key))),
     ...warning(({ autostart }) => autostart === false, leftOut('autostart')),
-    ...warning(
-      ({ envFiles }) => isForContainers && envFiles.length > 0,
-      (entries) => `the variables of the envFile of ${entries} are written out like those of env, not as secrets`,
-    ),
   ];
 }
 

@@ -31,6 +31,8 @@ export interface Settings {
   readonly env: Readonly<Record<string, string>>;
   /** Relative to the folder of the file. Whoever reads the file adds their variables to `env`. */
   readonly envFiles: readonly string[];
+  /** The names of the variables that these files set, once they are read. */
+  readonly fromEnvFiles?: readonly string[];
   readonly stop: string | null;
   /** Relative to the folder of the file. `$PORT` and `$PS` stand for those of the instance. */
   readonly pidFile: string | null;
@@ -111,6 +113,7 @@ export function over(less: Settings, more: Settings): Settings {
     graceMs: more.graceMs ?? less.graceMs,
     env: overEnv(less.env, more.env),
     envFiles: [...less.envFiles, ...more.envFiles],
+    fromEnvFiles: [...(less.fromEnvFiles ?? []), ...(more.fromEnvFiles ?? [])],
     stop: more.stop ?? less.stop,
     pidFile: more.pidFile ?? less.pidFile,
     autostart: more.autostart ?? less.autostart,

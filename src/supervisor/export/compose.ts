@@ -9,8 +9,8 @@ import {
   type Deployment,
   literal,
   type MemberPlace,
-  mapValues,
   memberCommand,
+  plainVariables,
   seedCommand,
   shellCopy,
   volumePath,
@@ -101,12 +101,11 @@ function entryService(deployment: Deployment, service: Service): object {
 }
 
 function shared(deployment: Deployment, workload: Workload, addresses: Record<string, string>, first: object): object {
-  const { unit, env, secrets } = workload;
-  // `environment` wins over an env file, but what the user has set must win over the addresses.
-  const environment = Object.fromEntries(Object.entries({ ...addresses, ...env }).filter(([key]) => !(key in secrets)));
+  const { unit } = workload;
+  const environment = plainVariables(workload, addresses);
   const dependencies = { ...first, ...dependenciesOf(deployment, workload) };
   return {
-    ...(Object.keys(environment).length > 0 && { environment: mapValues(environment, literal) }),
+    ...(Object.keys(environment).length > 0 && { environment }),
     ...(hasSecrets(workload) && { env_file: [envFile(deployment.app, workload)] }),
     ...(Object.keys(dependencies).length > 0 && { depends_on: dependencies }),
     restart: restartsWhen(unit) === 'always' ? 'unless-stopped' : restartsWhen(unit),

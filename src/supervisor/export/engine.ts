@@ -1,6 +1,6 @@
 /** What the files for Docker Compose and for Kubernetes share: images, addresses, and the command lines of members. Pure. */
 import { endpointsValue, endpointsVariable } from '../etcd/endpoint.ts';
-import type { Containers } from './containers.ts';
+import type { Containers, Workload } from './containers.ts';
 
 export interface Deployment extends Containers {
   readonly app: string;
@@ -74,6 +74,21 @@ export function addressVariables(
     ];
   });
   return { ...(urls.length > 0 && { [endpointsVariable]: endpointsValue(urls) }), ...Object.fromEntries(others) };
+}
+
+/** Returns the variables that are no secrets: the addresses, unless the user has set them, and the user's own with addresses filled in. */
+export function plainVariables(
+  { env, secrets }: Workload,
+  addresses: Readonly<Record<string, string>>,
+): Record<string, string> {
+  const filled = mapValues(env, (text) =>
+    text.replace(
+      /\$(?:(CLUSTERCTL_\w+)|\{(CLUSTERCTL_\w+)\})/g,
+      (whole, bare, braced) => addresses[bare ?? braced] ?? whole,
+    ),
+  );
+  const all = Object.entries({ ...addresses, ...filled }).filter(([key]) => !Object.hasOwn(secrets, key));
+  return mapValues(Object.fromEntries(all), literal);
 }
 
 /** Protects a text from both engines, which replace `${NAME}` or `$(NAME)`, and read `$$` as `$`. */

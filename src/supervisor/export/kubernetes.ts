@@ -11,6 +11,7 @@ import {
   mapValues,
   memberCommand,
   peerPort,
+  plainVariables,
   seedCommand,
   shellCopy,
   volumePath,
@@ -247,10 +248,9 @@ function variablesOf(
   addresses: Record<string, string>,
   first: readonly object[],
 ): object {
-  // `env` wins over a Secret, but what the user has set must win over the addresses.
-  const plain = Object.entries({ ...addresses, ...workload.env }).filter(([name]) => !(name in workload.secrets));
+  const plain = Object.entries(plainVariables(workload, addresses));
   return {
-    env: [...first, ...plain.map(([name, value]) => ({ name, value: literal(value) }))],
+    env: [...first, ...plain.map(([name, value]) => ({ name, value }))],
     ...(hasSecrets(workload) && { envFrom: [{ secretRef: { name: fullName(app, workload.name) } }] }),
   };
 }

@@ -54,6 +54,14 @@ describe.each(engineNames)('%s', (engine) => {
     expect(withValue.map(({ isSecret }) => isSecret)).toEqual([true]);
   });
 
+  it('fills in the addresses that the variables of an entry mention', () => {
+    const { files } = exported(engine, [
+      { entry: 'etcd', command: 'etcd' },
+      { env: { STORE: 'at $CLUSTERCTL_ENDPOINTS' } },
+    ]);
+    expect(files.map(({ text }) => text).join()).toMatch(/"at http:\/\/[\w.-]*etcd[\w.-]*:2379"/);
+  });
+
   it.each<[string, Partial<Unit>[], Partial<HandOver>?]>([
     ['name the image that runs web with --image', [{}], { image: null }],
     ['two things would be called', [{ entry: 'a_b' }, { entry: 'A-B' }]],
