@@ -48,7 +48,7 @@ describe('clusterctl chaos run', () => {
       `run: node app.mjs
 load: { puts: 50/s, gets: 50/s, watchers: 1 }
 steps:
-  - { fault: partition --isolate leader, for: 3s, expect: { majority: accepts, minority: refuses } }
+  - { fault: partition --isolate leader, for: 6s, expect: { majority: accepts, minority: refuses } }
   - { wait: caught-up }
   - { etcdctl: member list }
 expect:
@@ -64,7 +64,7 @@ expect:
     const { outcome, seed, members, steps, checks } = resultIn('report');
     expect([outcome, seed, members]).toEqual(['passed', 7, ['etcd1', 'etcd2', 'etcd3']]);
     expect(steps.map(({ text, line }) => [text, line])).toEqual([
-      ['fault partition --isolate leader --for 3s', 4],
+      ['fault partition --isolate leader --for 6s', 4],
       ['wait caught-up', 5],
       ['etcdctl member list', 6],
     ]);
