@@ -1,4 +1,4 @@
-// Builds dist/. Everything is bundled, because one file loads faster than a tree of modules:
+// Builds dist/, or the new folder whose absolute path is the argument. Everything is bundled, because one file loads faster than many:
 // - clusterctl.js is the command line, host.js runs clusters for other programs, and etcd.js is the member. Each is a launcher (src/base/launch)
 //   that runs its bundle with compiled code, and loads some files only when it needs them. The threads of database, passwords and fabric are
 //   separate files.
@@ -24,10 +24,11 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 // The new build is made beside the old one and swapped in at the end. So a program that runs meanwhile never sees half a build, and neither
 // do two builds that run at once.
 const final = join(root, 'dist');
-const dist = join(root, 'dist.new', String(process.pid));
+const [, , elsewhere] = process.argv;
+const dist = elsewhere ?? join(root, 'dist.new', String(process.pid));
 const { version } = JSON.parse(await readFile(join(root, 'package.json'), 'utf8'));
 
-await rm(dist, { recursive: true, force: true });
+if (elsewhere === undefined) await rm(dist, { recursive: true, force: true });
 for (const folder of ['shims', 'path-first']) await mkdir(join(dist, folder), { recursive: true });
 
 // Most of clusterctl's code is needed in few runs: the parsers of some files, the checkers of histories, what runs other programs, and the
@@ -218,18 +219,21 @@ for (const args of warmUps) {
   });
 }
 await writeFile(join(dist, '.built'), '');
+if (elsewhere === undefined) await swapIn();
 
-const old = join(root, 'dist.old', String(process.pid));
-await rm(old, { recursive: true, force: true });
-await mkdir(join(root, 'dist.old'), { recursive: true });
-// Between the two renames, another build may have put its own folder there.
-for (let swapped = false; !swapped; ) {
-  if (existsSync(final)) await rename(final, old).catch(ifCode('ENOENT'));
-  swapped = await rename(dist, final).then(() => true, ifCode('ENOTEMPTY', 'EEXIST'));
+async function swapIn() {
+  const old = join(root, 'dist.old', String(process.pid));
   await rm(old, { recursive: true, force: true });
+  await mkdir(join(root, 'dist.old'), { recursive: true });
+  // Between the two renames, another build may have put its own folder there.
+  for (let swapped = false; !swapped; ) {
+    if (existsSync(final)) await rename(final, old).catch(ifCode('ENOENT'));
+    swapped = await rename(dist, final).then(() => true, ifCode('ENOTEMPTY', 'EEXIST'));
+    await rm(old, { recursive: true, force: true });
+  }
+  // These folders are empty, unless another build is in progress or was ended halfway.
+  for (const folder of ['dist.new', 'dist.old']) await rmdir(join(root, folder)).catch(ifCode('ENOENT', 'ENOTEMPTY'));
 }
-// These folders are empty, unless another build is in progress or was ended halfway.
-for (const folder of ['dist.new', 'dist.old']) await rmdir(join(root, folder)).catch(ifCode('ENOENT', 'ENOTEMPTY'));
 
 /** Returns the type declarations of the library: everything in `api.ts`, which imports nothing, and the signatures of `startCluster`. */
 async function declarations() {

@@ -410,7 +410,16 @@ const pureFolders = [
   ].map((file) => `src/faults/${file}.ts`),
 ];
 /** The parts of `src/base` that use Node's clock, files or processes, or a package. */
-const impureParts = ['certificates', 'files', 'launch', 'display-width.ts', 'node-ports.ts', 'pause.ts', 'within.ts']
+const impureParts = [
+  'certificates',
+  'files',
+  'launch',
+  'display-width.ts',
+  'node-ports.ts',
+  'own-files.ts',
+  'pause.ts',
+  'within.ts',
+]
   .map((part) => `src/base/${part}`)
   .concat('src/supervisor/export/yaml-file.ts');
 const impure =

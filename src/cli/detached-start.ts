@@ -7,6 +7,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { closedDebuggerFlags, nodeFlags } from '../base/launch/debugger.ts';
 import { launch } from '../base/launch/handover.ts';
+import { argumentsOfSelf } from '../base/own-files.ts';
 import { plainText } from '../base/plain-text.ts';
 import { err } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
@@ -54,9 +55,8 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
   }
   const file = socketPath(folder.value, source).replace(/\.sock$/, '.said');
   const said = openSync(file, 'w', 0o600);
-  const [program = '', ...args] = process.argv.slice(1);
   const ofNode = [...process.execArgv, ...closedDebuggerFlags(nodeFlags())];
-  const child = spawn(process.execPath, [...ofNode, program, ...args], {
+  const child = spawn(process.execPath, argumentsOfSelf(ofNode, process.argv.slice(2)), {
     cwd: from,
     env: { ...process.env, [detachedVariable]: file },
     detached: true,

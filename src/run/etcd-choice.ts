@@ -1,24 +1,19 @@
 /** Finds the etcd that the options choose, among the programs of this installation or elsewhere. */
 
 import { statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { err, ok, type Result } from '../base/result.ts';
 import { releaseVariable } from '../etcd/releases.ts';
-import { type BundledFolders, chooseEtcd, type EtcdChoice } from '../supervisor/etcd/binary.ts';
+import { chooseEtcd, type EtcdChoice } from '../supervisor/etcd/binary.ts';
+import { bundledFolders, installedFolders } from './bundled-folders.ts';
 import type { RunOptions } from './options.ts';
-import { programsFolder } from './programs.ts';
 
 type EtcdOptions = Pick<RunOptions, 'etcd'>;
 
-/** The folders of this installation that go on a PATH. */
-export const bundledFolders: BundledFolders = {
-  first: join(programsFolder, 'path-first'),
-  last: join(programsFolder, 'shims'),
-};
-
 /** Returns the chosen etcd. `path` is the PATH to build on. Unless an etcd is `needed`, the bundled one may be missing. */
 export function etcdFor({ etcd }: EtcdOptions, path: string, needed: boolean): Result<EtcdChoice, string> {
-  const chosen = chooseEtcd(etcd ?? 'bundled', bundledFolders, path, process.cwd());
+  const bundled = bundledFolders();
+  const chosen = bundled.ok ? chooseEtcd(etcd ?? 'bundled', bundled.value, path, process.cwd()) : bundled;
   return chosen.ok || needed ? chosen : ok({ path, description: '', isBundled: false, isProgram: false, close() {} });
 }
 
@@ -39,11 +34,14 @@ export function releaseEnvOf({
 /** Returns a permanent folder that must come first in a PATH for the chosen etcd to be found, or null if PATH stays as it is. */
 export function etcdFolder({ etcd }: EtcdOptions): Result<string | null, string> {
   // This makes the checks. The folder that it creates for the processes of a run does not outlive that run.
-  const chosen = chooseEtcd(etcd ?? 'bundled', bundledFolders, '', process.cwd());
+  const chosen = etcdFor({ etcd }, '', true);
   if (!chosen.ok) return chosen;
   chosen.value.close();
   if (etcd === 'system') return ok(null);
-  if (etcd === null || etcd === 'bundled') return ok(bundledFolders.first);
+  if (etcd === null || etcd === 'bundled') {
+    const installed = installedFolders();
+    return installed.ok ? ok(installed.value.first) : installed;
+  }
   const target = resolve(etcd);
   if (statSync(target).isDirectory()) return ok(target);
   return basename(target) === 'etcd'

@@ -1,9 +1,10 @@
-/** Compiles the tap's launcher, keeps it in the user's cache, and tests whether it works on this machine. */
+/** Compiles the tap's launcher unless the installation has it compiled, keeps it in the user's cache, and tests whether it works here. */
 import { createHash } from 'node:crypto';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { cacheFolder, readPrivateFile, writePrivateFile } from '../base/launch/cache-folder.ts';
+import { hasOwnFile, readOwnFile } from '../base/own-files.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 
@@ -21,7 +22,17 @@ const timeoutMs = 60_000;
 /** `source` is the path of tap.c. The error says why the tap cannot be used. */
 export async function openTapProgram(source: string): Promise<Result<TapProgram, string>> {
   if (process.platform !== 'linux') return err('it needs Linux');
-  const file = await openCompiled(source).catch((error) => err(messageOf(error)));
+  const built = source.replace(/\.c$/, '');
+  // The one in the single executable may need a newer C library than this machine has.
+  const given = hasOwnFile(built) ? await openChecked(async (file) => writeProgram(file, readOwnFile(built))) : null;
+  return given?.ok === true ? given : openChecked((file) => compile(readOwnFile(source), file));
+}
+
+/** Puts the launcher into the file of this path. */
+type Writer = (file: string) => Promise<Result<unknown, string>>;
+
+async function openChecked(write: Writer): Promise<Result<TapProgram, string>> {
+  const file = await openNameless(write).catch((error) => err(messageOf(error)));
   if (!file.ok) return file;
   const path = `/proc/${process.pid}/fd/${file.value}`;
   const close = () => closeSync(file.value);
@@ -32,21 +43,29 @@ export async function openTapProgram(source: string): Promise<Result<TapProgram,
 }
 
 /** Returns the descriptor of an executable file that has no name any more. Throws if temporary files cannot be written. */
-async function openCompiled(source: string): Promise<Result<number, string>> {
-  const name = `tap-${process.arch}-${createHash('sha256').update(readFileSync(source)).digest('hex').slice(0, 16)}`;
+async function openNameless(write: Writer): Promise<Result<number, string>> {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-tap-'));
   const file = join(folder, 'tap');
   try {
-    const cached = ifCacheWorks(() => readPrivateFile(cacheFolder(), name));
-    if (cached === null) {
-      const compiled = await outputOf('cc', ['-O2', '-o', file, source], 'it needs a C compiler, cc, on the PATH');
-      if (!compiled.ok) return compiled;
-      ifCacheWorks(() => writePrivateFile(cacheFolder(), name, () => readFileSync(file)));
-    } else writeFileSync(file, cached, { mode: 0o700 });
-    return ok(openSync(file, 'r'));
+    const written = await write(file);
+    return written.ok ? ok(openSync(file, 'r')) : written;
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+async function compile(source: Buffer, file: string): Promise<Result<unknown, string>> {
+  const name = `tap-${process.arch}-${createHash('sha256').update(source).digest('hex').slice(0, 16)}`;
+  const cached = ifCacheWorks(() => readPrivateFile(cacheFolder(), name));
+  if (cached !== null) return writeProgram(file, cached);
+  writeFileSync(`${file}.c`, source);
+  const compiled = await outputOf('cc', ['-O2', '-o', file, `${file}.c`], 'it needs a C compiler, cc, on the PATH');
+  if (compiled.ok) ifCacheWorks(() => writePrivateFile(cacheFolder(), name, () => readFileSync(file)));
+  return compiled;
+}
+
+function writeProgram(file: string, program: Buffer): Result<unknown, string> {
+  return ok(writeFileSync(file, program, { mode: 0o700 }));
 }
 
 /** Without a cache, each run compiles the launcher again. */

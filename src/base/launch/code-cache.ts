@@ -5,9 +5,10 @@
  * says whether the program had warmed up, and a CRC-32. That sum also covers the Node that wrote the file and the source, so it fits only
  * them. The build leaves a cache for its own Node beside the bundle. Any other Node writes one to the user's cache folder.
  */
-import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { renameSync, statSync, writeFileSync } from 'node:fs';
 import { Script } from 'node:vm';
 import { crc32 } from '../crc32.ts';
+import { isPacked, readOwnFile } from '../own-files.ts';
 import { cacheFolder, readPrivateFile, writePrivateFile } from './cache-folder.ts';
 import { nodeFlags } from './debugger.ts';
 
@@ -32,14 +33,16 @@ export class CachedScript {
   #kept: 'nothing' | 'cold' | 'warm';
 
   constructor(bundle: string, program: string) {
-    const source = readFileSync(bundle);
+    const source = readOwnFile(bundle);
     this.#key = crc32(source, crc32(nodeIdentity()));
     // V8 rejects code that was compiled under other flags, so each set of them has its own file.
     const flags = nodeFlags().filter((flag) => !flag.startsWith('--inspect'));
     this.#name = `${program}-${process.version}-${crc32(JSON.stringify(flags), this.#key).toString(16)}`;
     this.#builtFile = bundle.replace(/bundle\.js$/, 'cache');
     const cache =
-      this.#read(() => readPrivateFile(cacheFolder(), this.#name)) ?? this.#read(() => readFileSync(this.#builtFile));
+      this.#read(() => readPrivateFile(cacheFolder(), this.#name)) ??
+      this.#packed() ??
+      this.#read(() => readOwnFile(this.#builtFile));
     // The wrapper adds no line, so that stack traces stay right. esbuild writes nothing but ASCII, which is decoded faster as Latin-1.
     const wrapped = `(function (exports, require, module, __filename, __dirname) {${source.toString('latin1')}\n})`;
     this.#script = new Script(wrapped, { filename: bundle, cachedData: cache?.code });
@@ -57,6 +60,11 @@ export class CachedScript {
   /** Writes the cache now, unless there is one of a warm program already. */
   warmedUp(): void {
     if (this.#kept !== 'warm') this.#write('warm');
+  }
+
+  /** The single executable holds its Node, the source and their code, so they fit although the sum names the path of another Node. */
+  #packed(): Cache | null {
+    return isPacked() ? { code: readOwnFile(this.#builtFile).subarray(0, -sumBytes - 1), isWarm: true } : null;
   }
 
   /** Returns null if the file cannot be read, is damaged, or is meant for another Node or source. */

@@ -33,9 +33,14 @@ export interface FolderCluster {
 }
 
 const folderKey = Symbol.for('clusterctl.findFolderCluster');
+const handed: typeof globalThis & { [folderKey]?: () => Promise<FolderCluster | null> } = globalThis;
 
-/** Resolves to null if there is none, or if the program was not called through `bin/clusterctl`, which hands over how to find it. */
+/** `bin/clusterctl` does the same. */
+export function handOverFolderCluster(find: () => Promise<FolderCluster | null>): void {
+  handed[folderKey] = find;
+}
+
+/** Resolves to null if there is none, or if the program was not called as a command of `clusterctl`, which hands over how to find it. */
 export async function folderCluster(): Promise<FolderCluster | null> {
-  const handed: typeof globalThis & { [folderKey]?: () => Promise<FolderCluster | null> } = globalThis;
   return (await handed[folderKey]?.()) ?? null;
 }

@@ -1,5 +1,6 @@
 /** Starts a load in a thread of its own. */
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
+import { startThread } from '../../base/own-files.ts';
 import { Turns } from '../../base/turns.ts';
 import { hrtimeOriginMs } from '../clock.ts';
 import type { LoadSpec, LoadTally, RunningLoad } from './api.ts';
@@ -31,7 +32,7 @@ class LoadThread implements RunningLoad {
     const tally = new Tally();
     this.tally = tally;
     const data: LoadThreadData = { options, hrtimeOriginMs: hrtimeOriginMs(), tally: tally.memory };
-    this.#worker = new Worker(options.program, { workerData: data, name: 'load' });
+    this.#worker = startThread(options.program, { workerData: data, name: 'load' });
     this.started = this.#news('started');
     this.#done = this.#news('done');
     // A failure is reported only to the caller that waits for the end.

@@ -8,7 +8,7 @@ import { ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../faults/plan.ts';
 import { isInjection } from '../../faults/table.ts';
-import { programsFolder } from '../../run/programs.ts';
+import { bundledFolders } from '../../run/bundled-folders.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { endpointsValue, endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
 import {
@@ -31,7 +31,6 @@ import { lastWords } from './program.ts';
 import type { ProgressListener } from './progress.ts';
 import type { StepContext } from './step-context.ts';
 
-const etcdctl = join(programsFolder, 'shims', 'etcdctl');
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
 const userFlag = /(?:^|[\s'"])--user(?:$|[\s=])/;
 /** How long a fault that depends on who leads waits until there is a leader. */
@@ -261,6 +260,9 @@ export class StepRunner {
     const endpoints = endpointsValue(names.value.flatMap((name) => members.get(name)?.url ?? []));
     const env = task.on === undefined ? {} : { [endpointsVariable]: endpoints };
     if (task.type === 'run') return this.#command(task.command, task.withinMs, env);
+    const bundled = bundledFolders();
+    if (!bundled.ok) return { outcome: 'inconclusive', detail: bundled.error };
+    const etcdctl = join(bundled.value.last, 'etcdctl');
     const done = await this.#command(`exec ${shellWord(etcdctl)} ${task.line}`, task.withinMs, {
       ...env,
       // etcdctl refuses a flag if its variable is set as well.

@@ -1,8 +1,9 @@
 /** `clusterctl chaos init` writes a scenario to begin with, alone or in a folder with its application, and the schema for editors. */
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { invariant } from '../../base/assert.ts';
 import { errnoCode, errnoText } from '../../base/go/errno.ts';
+import { ownFilesBelow, readOwnFile } from '../../base/own-files.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { scenarioJsonSchema } from '../../chaos/scenario/parse.ts';
 import { programsFolder } from '../../run/programs.ts';
@@ -25,9 +26,9 @@ export const command = defineCommand({
   flags: { from: textFlag('Which example to copy'), ...outputFlags },
   run({ words, flags }) {
     const name = flags.from ?? defaultExample;
-    const entries = readdirSync(examplesFolder, { withFileTypes: true });
-    const scenarios = entries.flatMap((one) => (one.name.endsWith('.yaml') ? [basename(one.name, '.yaml')] : []));
-    const applications = entries.flatMap((one) => (one.isDirectory() ? [one.name] : []));
+    const files = ownFilesBelow(examplesFolder);
+    const scenarios = files.flatMap((file) => /^([^/]+)\.yaml$/.exec(file)?.[1] ?? []);
+    const applications = [...new Set(files.flatMap((file) => /^([^/]+)\//.exec(file)?.[1] ?? []))];
     const isApplication = applications.includes(name);
     const [path = isApplication ? name : `${name}.yaml`, ...others] = words;
     if (others.length > 0) return misused('one file at a time');
@@ -50,19 +51,19 @@ export const command = defineCommand({
 
 /** Returns the path of the scenario. Throws if the file exists. */
 function copyScenario(name: string, file: string): string {
-  writeFileSync(file, readFileSync(join(examplesFolder, `${name}.yaml`)), { flag: 'wx' });
+  writeFileSync(file, readOwnFile(join(examplesFolder, `${name}.yaml`)), { flag: 'wx' });
   return file;
 }
 
 /** Returns the path of the application's scenario. Throws if the folder exists. */
 function copyApplication(name: string, folder: string): string {
   const source = join(examplesFolder, name);
-  const files = readdirSync(source, { withFileTypes: true }).flatMap((one) => (one.isFile() ? [one.name] : []));
+  const files = ownFilesBelow(source).filter((file) => !file.includes('/'));
   const scenario = files.find((file) => file.endsWith('.yaml') && file !== 'clusterctl.yaml');
   invariant(scenario !== undefined, `the example ${name} has no scenario`);
   mkdirSync(folder);
   for (const file of files) {
-    const text = readFileSync(join(source, file), 'utf8');
+    const text = readOwnFile(join(source, file)).toString();
     writeFileSync(join(folder, file), text.replace(`$schema=../${schemaFile}`, `$schema=./${schemaFile}`));
   }
   return join(folder, scenario);

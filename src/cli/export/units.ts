@@ -1,9 +1,11 @@
 /** Works out what an export runs: first what holds on any machine, then what an init system on this one needs as well. */
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
+import { isPacked } from '../../base/own-files.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import { installedFolders } from '../../run/bundled-folders.ts';
 import { generatedEnv } from '../../run/certificates.ts';
-import { bundledFolders, etcdFolder } from '../../run/etcd-choice.ts';
+import { etcdFolder } from '../../run/etcd-choice.ts';
 import { type RunOptions, stateDirOf } from '../../run/options.ts';
 import { clustersOf, portOptions } from '../../run/planned-specs.ts';
 import { endpointOf } from '../../run/process-endpoint.ts';
@@ -88,11 +90,14 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
       );
     }
   }
-  // The bundled etcd is a script, and needs the node that runs this process.
+  const installed = installedFolders();
+  const tools = installed.ok ? [installed.value.last] : [];
+  // The etcd of the npm package is a script, and needs the node that runs this process.
+  const node = isPacked() ? [] : [dirname(process.execPath)];
   const pathFor = (spec: Spec): string | null => {
     const found = added['PATH'] ?? servicePath(spec.command, process.env['PATH'] ?? '');
     if (!mentionsEtcd(spec) || etcd.value === null) return found;
-    return [etcd.value, dirname(process.execPath), found ?? systemPath, bundledFolders.last].join(delimiter);
+    return [etcd.value, ...node, found ?? systemPath, ...tools].join(delimiter);
   };
   const units: Unit[] = [];
   const endpoints: (MemberEndpoint | null)[] = [];

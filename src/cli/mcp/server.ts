@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { stripVTControlCharacters } from 'node:util';
 import { type CallToolResult, McpServer, type ServerContext } from '@modelcontextprotocol/server';
 import { serveStdio } from '@modelcontextprotocol/server/stdio';
+import { argumentsOfSelf } from '../../base/own-files.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { complain } from '../complain.ts';
 import { tools } from './tools.ts';
@@ -43,7 +44,7 @@ function createServer({ isReadOnly, target }: McpOptions): McpServer {
 
 /** Runs clusterctl, and answers with what it has printed. A cancelled call gets SIGTERM, so that a scenario stops its cluster. */
 async function execute(words: readonly string[], { mcpReq: request }: ServerContext): Promise<CallToolResult> {
-  const child = spawn(process.execPath, [...process.argv.slice(1, 2), ...words], {
+  const child = spawn(process.execPath, argumentsOfSelf([], words), {
     stdio: ['ignore', 'pipe', 'pipe'],
     signal: request.signal,
   });

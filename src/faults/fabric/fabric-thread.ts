@@ -1,6 +1,7 @@
 /** Runs the fabric for the supervisor in a thread of its own, which gets orders and sends answers. */
 import { randomBytes, randomInt } from 'node:crypto';
-import { Worker } from 'node:worker_threads';
+import type { Worker } from 'node:worker_threads';
+import { startThread } from '../../base/own-files.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { LinkRule } from '../link-backend.ts';
 import type { FabricLink, FabricMember, FabricObservation } from './fabric.ts';
@@ -36,7 +37,7 @@ export class FabricThread {
   static start(file: string, onFailed: (message: string) => void): Promise<FabricThread> {
     const password = randomBytes(16).toString('hex');
     const data: FabricThreadData = { password, seed: randomInt(seedMax) };
-    const worker = new Worker(file, { workerData: data, name: 'fabric' });
+    const worker = startThread(file, { workerData: data, name: 'fabric' });
     return new Promise((resolve, reject) => {
       worker.once('error', reject);
       worker.once('exit', () => reject(new Error('the fabric ended before it listened')));

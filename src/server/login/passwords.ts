@@ -3,12 +3,12 @@
  * needed, and end when there was nothing to do for a while.
  */
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { SHARE_ENV, Worker } from 'node:worker_threads';
+import { SHARE_ENV, type Worker } from 'node:worker_threads';
 import { bytesOfText } from '../../base/byte-text.ts';
 import type { Caller } from '../../base/caller.ts';
+import { hasOwnFile, startThread } from '../../base/own-files.ts';
 import type { Clock, Timer } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../etcd/grpc/status.ts';
@@ -36,7 +36,7 @@ interface Waiting {
 /** Returns the path of the threads' script, which the build puts beside this one, or null when running from source. */
 export function bundledPasswordScript(): string | null {
   const script = typeof __dirname === 'string' ? join(__dirname, 'password-worker.js') : null;
-  return script !== null && existsSync(script) ? script : null;
+  return script !== null && hasOwnFile(script) ? script : null;
 }
 
 export class Passwords {
@@ -139,7 +139,7 @@ class Thread {
 
   /** `ended` is called when the thread is gone, for whatever reason. */
   constructor(script: string, ended: () => void) {
-    this.#worker = new Worker(script, { env: SHARE_ENV, execArgv: [] });
+    this.#worker = startThread(script, { env: SHARE_ENV, execArgv: [] });
     this.#worker.unref();
     this.#worker.on('message', (answer: PasswordAnswer) => this.#finish(ok(answer)));
     // The event `exit` follows.

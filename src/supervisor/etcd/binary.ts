@@ -14,7 +14,7 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join, resolve } from 'node:path';
+import { basename, delimiter, join, resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 
 export interface EtcdChoice {
@@ -24,7 +24,7 @@ export interface EtcdChoice {
   readonly description: string;
   /** True if it is the member of this program, perhaps of another build. It offers an admin socket. */
   readonly isBundled: boolean;
-  /** True unless it is a script, which might run anything. It is then real etcd, or another program to which somebody gave that name. */
+  /** True unless it is clusterctl, or a script, which might run anything. It is then real etcd, or another program to which somebody gave that name. */
   readonly isProgram: boolean;
   /** Removes what was created for this choice. */
   close(): void;
@@ -96,7 +96,7 @@ function givenEtcd(target: string, own: string, pathWith: (folder: string) => st
   return ok({
     path: pathWith(folder),
     description: realpathSync(etcd),
-    isBundled: isSameScript(etcd, own),
+    isBundled: isSameScript(etcd, own) || isSingleExecutable(etcd),
     isProgram: isProgram(etcd),
     close: () => rmSync(folder, { recursive: true, force: true }),
   });
@@ -118,8 +118,14 @@ function isSameScript(file: string, other: string): boolean {
   return readFileSync(file).equals(readFileSync(other));
 }
 
-/** Whether the kernel runs the file itself, not an interpreter named in its first line. Also false if the file can be run but not read. */
+/** Whether the file is one of the links that clusterctl's downloads have. */
+function isSingleExecutable(file: string): boolean {
+  return basename(realpathSync(file)) === 'clusterctl';
+}
+
+/** Whether the kernel runs the file itself, not an interpreter named in its first line. Also false if it cannot be read, or is clusterctl. */
 function isProgram(file: string): boolean {
+  if (isSingleExecutable(file)) return false;
   const start = Buffer.alloc(2);
   try {
     const descriptor = openSync(file, 'r');

@@ -1,7 +1,7 @@
 /** Runs the engine in its own thread, so that neither its work nor its garbage collection delays the member. */
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { SHARE_ENV, Worker } from 'node:worker_threads';
+import { SHARE_ENV, type Worker } from 'node:worker_threads';
+import { hasOwnFile, startThread } from '../../../base/own-files.ts';
 import type { Disk } from '../../../base/ports.ts';
 import { DiskFaults } from '../disk-faults.ts';
 import { InProcessLink } from './in-process-link.ts';
@@ -10,7 +10,7 @@ import type { EngineLink, EngineReply, EngineRequest } from './messages.ts';
 /** Returns the path of the engine's script, which the build puts beside this one, or null when running from source. */
 export function bundledWorkerScript(): string | null {
   const script = typeof __dirname === 'string' ? join(__dirname, 'backend-worker.js') : null;
-  return script !== null && existsSync(script) ? script : null;
+  return script !== null && hasOwnFile(script) ? script : null;
 }
 
 /** How the thread's disk differs from Node's. */
@@ -60,7 +60,7 @@ export class WorkerLink implements EngineLink {
   }
 
   #startThread(): Worker {
-    const worker = new Worker(this.#script, { env: SHARE_ENV, execArgv: [], workerData: this.#threadDisk });
+    const worker = startThread(this.#script, { env: SHARE_ENV, execArgv: [], workerData: this.#threadDisk });
     worker.on('message', (reply: EngineReply) => this.onReply(reply));
     worker.on('error', (error) => this.onReply({ type: 'failed', error, isCorrupt: false }));
     worker.on('exit', (code) => {
