@@ -83,23 +83,27 @@ export async function openData(context: ServerContext, peers: BootstrapPeers): P
   return data;
 }
 
-/** Returns the disk for everything but the database. */
+/** Returns the disk, with the faults that are ordered for it. */
 export function diskOf({ config, admin }: Pick<ServerContext, 'config' | 'admin'>): Disk {
   const disk = config.unsafeNoFsync ? withoutSync(nodeDisk) : nodeDisk;
   return admin?.disk(disk) ?? disk;
 }
 
-/** Opens the database at a path. A thread of its own writes it. */
+/** Opens the database at a path. A thread of its own writes it, if the member may have one. */
 export function openDatabase(
-  { config, logger, metrics, clock, admin }: ServerContext,
+  { surroundings, config, logger, metrics, clock, admin }: ServerContext,
   path: string,
 ): Promise<Result<Backend, string>> {
+  const { hasDatabaseThread } = surroundings;
   return openBackend({
-    disk: config.unsafeNoFsync ? withoutSync(nodeDisk) : nodeDisk,
+    // A thread adds the faults to its disk itself.
+    disk: diskOf({ config, admin: hasDatabaseThread ? null : admin }),
     isUnsynced: config.unsafeNoFsync,
     clock,
     path,
-    workerScript: bundledWorkerScript(),
+    workerScript: hasDatabaseThread ? bundledWorkerScript() : null,
+    // An exception in a microtask could not be traced to its member.
+    defer: (callback) => process.nextTick(callback),
     sumsPath: pageSumsPath(path),
     onSums: (news) => logSums(logger.at('data-directory.ts'), news),
     onTimed: backendHook(metrics.etcd),

@@ -25,7 +25,7 @@ import { createMetrics } from './metrics/scrape.ts';
 import { networkPeers } from './peer/network-peers.ts';
 import { type ServedClients, serveClients, serveMetrics } from './serve-clients.ts';
 import { PeerTraffic } from './serve-peers.ts';
-import type { ServerContext } from './server-context.ts';
+import type { ServerContext, Surroundings } from './server-context.ts';
 import { needsTls, openTls } from './tls/on-demand.ts';
 import type { MemberTls } from './tls/open.ts';
 
@@ -36,6 +36,8 @@ export interface EtcdServer {
   readonly ended: Promise<EndReason>;
   /** Finishes requests in progress, hands over leadership, and closes the data directory. Safe to call more than once. */
   stop(): Promise<void>;
+  /** Stops Raft at once, and closes everything. It is for a member that cannot just exit, because it shares its process. */
+  abort(): Promise<void>;
 }
 
 export type EndReason =
@@ -52,19 +54,32 @@ class Opened {
     this.#closers.push(close);
   }
 
+  /** Closes everything, even if something cannot be closed. Rejects with the first error. */
   async close(): Promise<void> {
-    for (const close of this.#closers.splice(0).reverse()) await close();
+    const errors: unknown[] = [];
+    for (const close of this.#closers.splice(0).reverse()) await close().catch((error) => errors.push(error));
+    if (errors.length > 0) throw errors[0];
   }
 }
+
+const ownProcess: Surroundings = {
+  environment: process.env,
+  printError: (text) => void process.stderr.write(text),
+  hasDatabaseThread: true,
+};
 
 /**
  * Starts a member, and resolves when it takes part in its cluster. Clients are served once the member has published itself. If the start
  * fails, everything that it opened is closed again, and the error is a text for the log in etcd's words.
  */
-export async function startEtcdServer(config: EtcdConfig, logger: Logger): Promise<Result<EtcdServer, string>> {
+export async function startEtcdServer(
+  config: EtcdConfig,
+  logger: Logger,
+  surroundings = ownProcess,
+): Promise<Result<EtcdServer, string>> {
   const opened = new Opened();
   try {
-    const server = await open(config, logger.at('etcd-server.ts'), opened);
+    const server = await open(config, logger.at('etcd-server.ts'), surroundings, opened);
     if (!server.ok) await opened.close();
     return server;
   } catch (error) {
@@ -73,7 +88,12 @@ export async function startEtcdServer(config: EtcdConfig, logger: Logger): Promi
   }
 }
 
-async function open(given: EtcdConfig, logger: Logger, opened: Opened): Promise<Result<EtcdServer, string>> {
+async function open(
+  given: EtcdConfig,
+  logger: Logger,
+  surroundings: Surroundings,
+  opened: Opened,
+): Promise<Result<EtcdServer, string>> {
   const claimed = await claim(given, logger, opened);
   if (!claimed.ok) return claimed;
   const { listeners, traffic, tls } = claimed.value;
@@ -83,10 +103,10 @@ async function open(given: EtcdConfig, logger: Logger, opened: Opened): Promise<
 
   const { release } = config;
   const metrics = createMetrics({ release, mode: config.metrics, features: gateStates(config.featureGates, release) });
-  const admin = await openAdmin(config, logger);
+  const admin = await openAdmin(config, logger, surroundings);
   if (admin !== null) opened.add(() => admin.close());
   const clock = admin?.clock ?? nodeClock;
-  const context: ServerContext = { config, logger, metrics, clock, admin };
+  const context: ServerContext = { surroundings, config, logger, metrics, clock, admin };
 
   let end: (reason: EndReason) => void = () => {};
   const ended = new Promise<EndReason>((done) => {
@@ -110,6 +130,7 @@ async function open(given: EtcdConfig, logger: Logger, opened: Opened): Promise<
       logger.warn('waiting for other founders of the cluster', { errors });
       monitor();
     },
+    aborted: surroundings.aborted,
     connect: () => traffic.connect(context, member, toPeers, removed),
   });
   opened.add(async () => peers.close());
@@ -136,6 +157,7 @@ async function open(given: EtcdConfig, logger: Logger, opened: Opened): Promise<
       return checked;
     }
   }
+  surroundings.aborted?.throwIfAborted();
   await member.start();
   traffic.serve();
   logger.info('now serving peer/client/metrics', {
@@ -152,15 +174,21 @@ async function open(given: EtcdConfig, logger: Logger, opened: Opened): Promise<
   const serving = member.publish().then(() => {
     if (stopping === null) clients = serveClients(context, member, listeners, tls);
   });
+  const close = async (): Promise<void> => {
+    try {
+      member.stop();
+      await serving;
+      await clients?.close();
+    } finally {
+      await opened.close();
+    }
+  };
   const stop = async (): Promise<void> => {
     logger.info('closing etcd server', { name: config.name, 'data-dir': config.dataDir });
     // As in etcd, requests are answered while Raft runs. They would wait for the next leader during a transfer.
     await clients?.drain();
     await member.transferLeadership();
-    member.stop();
-    await serving;
-    await clients?.close();
-    await opened.close();
+    await close();
     logger.info('closed etcd server', { name: config.name, 'data-dir': config.dataDir });
   };
   return ok({
@@ -171,6 +199,12 @@ async function open(given: EtcdConfig, logger: Logger, opened: Opened): Promise<
     }),
     stop: () => {
       stopping ??= stop();
+      return stopping;
+    },
+    abort: () => {
+      // A stop that is under way has nothing to wait for after this.
+      if (stopping !== null) member.stop();
+      stopping ??= close();
       return stopping;
     },
   });
@@ -212,12 +246,19 @@ async function withDiscoveredPeers(config: EtcdConfig, logger: Logger): Promise<
 }
 
 /** Returns null unless the environment names an admin socket. Without one, the code for it is not even loaded. */
-async function openAdmin(config: EtcdConfig, logger: Logger): Promise<Admin | null> {
-  const path = process.env[adminSocketVariable] ?? '';
+async function openAdmin(config: EtcdConfig, logger: Logger, { environment }: Surroundings): Promise<Admin | null> {
+  const path = environment[adminSocketVariable] ?? '';
   if (path === '') return null;
   const { Admin } = await import('./admin/admin.ts');
   const log = logger.at('admin/admin.ts');
-  return Admin.open({ path, name: config.name, clock: nodeClock, random: nodeRandom, logger: log });
+  return Admin.open({
+    path,
+    name: config.name,
+    isUnsynced: config.unsafeNoFsync,
+    clock: nodeClock,
+    random: nodeRandom,
+    logger: log,
+  });
 }
 
 function memberPorts(

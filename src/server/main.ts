@@ -6,8 +6,9 @@ import { nodeClock } from '../base/node-ports.ts';
 import { parseCommand } from './config/command.ts';
 import type { EtcdConfig } from './config/config.ts';
 import { logAndExit, startLogging } from './config/startup.ts';
+import { logEnd, logInterrupt, logNotStarted } from './ending.ts';
 import { closeOnInterrupt, dieOfInterrupts } from './interrupts.ts';
-import { corruptDataText, installCrashLogging } from './log/crash.ts';
+import { installCrashLogging } from './log/crash.ts';
 import type { RootLogger } from './log/logger.ts';
 import { isCorruption } from './storage/bolt/errors.ts';
 
@@ -53,13 +54,13 @@ async function run(config: EtcdConfig, logger: RootLogger): Promise<void> {
   const { collectWhenIdle } = await import('./idle-memory.ts');
   const started = await startEtcdServer(config, logger);
   if (!started.ok) {
-    log.fatal('discovery failed', { error: started.error });
+    const exitCode = logNotStarted(logger, started.error);
     logger.close();
-    process.exit(1);
+    process.exit(exitCode);
   }
   const server = started.value;
   closeOnInterrupt(process, async (signal) => {
-    log.info('received signal; shutting down', { signal: signal === 'SIGTERM' ? 'terminated' : 'interrupt' });
+    logInterrupt(logger, signal);
     await server.stop().finally(() => logger.flush());
   });
   outlive();
@@ -67,17 +68,10 @@ async function run(config: EtcdConfig, logger: RootLogger): Promise<void> {
   void server.ready.then(() => launch().warmedUp());
   collectWhenIdle(nodeClock);
   const reason = await server.ended;
-  if (reason.type === 'removed') {
-    log.warn('server error', { error: 'the member has been permanently removed from the cluster' });
-    log.warn('data-dir used by this member must be removed');
-    await server.stop();
-    logger.close();
-    process.exit(0);
-  }
-  const text = isCorruption(reason.error) ? corruptDataText : 'the data directory cannot be written any more';
-  log.fatal(text, { error: reason.error });
+  const exitCode = logEnd(logger, reason);
+  if (reason.type === 'removed') await server.stop();
   logger.close();
-  process.exit(1);
+  process.exit(exitCode);
 }
 
 main().catch((error: unknown) => {

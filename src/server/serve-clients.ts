@@ -56,10 +56,11 @@ export function serveClients(
   const logger = context.logger.at('serve-clients.ts');
   const passwords = openPasswords(context.config, context.clock, context.logger.at('login/open.ts'));
   const { maxRequestBytes, maxConcurrentStreams } = context.config;
+  const { environment, printError } = context.surroundings;
   const grpc = new GrpcServer({
     maxRecvBytes: maxRequestBytes + grpcOverheadBytes,
     elementsMax: elementsMaxFor(member.maxTxnOps),
-    connection: { maxConcurrentStreams, ...keepaliveOptions(context.config), ...headerTrace(process.env) },
+    connection: { maxConcurrentStreams, ...keepaliveOptions(context.config), ...headerTrace(environment, printError) },
   });
   const local = registerServices(grpc, member, servicePorts(context, passwords));
   measureGrpc(context.metrics, grpc);

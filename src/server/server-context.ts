@@ -1,11 +1,24 @@
 /** What the parts of a running server share: its settings, where it logs and counts, and the faults that are ordered for it. */
+import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Clock } from '../base/ports.ts';
 import type { Admin } from './admin/admin.ts';
 import type { EtcdConfig } from './config/config.ts';
 import type { Logger } from './log/logger.ts';
 import type { AllMetrics } from './metrics/scrape.ts';
 
+/** What differs between a member with a process of its own and one that shares a process. */
+export interface Surroundings {
+  readonly environment: EnvironmentVariables;
+  /** Prints on the member's standard error. */
+  printError(text: string): void;
+  /** False writes the database in the thread that does everything else. */
+  readonly hasDatabaseThread: boolean;
+  /** Makes a start fail that is still waiting for the other founders. */
+  readonly aborted?: AbortSignal;
+}
+
 export interface ServerContext {
+  readonly surroundings: Surroundings;
   readonly config: EtcdConfig;
   readonly logger: Logger;
   readonly metrics: AllMetrics;

@@ -1,6 +1,6 @@
 /** The admin socket itself: connections, lines, answers and pushes. Its handler answers the requests. */
 import { once } from 'node:events';
-import { rmSync } from 'node:fs';
+import { chmodSync, rmSync } from 'node:fs';
 import { createConnection, createServer, type Server, type Socket } from 'node:net';
 import {
   type AdminAnswer,
@@ -56,14 +56,16 @@ export class AdminServer {
     const admin = new AdminServer(path, handler);
     admin.#removeSocket();
     const listening = once(admin.#server, 'listening');
-    // The mode must be right from the start, and the socket is bound within this call.
-    const mask = process.umask(0o177);
+    // Others must be kept out from the start, and the socket is bound within this call. The mask takes nothing from the owner, because it
+    // also applies to the folders that other members of this process are making.
+    const mask = process.umask(0o077);
     try {
       admin.#server.listen(path);
     } finally {
       process.umask(mask);
     }
     await listening;
+    chmodSync(path, 0o600);
     admin.#server.unref();
     process.once('exit', admin.#removeSocket);
     return admin;

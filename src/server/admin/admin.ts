@@ -35,6 +35,8 @@ export interface AdminOptions {
   readonly path: string;
   /** The name of the member. */
   readonly name: string;
+  /** --unsafe-no-fsync */
+  readonly isUnsynced: boolean;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
@@ -159,6 +161,7 @@ export class Admin {
       return status === null ? { id, ...notStarted } : { id, ok: true, status };
     }
     if (request.op === 'lose-power') {
+      if (this.#options.isUnsynced) return { id, ok: false, error: nothingSynced };
       return { id, ok: true, lostBytes: await this.diskFaults.unsynced.losePower() };
     }
     const done = await this.#execute(request);
@@ -243,5 +246,9 @@ export class Admin {
     };
   }
 }
+
+/** The simulation takes writes for safe once the member has asked for their sync, which would prove nothing here. */
+const nothingSynced =
+  'the member makes no syncs, so a power failure could take everything: turn fsync on, or leave out --lose-unsynced';
 
 const notStarted = { ok: false, error: 'the member is starting: try again' } as const;

@@ -135,12 +135,16 @@ export class JsonBody {
 
 function printWaiting(): void {
   let chars = 0;
-  // Whoever has more to print is added again, at the end.
-  for (const body of waiting) {
-    waiting.delete(body);
-    chars += body.continue();
-    if (chars >= charsPerTurn) break;
+  try {
+    // Whoever has more to print is added again, at the end.
+    for (const body of waiting) {
+      waiting.delete(body);
+      chars += body.continue();
+      if (chars >= charsPerTurn) break;
+    }
+  } finally {
+    // The other members of this process go on after a crash.
+    isPrinting = waiting.size > 0;
+    if (isPrinting) setImmediate(printWaiting);
   }
-  isPrinting = waiting.size > 0;
-  if (isPrinting) setImmediate(printWaiting);
 }

@@ -18,19 +18,31 @@ export const corruptDataText = 'the data directory is corrupt; the member must n
 export function installCrashLogging(logger: RootLogger, isCorruption: (error: unknown) => error is Error): void {
   const log = logger.at('log/crash.ts');
   process.on('uncaughtException', (error: unknown, origin) => {
-    if (isCorruption(error)) {
-      log.fatal(corruptDataText, { error });
-      logger.close();
-      process.exit(exitFailed);
-    }
+    let exitCode = exitPanic;
     try {
-      const stack = error instanceof Error ? (error.stack ?? '') : '';
-      const cause = error instanceof Error ? error : new Error(String(error));
-      log.fatal(`crashed: ${origin}`, { error: cause, stacktrace: stack });
+      exitCode = logCrash(logger, isCorruption, error, origin);
     } finally {
-      process.exit(exitPanic);
+      process.exit(exitCode);
     }
   });
   process.removeAllListeners('warning'); // Node's own listener prints plain text
   process.on('warning', (warning) => log.warn('runtime warning', { name: warning.name, error: warning }));
+}
+
+/** Logs an error that nobody has caught, and returns the exit code for it. */
+export function logCrash(
+  logger: RootLogger,
+  isCorruption: (error: unknown) => error is Error,
+  error: unknown,
+  origin: string,
+): number {
+  const log = logger.at('log/crash.ts');
+  if (isCorruption(error)) {
+    log.fatal(corruptDataText, { error });
+    return exitFailed;
+  }
+  const stack = error instanceof Error ? (error.stack ?? '') : '';
+  const cause = error instanceof Error ? error : new Error(String(error));
+  log.fatal(`crashed: ${origin}`, { error: cause, stacktrace: stack });
+  return exitPanic;
 }

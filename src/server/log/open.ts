@@ -8,7 +8,7 @@ import { createLogger, type RootLogger } from './logger.ts';
 import type { Level, LogFormat } from './record.ts';
 import { RotatingSink } from './rotating-sink.ts';
 import type { RotationConfig } from './rotation-config.ts';
-import { DescriptorSink, type Sink } from './sink.ts';
+import { DescriptorSink, type Sink, type SinkIo } from './sink.ts';
 
 export interface LogConfig {
   readonly level: Level;
@@ -23,9 +23,9 @@ export const defaultLogConfig: LogConfig = { level: 'info', format: 'json', outp
 
 /**
  * Opens a logger that writes to every output once. If '/dev/null' is one of them, nothing is logged at all. The error is etcd's text for
- * a file that cannot be opened.
+ * a file that cannot be opened. `standard` takes the place of the process's standard output and error.
  */
-export function openLogger(config: LogConfig): Result<RootLogger, string> {
+export function openLogger(config: LogConfig, standard?: SinkIo): Result<RootLogger, string> {
   const sinks = new Map<string, Sink>();
   const outputs = config.outputs.includes('/dev/null') ? [] : config.outputs;
   for (const output of outputs) {
@@ -33,10 +33,10 @@ export function openLogger(config: LogConfig): Result<RootLogger, string> {
       case 'default':
       case 'stderr':
       case 'systemd/journal': // systemd connects stderr to the journal
-        sinks.set('stderr', new DescriptorSink(2, false));
+        sinks.set('stderr', new DescriptorSink(2, false, standard));
         break;
       case 'stdout':
-        sinks.set('stdout', new DescriptorSink(1, false));
+        sinks.set('stdout', new DescriptorSink(1, false, standard));
         break;
       default: {
         if (sinks.has(output)) break;

@@ -9,6 +9,9 @@ import type { Registry, SummaryReading } from './registry.ts';
 /** The quantiles cover this many of the latest pauses. */
 const pausesMax = 256;
 
+/** A process has one garbage collector, however many members it runs. */
+let readPauses: (() => SummaryReading) | null = null;
+
 /** Registers the families. `threads` returns the number of OS threads of the process. */
 export function registerRuntimeMetrics(registry: Registry, threads: () => number): void {
   registry
@@ -17,10 +20,11 @@ export function registerRuntimeMetrics(registry: Registry, threads: () => number
     ])
     .labels(process.version)
     .set(1);
+  readPauses ??= followPauses();
   registry.summary(
     'go_gc_duration_seconds',
     `Seconds of each garbage collection in V8. Quantiles are of the last ${pausesMax}.`,
-    followPauses(),
+    readPauses,
   );
 
   const gauge = (name: string, help: string, read: () => number): void => registry.reading(name, help, 'gauge', read);

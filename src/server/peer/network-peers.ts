@@ -21,6 +21,8 @@ export interface NetworkPeersOptions {
   readonly dialling: Dialling;
   /** Called with the reasons when a founder has to wait for others. */
   waits(errors: readonly string[]): void;
+  /** Makes a founder give up waiting for them. */
+  readonly aborted?: AbortSignal | undefined;
   /** Creates the transport of a starting member, and owns it. */
   readonly connect: Peers['connect'];
 }
@@ -30,9 +32,17 @@ export interface NetworkPeers extends Peers {
   close(): void;
 }
 
-export function networkPeers({ clock, logger, tls, dialling, waits, connect }: NetworkPeersOptions): NetworkPeers {
+export function networkPeers({
+  clock,
+  logger,
+  tls,
+  dialling,
+  waits,
+  aborted,
+  connect,
+}: NetworkPeersOptions): NetworkPeers {
   const requester = new Requester(clock, tls, dialling);
-  const asking = { requester, clock };
+  const asking = { requester, clock, aborted };
   return {
     connect,
     findRunning: findRunning(asking, waits),

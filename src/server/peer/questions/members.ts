@@ -36,6 +36,8 @@ const answerBytesMax = 16 * 1024 * 1024;
 export interface Asking {
   readonly requester: Requester;
   readonly clock: Clock;
+  /** Makes a founder give up waiting for the others. */
+  readonly aborted?: AbortSignal | undefined;
 }
 
 /** Returns a FetchMembers for a joining member. It asks all URLs at once, while etcd asks one after another. */
@@ -62,7 +64,7 @@ export function findCluster(asking: Asking, logger: Pick<StructuredLogger, 'warn
  * of another cluster counts as silent.
  */
 export function findRunning(
-  { requester, clock }: Asking,
+  { requester, clock, aborted }: Asking,
   /** Called once with the reasons if this takes longer than usual. */
   waits: (errors: readonly string[]) => void,
 ): FetchMembers {
@@ -72,6 +74,7 @@ export function findRunning(
     const known = new Map<string, RunningCluster>();
     const rest = (): Promise<void> => new Promise((resolve) => clock.after(retryMs, resolve));
     for (;;) {
+      aborted?.throwIfAborted();
       const heard = new Set<string>();
       const errors: string[] = [];
       await askAll(clock, peers, restartTimeoutMs, async (url, enough) => {
