@@ -2,6 +2,7 @@
 // - clusterctl.js is the command line, host.js runs clusters for other programs, and etcd.js is the member. Each is a launcher (src/base/launch)
 //   that runs its bundle with compiled code, and loads some files only when it needs them. The threads of database, passwords and fabric are
 //   separate files.
+// - member-host.js is host.js together with the member, for clusters whose members are objects.
 // - etcdctl.js and etcdutl.js run etcd's tools in the same way.
 // - index.js is what programs import.
 // - shims/ has these programs under their usual names, for people and for the end of the PATH of supervised processes, so that the tools
@@ -153,7 +154,11 @@ const screen = await build({
 const cached = { ...common, supported: { 'dynamic-import': false } };
 const command = await build({
   ...cached,
-  entryPoints: { 'clusterctl.bundle': 'src/cli/main.ts', 'host.bundle': 'src/library/host.ts' },
+  entryPoints: {
+    'clusterctl.bundle': 'src/cli/main.ts',
+    'host.bundle': 'src/library/host.ts',
+    'member-host.bundle': 'src/library/member-host.ts',
+  },
   plugins: [loadLate],
 });
 // Whoever types etcdctl waits for it, so the code of a command is evaluated only when that command runs.
@@ -187,7 +192,7 @@ for (const shim of ['path-first/etcd', 'shims/etcd', 'shims/etcdctl', 'shims/etc
   await chmod(join(dist, shim), 0o755);
 }
 await copyFile(join(root, 'src', 'faults', 'tap', 'tap.c'), join(dist, 'tap.c'));
-const programs = ['clusterctl', 'host', 'etcd', 'etcdctl', 'etcdutl'];
+const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 await writeLaunchers(dist, programs);
 for (const program of programs) {
   // esbuild escapes other characters everywhere but in regular expressions.
@@ -200,9 +205,10 @@ for (const program of programs) {
 const cluster = `
   const { execFileSync } = require('node:child_process');
   const { startCluster } = require(${JSON.stringify(join(dist, 'index.js'))});
-  startCluster().then(async (cluster) => {
+  for (const processes of [true, false]) startCluster({ processes }).then(async (cluster) => {
     const env = { ...process.env, ETCDCTL_ENDPOINTS: cluster.members[0].endpoint };
     execFileSync(process.execPath, [${JSON.stringify(join(dist, 'etcdctl.js'))}, 'put', 'key', 'value'], { env });
+    await cluster.reset();
     await cluster.close();
   });`;
 const warmUps = [

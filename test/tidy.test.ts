@@ -255,6 +255,8 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/faults',
     'src/supervisor',
     'src/etcd/client',
+    'src/etcd/grpc/status.ts',
+    'src/etcd/proto/methods.ts',
     'src/base/files',
     'src/base',
   ],
@@ -277,10 +279,12 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...['kind', 'link-words', 'table', 'target-resolver', 'view', 'words'].map((file) => `src/faults/${file}.ts`),
     'src/chaos/load',
     'src/chaos/runner/judge.ts',
+    'src/run/reset.ts',
     'src/supervisor',
     'src/base',
   ],
-  'src/library/host.ts': [
+  'src/library/member-host.ts': ['src/library/host-loop.ts', 'src/server', 'src/base'],
+  'src/library/host-loop.ts': [
     'src/library/api.ts',
     'src/library/host-protocol.ts',
     'src/run',

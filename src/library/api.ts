@@ -32,6 +32,13 @@ export interface ClusterOptions {
   readonly tls?: boolean;
   /** Puts a relay between the processes, so that faults can hit the links of any of them, and of clients from `endpointsOf()`. */
   readonly links?: boolean;
+  /**
+   * False runs all members in one process beside this one, which starts sooner and takes less memory. `kill`, `pause` and `starve` are
+   * refused then, and so are `procfile` and a real `etcd`.
+   */
+  readonly processes?: boolean;
+  /** False lets the members acknowledge writes without waiting for the disk. If the machine crashes, their data may be lost or damaged. */
+  readonly fsync?: boolean;
   /** The cluster begins with the keys in this file, which `etcdctl snapshot save` has written. */
   readonly snapshot?: string;
   /** Variables for all processes, in addition to those of this process. */
@@ -214,6 +221,13 @@ export interface CheckOptions {
   readonly within?: Time;
 }
 
+export interface ResetOptions {
+  /** The password of the user root. It is needed if authentication is on, unless the cluster was started with ETCDCTL_USER. */
+  readonly rootPassword?: string;
+  /** The default is 30 seconds. */
+  readonly within?: Time;
+}
+
 /** A promise of etcd that was kept. */
 export interface PassedCheck {
   /** `serializability`, `lost writes`, `watches`, `leases`, `locks`, `hashes`… */
@@ -308,6 +322,13 @@ export interface Cluster extends AsyncDisposable {
    * not; the message shows the few operations that contradict each other.
    */
   check(options?: CheckOptions): Promise<readonly PassedCheck[]>;
+
+  /**
+   * Makes the cluster empty and whole for the next test. It ends the load without a check, heals all faults, starts members that are down,
+   * turns authentication off, and removes all users, roles, alarms, leases, keys and their history. The revision does not go back, and
+   * clients stay connected: their watches see the keys being deleted.
+   */
+  reset(options?: ResetOptions): Promise<void>;
 
   /** Ends all processes of the cluster, and resolves when none is left. */
   close(): Promise<void>;

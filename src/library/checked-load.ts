@@ -79,6 +79,12 @@ export class CheckedLoad implements Load {
     return results.map(({ name, detail }) => ({ name, detail }));
   }
 
+  /** Ends the load without judging it. A history that the options have named stays. */
+  async discard(): Promise<void> {
+    await this.close();
+    if (!this.#isKept) rmSync(this.#history, { force: true });
+  }
+
   close(): Promise<void> {
     return this.#load.close();
   }

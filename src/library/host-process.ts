@@ -1,5 +1,5 @@
 /**
- * The processes that run clusters for this program (`host.ts`). A cluster keeps running while this program is blocked, and ends with it.
+ * The processes that run clusters for this program (`host-loop.ts`). A cluster keeps running while this program is blocked, and ends with it.
  * When a cluster is closed, its process stays for a moment: the next cluster starts much sooner in a process that already runs.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -10,6 +10,7 @@ import { clearTimeout, setTimeout } from 'node:timers'; // those of jsdom, in wh
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { closedDebuggerFlags } from '../base/launch/debugger.ts';
 import { messageOf } from '../base/thrown.ts';
+import type { ResetRequest } from '../run/reset.ts';
 import type { ClusterRequest, HostReply, HostRequest } from './host-protocol.ts';
 
 /** Only this many characters from the end of the host's standard error are kept. */
@@ -21,13 +22,16 @@ const idleMs = 5_000;
 
 const idle: HostProcess[] = [];
 
+/** `member-host` runs the members as its own objects. */
+export type HostProgram = 'host' | 'member-host';
+
 /** Returns a host whose processes get `env` besides the environment of this process. */
-export function takeHost(env: Readonly<Record<string, string>>): HostProcess {
+export function takeHost(program: HostProgram, env: Readonly<Record<string, string>>): HostProcess {
   const environment = { ...process.env, ...env };
   // A host can be used again only if a new one would have the same folder and environment.
-  const kind = JSON.stringify([process.cwd(), Object.entries(environment).sort(byName)]);
+  const kind = JSON.stringify([program, process.cwd(), Object.entries(environment).sort(byName)]);
   const at = idle.findIndex((host) => host.kind === kind && host.isThere);
-  return idle.splice(at, at < 0 ? 0 : 1)[0] ?? new HostProcess(kind, environment);
+  return idle.splice(at, at < 0 ? 0 : 1)[0] ?? new HostProcess(program, kind, environment);
 }
 
 function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]): number {
@@ -35,20 +39,24 @@ function byName([a]: readonly [string, unknown], [b]: readonly [string, unknown]
 }
 
 export class HostProcess {
-  /** The folder and the environment in which it was started, as text. */
+  /** Its program, and the folder and the environment in which it was started, as text. */
   readonly kind: string;
   readonly #child: ChildProcess;
   /** Resolves when the process has ended and everything that it said has been read. */
-  readonly #exited: Promise<null>;
+  readonly #exited: Promise<void>;
   #said = '';
   #hasServed = false;
+  #holds = 0;
+  /** Those who wait for a reply. */
+  readonly #waiting = new Set<(reply: HostReply | null) => void>();
+  #hasExited = false;
   #leaving: NodeJS.Timeout | null = null;
 
   /** Only `takeHost` calls this. */
-  constructor(kind: string, { [extraCaVariable]: extraCa, ...environment }: NodeJS.ProcessEnv) {
+  constructor(program: HostProgram, kind: string, { [extraCaVariable]: extraCa, ...environment }: NodeJS.ProcessEnv) {
     this.kind = kind;
     const flags = closedDebuggerFlags([environment['NODE_OPTIONS'] ?? '']);
-    const child = spawn(process.execPath, [...flags, join(__dirname, 'host.js')], {
+    const child = spawn(process.execPath, [...flags, join(__dirname, `${program}.js`)], {
       env: extraCa === undefined ? environment : { ...environment, [extraCaVariableAside]: extraCa },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
@@ -64,7 +72,13 @@ export class HostProcess {
       // Node emits no `close` event if this side has closed the channel to the child.
       child.once('exit', () => resolve());
     });
-    this.#exited = ended.then(() => untilClosed(child.stderr)).then(() => null);
+    this.#exited = ended
+      .then(() => untilClosed(child.stderr))
+      .then(() => {
+        this.#hasExited = true;
+        this.#hear(null);
+      });
+    child.on('message', (reply) => this.#hear(reply as HostReply)); // sent by our own host
   }
 
   /** What the host has said since it was asked for its cluster. */
@@ -94,6 +108,14 @@ export class HostProcess {
     return reply;
   }
 
+  /** Resets the cluster. Resolves to another reply, or to null, if the cluster ends meanwhile. */
+  async reset(request: ResetRequest): Promise<HostReply | null> {
+    this.#hold(true);
+    const reply = await this.#ask({ type: 'reset', ...request });
+    this.#hold(false);
+    return reply;
+  }
+
   /** Ends the cluster, and resolves when nothing of it is left. */
   async close(): Promise<void> {
     this.#hold(true);
@@ -116,17 +138,27 @@ export class HostProcess {
 
   /** Resolves to the reply, or to null when the host has ended. */
   #ask(request: HostRequest): Promise<HostReply | null> {
-    const child = this.#child;
-    const reply = new Promise<HostReply>((resolve) => {
-      child.once('message', (message) => resolve(message as HostReply)); // sent by our own host
+    return new Promise((resolve) => {
+      if (this.#hasExited) return resolve(null);
+      const hear = (reply: HostReply | null) => {
+        // The answer to a reset may cross a `close`.
+        if (reply?.type === 'reset' && request.type !== 'reset') return;
+        this.#waiting.delete(hear);
+        resolve(reply);
+      };
+      this.#waiting.add(hear);
+      if (this.#child.connected) this.#child.send(request, () => {}); // if it fails, the host has ended
     });
-    if (child.connected) child.send(request, () => {}); // if it fails, the host has ended
-    return Promise.race([reply, this.#exited]);
   }
 
-  /** Sets whether the process keeps this program alive. */
+  #hear(reply: HostReply | null): void {
+    for (const hear of [...this.#waiting]) hear(reply);
+  }
+
+  /** Adds or takes away a reason for the process to keep this program alive. */
   #hold(isHeld: boolean): void {
-    const verb = isHeld ? 'ref' : 'unref';
+    this.#holds += isHeld ? 1 : -1;
+    const verb = this.#holds > 0 ? 'ref' : 'unref';
     this.#child[verb]();
     this.#child.channel?.[verb]();
     if (this.#child.stderr instanceof Socket) this.#child.stderr[verb]();

@@ -5,10 +5,14 @@
 
 import type { LoadTarget } from '../chaos/load/api.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
+import type { ResetProblem, ResetRequest } from '../run/reset.ts';
 import type { Certificates, ClusterErrorCode, Member } from './api.ts';
 
-/** What a program asks for. `close` ends the cluster; another one may follow. */
-export type HostRequest = ({ readonly type: 'start' } & ClusterRequest) | { readonly type: 'close' };
+/** What a program asks for. `close` ends the cluster; another one may follow. Only `close` may be sent while a `reset` has no answer. */
+export type HostRequest =
+  | ({ readonly type: 'start' } & ClusterRequest)
+  | ({ readonly type: 'reset' } & ResetRequest)
+  | { readonly type: 'close' };
 
 export interface ClusterRequest {
   readonly cluster: WantedCluster;
@@ -33,12 +37,14 @@ export interface WantedCluster {
   readonly stateDir: string | null;
   readonly tls: boolean;
   readonly links: boolean;
+  readonly fsync: boolean;
 }
 
 /** The answer of the host. If there can be no cluster, the host also says why on standard error, and ends. */
 export type HostReply =
   | HostReady
   | { readonly type: 'failed'; readonly code: ClusterErrorCode }
+  | { readonly type: 'reset'; readonly problem: ResetProblem | null }
   /** Nothing of the cluster is left. */
   | { readonly type: 'closed' };
 

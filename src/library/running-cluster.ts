@@ -3,6 +3,7 @@
 import { randomInt } from 'node:crypto';
 import { setTimeout } from 'node:timers';
 import { err, ok } from '../base/result.ts';
+import { Turns } from '../base/turns.ts';
 import type { FaultCommand } from '../faults/table.ts';
 import { TargetResolver, userIn } from '../faults/target-resolver.ts';
 import type { ProcessView } from '../faults/view.ts';
@@ -39,6 +40,7 @@ import {
   type PartitionOptions,
   type PartitionShape,
   type PassedCheck,
+  type ResetOptions,
   type RestartOptions,
   type Shortage,
   type Target,
@@ -64,9 +66,10 @@ import {
 import { writtenSince } from './process-log.ts';
 import type { SupervisorProcess } from './supervisor-process.ts';
 import { milliseconds } from './time.ts';
+import { warnOfUnknown } from './warnings.ts';
 
 const timeoutMs = 10_000;
-/** How long the members may take to catch up before a check. */
+/** How long the members may take to catch up before a check, or in a reset. */
 const recoveryMs = 30_000;
 /** How long followers may take to hear of a leader that has just been elected. */
 const followMs = 1_000;
@@ -84,6 +87,7 @@ export class RunningCluster implements Cluster {
   readonly #hints = new Map<string, string>();
   /** The ids of the faults that `all` has injected together, by the first of them. */
   readonly #companions = new Map<string, readonly string[]>();
+  readonly #resets = new Turns();
 
   constructor(supervisor: SupervisorProcess) {
     this.#supervisor = supervisor;
@@ -267,6 +271,20 @@ export class RunningCluster implements Cluster {
     } finally {
       this.#isChecking = false;
     }
+  }
+
+  async reset(options: ResetOptions = {}): Promise<void> {
+    warnOfUnknown('reset()', options, { rootPassword: true, within: true });
+    const { rootPassword = null, within = recoveryMs } = options;
+    if (rootPassword !== null && typeof rootPassword !== 'string') throw new TypeError('rootPassword: expected a text');
+    const withinMs = milliseconds(within, 'within');
+    if (this.members.length === 0) throw noEtcd();
+    await this.#resets.take(async () => {
+      if (this.#isChecking) throw stillChecking();
+      await (await this.#load?.catch(() => null))?.discard();
+      this.#load = null;
+      await this.#supervisor.reset({ rootPassword, withinMs });
+    });
   }
 
   async close(): Promise<void> {

@@ -21,6 +21,8 @@ const knownOptions: Record<keyof ClusterOptions, true> = {
   flags: true,
   tls: true,
   links: true,
+  processes: true,
+  fsync: true,
   snapshot: true,
   env: true,
   stateDir: true,
@@ -59,6 +61,13 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     throw new TypeError(
       `members: ${members} do not fit the ${programs.length} programs in etcd: leave out members, or name one program for each`,
     );
+  const hasProcesses = isOn(options.processes, 'processes');
+  if (!hasProcesses && procfile !== undefined)
+    throw new TypeError('startCluster: a Procfile runs processes: leave out procfile or processes: false');
+  if (!hasProcesses && [wanted ?? 'bundled'].flat().some((program) => program !== 'bundled'))
+    throw new TypeError(
+      'startCluster: only the bundled etcd runs without a process: leave out etcd or processes: false',
+    );
   const cluster = {
     members: procfile === undefined ? members : (options.members ?? null),
     procfile: procfile ?? null,
@@ -70,11 +79,19 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     stateDir: stateDir ?? null,
     tls,
     links: options.links ?? false,
+    fsync: isOn(options.fsync, 'fsync'),
   };
   const readyWithinMs = milliseconds(readyWithin, 'readyWithin');
-  const supervisor = await startSupervisor({ cluster, snapshot: snapshot ?? null, readyWithinMs }, env);
+  const host = hasProcesses ? 'host' : 'member-host';
+  const supervisor = await startSupervisor(host, { cluster, snapshot: snapshot ?? null, readyWithinMs }, env);
   if (procfile !== undefined) for (const warning of supervisor.ready.warnings) warn(warning);
   return new RunningCluster(supervisor);
+}
+
+/** Reads an option that is on by default. */
+function isOn(value: unknown, option: string): boolean {
+  if (value === undefined || typeof value === 'boolean') return value ?? true;
+  throw new TypeError(`${option}: expected true or false, not ${JSON.stringify(value)}`);
 }
 
 function flagWords(flags: NonNullable<ClusterOptions['flags']>): string {

@@ -1,20 +1,22 @@
 /** The supervisor of one cluster, which runs in a process of its own. */
+import type { ResetRequest } from '../run/reset.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { AnyRequest, ControlReply } from '../supervisor/control/protocol.ts';
 import { ClusterError } from './api.ts';
-import { type HostProcess, takeHost } from './host-process.ts';
+import { type HostProcess, type HostProgram, takeHost } from './host-process.ts';
 import type { ClusterRequest, HostReady } from './host-protocol.ts';
 
 /** Starts a cluster, whose processes get `env` besides the environment of this process. Resolves when everything is ready. */
 export async function startSupervisor(
+  program: HostProgram,
   wanted: ClusterRequest,
   env: Readonly<Record<string, string>>,
 ): Promise<SupervisorProcess> {
-  let host = takeHost(env);
+  let host = takeHost(program, env);
   let reply = await host.start(wanted);
   // A host that waited for its next cluster may have been killed meanwhile, which this program only notices now.
   while (reply === null && host.hasServed) {
-    host = takeHost(env);
+    host = takeHost(program, env);
     reply = await host.start(wanted);
   }
   if (reply?.type === 'ready') return new SupervisorProcess(host, reply);
@@ -34,12 +36,19 @@ export class SupervisorProcess {
 
   /** Sends a request. Rejects if the supervisor refuses it or has ended. */
   async ask(request: AnyRequest): Promise<Extract<ControlReply, { readonly ok: true }>> {
-    if (this.#closing !== null) throw new ClusterError('closed', 'the cluster is closed');
+    if (this.#closing !== null) throw closed();
     const reply = await askSupervisor(this.ready.control, request);
-    const { said } = this.#host;
-    if (reply === null) throw new ClusterError('closed', `the cluster has ended${said === '' ? '' : `: ${said}`}`);
+    if (reply === null) throw this.#ended();
     if (!reply.ok) throw new ClusterError('refused', reply.error);
     return reply;
+  }
+
+  /** Empties the cluster. There can be one reset at a time. */
+  async reset(request: ResetRequest): Promise<void> {
+    if (this.#closing !== null) throw closed();
+    const reply = await this.#host.reset(request);
+    if (reply?.type !== 'reset') throw this.#closing === null ? this.#ended() : closed();
+    if (reply.problem !== null) throw new ClusterError(reply.problem.code, reply.problem.message);
   }
 
   /** Ends the run, and resolves when nothing of it is left. */
@@ -47,4 +56,13 @@ export class SupervisorProcess {
     this.#closing ??= this.#host.close();
     return this.#closing;
   }
+
+  #ended(): ClusterError {
+    const { said } = this.#host;
+    return new ClusterError('closed', `the cluster has ended${said === '' ? '' : `: ${said}`}`);
+  }
+}
+
+function closed(): ClusterError {
+  return new ClusterError('closed', 'the cluster is closed');
 }

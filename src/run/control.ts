@@ -15,6 +15,7 @@ import type { Observer } from '../supervisor/observe/observer.ts';
 import type { LogMux } from '../supervisor/output/log-mux.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { ControlSocket } from './control-socket.ts';
+import { checkHasProcesses, needsProcess } from './in-process.ts';
 import type { ControlOptions } from './options.ts';
 import { ownNames } from './own-names.ts';
 import type { Say } from './say.ts';
@@ -83,7 +84,10 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   });
   const executeFault = async (request: FaultRequest): Promise<ControlReply> => {
     const command = request.fault === undefined ? parseFault(request.words) : checkFaultCommand(request.fault);
-    const done = command.ok ? await faults.execute(command.value) : command;
+    if (!command.ok) return command;
+    const specs = supervisor.processes.map(({ spec }) => spec);
+    const possible = checkHasProcesses(command.value, specs);
+    const done = possible.ok ? await faults.execute(command.value) : possible;
     return done.ok ? { ok: true, status: status(), fault: done.value } : { ok: false, error: done.error };
   };
   const called = (name: string) => supervisor.processes.filter(({ spec }) => spec.name === name || spec.entry === name);
@@ -115,6 +119,8 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         return endpoints.ok ? { ok: true, status: status(), endpoints: endpoints.value } : endpoints;
       }
       const specs = supervisor.processes.map(({ spec }) => spec);
+      if (request.tty === true && specs.some(({ inProcess }) => inProcess !== undefined))
+        return { ok: false, error: needsProcess('a terminal') };
       const names = await ownNames(request, specs, faults);
       if (!names.ok) return names;
       const reply = replyTo(await supervisor.execute({ ...request, names: names.value }));

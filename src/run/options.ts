@@ -4,6 +4,7 @@
  */
 
 import { dirname, resolve } from 'node:path';
+import type { StartInProcess } from '../base/in-process.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { FabricChoice } from '../faults/fabric/cluster-fabric.ts';
 import type { Source } from '../supervisor/control/path.ts';
@@ -56,6 +57,10 @@ export interface RunOptions {
   readonly tls: boolean;
   /** The file of `etcdctl snapshot save` with which generated clusters begin. They must have no data yet. */
   readonly snapshot: string | null;
+  /** False lets the members of generated clusters make no syncs. The default is true. */
+  readonly fsync?: boolean;
+  /** Runs the members of the generated cluster as objects of this process. There must be no Procfile. */
+  readonly inProcess?: StartInProcess;
   /** Deletes the data of generated clusters first. */
   readonly fresh: boolean;
   /** A number that names the run, as goreman's `-p` does. */

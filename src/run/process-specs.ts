@@ -22,6 +22,8 @@ import { dataApart, portStartApart } from './apart.ts';
 import { applicationProcess } from './application.ts';
 import { generatedEnv, makeCertificates } from './certificates.ts';
 import type { Etcds } from './etcds.ts';
+import { asObject } from './in-process.ts';
+import { withoutFsync } from './no-fsync.ts';
 import { type RunOptions, stateDirOf } from './options.ts';
 import { seenBy, withOwnAddresses } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
@@ -78,10 +80,13 @@ export async function prepare(
             stateDir,
           )
         : await processSpec(spec, plan, { ...resources, clusters: clusters.value, stateDir, specs });
-    if (!process.ok) return err(`${spec.name}.${process.error}`);
-    prepared.push({ spec, process: underTap(process.value, resources) });
+    const adapted = process.ok ? asWanted(process.value, options) : process;
+    if (!adapted.ok) return err(`${spec.name}.${adapted.error}`);
+    prepared.push({ spec, process: underTap(adapted.value, resources) });
   }
   const all = prepared.map(({ process }) => process);
+  if (options.fsync === false && all.every(({ endpoint }) => endpoint === null))
+    return err('fsync can be turned off only for etcd, and none runs here: leave it on, or add members');
   const added = neighbourEnv(all, process.env[endpointsVariable]);
   const ports = portVariables(all);
   const withAddresses = async (process: ProcessSpec): Promise<ProcessSpec> =>
@@ -97,6 +102,12 @@ export async function prepare(
     return { spec, process: { ...rest, env: { ...env, ...filledIn(env, names, env) } } };
   };
   return ok(await Promise.all(prepared.map(completed)));
+}
+
+/** Returns the process without syncs, or as an object, if the options ask for that. */
+function asWanted(spec: ProcessSpec, { fsync = true, inProcess }: RunOptions): Result<ProcessSpec, string> {
+  const synced = fsync ? ok(spec) : withoutFsync(spec);
+  return synced.ok && inProcess !== undefined ? asObject(synced.value, inProcess, process.cwd()) : synced;
 }
 
 /** Returns the process with the tap's launcher, if there is one. Bundled members and those on the fabric have their own ways. */

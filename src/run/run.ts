@@ -27,6 +27,7 @@ import { renewedCertificates } from './certificates.ts';
 import { openControl, type RunControl } from './control.ts';
 import { SourceFiles } from './files.ts';
 import { openHistory, type RunHistory } from './history.ts';
+import { needsProcess } from './in-process.ts';
 import { giveNewAddress } from './move-member.ts';
 import { sourceOf, stateDirOf } from './options.ts';
 import { clientEndpoints } from './own-addresses.ts';
@@ -265,6 +266,7 @@ export class Run {
   async chooseEtcd(name: string, etcd: string): Promise<Result<null, string>> {
     const process = this.supervisor.processes.find(({ spec }) => spec.name === name);
     if (process === undefined) return err(`there is no process ${name}`);
+    if (process.spec.inProcess !== undefined && etcd !== 'bundled') return err(needsProcess('another etcd'));
     // Somebody with the token for the port must not be able to start any program.
     if (this.#plan.options.control.tcp !== null) return err('a run with --control-tcp keeps its etcds');
     if (programWord(process.spec.command) !== 'etcd')

@@ -6,6 +6,7 @@ import { type Change, Orders, type RunFiles } from './orders.ts';
 import type { LogChannel } from './output/log-mux.ts';
 import { portConflicts } from './ports/preflight.ts';
 import { Guard } from './process/guard.ts';
+import { noGroup } from './process/in-process-group.ts';
 import type { Exit, Signal } from './process/machine.ts';
 import { PipePool } from './process/pipes.ts';
 import { SupervisedProcess } from './process/process.ts';
@@ -156,8 +157,8 @@ export class Supervisor {
     const tag = this.newTag();
     const created: SupervisedProcess = new SupervisedProcess(spec, tag, this.#log(spec), this.#scan, this.#pipes, {
       onStarted: (groupId, outputs) => {
-        this.#guard.groupStarted(groupId, outputs);
-        this.#watcher.started(created.spec, groupId);
+        if (groupId !== noGroup) this.#guard.groupStarted(groupId, outputs);
+        this.#watcher.started(created.spec, groupId === noGroup ? process.pid : groupId);
       },
       onExited: (exit) => this.#watcher.exited(created.spec, exit),
       onDaemon: (pid) => this.#guard.groupStarted(pid, []),

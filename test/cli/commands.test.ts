@@ -21,7 +21,7 @@ const effective: Readonly<Record<string, string>> = {
   start: `${run} ${json} rpc-port exit-on-stop exit-code tui color timestamps prefix detach`,
   'start --detach': `${run} ${json} rpc-port exit-on-stop exit-code deadline detach`,
   stop: `${target} ${json}`,
-  'test % true': `${run} deadline keep`,
+  'test % true': `${run} deadline keep fsync`,
   'run restart web': `${target} ${json} rolling tty`,
   'run restart web --rolling': `${target} ${json} rolling tty deadline`,
   'run % true': `${envFiles} config etcd state-dir rpc-port`,

@@ -21,4 +21,4 @@ try {
 assert.match(clusterctl('test', '--members', '1', 'clusterctl status --cluster'), /^etcd1 +leader /m);
 
 const cached = readdirSync(join(process.env.XDG_CACHE_HOME, 'clusterctl/code')).map((name) => name.split('-')[0]);
-assert.deepEqual(cached.sort(), ['clusterctl', 'etcd', 'etcdctl', 'etcdutl', 'host']);
+assert.deepEqual(cached.sort(), ['clusterctl', 'etcd', 'etcdctl', 'etcdutl', 'host', 'member-host']);

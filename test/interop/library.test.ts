@@ -1,7 +1,8 @@
 /** Clusters of real etcd in the tests of a project. */
 import { startCluster } from 'clusterctl';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { realProgram } from '../support/real-etcd.ts';
+import { resetCases } from '../support/reset-cases.ts';
 
 const etcd = realProgram('etcd');
 /** How long vitest and Jest let a test or a hook take. */
@@ -16,4 +17,8 @@ it.skipIf(etcd === null)(
     await cluster.close();
     expect(performance.now() - startMs).toBeLessThan(usualLimitMs);
   },
+);
+
+describe.skipIf(etcd === null)('a reset of real etcd (needs REAL_ETCD_DIR)', () =>
+  resetCases({ etcd: etcd ?? '', fsync: false }),
 );

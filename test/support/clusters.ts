@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import type { Cluster, Member } from 'clusterctl';
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
+import type { RunStatus } from '../../src/supervisor/control/protocol.ts';
 import { TestClient } from './client.ts';
 import { until } from './until.ts';
 
@@ -42,20 +43,19 @@ export async function untilLogged(cluster: Cluster, name: string, text: string, 
   await until(isThere, { what: () => `"${text}" from ${name}\n${log.slice(from)}`, withinMs: 30_000, everyMs: 20 });
 }
 
-/** Resolves to the exit code of a process when it has ended by itself. */
-export async function exitCodeOf(cluster: Cluster, name: string): Promise<number | null> {
-  const ended = async () => {
-    const { stdout } = await execa(clusterctl, ['status', '--json'], { env: cluster.env });
-    const { processes } = JSON.parse(stdout) as { processes: readonly Ended[] };
-    return processes.find((process) => process.name === name && process.outcome !== null);
-  };
-  const { exit } = await until(ended, { what: `the end of ${name}`, withinMs: 30_000, everyMs: 100 });
-  return exit.code;
+/** Runs a command of clusterctl on this cluster, and resolves to what it prints. */
+export async function clusterctlIn({ env }: Cluster, ...words: string[]): Promise<string> {
+  return (await execa(clusterctl, words, { env })).stdout;
 }
 
-/** What `status` says of a process. `outcome` is null unless it has ended by itself. */
-interface Ended {
-  readonly name: string;
-  readonly outcome: string | null;
-  readonly exit: { readonly code: number | null };
+export async function statusOf(cluster: Cluster): Promise<RunStatus> {
+  return JSON.parse(await clusterctlIn(cluster, 'status', '--json'));
+}
+
+/** Resolves to the exit code of a process when it has ended by itself. */
+export async function exitCodeOf(cluster: Cluster, name: string): Promise<number | null> {
+  const ended = async () =>
+    (await statusOf(cluster)).processes.find((one) => one.name === name && one.outcome !== null);
+  const { exit } = await until(ended, { what: `the end of ${name}`, withinMs: 30_000, everyMs: 100 });
+  return exit?.code ?? null;
 }

@@ -25,7 +25,7 @@ if (![...process.execArgv, process.env['NODE_OPTIONS']].join().includes('--trace
   process.removeAllListeners('warning');
 const ignoredSignals = inheritedIgnoredSignals();
 ignoreSignals(ignoredSignals);
-nameProcess(program === 'host' ? 'clusterctl-host' : program);
+nameProcess(program.endsWith('host') ? 'clusterctl-host' : program);
 
 const bundle = join(__dirname, `${program}.bundle.js`);
 const script = new CachedScript(bundle, program);

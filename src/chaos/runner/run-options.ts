@@ -37,6 +37,7 @@ export function runOptionsOf(
     etcdVersion: flags['etcd-version'] ?? ((flags.etcd ?? 'bundled') === 'bundled' ? cluster.etcdVersion : null),
     etcdFlags: cluster.flags,
     tls: cluster.tls,
+    fsync: cluster.fsync,
     links: linkEndsIn([...setup, ...steps]),
     application: app === null ? null : { ...app, cwd },
   };

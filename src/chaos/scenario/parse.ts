@@ -139,6 +139,7 @@ function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
       .map(([name, value]) => shellWord(`--${name}=${value}`))
       .join(' '),
     tls: tls ?? false,
+    fsync: raw.fsync ?? true,
     auth: auth === true ? { password: passwordDefault } : auth || null,
     readyWithinMs: timeMs(readyWithin),
   };

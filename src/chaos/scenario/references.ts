@@ -55,6 +55,7 @@ export function referenceComplaints(scenario: Scenario, run: RunContents): reado
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
     ...restoreComplaints(scenario, run),
     ...rotationComplaints(scenario),
+    ...fsyncComplaints(scenario),
     ...expectComplaints(expect, ['expect'], run),
     ...leaderComplaints(expect, run),
     ...(run.hasEtcd ? untestedChecks(scenario) : checksOfEtcd(scenario)),
@@ -129,6 +130,15 @@ function* rotationComplaints({ setup, steps, cluster }: Scenario): Generator<Com
 /** Returns the steps that have no others within them, in the order of the file. */
 function leavesOf(steps: readonly Step[]): readonly Step[] {
   return steps.flatMap((step) => ('steps' in step.action ? leavesOf(step.action.steps) : [step]));
+}
+
+function* fsyncComplaints({ setup, steps, cluster }: Scenario): Generator<Complaint> {
+  for (const { action, path } of leavesOf([...setup, ...steps])) {
+    if (cluster.fsync || action.type !== 'fault' || action.command.type !== 'kill' || !action.command.losesUnsynced)
+      continue;
+    const message = 'the members make no syncs, so a power failure could take everything';
+    yield { path: [...path, 'fault'], target: 'value', message, hint: 'leave out --lose-unsynced, or fsync: false' };
+  }
 }
 
 function* expectComplaints(expect: StepExpectations, path: YamlPath, run: RunContents): Generator<Complaint> {

@@ -34,6 +34,7 @@ export interface ClusterPlan {
   /** Flags for all members, as words for a shell. */
   readonly flags: string;
   readonly tls: boolean;
+  readonly fsync: boolean;
   /** Null leaves authentication off. */
   readonly auth: AuthPlan | null;
   /** How long the members and the processes of the Procfile may take to be ready. */

@@ -245,6 +245,10 @@ const clusterSchema = z.strictObject(
       .optional()
       .describe('Flags of etcd for all members, without dashes'),
     tls: z.boolean({ error: flagError }).optional().describe('Makes certificates for members and clients'),
+    fsync: z
+      .boolean({ error: flagError })
+      .optional()
+      .describe('With false, members do not wait for the disk (default true)'),
     auth: z
       .union(
         [

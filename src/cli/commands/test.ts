@@ -33,6 +33,7 @@ everything and exits with the code of CMD (128 + N after signal N).
   -m, --formation F      Instances: web=2 (no others), or all=1,web=2
       --timeout TIME     For everything to be ready (default 5m); then exit 124
       --keep             Keep data and logs, and print where they are
+      --fsync=false      Members do not wait for the disk: faster, not durable
       --state-dir DIR    Keep the data there for the next run
       --base-port N      PORT of the first entry (default: free ports)
 Also the flags of start: --config, --env, --etcd, --tls, --snapshot, --links…
@@ -46,7 +47,12 @@ Example: clusterctl test --members 3 -- npm test
 
 /** The run is named by its own state folder, and lasts as long as the command. */
 const { 'rpc-port': _, 'exit-on-stop': __, ...ofRun } = runFlags;
-const ownFlags = { ...ofRun, ...deadlineFlags, keep: switchFlag('Keep data and logs') };
+const ownFlags = {
+  ...ofRun,
+  ...deadlineFlags,
+  keep: switchFlag('Keep data and logs'),
+  fsync: { ...switchFlag('Members do not wait for the disk', true), spelling: 'fsync=false' },
+};
 type OwnValues = Values<typeof ownFlags>;
 
 export const command = defineCommand({
@@ -63,7 +69,7 @@ export const command = defineCommand({
 /** Resolves to the exit code of the command, or to the reason why it never ran, as an exit code. */
 async function test(words: readonly string[], flags: OwnValues): Promise<number> {
   if (words.length === 0) return misused('test needs a command: clusterctl test --members 3 -- npm test');
-  const options = runOptions(flags);
+  const options = { ...runOptions(flags), fsync: flags.fsync };
   if (procfileOf(options) === '-')
     return misused('test: standard input is for the command: name the file of the Procfile with -f');
   const { runInForeground } = await import('../foreground.ts');

@@ -5,6 +5,7 @@ import type { LogChannel } from '../output/log-mux.ts';
 import { Readiness } from '../ready/readiness.ts';
 import { Daemon } from './daemon.ts';
 import { type ProcessGroup, type Streams, startGroup, taggedEnvironment } from './group.ts';
+import { InProcessGroup } from './in-process-group.ts';
 import { describeExit, type Effect, type Exit, type Input, idle, type Signal, type State, step } from './machine.ts';
 import { needsPipes, type PipePool } from './pipes.ts';
 import { statusOf } from './process-status.ts';
@@ -274,7 +275,7 @@ export class SupervisedProcess {
         return;
       case 'armLast':
         clearTimeout(this.#grace ?? undefined);
-        this.#grace = setTimeout(() => this.#feed({ type: 'graceElapsed' }), lastMs);
+        this.#grace = setTimeout(() => this.#feed({ type: 'graceElapsed' }), this.#lastMs);
         return;
       case 'disarmGrace':
         clearTimeout(this.#grace ?? undefined);
@@ -305,6 +306,11 @@ export class SupervisedProcess {
     }
   }
 
+  /** An object cannot be killed. It has to close its files. */
+  get #lastMs(): number {
+    return this.#spec.inProcess === undefined ? lastMs : Math.max(lastMs, this.#spec.graceMs);
+  }
+
   /** Starts the next instance if one is to start and nothing is missing for it. */
   #trySpawn(): void {
     if (!this.#spawnWaits || this.#draining > 0) return;
@@ -329,12 +335,15 @@ export class SupervisedProcess {
     this.#told = false;
     this.#leftBehind = false;
     this.#startedAt = new Date();
-    const { greeting, cwd, ready } = this.#spec;
+    const { greeting, cwd, ready, inProcess } = this.#spec;
     for (const line of greeting) this.#log.note(line, { type: 'starting' });
     const env = taggedEnvironment(this.#spec.env, this.#tag);
     const stalePidFile = Daemon.stampOf(this.#spec);
     this.#daemon = null;
-    const group = startGroup(this.#spec, env, streams, (exit) => this.#feed({ type: 'exited', exit }));
+    const group =
+      inProcess !== undefined
+        ? new InProcessGroup(inProcess, this.#spec.command, env)
+        : startGroup(this.#spec, env, streams, (exit) => this.#feed({ type: 'exited', exit }));
     if (group === null) return;
     this.#group = group;
     this.#led = group;

@@ -1,6 +1,7 @@
 /** Describes one process: what it runs, when it is ready, and how it is restarted and stopped. */
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { StartInProcess } from '../../base/in-process.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Membership } from '../config/clusters.ts';
 import type { ReadyCheck } from '../ready/check.ts';
@@ -15,6 +16,8 @@ export interface ProcessSpec {
   readonly command: string;
   /** The program that starts the command, with its first arguments: see launcher.ts. Absent if the supervisor does that itself. */
   readonly launcher?: readonly string[];
+  /** Runs the command as an object of this process. Absent if it gets a process of its own. */
+  readonly inProcess?: StartInProcess;
   readonly cwd: string;
   /** The whole environment. The tag of the instance is added to it. */
   readonly env: EnvironmentVariables;

@@ -1,0 +1,205 @@
+/** Runs clusters for another program (`host-process.ts`), one after the other, and ends with it. */
+import { resolve } from 'node:path';
+import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
+import type { StartInProcess } from '../base/in-process.ts';
+import { plainText } from '../base/plain-text.ts';
+import { err, ok, type Result } from '../base/result.ts';
+import { keptCertificates } from '../run/certificates.ts';
+import { firstCluster } from '../run/first-cluster.ts';
+import { closeQuickly, withHeadlessRun } from '../run/headless.ts';
+import { etcdOptionOf } from '../run/process-endpoint.ts';
+import { untilReady } from '../run/ready.ts';
+import type { Resets } from '../run/reset.ts';
+import type { Run } from '../run/run.ts';
+import { notRestorable, restoreMembers } from '../run/snapshot.ts';
+import { besideRunEnv } from '../run/variables.ts';
+import { controlFolder, socketPath } from '../supervisor/control/path.ts';
+import { isMember } from '../supervisor/etcd/endpoint.ts';
+import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import type { ClusterErrorCode, Member } from './api.ts';
+import type { ClusterRequest, HostReady, HostReply, HostRequest } from './host-protocol.ts';
+
+/** Makes this process a host. `inProcess` starts members as objects; with null they are processes. */
+export function runHost(inProcess: StartInProcess | null): void {
+  // When the terminal is closed, the program decides whether it ends, and its clusters follow.
+  process.on('SIGHUP', () => {});
+  const extraCa = process.env[extraCaVariableAside];
+  delete process.env[extraCaVariableAside];
+  if (extraCa !== undefined) process.env[extraCaVariable] = extraCa;
+  hostAll(inProcess).then((code) => process.exit(code), crash);
+}
+
+/** Ends the host because of a bug. The program gets the stack with its next error. */
+export function crash(error: unknown): never {
+  say(String(error instanceof Error ? error.stack : error));
+  process.exit(1);
+}
+
+/** Runs each cluster that the program asks for. Resolves to the exit code when there is nothing more to do. */
+async function hostAll(inProcess: StartInProcess | null): Promise<number> {
+  let openMembers = 0;
+  const counted =
+    (start: StartInProcess): StartInProcess =>
+    (call) => {
+      const member = start(call);
+      openMembers++;
+      void member.ended.then(() => openMembers--);
+      return member;
+    };
+  for (let next = nextRequest(); ; ) {
+    const request = await next;
+    if (request === 'gone') return 0;
+    if (request.type !== 'start') throw new Error(`there is no cluster to ${request.type}`);
+    const end = await host(request, inProcess && counted(inProcess));
+    // Only the end of this process takes its ports and files from a member that hangs.
+    if (end.type === 'over' || (end.type === 'closed' && openMembers > 0)) return 0;
+    // Whatever the program asks next, it asks after it has read this.
+    next = nextRequest();
+    await answer(end);
+    if (end.type === 'failed') return 1;
+  }
+}
+
+/**
+ * Resolves to the next request, unless `signal` aborts first. Must be called before the program can send the request. `gone`: the program
+ * has ended.
+ */
+function nextRequest(signal?: AbortSignal): Promise<HostRequest | 'gone'> {
+  return new Promise((resolve) => {
+    const leave = () => process.off('message', hear).off('disconnect', hear);
+    const hear = (message: unknown = 'gone') => {
+      leave();
+      resolve(message as HostRequest | 'gone'); // sent by our own library
+    };
+    if (!process.connected) return resolve('gone');
+    process.on('message', hear).on('disconnect', hear);
+    signal?.addEventListener('abort', leave);
+  });
+}
+
+/** Resolves to the result of the work, or to what the program does before there is one. */
+function unlessInterrupted<T>(work: Promise<T>): Promise<T | HostRequest | 'gone'> {
+  const listening = new AbortController();
+  return Promise.race([work, nextRequest(listening.signal)]).finally(() => listening.abort());
+}
+
+/** `over`: the program is gone, or all processes have ended by themselves. */
+type HostEnd = Extract<HostReply, { readonly type: 'failed' | 'closed' }> | { readonly type: 'over' };
+
+/** Runs a cluster until it ends, and resolves to the reason why it ended. */
+async function host(request: ClusterRequest, inProcess: StartInProcess | null): Promise<HostEnd> {
+  const warnings: string[] = [];
+  const hear = (message: string) => {
+    if (message.includes('warning: ')) warnings.push(plainText(message.replace('warning: ', '')));
+    say(message);
+  };
+  const wanted = { ...request.cluster, ...(inProcess !== null && { inProcess }) };
+  const ran = await withHeadlessRun(wanted, hear, async (run, { folders, stateDir }): Promise<HostEnd> => {
+    const stop = (signal: NodeJS.Signals) => run.stop(signal === 'SIGINT' ? signal : 'SIGTERM');
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT']) process.on(signal, stop);
+    try {
+      run.supervisor.ownFolders(folders);
+      const ready = await unlessInterrupted(becomeReady(run, request, stateDir));
+      if (ready === 'gone' || 'type' in ready) return { type: 'over' };
+      if (!ready.ok) return { type: 'failed', code: ready.error };
+      return await serve(run, { ...ready.value, warnings });
+    } finally {
+      await closeQuickly(run, isRealEtcd);
+      for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT']) process.off(signal, stop);
+    }
+  });
+  return ran.ok ? ran.value : { type: 'failed', code: 'not-ready' };
+}
+
+/** Says that the cluster is ready, and resets it whenever the program asks. Resolves when it is to be closed. */
+async function serve(run: Run, ready: HostReady): Promise<HostEnd> {
+  const ended = run.ended.then(() => 'gone' as const);
+  let resets: Resets | null = null;
+  try {
+    for (let reply: HostReply = ready; ; ) {
+      const next = Promise.race([nextRequest(), ended]);
+      await answer(reply);
+      const request = await next;
+      if (request === 'gone') return { type: 'over' };
+      if (request.type !== 'reset') return { type: 'closed' };
+      resets ??= new (await import('../run/reset.ts')).Resets(run);
+      // The program may close the cluster instead of waiting for the answer.
+      const done = await unlessInterrupted(resets.reset(request));
+      if (done === 'gone') return { type: 'over' };
+      if ('type' in done) return { type: 'closed' };
+      reply = { type: 'reset', problem: done.ok ? null : done.error };
+    }
+  } finally {
+    resets?.close();
+  }
+}
+
+/** Whether the process is a member that is not bundled. A script that runs one does not count, because it may have something to clean up. */
+function isRealEtcd({ command, adminSocket }: ProcessSpec): boolean {
+  return isMember(command) && adminSocket === null;
+}
+
+/** Starts the run, and resolves when everything is ready. */
+async function becomeReady(
+  run: Run,
+  { snapshot, readyWithinMs }: ClusterRequest,
+  stateDir: string,
+): Promise<Result<Omit<HostReady, 'warnings'>, ClusterErrorCode>> {
+  const specs = run.supervisor.processes.map(({ spec }) => spec);
+  const restored = snapshot === null ? ok(undefined) : await restoreMembers(specs, snapshot);
+  if (!restored.ok && restored.error.type === 'data') {
+    say(`${stateDir} has data already: leave out snapshot, or choose another stateDir (${restored.error.text})`);
+    return err('not-ready');
+  }
+  if (!restored.ok) {
+    say(notRestorable(snapshot ?? '', restored.error.text));
+    return err('bad-snapshot');
+  }
+  await run.start();
+  const ready = await untilReady(run, readyWithinMs);
+  if (!ready.ok) say(`${ready.error.reason}\n${ready.error.words}`);
+  else if (run.hasControl) return ok(await readyMessage(run, stateDir));
+  return err('not-ready');
+}
+
+async function readyMessage(run: Run, stateDir: string): Promise<Omit<HostReady, 'warnings'>> {
+  const folder = controlFolder();
+  const specs = run.supervisor.processes.map(({ spec }) => spec);
+  const tls = keptCertificates(stateDir)?.client ?? null;
+  return {
+    type: 'ready',
+    stateDir,
+    control: folder.ok ? socketPath(folder.value, run.source) : '',
+    members: await membersOf(specs),
+    load: await firstCluster(run),
+    tls,
+    variables: besideRunEnv(specs, stateDir),
+  };
+}
+
+async function membersOf(specs: readonly ProcessSpec[]): Promise<readonly Member[]> {
+  const members = specs.map(async (spec) =>
+    spec.endpoint === null ? [] : [{ name: spec.name, endpoint: spec.endpoint.url, dataDir: await dataDirOf(spec) }],
+  );
+  return (await Promise.all(members)).flat();
+}
+
+/** Resolves to null if it is not known, as for an etcd that a script starts. */
+async function dataDirOf(spec: ProcessSpec): Promise<string | null> {
+  if (!isMember(spec.command)) return null;
+  const given = (await etcdOptionOf(spec))('data-dir');
+  // The shell may work out the path, as in $(pwd)/data.
+  return given === null || /[$`]/.test(given) ? null : resolve(spec.cwd, given);
+}
+
+/** Resolves when the program has the reply, or is gone. */
+function answer(reply: HostReply): Promise<void> {
+  return new Promise((resolve) => {
+    if (process.connected) process.send?.(reply, undefined, undefined, () => resolve());
+    else resolve();
+  });
+}
+
+function say(message: string): void {
+  process.stderr.write(plainText(`${message.trimEnd()}\n`));
+}

@@ -1,0 +1,70 @@
+/** The calls that empty one etcd cluster, in an order that keeps etcd's promises to its other clients. */
+import { type RpcError, rpcErrors } from '../etcd/grpc/status.ts';
+import type { MethodPath, RequestOf, ResponseOf } from '../etcd/proto/methods.ts';
+import { maintenanceOptions } from '../faults/cluster-calls.ts';
+
+/** Calls a method of one member until it succeeds. The error `unless` says that there is nothing to do, and gives an empty answer. */
+export type CallMember = <Path extends MethodPath>(
+  path: Path,
+  request: Partial<RequestOf<Path>>,
+  options?: { readonly unless?: RpcError; readonly timeoutMs?: number },
+) => Promise<Readonly<ResponseOf<Path>>>;
+
+const allKeys = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
+const alarmActions = { get: 0, deactivate: 2 } as const;
+const noSpace = 1;
+const compaction = { ...maintenanceOptions, unless: rpcErrors.compacted };
+/** A database without keys is no larger than this. */
+const emptyBytesMax = 64 * 1024;
+/** At most this many calls are under way at once. etcd refuses requests when 5000 wait to be applied. */
+const callsMax = 256;
+
+/** Resolves when each of the members has applied all of it. Each must have answered a linearizable call just before. */
+export async function emptyCluster(members: readonly CallMember[]): Promise<void> {
+  const [call] = members;
+  if (call === undefined) return;
+  const [{ users }, { roles }, { alarms }, { leases }, { dbSize, dbSizeQuota }] = await Promise.all([
+    call('/etcdserverpb.Auth/UserList', {}),
+    call('/etcdserverpb.Auth/RoleList', {}),
+    call('/etcdserverpb.Maintenance/Alarm', { action: alarmActions.get }),
+    call('/etcdserverpb.Lease/LeaseLeases', {}),
+    call('/etcdserverpb.Maintenance/Status', {}),
+  ]);
+  // Authentication can still be on, if the certificate of this client names root.
+  if (users.includes('root')) await call('/etcdserverpb.Auth/AuthDisable', {});
+  await each(users, (name) => call('/etcdserverpb.Auth/UserDelete', { name }, { unless: rpcErrors.userNotFound }));
+  await each(roles, (role) => call('/etcdserverpb.Auth/RoleDelete', { role }, { unless: rpcErrors.roleNotFound }));
+  const disarm = (chosen: typeof alarms) =>
+    each(chosen, (alarm) => call('/etcdserverpb.Maintenance/Alarm', { ...alarm, action: alarmActions.deactivate }));
+  // CORRUPT refuses everything that follows. NOSPACE refuses none of it, and would come back while the database is full.
+  await disarm(alarms.filter(({ alarm }) => alarm !== noSpace));
+  // The leases go first. Otherwise a lock could get a new holder while the lease of its old one still lives.
+  await each(leases, ({ id }) => call('/etcdserverpb.Lease/LeaseRevoke', { id }, { unless: rpcErrors.leaseNotFound }));
+  const revision = (await call('/etcdserverpb.KV/DeleteRange', allKeys, maintenanceOptions)).header?.revision ?? 0;
+
+  const full = alarms.filter(({ alarm }) => alarm === noSpace);
+  // The quota counts the size of the file, which only a defragmentation reduces.
+  const isLarge = full.length > 0 || (dbSizeQuota > 0 && dbSize > dbSizeQuota / 2);
+  if (revision > 1) await call('/etcdserverpb.KV/Compact', { revision, physical: isLarge }, compaction);
+  if (isLarge) {
+    await each(members, (member) => shrink(member, revision));
+    await disarm(full);
+  }
+  await each(members, (member) => member('/etcdserverpb.KV/Range', { ...allKeys, countOnly: true }));
+}
+
+/** Gives back the space that the compaction at this revision frees. Each member compacts at its own pace. */
+async function shrink(call: CallMember, revision: number): Promise<void> {
+  // The member has applied the compaction when it refuses the same one. Real etcd has finished it as well.
+  await call('/etcdserverpb.KV/Compact', { revision, physical: true }, compaction);
+  for (let before = Number.POSITIVE_INFINITY; ; ) {
+    await call('/etcdserverpb.Maintenance/Defragment', {}, maintenanceOptions);
+    const { dbSize } = await call('/etcdserverpb.Maintenance/Status', {});
+    if (dbSize <= emptyBytesMax || dbSize >= before) return;
+    before = dbSize;
+  }
+}
+
+async function each<T>(items: readonly T[], call: (item: T) => Promise<unknown>): Promise<void> {
+  for (let at = 0; at < items.length; at += callsMax) await Promise.all(items.slice(at, at + callsMax).map(call));
+}

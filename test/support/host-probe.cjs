@@ -1,0 +1,42 @@
+// Loaded into a host with --require. It plants bugs that a client can set off, and says what the host holds when it gets SIGWINCH.
+const { appendFileSync, readdirSync, renameSync, writeFileSync } = require('node:fs');
+const { Socket } = require('node:net');
+const { getHeapStatistics } = require('node:v8');
+
+const bugs = {
+  'crash-at-once': (fail) => fail(),
+  'crash-in-a-timer': (fail) => setTimeout(fail),
+  'crash-in-a-promise': (fail) => Promise.resolve().then(fail),
+};
+const { emit } = Socket.prototype;
+Socket.prototype.emit = function (event, ...values) {
+  const wasHeard = emit.call(this, event, ...values);
+  const [chunk] = values;
+  // Only what a client sends to a member counts.
+  if (event !== 'data' || !this.server || !Buffer.isBuffer(chunk)) return wasHeard;
+  const key = Object.keys(bugs).find((one) => chunk.includes(one));
+  bugs[key]?.(() => {
+    throw new Error('a planted bug');
+  });
+  return wasHeard;
+};
+
+if (process.env.HOST_PROBE_FILE) appendFileSync(`${process.env.HOST_PROBE_FILE}.pids`, `${process.pid}\n`);
+process.on('SIGWINCH', async () => {
+  // What is only weakly held, or waits for a finalizer, goes in a later round.
+  for (let round = 0; round < 4; round++) {
+    globalThis.gc();
+    await new Promise(setImmediate);
+  }
+  const held = {
+    heapBytes: getHeapStatistics().used_heap_size,
+    bufferBytes: process.memoryUsage().arrayBuffers,
+    handles: process.report.getReport().libuv.length,
+    descriptors: readdirSync('/proc/self/fd').length,
+    threads: readdirSync('/proc/self/task').length,
+    listeners: process.eventNames().reduce((sum, name) => sum + process.listenerCount(name), 0),
+  };
+  const file = process.env.HOST_PROBE_FILE;
+  writeFileSync(`${file}.part`, JSON.stringify(held));
+  renameSync(`${file}.part`, file);
+});
