@@ -53,6 +53,8 @@ const slow = [
   'process-links',
   'process-terminal',
   'proxies',
+  'remote-faults',
+  'remote-watching',
   'reset',
   'scale-members',
   'settings-files',

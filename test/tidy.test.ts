@@ -212,6 +212,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/supervisor',
     'src/etcd/client',
     'src/etcd/grpc/status.ts',
+    'src/base/files',
     'src/base',
   ],
   'src/chaos': [...aboutMembers, 'src/faults', 'src/supervisor', 'src/etcd/client', 'src/base/files', 'src/base'],
@@ -394,7 +395,7 @@ const pureFolders = [
   ...['api', 'choice', 'keys', 'outcome', 'pace', 'parts', 'plan', 'values', 'write-facts'].map(
     (file) => `src/chaos/load/${file}.ts`,
   ),
-  ...['addressees', 'record', 'references', 'scenario', 'schedule', 'sides', 'slips'].map(
+  ...['addressees', 'record', 'references', 'remote', 'scenario', 'schedule', 'sides', 'slips'].map(
     (file) => `src/chaos/scenario/${file}.ts`,
   ),
   ...[
@@ -407,6 +408,8 @@ const pureFolders = [
     'links',
     'parse',
     'plan',
+    'remote/commands',
+    'remote/ready-made',
     'target-resolver',
     'view',
     'wal-records',

@@ -1,6 +1,6 @@
 /** Finds the supervisor that a command in another terminal means: the one of this folder, or the one that flags name. */
 import { existsSync, statSync } from 'node:fs';
-import { isAbsolute, relative, resolve } from 'node:path';
+import { basename, isAbsolute, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { err, ok, type Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
@@ -116,7 +116,8 @@ export function nearby(text: string): string {
 }
 
 function isFolder(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
+  // A run whose cluster runs elsewhere is named by a state folder, but makes none.
+  return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? basename(path) === '.clusterctl';
 }
 
 /** Returns the run of this folder, or the one that flags name, or null if it does not run. It looks for no other. */

@@ -1,14 +1,16 @@
 /** The gentle load that the dashboard can put on the cluster of a run. */
+
 import type { GentleLoad } from '../chaos/load/gentle-load.ts';
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
+import type { Run } from '../run/run.ts';
 import { clustersOf } from '../supervisor/observe/cluster-progress.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
-import type { Supervisor } from '../supervisor/supervisor.ts';
 import type { DashboardLoad } from '../ui/source.ts';
 
 interface LoadedRun {
   readonly ended: Promise<unknown>;
-  readonly supervisor: Pick<Supervisor, 'processes'>;
+  readonly everybody: Run['everybody'];
+  readonly remote?: Run['remote'];
   readonly observer: Pick<Observer, 'observation'>;
 }
 
@@ -37,16 +39,19 @@ export class RunLoad implements DashboardLoad {
       this.#end();
       return 'The load has ended.';
     }
+    const { prefix = '' } = this.#run.remote ?? {};
+    if (prefix === null) return 'This cluster runs elsewhere: --write-prefix PREFIX allows a load.';
     const members = this.#members();
     if (members.length === 0) return 'No etcd runs here that could be written to.';
     // The client is loaded when somebody wants it.
     const { GentleLoad, gentleKey, writesPerSecond } = await import('../chaos/load/gentle-load.ts');
-    if (!this.#isClosed) this.#load ??= new GentleLoad(members, this.#earlier);
-    return `Writing ${gentleKey} ${writesPerSecond} times a second; press again to end that.`;
+    const key = prefix + gentleKey;
+    if (!this.#isClosed) this.#load ??= new GentleLoad(members, this.#earlier, key);
+    return `Writing ${key} ${writesPerSecond} times a second; press again to end that.`;
   }
 
   async read(member: string, consistency: 'linearizable' | 'serializable'): Promise<string | null> {
-    const endpoint = this.#run.supervisor.processes.find(({ spec }) => spec.name === member)?.spec.endpoint ?? null;
+    const endpoint = this.#run.everybody.find(({ spec }) => spec.name === member)?.spec.endpoint ?? null;
     if (endpoint === null) return null;
     const { readGentleKey } = await import('../chaos/load/gentle-load.ts');
     return readGentleKey(endpoint, consistency === 'serializable');
@@ -66,8 +71,11 @@ export class RunLoad implements DashboardLoad {
   /** Returns how to reach the members of the first cluster. */
   #members() {
     const [cluster = []] = clustersOf(this.#run.observer.observation().processes);
-    const names = cluster.map(({ name }) => name);
-    return this.#run.supervisor.processes.flatMap(({ spec }) =>
+    // At the address of a member that runs elsewhere and does not answer, there may be another etcd.
+    const names = cluster
+      .filter(({ remote, state }) => remote === undefined || state === 'running')
+      .map(({ name }) => name);
+    return this.#run.everybody.flatMap(({ spec }) =>
       names.includes(spec.name) && spec.endpoint !== null ? [spec.endpoint] : [],
     );
   }

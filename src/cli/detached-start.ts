@@ -74,7 +74,7 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
   const { endpoints, certificates } = outcome;
   const files = Object.entries(certificates).map(([name, file]) => `${name}=${shellWord(nearby(file))}`);
   return printResult(flags, { version: 1, pid: child.pid, processes: outcome.processes, endpoints }, [
-    `${processes} ready under supervisor ${child.pid}; clusterctl stop${choiceOf(flags)} ends the run`,
+    `${outcome.processes === 0 && endpoints.length > 0 ? 'the cluster is watched by' : `${processes} ready under`} supervisor ${child.pid}; clusterctl stop${choiceOf(flags)} ends the run`,
     ...(endpoints.length === 0 ? [] : [`clients connect to ${plainText(endpointsValue(endpoints))}`]),
     ...(files.length === 0 ? [] : [`with ${files.join(' ')}`]),
   ]);
@@ -136,7 +136,7 @@ class DetachedTask implements RunTask {
     const became = run.hasControl ? await becomeReady(run, this.#timeoutMs) : err(exitCode.failed);
     process.off('disconnect', left);
     const specs = run.supervisor.processes.filter((one) => !one.dormant).map(({ spec }) => spec);
-    const endpoints = specs.flatMap(({ endpoint }) => endpoint?.url ?? []);
+    const endpoints = run.remote?.address.endpoints ?? specs.flatMap(({ endpoint }) => endpoint?.url ?? []);
     const ready: Ready = { processes: specs.length, endpoints, certificates: madeCertificatesEnv(specs) };
     if (became.ok && process.connected) {
       await new Promise<void>((resolve) => process.send?.(ready, undefined, undefined, () => resolve()));

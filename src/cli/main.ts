@@ -32,6 +32,9 @@ async function redirected(line: CommandLine): Promise<CommandLine> {
 
 async function execute(command: Command, line: CommandLine): Promise<number> {
   const { words } = line;
+  // With only a warning, the command would act on a cluster of this machine instead.
+  if (line.typed.has('endpoints') && !('endpoints' in command.flags))
+    return misused(`${line.path.join(' ')} takes no --endpoints: it works on a run, such as that of start --endpoints`);
   // Programs that share our output would find a pipe that Node has made non-blocking.
   if (command.supervises !== true && command.isVerbatim?.(words[0] ?? '') !== true) endWithOutput();
   const hasProject = 'basedir' in command.flags;

@@ -12,7 +12,7 @@ import { describeExit } from '../supervisor/process/machine.ts';
 import { keyProblems } from '../ui/input/keymap.ts';
 import { checkClusterFlags, restoreSnapshot } from './cluster-flags.ts';
 import { complain, failed } from './complain.ts';
-import { exitCode } from './exit-codes.ts';
+import { exitCode, signalCode } from './exit-codes.ts';
 import { exitCodeOf, startedNothing } from './exit-policy.ts';
 import type { Values } from './flags.ts';
 import { lineStyle } from './output.ts';
@@ -85,6 +85,8 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
       run.supervisor.killAll();
       giveUp();
       screen.close();
+      // The guards of the faults heal them without us.
+      if (run.remote !== null) process.exit(signalCode('SIGINT'));
     },
     () => void run.supervisor.reload(),
   );
@@ -121,6 +123,7 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
     if (task === null && startedNothing(result)) complain('nothing could be started');
     if (result.failure !== null) complain(`${result.failure.name} ${describeExit(result.failure.exit)}`);
     await Promise.race([screen.flush(flushTimeoutMs), givenUp]);
+    if (run.remote?.faults.unhealed.length) return exitCode.failed;
     return taskCode ?? exitCodeOf(result, flags['exit-code']);
   } finally {
     await run.close();

@@ -1,16 +1,22 @@
 /** Turns the flags of a command into what a run is asked to do. */
+
 import { defaultProcfile, type RunOptions } from '../run/options.ts';
 import { defaultHistoryLimits } from '../supervisor/history/files.ts';
 import { type Values, valuesOf } from './flags.ts';
+import { type RemoteValues, remoteOptions } from './remote-flags.ts';
 import { runFlags } from './shared-flags.ts';
 
 /** goreman's default when there is no `-p`. Giving it explicitly does not name another supervisor. */
 const goremanPort = 8555;
 
 /** Flags that the command does not take have their defaults. `names` are the entries or instances to run; empty means all. */
-export function runOptions(some: Partial<Values<typeof runFlags>>, names: readonly string[] = []): RunOptions {
+export function runOptions(
+  some: Partial<Values<typeof runFlags>> & RemoteValues,
+  names: readonly string[] = [],
+): RunOptions {
   const flags = { ...valuesOf(runFlags, new Map()), ...some };
   const { procfile: ofFile = defaultProcfile, 'rpc-port': portOfFile = null } = flags.fileDefaults;
+  const remote = some.endpoints == null ? null : remoteOptions(some, process.cwd());
   const number = flags['rpc-port'] ?? portOfFile;
   const history = {
     fileBytes: flags['history-size'] ?? defaultHistoryLimits.fileBytes,
@@ -18,10 +24,11 @@ export function runOptions(some: Partial<Values<typeof runFlags>>, names: readon
   };
   return {
     names,
-    procfile: flags.procfile ?? (ofFile === defaultProcfile ? null : ofFile),
+    procfile: flags.procfile ?? (ofFile === defaultProcfile || remote !== null ? null : ofFile),
     members: flags.members,
     etcdFlags: flags['etcd-flags'] ?? '',
     procfileCluster: null,
+    remote,
     application: null,
     formation: flags.formation,
     config: flags.config,

@@ -108,12 +108,12 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
       load = new RunLoad(run);
       dashboard = ui.openDashboard({
         source: {
-          title: tour === null ? nearby(sourceText(run.source)) : 'tour',
+          title: tour === null ? titleOf(run) : 'tour',
           named,
           observation: () => observer.observation(),
           subscribe: (listener) => observer.subscribe(listener),
           history: history === null ? null : { folder: history, unfinished: () => run.unfinished() },
-          act: (action) => actOn(run, action),
+          act: (action) => actOn({ supervisor: run, faults: run.faults }, action),
           type: (name, text) =>
             supervisor.processes.find(({ spec }) => spec.name === name)?.terminal.type(text) ?? false,
           resize: (name, size) => {
@@ -146,6 +146,11 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
   };
 }
 
+function titleOf({ remote, source }: Run): string {
+  const [first] = remote?.address.endpoints ?? [];
+  return first === undefined ? nearby(sourceText(source)) : `elsewhere: ${new URL(first).hostname}`;
+}
+
 /** What is left on the screen of a run whose dashboard has closed. */
 interface Farewell {
   /** Whether the last lines of all processes are printed: if they have all done their work, or if a failure has no other record. */
@@ -155,7 +160,7 @@ interface Farewell {
 
 function farewellOf(run: Run, logs: string | null): Farewell {
   const failures = watchFailures(run);
-  const areDone = () => run.supervisor.processes.every((one) => outcomeOf(one) === 'done');
+  const areDone = () => run.remote === null && run.supervisor.processes.every((one) => outcomeOf(one) === 'done');
   return {
     needsLines: () => (failures.size === 0 ? areDone() : run.history === null),
     text() {

@@ -9,7 +9,7 @@ import type { ScenarioResult } from '../chaos/evidence/result.ts';
 import { writeEvidence } from '../chaos/evidence/write.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
 import { checkResult } from '../chaos/runner/judge.ts';
-import { flagWords } from '../chaos/runner/request.ts';
+import { flagWords, programOf } from '../chaos/runner/request.ts';
 import type { ClusterFlags } from '../chaos/runner/run-options.ts';
 import { runScenario } from '../chaos/runner/run-scenario.ts';
 import type { ChaosScreen } from './chaos-screen.ts';
@@ -92,7 +92,7 @@ function withoutVerdict(
   return {
     ...{ version: 1, name: scenario.name, file, seed, outcome: 'inconclusive', members: [], steps: [] },
     ...{ startedAt: new Date(startMs).toISOString(), startMs, durationMs: clockMs() - startMs },
-    etcd: { program: flags.etcd ?? scenario.cluster.etcd ?? 'bundled', version: 'unknown' },
+    etcd: { program: programOf({ scenario, flags }), version: 'unknown' },
     checks: [checkResult('run', 'inconclusive', reasons.join('; '))],
     flags: flagWords(flags),
   };

@@ -14,8 +14,10 @@ import {
   optional,
   switchFlag,
   textFlag,
+  unlisted,
   valueFlag,
 } from './flags.ts';
+import { remoteFlags } from './remote-flags.ts';
 
 export type ColourChoice = 'auto' | 'always' | 'never';
 
@@ -81,6 +83,9 @@ export const scenarioFlags = {
   members: projectFlags.members,
   procfile: { ...projectFlags.procfile, summary: 'Run the processes of this Procfile' },
   formation: formationFlags.formation,
+  ...remoteFlags,
+  // The help has no room for these.
+  ...unlisted({ password: remoteFlags.password, 'insecure-skip-tls-verify': remoteFlags['insecure-skip-tls-verify'] }),
 };
 
 /** The options of a run. `run-options.ts` turns their values into `RunOptions`. */

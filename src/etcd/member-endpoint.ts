@@ -12,6 +12,8 @@ export interface MemberEndpoint {
   /** The client certificate for members that ask for one. Either both this and `key` are set, or neither. */
   readonly cert: string | null;
   readonly key: string | null;
+  /** Only for a member that runs elsewhere: whether its certificate is checked, without `cacert` against the system's authorities. */
+  readonly isVerified?: boolean;
   /** The address of its HTTP pages, if `url` serves only gRPC. */
   readonly httpUrl?: string;
 }

@@ -13,7 +13,7 @@ import { bringsBack, type Injected } from './lifting.ts';
 import { formatFault } from './parse.ts';
 import { type FaultPlan, targetsOf } from './plan.ts';
 import type { FaultProcesses } from './processes.ts';
-import { type Injection, kindOf } from './table.ts';
+import { carrierOf, type Injection } from './table.ts';
 import { findProcess, type Outcome } from './tools.ts';
 
 export interface ActiveFault extends Injected {
@@ -82,7 +82,7 @@ export class ActiveFaults {
   add(plan: FaultPlan, request: Injection): ActiveFault {
     const { command, text, targets, links = [] } = plan;
     const { type, forMs, flapMs } = command;
-    const kind = kindOf(command);
+    const kind = carrierOf(plan);
     const injectedMs = this.#options.now();
     const facts: FaultFacts = {
       id: `f${++this.#lastId}`,

@@ -4,14 +4,14 @@ import type { Plan } from './kind.ts';
 import type { LinkRule } from './link-backend.ts';
 
 /**
- * Returns the rules of all links. A link is cut if any fault cuts it, in the most severe of their modes. Delays add up, and a message must
+ * Returns the rules of all links on this machine. A link is cut if any fault cuts it, in the most severe of their modes. Delays add up, and a message must
  * escape every loss. The lowest limit on bytes wins.
  * Rules for only some types of messages stay separate. The order depends on nothing but the faults, so a rule always has
  * the same place.
  */
-export function composeLinks(plans: readonly Pick<Plan, 'links'>[]): readonly LinkRule[] {
+export function composeLinks(plans: readonly Pick<Plan, 'links' | 'isRemote'>[]): readonly LinkRule[] {
   const merged = new Map<string, LinkRule>();
-  for (const rule of plans.flatMap(({ links = [] }) => links)) {
+  for (const rule of plans.flatMap(({ links = [], isRemote }) => (isRemote ? [] : links))) {
     const key = JSON.stringify([rule.from, rule.to, rule.messages === undefined ? null : [...rule.messages].sort()]);
     const before = merged.get(key);
     merged.set(key, before === undefined ? rule : together(before, rule));

@@ -4,6 +4,7 @@
  * observed, and everything is healed at the end. There is one exception to the order. If a cluster has to agree before a fault can be
  * undone, other changes go on meanwhile, because one of them may bring back the quorum.
  */
+
 import { pause } from '../base/pause.ts';
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -18,13 +19,17 @@ import { lift, startAgain } from './lifting.ts';
 import { endsOf } from './links.ts';
 import type { FaultPlan } from './plan.ts';
 import type { Procedures } from './procedures.ts';
-import { type FaultCommand, type Injection, kindOf } from './table.ts';
+import type { StandIns } from './stand-ins.ts';
+import { carrierOf, type FaultCommand, type Injection } from './table.ts';
 import { TargetResolver } from './target-resolver.ts';
 import { type FaultTools, findProcess, firstFailure, type Outcome, success } from './tools.ts';
 import type { ProcessView } from './view.ts';
 
 export interface FaultOptions extends FaultTools {
   readonly procedures: Pick<Procedures, 'begin' | 'end' | 'close'>;
+  /** Returns a plan as the commands for a cluster that runs elsewhere carry it out. Absent if the run has no such cluster. */
+  adopt?(plan: FaultPlan): Result<FaultPlan, string>;
+  readonly standIns?: StandIns;
   /** Returns who runs, and who leads which cluster, at this moment. */
   views(): Promise<readonly ProcessView[]>;
   readonly random: Random;
@@ -139,6 +144,11 @@ export class FaultController {
     this.#options.members.rewriteOrders();
   }
 
+  /** Call this before any process starts. */
+  async prepare(): Promise<void> {
+    await this.#options.standIns?.survey();
+  }
+
   /** Puts in order what an earlier run has left in the middle of a fault. Call this when the processes have been told to start. */
   async settle(): Promise<void> {
     const replace = (target: string) =>
@@ -168,11 +178,15 @@ export class FaultController {
   async #inject(command: Injection): Promise<Result<FaultOutcome, string>> {
     const begun = await this.#turns.take(async () => {
       if (this.#closing !== null) return err('everything is being stopped already');
-      const plans = planFaults(command, await this.#views(), this.#options.random);
-      if (!plans.ok) return plans;
-      const admit = (plan: FaultPlan) => kindOf(command).admit?.(plan, this.#options, this.#active.plans) ?? success;
-      const admitted = firstFailure(plans.value.map(admit));
-      return admitted.ok ? ok(await Promise.all(plans.value.map((plan) => this.#begin(plan, command)))) : admitted;
+      const planned = planFaults(command, await this.#views(), this.#options.random);
+      if (!planned.ok) return planned;
+      const plans: FaultPlan[] = [];
+      for (const plan of planned.value) {
+        const admitted = this.#admit(plan);
+        if (!admitted.ok) return admitted;
+        plans.push(admitted.value);
+      }
+      return ok(await Promise.all(plans.map((plan) => this.#begin(plan, command))));
     });
     if (!begun.ok) return begun;
     const all = begun.value.flatMap((one) => (one.ok ? [one.value.active] : []));
@@ -186,6 +200,18 @@ export class FaultController {
     const hint = told.find((one) => one.hint !== null)?.hint ?? null;
     const text = told.map(({ line }) => line).join('\n');
     return ok({ text, faults: all.map(({ facts }) => facts), ...(hint !== null && { hint }) });
+  }
+
+  /** Returns the plan as it will be carried out, unless the fault is impossible in this run. */
+  #admit(planned: FaultPlan): Result<FaultPlan, string> {
+    const { standIns } = this.#options;
+    const adopted = this.#options.adopt?.(planned) ?? ok(planned);
+    if (!adopted.ok) return adopted;
+    const plan = adopted.value;
+    const kind = carrierOf(plan);
+    const hit = kind.onProcess === undefined ? [] : plan.targets.map((name) => standIns?.admit(name) ?? success);
+    const admitted = firstFailure([...hit, kind.admit?.(plan, this.#options, this.#active.plans) ?? success]);
+    return admitted.ok ? adopted : admitted;
   }
 
   #describe(active: ActiveFault): { readonly line: string; readonly hint: string | null } {
@@ -205,7 +231,7 @@ export class FaultController {
   }
 
   async #begin(plan: FaultPlan, request: Injection): Promise<Result<Begun, string>> {
-    const kind = kindOf(request);
+    const kind = carrierOf(plan);
     if ('steps' in kind) {
       const active = this.#active.add(plan, request);
       this.#active.injected(active);
@@ -221,9 +247,21 @@ export class FaultController {
     }
     this.#active.injected(active);
     const polled = new AbortController();
-    const polling = this.#poll(active, isEffective).finally(() => polled.abort());
+    const observed = this.#observe(active, () => this.#poll(active, isEffective).finally(() => polled.abort()));
     const late = pause(kind.effectTimeoutMs ?? effectTimeoutMs, polled.signal);
-    return ok({ active, done: Promise.race([polling, late]).then(() => success) });
+    return ok({ active, done: late.then(() => (polled.signal.aborted ? observed : success)) });
+  }
+
+  /** Reports a fault as effective when `poll` has seen its effect. One that has hit only a stand-in is healed instead. */
+  async #observe(active: ActiveFault, poll: () => Promise<void>): Promise<Outcome> {
+    const { standIns, processes } = this.#options;
+    const { kind, plan, over } = active;
+    const isDoubtful = kind.onProcess === 'silences' && standIns?.isSuspect(plan.process) === true;
+    // The stand-in may be all that runs.
+    const release = isDoubtful ? processes.hold() : null;
+    await poll();
+    const confirmed = isDoubtful ? standIns.confirm(plan.process, over.signal) : success;
+    return this.#conclude(active, await confirmed).finally(() => release?.());
   }
 
   /** Carries out a fault that is over as soon as its steps are done. */
@@ -238,7 +276,10 @@ export class FaultController {
 
   /** Carries out the steps of a fault that lasts. If they fail, what they have done is undone. */
   async #proceed(active: ActiveFault): Promise<Outcome> {
-    const done = await this.#options.procedures.begin(active.plan);
+    return this.#conclude(active, await this.#options.procedures.begin(active.plan));
+  }
+
+  async #conclude(active: ActiveFault, done: Outcome): Promise<Outcome> {
     if (active.over.signal.aborted) return success;
     if (done.ok) {
       this.#active.markEffective(active);
@@ -259,7 +300,6 @@ export class FaultController {
     ) {
       await pause(performance.now() - startMs < earlyMs ? waitMs : pollMs, over);
     }
-    if (!over.aborted) this.#active.markEffective(active);
   }
 
   async #setLinks(): Promise<void> {

@@ -69,6 +69,8 @@ export interface Plan<C extends Command = Command> {
   /** The process that the fault is about. Absent if it is about several. */
   readonly process?: string;
   readonly links?: readonly LinkRule[];
+  /** It hits a member that runs elsewhere, so the user's commands carry it out. */
+  readonly isRemote?: true;
 }
 
 /** An entry of the dashboard's palette. `question` is asked first, if the fault cannot be undone. */
@@ -89,6 +91,8 @@ interface Traits<C extends Command> {
   bringsBack?(command: C, process: FaultProcess): boolean;
   /** Whether somebody has undone the fault without healing it. `hasStarted`: the process was started since, or has left the run. */
   isUndone?(hasStarted: boolean, process: FaultProcess | undefined): boolean;
+  /** The fault reaches an etcd only through its process. `silences`: the etcd answers nobody once the effect has shown. */
+  readonly onProcess?: 'silences' | 'hinders';
   /** Processes may exit because of the fault, although it does not keep them down. */
   readonly causesExits?: true;
   /** Whether the fault explains that its process has exited without being told to. If absent, such an exit is a crash. */

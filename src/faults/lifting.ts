@@ -1,7 +1,7 @@
 /** Lifts the faults that were applied at once, and starts the processes that faults have ended. `active` are the faults that go on. */
 import type { FaultPlan } from './plan.ts';
 import type { FaultProcess } from './processes.ts';
-import { kindOf } from './table.ts';
+import { carrierOf, kindOf } from './table.ts';
 import { type FaultTools, firstFailure, type Outcome, success } from './tools.ts';
 
 export interface Injected {
@@ -15,7 +15,7 @@ export function lift(plans: readonly FaultPlan[], active: readonly FaultPlan[], 
   const lifting = new Map<string, Promise<Outcome>>();
   return Promise.all(
     plans.map((plan) => {
-      const kind = kindOf(plan.command);
+      const kind = carrierOf(plan);
       if ('steps' in kind || kind.lift === undefined) return success;
       const setting = plan.links === undefined ? `${kind.type} ${plan.process}` : 'links';
       const lifted = lifting.get(setting) ?? kind.lift(plan, tools, active);

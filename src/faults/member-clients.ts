@@ -2,16 +2,24 @@
  * Reaches members over their client addresses, and restores their data. Faults get this among their tools, so that whoever only parses or
  * offers faults, such as the dashboard, bundles neither a client nor a database.
  */
+
 import { writeFile } from 'node:fs/promises';
 import { err, ok } from '../base/result.ts';
 import { environmentUser } from '../etcd/client/environment-user.ts';
 import { httpGet } from '../etcd/client/http-get.ts';
 import { targetOf } from '../etcd/client/member-socket.ts';
+import { httpEndpoint, type MemberEndpoint } from '../etcd/member-endpoint.ts';
 import type { FaultTools } from './tools.ts';
 
+const answerTimeoutMs = 1_000;
 const metricsTimeoutMs = 2_000;
 /** Saving some gigabytes takes a while. */
 const snapshotTimeoutMs = 5 * 60_000;
+
+/** Whether anything answers at the address of an etcd, even if it is with an error. */
+export async function answers(endpoint: MemberEndpoint): Promise<boolean> {
+  return (await httpGet(httpEndpoint(endpoint), '/version', answerTimeoutMs)).ok;
+}
 
 export const memberClients: Pick<FaultTools, 'connect' | 'metricsOf' | 'saveSnapshot' | 'restoreMember'> = {
   async connect(endpoints) {

@@ -3,7 +3,7 @@
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
-import type { Plan } from './kind.ts';
+import type { Plan, Timed } from './kind.ts';
 import { routed } from './links.ts';
 import { type FaultCommand, type Injection, isInjection, kindOf, verbOf } from './table.ts';
 import { needsRelay, roleIn, type Target, TargetResolver, userIn } from './target-resolver.ts';
@@ -26,15 +26,18 @@ export function planFault(
     return err(`faults on the links of processes that are no etcds need the relay: ${needsRelay}`);
   if (links?.length === 0)
     return err('these processes have no addresses for each other in their CLUSTERCTL_ variables');
-  const { forMs, flapMs } = command;
-  const flap = flapMs === undefined ? '' : `, on and off every ${formatMs(flapMs)}`;
-  const time = forMs === undefined ? '' : ` for ${formatMs(forMs)}`;
   return ok({
     ...plan.value,
     ...(links && { links }),
     command: { ...command, ...plan.value.command },
-    text: `${plan.value.text}${flap}${time}`,
+    text: withTimes(plan.value.text, command),
   });
+}
+
+/** Completes the text of a fault with how often it comes, and how long it lasts. */
+export function withTimes(text: string, { forMs, flapMs }: Timed): string {
+  const flap = flapMs === undefined ? '' : `, on and off every ${formatMs(flapMs)}`;
+  return `${text}${flap}${forMs === undefined ? '' : ` for ${formatMs(forMs)}`}`;
 }
 
 /** Replaces each target of a command, in the order of its words. */

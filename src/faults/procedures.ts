@@ -2,7 +2,7 @@
 import { err } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { FaultPlan } from './plan.ts';
-import { kindOf } from './table.ts';
+import { carrierOf, kindOf } from './table.ts';
 import { type FaultTools, type Outcome, type Steps, success } from './tools.ts';
 
 interface Running {
@@ -37,7 +37,7 @@ export class Procedures {
 
   /** Succeeds when the effect has been observed. Never rejects. */
   async begin(plan: FaultPlan): Promise<Outcome> {
-    const kind = kindOf(plan.command);
+    const kind = carrierOf(plan);
     if (!('steps' in kind)) return success;
     const rival = [...this.#running].find(([{ command }]) => kind.isExclusive && kindOf(command).isExclusive)?.[0];
     if (rival !== undefined) return err(`fault ${rival.command.type} is still in progress: wait until it is done`);

@@ -1,4 +1,5 @@
 /** Connects the faults of a run to its supervisor: which processes there are, who leads, and how faults reach them. */
+
 import { randomInt } from 'node:crypto';
 import { pause } from '../base/pause.ts';
 import { err } from '../base/result.ts';
@@ -6,6 +7,7 @@ import { withDependencies } from '../supervisor/dependency-order.ts';
 import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
 import { isEtcd, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
+import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
 import { trySignal } from '../supervisor/process/alive.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { isWanted } from '../supervisor/process/process-status.ts';
@@ -15,12 +17,15 @@ import { AdminBackend } from './admin-backend.ts';
 import { AllLinks } from './all-links.ts';
 import { FaultController } from './controller.ts';
 import type { LinkBackend } from './link-backend.ts';
-import { memberClients } from './member-clients.ts';
+import { answers, memberClients } from './member-clients.ts';
+import type { FaultPlan } from './plan.ts';
 import { Procedures } from './procedures.ts';
 import type { FaultProcess, FaultProcesses } from './processes.ts';
 import type { RelayPorts } from './relay/relay-ports.ts';
 import { RelayedLinks } from './relay/relayed-links.ts';
-import { type FaultTools, type Outcome, success } from './tools.ts';
+import type { RemoteFaults } from './remote/remote-faults.ts';
+import { StandIns } from './stand-ins.ts';
+import { type FaultTools, firstFailure, type Outcome, success } from './tools.ts';
 import { declaredView, type ProcessView } from './view.ts';
 
 /**
@@ -41,6 +46,10 @@ export interface RunFaultsOptions {
   readonly fabric: LinkBackend;
   /** Carries the links of other processes. Null if the run has no relay. */
   readonly relay: RelayPorts | null;
+  /** Null unless the cluster runs elsewhere. */
+  readonly remote: { readonly members: readonly RemoteMember[]; readonly faults: RemoteFaults } | null;
+  /** Writes a line into the log of a process, or of a member that runs elsewhere. */
+  readonly note: FaultProcesses['note'];
   readonly onEvent: (event: RunEvent) => void;
   /** What only the run can do, because it knows its files. */
   readonly ofRun: Pick<FaultTools, 'chooseRelease' | 'newCertificates' | 'giveNewAddress'>;
@@ -51,16 +60,19 @@ export function newRunFaults({
   observer,
   fabric,
   relay,
+  remote,
+  note,
   onEvent,
   ofRun,
 }: RunFaultsOptions): FaultController {
-  const processes = new SupervisedFaultProcesses(supervisor);
+  const standIns = new StandIns(supervisor, observer, answers);
+  const processes = new SupervisedFaultProcesses(supervisor, standIns, note);
   const factsOf = async () => factsIn(await observer.poll(viewTimeoutMs));
   const admin = new AdminBackend(processes, async () => {
     const facts = [...(await factsOf())];
     return new Map(facts.flatMap(([name, { memberId }]) => (memberId === null ? [] : [[name, memberId] as const])));
   });
-  const views = () => viewsOf(processes, admin, observer);
+  const views = () => viewsOf([...(remote?.members.map(viewed) ?? []), ...processes.all()], admin, observer);
   const moveLeader = (from: string, to: string) => moveLeadership(from, to, processes, admin, factsOf);
   const leaderOf = async (names: readonly string[]) =>
     (await views()).find(({ name, member }) => member?.leads === true && names.includes(name))?.name ?? null;
@@ -75,9 +87,12 @@ export function newRunFaults({
     members: admin,
     leaderOf,
     moveLeader,
+    ...(remote !== null && { remote: remote.faults }),
   };
   return new FaultController({
     ...tools,
+    ...(remote !== null && { adopt: (plan: FaultPlan) => remote.faults.adopt(plan) }),
+    standIns,
     views: relayed === null ? views : async () => relayed.withCalls(await views()),
     procedures: new Procedures(tools),
     random: { below: (bound) => randomInt(bound) },
@@ -107,13 +122,25 @@ interface Standing {
   readonly leads: boolean;
 }
 
+type Viewed = Pick<FaultProcess, 'name' | 'entry' | 'etcdName' | 'state' | 'paused' | 'isEtcd' | 'adminSocket'>;
+
+function viewed({ spec: { name, etcdName }, last }: RemoteMember): Viewed {
+  return {
+    name,
+    etcdName,
+    state: last === null ? 'stopped' : 'running',
+    paused: false,
+    isEtcd: true,
+    adminSocket: null,
+  };
+}
+
 /** Returns the current state of all processes. Bundled members are asked directly. For others, the observer knows what they said last. */
 async function viewsOf(
-  processes: FaultProcesses,
+  all: readonly Viewed[],
   admin: AdminBackend,
   observer: RunFaultsOptions['observer'],
 ): Promise<readonly ProcessView[]> {
-  const all = processes.all();
   const hasOthers = all.some(({ isEtcd, adminSocket }) => isEtcd && adminSocket === null);
   const facts = factsIn(hasOthers ? await observer.poll(viewTimeoutMs) : observer.observation());
   const standings = new Map<string, Standing>();
@@ -170,9 +197,13 @@ class SupervisedFaultProcesses implements FaultProcesses {
   readonly #supervisor: Supervisor;
   /** How often each process had been started when a fault last killed or stopped it. */
   readonly #endedAt = new WeakMap<SupervisedProcess, number>();
+  readonly #standIns: StandIns;
+  readonly note: FaultProcesses['note'];
 
-  constructor(supervisor: Supervisor) {
+  constructor(supervisor: Supervisor, standIns: StandIns, note: FaultProcesses['note']) {
     this.#supervisor = supervisor;
+    this.#standIns = standIns;
+    this.note = note;
   }
 
   all(): readonly FaultProcess[] {
@@ -210,7 +241,21 @@ class SupervisedFaultProcesses implements FaultProcesses {
   }
 
   async control(command: 'start' | 'stop' | 'restart', name: string): Promise<Outcome> {
-    if (command === 'stop') this.#noteEnd(this.#find(name));
+    const process = this.#find(name);
+    if (command === 'stop') this.#noteEnd(process);
+    const isDoubtful = command === 'restart' && process?.state.type === 'running' && this.#standIns.isSuspect(name);
+    return isDoubtful ? this.#restartSuspect(name) : this.#order(command, name);
+  }
+
+  /** Looks between the end and the start whether the etcd has ended too. */
+  async #restartSuspect(name: string): Promise<Outcome> {
+    const release = this.hold();
+    await this.#order('stop', name);
+    const confirmed = await this.#standIns.confirm(name);
+    return firstFailure([await this.#order('restart', name).finally(release), confirmed]);
+  }
+
+  async #order(command: 'start' | 'stop' | 'restart', name: string): Promise<Outcome> {
     const done = await this.#supervisor.execute({ command, names: [this.#supervisor.nameOfOnly(name)] });
     return done.ok ? success : done;
   }
@@ -243,10 +288,6 @@ class SupervisedFaultProcesses implements FaultProcesses {
 
   hold(): () => void {
     return this.#supervisor.hold();
-  }
-
-  note(name: string, text: string): void {
-    this.#find(name)?.note(text);
   }
 
   #noteEnd(process: SupervisedProcess | undefined): void {

@@ -1,6 +1,6 @@
 /** The table of all faults, from which their types, parser, help, completion and palette follow. */
 import { heal, list, resume } from './healing-verbs.ts';
-import type { FaultKind, Timed, Verb } from './kind.ts';
+import type { FaultKind, Plan, Timed, Verb } from './kind.ts';
 import { alarm } from './kinds/alarm.ts';
 import { clock } from './kinds/clock.ts';
 import { compact } from './kinds/compact.ts';
@@ -83,6 +83,22 @@ export function verbOf(command: FaultCommand): Verb<FaultCommand> {
 
 export function kindOf(command: Injection): FaultKind<Injection> {
   return entryOf(command, faultKinds);
+}
+
+/** Returns the kind that carries out a plan. On a member that runs elsewhere, only the words of the usual one apply. */
+export function carrierOf({ command, isRemote }: Plan<Injection>): FaultKind<Injection> {
+  const kind = kindOf(command);
+  if (isRemote !== true) return kind;
+  const { type, usage, fields, parse, format, plan, lasts } = kind;
+  return {
+    ...{ type, usage, fields, parse, format, plan, ...(lasts && { lasts }) },
+    // Other faults come and go while a member takes its time to come back.
+    needsQuorum: true,
+    steps(planned, { remote }) {
+      if (remote === undefined) throw new Error('the run has no cluster that runs elsewhere');
+      return remote.steps(planned);
+    },
+  };
 }
 
 export function isInjection(command: FaultCommand): command is Injection {

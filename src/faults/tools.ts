@@ -26,6 +26,10 @@ export interface FaultTools {
   readonly members: MemberBackend;
   /** Returns a client of these members, which the caller has to close. */
   connect(endpoints: readonly MemberEndpoint[]): Promise<EtcdClient>;
+  /** Absent unless the cluster runs elsewhere. */
+  readonly remote?: {
+    steps(plan: { readonly command: { readonly type: string }; readonly targets: readonly string[] }): Steps;
+  };
   /** Returns the page of a member's metrics, which is empty if it does not answer. */
   metricsOf(endpoint: MemberEndpoint): Promise<string>;
   /** Writes a snapshot of the member that this client talks to into a file. Rejects if the file cannot be written. */

@@ -1,4 +1,5 @@
 /** Opens the remote control of a run on a private socket, and on a loopback port if that is asked for. */
+
 import { resolve } from 'node:path';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -8,9 +9,10 @@ import { parseFault } from '../faults/parse.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { Handler } from '../supervisor/control/connection.ts';
 import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
-import type { ControlReply, FaultRequest, RunStatus } from '../supervisor/control/protocol.ts';
+import type { ControlReply, ControlRequest, FaultRequest, RunStatus } from '../supervisor/control/protocol.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { readOrMakeToken, renewToken, tokenFileOf } from '../supervisor/control/token.ts';
+import type { ObservedProcess } from '../supervisor/observe/observation.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { LogMux } from '../supervisor/output/log-mux.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
@@ -28,6 +30,9 @@ export interface ControlledRun {
   readonly faults: FaultController;
   /** The folder of the logs, or null if none is kept. */
   readonly history: string | null;
+  /** The members that run elsewhere, and the processes. */
+  readonly everybody: readonly ObservedProcess[];
+  execute(request: ControlRequest): Promise<Result<null, string>>;
   chooseEtcd(name: string, etcd: string): Promise<Result<null, string>>;
   scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>>;
   endpointsOf(name: string): Promise<Result<readonly string[], string>>;
@@ -80,7 +85,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     startedAt: startedAt.toISOString(),
     history: run.history,
     faults: faults.faults(),
-    processes: supervisor.processes.map((one) => one.status(new Date())),
+    processes: run.everybody.map((one) => one.status(new Date())),
   });
   const executeFault = async (request: FaultRequest): Promise<ControlReply> => {
     const command = request.fault === undefined ? parseFault(request.words) : checkFaultCommand(request.fault);
@@ -118,12 +123,12 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         const endpoints = await run.endpointsOf(request.name);
         return endpoints.ok ? { ok: true, status: status(), endpoints: endpoints.value } : endpoints;
       }
-      const specs = supervisor.processes.map(({ spec }) => spec);
+      const specs = run.everybody.map(({ spec }) => spec);
       if (request.tty === true && specs.some(({ inProcess }) => inProcess !== undefined))
         return { ok: false, error: needsProcess('a terminal') };
       const names = await ownNames(request, specs, faults);
       if (!names.ok) return names;
-      const reply = replyTo(await supervisor.execute({ ...request, names: names.value }));
+      const reply = replyTo(await run.execute({ ...request, names: names.value }));
       return reply.ok && names.value.length > 0 ? { ...reply, names: names.value } : reply;
     },
     follow: (sinceMs, hear) => {

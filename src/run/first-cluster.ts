@@ -29,8 +29,9 @@ const pollMs = 50;
 
 /** Resolves to the cluster of the first etcd of the run, whose processes are ready. There are no endpoints if none of them is an etcd. */
 export async function firstCluster(
-  run: Pick<Run, 'supervisor' | 'observer' | 'changed' | 'ending'>,
+  run: Pick<Run, 'supervisor' | 'observer' | 'changed' | 'ending' | 'remote'>,
 ): Promise<ClusterAddress> {
+  if (run.remote) return run.remote.address;
   const etcds = run.supervisor.processes.flatMap(({ spec }) =>
     spec.endpoint === null ? [] : [{ spec, endpoint: spec.endpoint }],
   );

@@ -7,6 +7,7 @@ import { dirname, resolve } from 'node:path';
 import type { StartInProcess } from '../base/in-process.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { FabricChoice } from '../faults/fabric/cluster-fabric.ts';
+import type { WrittenCommands } from '../faults/remote/read-commands.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import type { EnvRules } from '../supervisor/env-file/parse.ts';
 import type { Formation } from '../supervisor/formation.ts';
@@ -24,6 +25,8 @@ export interface RunOptions {
   readonly etcdFlags: string;
   /** The generated cluster that runs with the Procfile. Null leaves its etcds as they are written. */
   readonly procfileCluster: ProcfileCluster | null;
+  /** A cluster that runs elsewhere. No process is an etcd then, and only a Procfile that is named runs. */
+  readonly remote: RemoteOptions | null;
   /** One more process, after all others. */
   readonly application: Application | null;
   /** How many instances of each entry run. */
@@ -85,6 +88,25 @@ export interface RunOptions {
   readonly isIsolated: boolean;
 }
 
+/** How to reach a cluster that runs elsewhere, and what may be done to it. Etcdctl's variables stand in for certificates and user. */
+export interface RemoteOptions {
+  readonly endpoints: readonly string[];
+  readonly cacert: string | null;
+  readonly cert: string | null;
+  readonly key: string | null;
+  /** False accepts every certificate. */
+  readonly isVerified: boolean;
+  /** `name` or `name:password`. */
+  readonly user: string | null;
+  readonly password: string | null;
+  /** Keys may be written below this prefix. Null allows none. */
+  readonly writePrefix: string | null;
+  /** The commands of faults, the name of a ready-made set, or a file. Null allows no fault. */
+  readonly faults: string | WrittenCommands | null;
+  /** The folder of that file, in which the commands run. An absolute path. */
+  readonly cwd: string;
+}
+
 export interface ProcfileCluster {
   /** How many members the first entry has that runs an etcd without addresses. It is added if there is no etcd. Null changes nothing. */
   readonly members: number | null;
@@ -128,6 +150,7 @@ export const defaultOptions: RunOptions = {
   members: null,
   etcdFlags: '',
   procfileCluster: null,
+  remote: null,
   application: null,
   formation: null,
   config: null,
@@ -171,11 +194,12 @@ export function stateDirOf(options: Pick<RunOptions, 'stateDir' | 'members' | 'p
 
 /** Returns what names the run, so that others can find it. */
 export function sourceOf(
-  options: Pick<RunOptions, 'number' | 'stateDir' | 'members' | 'procfile' | 'isIsolated'>,
+  options: Pick<RunOptions, 'number' | 'stateDir' | 'members' | 'procfile' | 'isIsolated'> &
+    Partial<Pick<RunOptions, 'remote'>>,
 ): Source {
-  const { number, members, stateDir, procfile, isIsolated } = options;
+  const { number, members, stateDir, procfile, isIsolated, remote = null } = options;
   if (number !== null) return { type: 'number', number };
-  const isCluster = isIsolated || members !== null || (stateDir !== null && procfile === null);
+  const isCluster = isIsolated || members !== null || ((stateDir ?? remote) !== null && procfile === null);
   return isCluster
     ? { type: 'cluster', stateDir: stateDirOf(options) }
     : { type: 'procfile', file: resolve(procfileOf(options)) };

@@ -54,6 +54,8 @@ export interface Planned {
   readonly application?: Spec;
 }
 
+const nothing: Planned = { specs: [], all: [], entries: [] };
+
 /** Returns what to run. `added` are the variables that env files set. */
 export function planAll(
   options: RunOptions,
@@ -61,6 +63,7 @@ export function planAll(
   say: Say,
   scaled: Scaled = new Map(),
 ): Result<Planned, Refusal> {
+  if (options.remote !== null && options.procfile === null) return ok(withApplication(nothing, options));
   const others =
     options.members === null
       ? planFile(options, added, scaled, say)

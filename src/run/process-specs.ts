@@ -31,6 +31,7 @@ import { clustersOf, portOptions } from './planned-specs.ts';
 import { etcdOptionOf } from './process-endpoint.ts';
 import { readyCheckOf } from './process-ready.ts';
 import { filledIn, lifeOf, processSettings, settingsEnv } from './process-settings.ts';
+import type { RemoteCluster } from './remote-cluster.ts';
 import { certificateVariables, portVariables, unlessSet } from './variables.ts';
 
 /** A spec, and what is needed to spawn it. */
@@ -49,6 +50,8 @@ export interface RunResources {
   readonly relay: RelayPorts | null;
   /** Null if there is no relay, or if processes get addresses of their own that lead through it. */
   readonly tap: Tap | null;
+  /** Null unless the cluster runs elsewhere. */
+  readonly remote: RemoteCluster | null;
   /** The ports that this process may have claimed for the run. */
   readonly ports: Set<number>;
 }
@@ -68,6 +71,7 @@ export async function prepare(
   const clusters = await clustersFor(options, specs, starting, resources);
   if (!clusters.ok) return clusters;
   const relay = resources.tap === null ? resources.relay : null;
+  const elsewhere = resources.remote?.members.map(({ spec }) => spec) ?? [];
   const prepared: Prepared[] = [];
   for (const spec of specs) {
     const others = prepared.map((one) => one.process);
@@ -76,7 +80,10 @@ export async function prepare(
         ? applicationProcess(
             options.application,
             spec,
-            { direct: others, own: relay === null ? others : await seenBy(spec.name, others, relay) },
+            {
+              direct: [...elsewhere, ...others],
+              own: [...elsewhere, ...(relay === null ? others : await seenBy(spec.name, others, relay))],
+            },
             stateDir,
           )
         : await processSpec(spec, plan, { ...resources, clusters: clusters.value, stateDir, specs });
@@ -160,7 +167,7 @@ interface Surroundings extends RunResources {
 async function processSpec(
   spec: Spec,
   { options, environment, config }: RunPlan,
-  { clusters, stateDir, etcds, admin, fabric, specs }: Surroundings,
+  { clusters, stateDir, etcds, admin, fabric, specs, remote }: Surroundings,
 ): Promise<Result<ProcessSpec, string>> {
   const cluster = spec.cluster === null ? undefined : clusters.get(spec.cluster);
   const member = cluster?.members.find((one) => one.name === spec.name);
@@ -181,6 +188,7 @@ async function processSpec(
   const own = settingsEnv(settings, { ...environment, PATH: etcd.path, ...spec.env });
   const env: Record<string, string | undefined> = {
     ...environment,
+    ...remote?.variables,
     ...(isOneOfSeveral && withoutThoseOfOneEtcd),
     ...(cluster !== undefined && meant),
     ...(hasTls && !isEtcd && certificateVariables(stateDir)),

@@ -15,6 +15,7 @@ import type { RunPlan } from './plan.ts';
 import { processSettings } from './process-settings.ts';
 import type { RunResources } from './process-specs.ts';
 import { programsFolder } from './programs.ts';
+import type { RemoteCluster } from './remote-cluster.ts';
 import type { Say } from './say.ts';
 
 export interface OpenResources extends RunResources {
@@ -31,9 +32,15 @@ export async function openResources(plan: RunPlan, say: Say): Promise<Result<Ope
   const opened = Etcds.open(plan, needsEtcd || options.etcd !== null);
   if (!opened.ok) return opened;
   const etcds = opened.value;
+  const remote = await remoteOf(plan, say);
+  if (!remote.ok) {
+    etcds.close();
+    return remote;
+  }
   const links = wantsRelay(plan, etcds) ? await (await import('./open-relay.ts')).openRelay(say) : ok(null);
   if (!links.ok) {
     etcds.close();
+    await remote.value?.close();
     return links;
   }
   // In a run for a program, a member may be changed to the bundled etcd later.
@@ -46,8 +53,10 @@ export async function openResources(plan: RunPlan, say: Say): Promise<Result<Ope
     fabric,
     relay: links.value?.ports ?? null,
     tap: links.value?.tap ?? null,
+    remote: remote.value,
     ports,
     close: async () => {
+      await remote.value?.close();
       await within(fabric.close(), farewellMs);
       await links.value?.close();
       await Promise.all([...ports].map(releasePort));
@@ -55,6 +64,15 @@ export async function openResources(plan: RunPlan, say: Say): Promise<Result<Ope
       etcds.close();
     },
   });
+}
+
+async function remoteOf(
+  { options, planned, remote }: RunPlan,
+  say: Say,
+): Promise<Result<RemoteCluster | null, string>> {
+  if (options.remote === null || remote === undefined) return ok(null);
+  const taken = planned.all.flatMap(({ name, entry }) => [name, entry]);
+  return (await import('./remote-cluster.ts')).openRemote(options.remote, remote, taken, say);
 }
 
 function wantsRelay({ options, planned, config }: RunPlan, etcds: Etcds): boolean {
@@ -69,7 +87,7 @@ function wantsRelay({ options, planned, config }: RunPlan, etcds: Etcds): boolea
     cluster !== null || (etcds.of(name).isBundled && programWord(command) === 'etcd');
   const meantBy = (target: string) => {
     const named = specs.filter(({ name, entry }) => name === target || entry === target);
-    if (named.length > 0) return named;
+    if (named.length > 0 || options.remote !== null) return named;
     const role = roleIn(target);
     const declared = config.clusters.filter(({ name }) => role !== null && name === (role.cluster ?? name));
     const members = specs.filter((spec) => clustersWith(declared, spec).length > 0);

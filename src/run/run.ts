@@ -6,10 +6,14 @@
 import { setMaxListeners } from 'node:events';
 import { displayWidth } from '../base/display-width.ts';
 import { launch } from '../base/launch/handover.ts';
+import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
 import { controlFolder, type Source } from '../supervisor/control/path.ts';
+import type { ControlRequest } from '../supervisor/control/protocol.ts';
+import { eventText } from '../supervisor/observe/event-text.ts';
+import type { ObservedProcess } from '../supervisor/observe/observation.ts';
 import { Observer } from '../supervisor/observe/observer.ts';
 import type { OutputStyle } from '../supervisor/output/line-format.ts';
 import { type LogChannel, LogMux, type UnfinishedLine } from '../supervisor/output/log-mux.ts';
@@ -35,6 +39,7 @@ import type { RunPlan } from './plan.ts';
 import { beginAnew, portOptions } from './planned-specs.ts';
 import { type Prepared, prepare } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
+import type { RemoteCluster } from './remote-cluster.ts';
 import { type OpenResources, openResources } from './resources.ts';
 import type { Refusal, Say } from './say.ts';
 
@@ -106,6 +111,8 @@ export class Run {
   readonly supervisor: Supervisor;
   readonly observer: Observer;
   readonly faults: FaultController;
+  /** Null unless the cluster runs elsewhere. */
+  readonly remote: RemoteCluster | null;
   readonly #plan: RunPlan;
   readonly #say: Say;
   readonly #resources: OpenResources;
@@ -142,13 +149,15 @@ export class Run {
     this.#resources = resources;
     this.source = sourceOf(options);
     this.#files = new SourceFiles(options, specs, resources, { say, checkKeys });
-    const nameWidth = Math.max(...specs.map((spec) => displayWidth(spec.name)));
+    const { remote } = resources;
+    this.remote = remote;
+    const nameWidth = Math.max(...[...specs, ...this.#remoteSpecs()].map((spec) => displayWidth(spec.name)));
     this.#mux = new LogMux(output, style === 'ndjson' ? style : { ...style, nameWidth }, say);
     this.#history = openHistory(this.source, options.history, say);
     this.observer = new Observer({
       colourIndexOf: (name) => this.#colourIndexOf(name),
       calls: () => resources.relay?.relay.calls(),
-      openProbe: async () => new (await import('../etcd/client/member-probe.ts')).MemberProbe(),
+      openProbe: async () => remote?.probe ?? new (await import('../etcd/client/member-probe.ts')).MemberProbe(),
     });
     setMaxListeners(0, this.#observing.signal); // one for each process
     this.supervisor = new Supervisor(
@@ -157,7 +166,7 @@ export class Run {
       {
         exitOnError: options.exitOnError,
         exitOnAny: options.exitOnAny,
-        exitOnStop: options.exitOnStop,
+        exitOnStop: options.exitOnStop && remote === null,
         stopSignal: this.#signalFor('SIGTERM'),
       },
       this.#files,
@@ -165,15 +174,18 @@ export class Run {
         started: (spec, pid) => this.#started(spec, pid),
         exited: (spec, exit) => this.#exited(spec, exit),
         changed: () => this.#changed(),
-        ending: () => healBeforeEnd(this.faults),
+        // Nothing else would ever heal a cluster that runs elsewhere, so that gets all the time that it needs.
+        ending: () => (remote === null ? healBeforeEnd(this.faults) : this.faults.close()),
       },
     );
-    this.observer.watch(() => this.supervisor.processes);
+    this.observer.watch(() => this.everybody);
     this.faults = newRunFaults({
       supervisor: this.supervisor,
       observer: this.observer,
       fabric: resources.fabric,
       relay: resources.relay,
+      remote,
+      note: (name, text) => this.#channels.get(name)?.note(text),
       onEvent: (event) => this.observer.record(event),
       ofRun: {
         chooseRelease: (name, release) => resources.etcds.chooseRelease(name, release, this.supervisor.processes),
@@ -191,11 +203,18 @@ export class Run {
       const sinceStartMs = (atMs: number) => Math.max(0, performance.now() - (Date.now() - atMs));
       this.observer.follow((event) => output.write(runEventRecord(event, sinceStartMs(event.atMs))));
     }
+    if (remote !== null) this.#follow(remote);
     process.on('exit', this.#killNow);
     for (const signal of forwardedSignals) process.on(signal, this.#forward);
     void this.ended.then(() => {
       this.#isOver = true;
     });
+  }
+
+  /** The members that run elsewhere, and the processes. */
+  get everybody(): readonly ObservedProcess[] {
+    const { processes } = this.supervisor;
+    return this.remote === null ? processes : [...this.remote.members, ...processes];
   }
 
   /** True if other programs can reach the run. */
@@ -229,6 +248,7 @@ export class Run {
     this.#opening = openControl(this, this.#mux, this.#plan.options.control, this.#say);
     this.#control = await this.#opening;
     this.#reconciling = setInterval(() => this.#reconcile(), pollMs).unref();
+    await this.faults.prepare();
     this.supervisor.run(processes);
     void this.faults.settle();
     launch().warmedUp();
@@ -246,6 +266,19 @@ export class Run {
   close(): Promise<void> {
     this.#closing ??= this.#close();
     return this.#closing;
+  }
+
+  /** Carries out a request about processes. Members that run elsewhere are none. */
+  async execute(request: ControlRequest): Promise<Result<null, string>> {
+    const { command, names } = request;
+    const elsewhere = this.#remoteSpecs().map(({ name }) => name);
+    if (command === 'status')
+      return this.supervisor.execute({ ...request, names: names.filter((name) => !elsewhere.includes(name)) });
+    const isOnAll = names.length === 0 && command.includes('restart') && this.supervisor.processes.length === 0;
+    const meant = elsewhere.find((name) => isOnAll || names.includes(name));
+    return meant === undefined
+      ? this.supervisor.execute(request)
+      : err(`${meant} runs elsewhere, where only the commands of faults reach it: see clusterctl help fault`);
   }
 
   /** Changes how many instances of these entries run. */
@@ -337,6 +370,8 @@ export class Run {
       this.stop();
       await this.ended;
     }
+    if (this.remote !== null) await this.faults.close();
+    for (const fault of this.remote?.faults.unhealed ?? []) this.#say(fault);
     clearInterval(this.#reconciling);
     await (await this.#opening)?.close();
     this.#observing.abort();
@@ -345,6 +380,28 @@ export class Run {
     await this.#resources.close();
     process.off('exit', this.#killNow);
     for (const signal of forwardedSignals) process.off(signal, this.#forward);
+  }
+
+  /** Watches the members all the time. They have no output, so their logs tell what is seen of them. */
+  #follow({ members }: RemoteCluster): void {
+    for (const member of members) {
+      const { spec } = member;
+      const log = this.#channelOf(spec);
+      member.onChanged = (silence) => {
+        log.note(silence === null ? 'answers again' : `does not answer: ${plainText(silence)}`);
+        this.#changed();
+      };
+      log.note(`runs elsewhere, and ${member.last === null ? 'does not answer' : 'answers'} at ${spec.endpoint.url}`);
+      this.observer.started(spec, 0);
+    }
+    this.observer.follow((event) => {
+      if (event.type === 'leader-changed') this.#channels.get(event.to)?.note(eventText(event));
+      if (event.type === 'leader-lost') this.#channels.get(event.from)?.note(eventText(event));
+    });
+  }
+
+  #remoteSpecs(): readonly ProcessSpec[] {
+    return this.remote?.members.map(({ spec }) => spec) ?? [];
   }
 
   #started(spec: ProcessSpec, pid: number): void {
@@ -396,7 +453,10 @@ export class Run {
   }
 
   #colourIndexOf(name: string): number {
-    return this.#files.specs.find((spec) => spec.name === name)?.colourIndex ?? 0;
+    const { specs } = this.#files;
+    const own = specs.find((spec) => spec.name === name)?.colourIndex;
+    const at = this.#remoteSpecs().findIndex((spec) => spec.name === name);
+    return own ?? (at < 0 ? 0 : specs.length + at);
   }
 
   #channelOf({ name }: ProcessSpec): LogChannel {

@@ -72,3 +72,13 @@ export function variablesIn(text: string): readonly string[] {
 export function withVariables(text: string, variables: EnvironmentVariables): string {
   return text.replace(mention, (whole, bare, braced) => variables[bare ?? braced] ?? whole);
 }
+
+/** Changes the environment of this process. Undefined removes a variable. Returns what takes the changes back. */
+export function setVariables(variables: EnvironmentVariables): () => void {
+  const before = Object.fromEntries(Object.keys(variables).map((name) => [name, process.env[name]]));
+  for (const [name, value] of Object.entries(variables)) {
+    if (value === undefined) delete process.env[name];
+    else process.env[name] = value;
+  }
+  return () => void setVariables(before);
+}

@@ -14,29 +14,32 @@ const target = 'procfile members basedir state-dir rpc-port control-tcp control-
 const envFiles = 'procfile members basedir env env-rules';
 const processes = `${envFiles} config formation base-port set-ports client-port etcd-flags etcd etcd-version state-dir grace stop-signal`;
 const run = `${processes} fresh tls snapshot fabric links exit-on-any exit-on-error rpc-server control-tcp control-token-file history history-files history-size`;
+const reach = 'endpoints cacert cert key insecure-skip-tls-verify login user password';
+const remote = `${reach} write-prefix faults`;
 const lines = `${target} ${json} lines since grep timestamps prefix color`;
 
 /** The flags that have an effect on each form of a command. The flag to try stands in place of `%`, or else at the end. */
 const effective: Readonly<Record<string, string>> = {
-  start: `${run} ${json} rpc-port exit-on-stop exit-code tui color timestamps prefix detach`,
-  'start --detach': `${run} ${json} rpc-port exit-on-stop exit-code deadline detach`,
+  start: `${run} ${remote} ${json} rpc-port exit-on-stop exit-code tui color timestamps prefix detach`,
+  'start --detach': `${run} ${remote} ${json} rpc-port exit-on-stop exit-code deadline detach`,
   stop: `${target} ${json}`,
   'test % true': `${run} deadline keep fsync`,
   'run restart web': `${target} ${json} rolling tty`,
   'run restart web --rolling': `${target} ${json} rolling tty deadline`,
   'run % true': `${envFiles} config etcd state-dir rpc-port`,
   'exec % true': `${envFiles} config etcd state-dir rpc-port`,
-  status: `${target} ${json} cluster`,
+  status: `${target} ${reach} ${json} cluster`,
   endpoints: `${target} ${json} shell`,
-  timeline: `${target} ${json}`,
+  timeline: `${target} ${reach} ${json}`,
+  'timeline --endpoints=a:1': `${target} ${reach} ${json} duration`,
   events: `${target} ${json} since`,
   logs: `${lines} follow`,
   attach: lines,
   wait: `${target} ${json} for deadline`,
   'fault list': `${target} ${json} for`,
-  'chaos run': `${json} seed repeat until-fail etcd etcd-version members procfile formation report junit color`,
+  'chaos run': `${json} ${remote} seed repeat until-fail etcd etcd-version members procfile formation report junit color`,
   'chaos init': `${json} from`,
-  'chaos lint': `${json} etcd etcd-version members procfile formation`,
+  'chaos lint': `${json} ${remote} etcd etcd-version members procfile formation`,
   'chaos record': `${target} ${json}`,
   'chaos check': `${json} write-gap`,
   replay: `${json} basedir color tui`,

@@ -14,7 +14,7 @@ it('ends with the run, even if the dashboard stays open', async () => {
     end = resolve;
   });
   const supervisor = { processes } as unknown as Supervisor; // only what is read
-  const load = new RunLoad({ supervisor, observer: { observation: () => calm }, ended });
+  const load = new RunLoad({ everybody: supervisor.processes, observer: { observation: () => calm }, ended });
   onTestFinished(() => load.close());
   await load.toggle();
   expect(load.isOn).toBe(true);

@@ -1,14 +1,19 @@
 /** `export compose` and `export kubernetes`, judged by Docker Compose, by Kubernetes' API server, and by real etcd. */
+
 import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { startCluster } from 'clusterctl';
 import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
-import { exportedCluster, saveSnapshot } from '../support/exported-cluster.ts';
+import { shellWord } from '../../src/base/shell-word.ts';
+import { readyMade } from '../../src/faults/remote/ready-made.ts';
+import { trySignal } from '../../src/supervisor/process/alive.ts';
+import { program } from '../support/elsewhere.ts';
+import { type ExportedMember, exportedCluster, saveSnapshot } from '../support/exported-cluster.ts';
 import { documentsIn, exportProject, hostile, project, secretValue } from '../support/exported-project.ts';
 import { canMakeHosts, on } from '../support/hosts.ts';
 import { freePorts } from '../support/ports.ts';
@@ -77,7 +82,7 @@ it.each([
 const hasKubernetes = programOnPath('kube-apiserver') !== null && programOnPath('kubectl') !== null;
 
 it.skipIf(!hasKubernetes)(
-  'Kubernetes accepts the manifests, and pods can wait (needs kube-apiserver, kubectl)',
+  'Kubernetes accepts the manifests and the commands of faults, and pods can wait (needs kube-apiserver, kubectl)',
   async () => {
     const folder = await withSnapshot();
     const kubectl = await apiServer(folder);
@@ -103,10 +108,27 @@ it.skipIf(!hasKubernetes)(
     await kubectl('patch', 'statefulset/shop-etcd', '--subresource=status', '-p', JSON.stringify({ status }));
     expect((await asPod(...(forEtcd?.args ?? []))).stdout).toContain('condition met');
     await expect(asPod('get', 'secret/shop-web-app')).rejects.toThrow('Forbidden');
+
+    // No controller runs here, so this test makes the pods of the StatefulSet.
+    const pod = () =>
+      kubectl('run', 'shop-etcd-1', '--image=etcd', '--overrides={"spec":{"serviceAccountName":"shop-web-app"}}');
+    const names = async (kind: string) => (await kubectl('get', kind, '-o=name')).stdout;
+    const env = { KUBECONFIG: join(folder, 'kubeconfig'), HOME: folder, MEMBER: 'shop-etcd-1' };
+    for (const [kind, { run, heal = 'true' }] of Object.entries(readyMade.get('kubectl') ?? {})) {
+      const isCut = kind === 'partition';
+      if (!isCut) await pod();
+      await execa('sh', ['-c', run], { env });
+      expect(await names('pods,networkpolicies')).toBe(
+        isCut ? 'networkpolicy.networking.k8s.io/clusterctl-isolate-shop-etcd-1' : '',
+      );
+      await Promise.all([execa('sh', ['-c', heal], { env }), isCut || pod()]);
+      await kubectl('delete', 'pods', '--all');
+      expect(await names('networkpolicies')).toBe('');
+    }
   },
 );
 
-/** Starts an API server on a bundled member, and returns kubectl for it. */
+/** Starts an API server on a bundled member, and returns kubectl for it. Its configuration is the file `kubeconfig`. */
 async function apiServer(folder: string) {
   const cluster = await startCluster({ members: 1 });
   onTestFinished(() => cluster.close());
@@ -132,14 +154,29 @@ async function apiServer(folder: string) {
     'service-account-signing-key-file': key,
   };
   background(['kube-apiserver', ...Object.entries(flags).map(([name, value]) => `--${name}=${value}`)]);
-  const server = [`--server=https://127.0.0.1:${port}`, '--token=secret', '--insecure-skip-tls-verify'];
-  const kubectl = (...words: string[]) =>
-    execa('kubectl', [...server, ...words], { env: { HOME: folder, KUBECONFIG: '' } });
+  const config = {
+    clusters: [{ name: 'own', cluster: { server: `https://127.0.0.1:${port}`, 'insecure-skip-tls-verify': true } }],
+    users: [{ name: 'own', user: { token: 'secret' } }],
+    contexts: [{ name: 'own', context: { cluster: 'own', user: 'own' } }],
+    'current-context': 'own',
+  };
+  const env = { HOME: folder, KUBECONFIG: join(folder, 'kubeconfig') };
+  writeFileSync(env.KUBECONFIG, JSON.stringify(config));
+  const kubectl = (...words: string[]) => execa('kubectl', words, { env });
   await expect.poll(() => kubectl('get', 'namespace/default'), patience).toBeDefined();
   return kubectl;
 }
 
 const hasHosts = canMakeHosts && realProgram('etcd') !== null && programOnPath('busybox') !== null;
+
+/** The partition leaves the way of clients open. */
+const ownCommands = {
+  kill: { run: 'kill -9 "$(cat "$MEMBER.pid")"', heal: 'sh "$MEMBER.start"' },
+  partition: {
+    run: 'sh "$MEMBER.ip" route add blackhole 10.9.0.0/29',
+    heal: 'sh "$MEMBER.ip" route del blackhole 10.9.0.0/29',
+  },
+};
 
 describe.skipIf(!hasHosts)('on three hosts (needs root, busybox, REAL_ETCD_DIR)', () => {
   it.each(['compose', 'kubernetes'] as const)(
@@ -164,4 +201,64 @@ describe.skipIf(!hasHosts)('on three hosts (needs root, busybox, REAL_ETCD_DIR)'
       await allHave('abroad');
     },
   );
+
+  it.each([
+    ['compose', 'the ready-made commands', 'compose', { majority: 'accepts' }],
+    ['kubernetes', 'commands of its own', ownCommands, { majority: 'accepts', minority: 'refuses' }],
+  ] as const)('a scenario kills and partitions the members of %s through %s', async (engine, _, faults, whileCut) => {
+    const { folder, client, members } = await exportedCluster(engine);
+    for (const [program = '', ...words] of members.map(({ seed }) => seed)) await execa(program, words);
+    const endpoints = members.map(({ url }) => url);
+    const steps = [
+      { fault: 'kill leader' },
+      { wait: 'new-leader', within: '1m', expect: { majority: 'accepts' } },
+      { fault: 'heal --all' },
+      { fault: 'partition --isolate leader' },
+      { wait: 'new-leader', within: '1m', expect: whileCut },
+      { fault: 'heal --all' },
+      { wait: 'caught-up', within: '1m' },
+    ];
+    const promises = { lostWrites: 0, linearizable: true, watches: true, hashes: true };
+    const scenario = { cluster: { endpoints, faults, writePrefix: 'chaos/' }, steps, expect: promises };
+    writeFileSync(join(folder, 'scenario.yaml'), JSON.stringify(scenario));
+    writeControls(folder, members);
+    const here = (line: string) => on(client, `cd ${shellWord(folder)}; PATH=$PWD:$PATH; ${line}`);
+    const etcdctl = `${realProgram('etcdctl')} --endpoints=${endpoints.join()}`;
+    for (const { name } of members) await here(`sh ${name}.start`);
+    await expect.poll(() => here(`${etcdctl} endpoint health`), patience).toBeDefined();
+
+    expect(await here(`${shellWord(program)} chaos run scenario.yaml`)).toMatch(/is killed.*is cut off from.*passed/s);
+    expect((await here(`${etcdctl} get '' --prefix --keys-only`)).split(/\s+/)).toEqual(['large', 'seeded', '']);
+  });
 });
+
+/** Stands in for Docker. It knows only the lines that a real one should get, and does to the hosts what that would do to containers. */
+const docker = `#!/bin/sh
+for member; do :; done
+member=\${member#id-}
+case "$*" in
+  "compose kill $member") kill -9 "$(cat "$member.pid")" ;;
+  "compose start $member") sh "$member.start" ;;
+  "compose ps --all --quiet $member") echo "id-$member" ;;
+  "inspect --format "*com.docker.compose.project*" id-$member") echo shop ;;
+  "network disconnect shop_default id-$member") sh "$member.ip" link set eth0 down ;;
+  "network connect --alias $member shop_default id-$member") sh "$member.ip" link set eth0 up ;;
+  *) echo "unknown: $*"; exit 64 ;;
+esac
+`;
+
+/** Writes `docker`, and for each member the scripts NAME.start and NAME.ip. What they start ends with the test. */
+function writeControls(folder: string, members: readonly ExportedMember[]): void {
+  writeFileSync(join(folder, 'docker'), docker, { mode: 0o755 });
+  for (const { name, start, network } of members) {
+    writeFileSync(
+      join(folder, `${name}.start`),
+      `${start.map(shellWord).join(' ')} >> ${name}.log 2>&1 & echo $! > ${name}.pid`,
+    );
+    writeFileSync(join(folder, `${name}.ip`), `${network.join(' ')} ip "$@"`);
+  }
+  onTestFinished(() => {
+    for (const file of readdirSync(folder).filter((one) => one.endsWith('.pid')))
+      trySignal(Number(readFileSync(join(folder, file), 'utf8')), 'SIGKILL');
+  });
+}

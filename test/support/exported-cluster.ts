@@ -10,7 +10,10 @@ import { type Host, makeHosts } from './hosts.ts';
 import { programOnPath, realProgram } from './real-etcd.ts';
 
 export interface ExportedMember {
+  readonly name: string;
   readonly url: string;
+  /** The words that run a command of this machine in the network of the member's host. */
+  readonly network: readonly string[];
   /** These command lines run on the member's host. */
   readonly seed: readonly string[];
   readonly start: readonly string[];
@@ -52,7 +55,14 @@ export async function exportedCluster(
         word.replace(/\$\$|\$\(POD_NAME\)/g, (found) => (found === '$$' ? '$' : `shop-etcd-${at}`)),
       ),
     ];
-    return { url: `http://${host}:2379`, seed: there(seed), start: there(start) };
+    const network = hosts[at]?.enter.slice(0, hosts[at].enter.indexOf('--mount')) ?? [];
+    return {
+      name: host.replace(/\..*/, ''),
+      url: `http://${host}:2379`,
+      network,
+      seed: there(seed),
+      start: there(start),
+    };
   });
   return { folder, client, members };
 }

@@ -1,6 +1,6 @@
 /** Says why a scenario has not passed, and how to run it again. All reports begin with this. Pure. */
 import { shellWord } from '../../base/shell-word.ts';
-import type { CheckResult, ProcessOutput, ScenarioResult } from './result.ts';
+import { type CheckResult, type ProcessOutput, remoteProgram, type ScenarioResult } from './result.ts';
 
 /** The names of the checks that report a process which has crashed or has not started. */
 const processCheck = /^(?:application$|process )/;
@@ -30,6 +30,6 @@ export function outputTitle({ name, lines }: ProcessOutput): string {
 
 /** Returns the command that runs the same scenario with the same random choices. */
 export function rerunCommand({ file, seed, etcd, flags = [] }: ScenarioResult): string {
-  const program = etcd.program === 'bundled' ? [] : ['--etcd', etcd.program];
+  const program = ['bundled', remoteProgram].includes(etcd.program) ? [] : ['--etcd', etcd.program];
   return `clusterctl chaos run ${[file, '--seed', String(seed), ...program, ...flags].map(shellWord).join(' ')}`;
 }

@@ -7,6 +7,9 @@ export type Outcome =
   /** Nothing failed, but something could not be decided: a fault had no effect, or a check saw too little. */
   | 'inconclusive';
 
+/** The program of a cluster that runs elsewhere. */
+export const remoteProgram = 'remote';
+
 export interface ScenarioResult {
   readonly version: 1;
   readonly name: string;
@@ -19,7 +22,7 @@ export interface ScenarioResult {
   /** The same moment on the clock of the history. */
   readonly startMs: number;
   readonly durationMs: number;
-  /** What ran: `bundled` or the path of an etcd, and its version. */
+  /** What ran: `bundled`, `remote` or the path of an etcd, and its version. */
   readonly etcd: { readonly program: string; readonly version: string };
   readonly members: readonly string[];
   readonly steps: readonly StepResult[];
@@ -29,7 +32,7 @@ export interface ScenarioResult {
   readonly probes?: readonly ProbeResult[];
   /** The last lines of the processes that may explain the outcome. Empty or absent if the scenario passed. */
   readonly output?: readonly ProcessOutput[];
-  /** The words of `--members`, `-f` and `-m`, as far as they were given. */
+  /** The words of the flags that choose the cluster, as far as they were given. */
   readonly flags?: readonly string[];
 }
 

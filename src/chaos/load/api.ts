@@ -33,6 +33,8 @@ export interface LoadTarget {
   readonly tls: TlsSettings | null;
   /** The members' `--election-timeout`. Without it, it is unknown when a lease should have ended. */
   readonly electionTimeoutMs: number | null;
+  /** Present if the cluster belongs to others too. The load then stays below this prefix, which ends with a slash, and never compacts. */
+  readonly prefix?: string;
 }
 
 export interface LoadSpec {

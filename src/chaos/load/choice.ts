@@ -2,7 +2,7 @@
 import type { Random } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
 import type { LoadPlan } from './api.ts';
-import { keyName, keyPage, leasedKey, lockName } from './keys.ts';
+import { LoadKeys } from './keys.ts';
 import type { Condition, Get, Part, RangeGet } from './parts.ts';
 
 /** Reads or changes keys once. */
@@ -59,15 +59,15 @@ const keptMax = 300;
 
 export class Choice {
   readonly #random: Random;
-  readonly #keys: number;
+  readonly #keys: LoadKeys;
   readonly #clients: number;
   readonly #locks: number;
   /** How many values were given out. Each is written at most once, so that a read tells which write it has seen. */
   #values = 0;
 
-  constructor({ keys, clients, locks }: LoadPlan, seed: number) {
+  constructor({ keys, clients, locks }: LoadPlan, seed: number, prefix = '') {
     this.#random = seededRandom(seed);
-    this.#keys = keys;
+    this.#keys = new LoadKeys(keys, prefix);
     this.#clients = clients;
     this.#locks = Math.ceil(locks / holdersPerSecond);
   }
@@ -101,7 +101,7 @@ export class Choice {
   #get(): Get | RangeGet {
     const serializable = this.#isOneOf(4);
     if (!this.#isOneOf(8)) return { type: 'get', key: this.#key(), serializable };
-    return { type: 'get', ...keyPage(this.#random.below(this.#keys), this.#keys), serializable };
+    return { type: 'get', ...this.#keys.page(this.#random.below(this.#keys.count)), serializable };
   }
 
   /** One key decides what happens to it and to others, so half a transaction shows. */
@@ -122,7 +122,7 @@ export class Choice {
     return {
       type: 'lease',
       ttl: leaseTtls[this.#random.below(leaseTtls.length)] ?? 0,
-      key: leasedKey(value),
+      key: this.#keys.leased(value),
       value,
       renewals: this.#random.below(4),
       isRevoked: this.#isOneOf(3),
@@ -134,7 +134,7 @@ export class Choice {
     return {
       type: 'lock',
       ttl: lockTtls[isAbandoned ? 1 : 0],
-      name: lockName(this.#random.below(this.#locks)),
+      name: this.#keys.lock(this.#random.below(this.#locks)),
       values: [this.#value(), this.#value()],
       holdMs: this.#random.below(holdMsMax),
       isAbandoned,
@@ -146,7 +146,7 @@ export class Choice {
   }
 
   #key(): string {
-    return keyName(this.#random.below(this.#keys));
+    return this.#keys.name(this.#random.below(this.#keys.count));
   }
 
   #isOneOf(count: number): boolean {

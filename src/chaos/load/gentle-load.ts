@@ -12,7 +12,7 @@ import type { WriteFacts } from './write-facts.ts';
 
 /** How many writes are sent in a second, whether or not earlier ones have an answer. */
 export const writesPerSecond = 20;
-/** The only key that is written. Its value is the number of the write. */
+/** The only key that is written, below the prefix of the run if that has one. Its value is the number of the write. */
 export const gentleKey = 'clusterctl/load';
 /** After this time, the client gives up, as etcdctl does. So at most 100 writes have no answer yet. */
 const timeoutMs = 5_000;
@@ -25,12 +25,14 @@ type Write = { -readonly [Field in keyof WriteFacts]: WriteFacts[Field] };
 export class GentleLoad {
   readonly #client: EtcdClient;
   readonly #timer: Timer;
+  readonly #key: Buffer;
   #count = 0;
   #writes: Write[];
   #isClosed = false;
 
   /** Begins to write to a cluster. `earlier` are the writes of the load before, which stay known. */
-  constructor(members: readonly MemberEndpoint[], earlier: readonly WriteFacts[]) {
+  constructor(members: readonly MemberEndpoint[], earlier: readonly WriteFacts[], key = gentleKey) {
+    this.#key = Buffer.from(key);
     const [first] = members;
     this.#writes = [...earlier];
     this.#client = new EtcdClient({
@@ -60,7 +62,7 @@ export class GentleLoad {
     this.#writes.push(write);
     if (this.#writes.length > 2 * writesMax) this.#writes = this.#writes.slice(-writesMax);
     const sentMs = clock.monotonicMs();
-    const request = { key: Buffer.from(gentleKey), value: Buffer.from(String(++this.#count)) };
+    const request = { key: this.#key, value: Buffer.from(String(++this.#count)) };
     const answer = await this.#client.call('/etcdserverpb.KV/Put', request, { timeoutMs });
     if (this.#isClosed) return;
     write.tookMs = clock.monotonicMs() - sentMs;

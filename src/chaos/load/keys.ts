@@ -1,4 +1,4 @@
-/** The names of the keys that a load uses. All begin with `load/`, so they are apart from those of the application under test. */
+/** The names of the keys that a load uses. All begin with its prefix, so they are apart from those of the application under test. */
 
 export interface RequestRange {
   readonly key: string;
@@ -6,43 +6,52 @@ export interface RequestRange {
   readonly rangeEnd: string;
 }
 
-const loadPrefix = 'load/';
-const leasedPrefix = `${loadPrefix}leased/`;
-const fencedPrefix = `${loadPrefix}fenced/`;
 /** Enough digits for the keys to be in the order of their numbers. */
 const digits = 7;
 const pageKeys = 10;
 
-export const allKeys = rangeOf(loadPrefix);
+export class LoadKeys {
+  readonly all: RequestRange;
+  /** How many keys the operations share. */
+  readonly count: number;
+  readonly #prefix: string;
 
-export function keyName(number: number): string {
-  return `${loadPrefix}keys/${String(number).padStart(digits, '0')}`;
-}
+  /** `above` is empty, or ends with a slash. */
+  constructor(count: number, above = '') {
+    this.count = count;
+    this.#prefix = `${above}load/`;
+    this.all = rangeOf(this.#prefix);
+  }
 
-/** Returns the name of a key that has a lease. */
-export function leasedKey(name: string): string {
-  return `${leasedPrefix}${name}`;
-}
+  name(number: number): string {
+    return `${this.#prefix}keys/${String(number).padStart(digits, '0')}`;
+  }
 
-export function lockName(number: number): string {
-  return `${loadPrefix}locks/${number}`;
+  /** Returns the name of a key that has a lease. */
+  leased(name: string): string {
+    return `${this.#prefix}leased/${name}`;
+  }
+
+  lock(number: number): string {
+    return `${this.#prefix}locks/${number}`;
+  }
+
+  /** Returns the range of keys that a key is read with. These ranges do not overlap. */
+  page(number: number): RequestRange {
+    const first = number - (number % pageKeys);
+    return { key: this.name(first), rangeEnd: this.name(Math.min(first + pageKeys, this.count)) };
+  }
+
+  /** Returns ranges that together have all keys, for the last reads. */
+  everyPage(): RequestRange[] {
+    const pages = Array.from({ length: Math.ceil(this.count / pageKeys) }, (_, page) => this.page(page * pageKeys));
+    return [...pages, rangeOf(this.leased('')), rangeOf(`${this.#prefix}fenced/`)];
+  }
 }
 
 /** Returns the key that only the holder of a lock writes. */
 export function fencedKey(lock: string): string {
-  return `${fencedPrefix}${lock.slice(lock.lastIndexOf('/') + 1)}`;
-}
-
-/** Returns the range of keys that a key is read with. These ranges do not overlap. */
-export function keyPage(number: number, keys: number): RequestRange {
-  const first = number - (number % pageKeys);
-  return { key: keyName(first), rangeEnd: keyName(Math.min(first + pageKeys, keys)) };
-}
-
-/** Returns ranges that together have all keys, for the last reads. */
-export function everyPage(keys: number): RequestRange[] {
-  const pages = Array.from({ length: Math.ceil(keys / pageKeys) }, (_, page) => keyPage(page * pageKeys, keys));
-  return [...pages, rangeOf(leasedPrefix), rangeOf(fencedPrefix)];
+  return lock.replace(/locks(?=\/\d+$)/, 'fenced');
 }
 
 /** Returns the range of all keys with a prefix, which must end with a slash. */

@@ -1,4 +1,5 @@
 /** Runs the clients of a load: starts operations when they are due, and does the last reads. Each restore begins another such run. */
+import { invariant } from '../../base/assert.ts';
 import type { Timer } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
 import { environmentUser } from '../../etcd/client/environment-user.ts';
@@ -9,7 +10,7 @@ import { readHashes, readKeys, unanswered } from './final-reads.ts';
 import type { HistoryFile } from './history-file.ts';
 import { Journal } from './journal.ts';
 import { KeyClient } from './key-client.ts';
-import { allKeys } from './keys.ts';
+import { LoadKeys } from './keys.ts';
 import { holdLease } from './lease-client.ts';
 import { holdLock } from './lock-client.ts';
 import { Pace } from './pace.ts';
@@ -48,6 +49,7 @@ export class LoadRun {
   readonly #clients: readonly EtcdClient[];
   readonly #keyClients: readonly KeyClient[];
   readonly #values: Values;
+  readonly #keys: LoadKeys;
   readonly #pause = new Pause();
   readonly #running = new Set<Promise<void>>();
   readonly #watchPause = new Pause();
@@ -59,6 +61,7 @@ export class LoadRun {
 
   constructor(options: LoadSpec, { file, originMs, tally, choice }: SharedByRuns) {
     const { plan, target } = options;
+    invariant(target.prefix === undefined || plan.compactions === 0, 'a cluster of others is never compacted');
     this.#options = options;
     this.#tally = tally;
     this.#file = file;
@@ -66,6 +69,7 @@ export class LoadRun {
     this.#choice = choice;
     this.#clients = Array.from({ length: plan.clients }, () => connect(target, target.endpoints));
     this.#values = new Values(plan.valueBytes);
+    this.#keys = new LoadKeys(plan.keys, target.prefix);
     this.#keyClients = this.#clients.map((client, at) => this.#client(client, at + 1));
   }
 
@@ -109,7 +113,7 @@ export class LoadRun {
   }
 
   #firstRead() {
-    const request = { ...rangeMessage(allKeys), limit: 1 };
+    const request = { ...rangeMessage(this.#keys.all), limit: 1 };
     return this.#firstClient.call('/etcdserverpb.KV/Range', request, { timeoutMs: firstAnswerMs });
   }
 
@@ -137,13 +141,13 @@ export class LoadRun {
     await this.#settled();
     await this.#finishWatches();
     const [client] = this.#keyClients;
-    const { target, plan } = this.#options;
+    const { target } = this.#options;
     const members = new Map(
       target.endpoints.map((endpoint) => [endpoint, this.#client(connect(target, [endpoint]), endpoint)]),
     );
     try {
-      if (client !== undefined) await readKeys(client, plan.keys);
-      await readHashes(members, this.#journal);
+      if (client !== undefined) await readKeys(client, this.#keys);
+      await readHashes(members, this.#keys, this.#journal);
     } finally {
       for (const { etcd } of members.values()) etcd.close();
       await this.close();
@@ -202,7 +206,7 @@ export class LoadRun {
       const etcd = this.#clients[number % this.#clients.length];
       if (etcd === undefined) return;
       const random = seededRandom(seed + number);
-      const { keys } = plan;
+      const keys = this.#keys;
       const setting = { journal: this.#journal, values: this.#values, keys, random, firstRevision, asksForProgress };
       const client = new WatchClient(etcd, number, setting);
       this.#watchClients.push(client);

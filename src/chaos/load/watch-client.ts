@@ -10,7 +10,7 @@ import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { Watch, type WatchUpdate } from '../../etcd/client/watch.ts';
 import { eventType } from '../../etcd/proto/mvccpb.ts';
 import type { Journal } from './journal.ts';
-import { allKeys, keyPage } from './keys.ts';
+import type { LoadKeys } from './keys.ts';
 import { rangeMessage } from './parts.ts';
 import type { Pause } from './pause.ts';
 import type { Values } from './values.ts';
@@ -28,7 +28,7 @@ const restartMs = 50;
 export interface WatchSetting {
   readonly journal: Journal;
   readonly values: Values;
-  readonly keys: number;
+  readonly keys: LoadKeys;
   readonly random: Random;
   /** The first revision of the load. */
   readonly firstRevision: number;
@@ -89,7 +89,7 @@ export class WatchClient {
   async #watchOnce(pause: Pause): Promise<void> {
     const { random, journal, keys, firstRevision, asksForProgress } = this.#setting;
     const isOneOf = (count: number) => random.below(count) === 0;
-    const range = isOneOf(3) ? keyPage(random.below(keys), keys) : allKeys;
+    const range = isOneOf(3) ? keys.page(random.below(keys.count)) : keys.all;
     const startRevision = Math.max(firstRevision, this.#seenRevision + 1 - (isOneOf(3) ? random.below(backMax) : 0));
     const prevKv = isOneOf(2);
     const watch = new Watch(

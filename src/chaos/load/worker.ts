@@ -15,7 +15,12 @@ async function main(): Promise<void> {
   const tell = (news: LoadNews) => port.postMessage(news);
   const originMs = hrtimeOriginMs + Number(process.hrtime.bigint()) / 1e6 - performance.now();
   const file = new HistoryFile(options.history);
-  const shared = { file, originMs, tally: new Tally(tally), choice: new Choice(options.plan, options.seed) };
+  const shared = {
+    file,
+    originMs,
+    tally: new Tally(tally),
+    choice: new Choice(options.plan, options.seed, options.target.prefix),
+  };
   let run = new LoadRun(options, shared);
   const end = async (work: () => Promise<void>) => {
     try {

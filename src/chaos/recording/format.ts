@@ -98,6 +98,7 @@ const process = z.object({
   cpu: number.nullable().optional(),
   rssBytes: number.nullable().optional(),
   proxy: text.optional(),
+  remote: z.object({ faults: names }).optional(),
 });
 
 /** What has changed about a member. The first record of a member has all fields. */

@@ -1,5 +1,6 @@
 /** Finds out whether the cluster and the application answer as expected, by asking them. */
 
+import { invariant } from '../../base/assert.ts';
 import { pause } from '../../base/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { environmentUser } from '../../etcd/client/environment-user.ts';
@@ -16,7 +17,7 @@ import { lastWords } from './program.ts';
 import type { StepContext } from './step-context.ts';
 
 /** The key that writes go to. The load has other keys. */
-const probeKey = Buffer.from('clusterctl/chaos/probe');
+const probeKey = 'clusterctl/chaos/probe';
 /** How long one write may take before it counts as refused, and the least time that says anything. */
 const writeMs = 1_500;
 const writeMsMin = 300;
@@ -30,7 +31,7 @@ const cutShortMs = 20;
 const commandAgainMs = 500;
 const tooSoon = 'the fault is over too soon to tell';
 
-type Asked = Pick<StepContext, 'interrupted' | 'members' | 'expand' | 'poll' | 'start' | 'end'>;
+type Asked = Pick<StepContext, 'interrupted' | 'members' | 'prefix' | 'expand' | 'poll' | 'start' | 'end'>;
 
 /**
  * Resolves to the result of each expectation. All must be met by `endMs`, when a fault may be over. A command that began before may take
@@ -66,7 +67,8 @@ async function checkSide(
 ): Promise<CheckResult> {
   const title = `${side} ${expected}`;
   if (names.length === 0) return checkResult(title, 'inconclusive', `no running member is in the ${side}`);
-  const { members, interrupted } = context;
+  const { members, prefix, interrupted } = context;
+  invariant(prefix !== null, 'writes to a cluster that runs elsewhere have a prefix');
   const done = new AbortController();
   const stop = () => done.abort();
   interrupted.addEventListener('abort', stop);
@@ -78,7 +80,9 @@ async function checkSide(
       const endpoint = members.get(name);
       const ask = expected === 'accepts' ? untilAccepted : untilRefused;
       const problem =
-        endpoint === undefined ? null : await ask(name, endpoint, { endMs, signal: done.signal, failures });
+        endpoint === undefined
+          ? null
+          : await ask({ name, endpoint, key: prefix + probeKey }, { endMs, signal: done.signal, failures });
       if (problem === null) agreeing.add(name);
       if (agreeing.size >= enough) stop();
       return problem;
@@ -111,11 +115,20 @@ class Failures {
   }
 }
 
-async function untilAccepted(name: string, endpoint: MemberEndpoint, attempts: Attempts): Promise<Problem> {
+/** A member, and the key that is written there. */
+interface Written {
+  readonly name: string;
+  readonly endpoint: MemberEndpoint;
+  readonly key: string;
+}
+
+async function untilAccepted(member: Written, attempts: Attempts): Promise<Problem> {
   const { signal } = attempts;
-  const ask = (leftMs: number) => write(endpoint, Math.min(writeMs, leftMs), signal);
+  const ask = (leftMs: number) => write(member, Math.min(writeMs, leftMs), signal);
   const problem = await untilMet(ask, attempts);
-  return problem?.outcome === 'failed' ? { ...problem, text: `${name} accepts no writes: ${problem.text}` } : problem;
+  return problem?.outcome === 'failed'
+    ? { ...problem, text: `${member.name} accepts no writes: ${problem.text}` }
+    : problem;
 }
 
 interface Attempts {
@@ -151,21 +164,21 @@ async function untilMet(
   }
 }
 
-async function untilRefused(name: string, endpoint: MemberEndpoint, { endMs, signal }: Attempts): Promise<Problem> {
+async function untilRefused(member: Written, { endMs, signal }: Attempts): Promise<Problem> {
   const leftMs = endMs - clockMs() - marginMs;
   if (leftMs < writeMsMin) return { outcome: 'inconclusive', text: tooSoon };
-  const written = await write(endpoint, Math.min(writeMs, leftMs), signal);
-  return written.ok ? { outcome: 'failed', text: `${name} has acknowledged a write` } : null;
+  const written = await write(member, Math.min(writeMs, leftMs), signal);
+  return written.ok ? { outcome: 'failed', text: `${member.name} has acknowledged a write` } : null;
 }
 
 /** Succeeds if the member acknowledges a write. */
 async function write(
-  endpoint: MemberEndpoint,
+  { endpoint, key }: Written,
   timeoutMs: number,
   signal: AbortSignal,
 ): Promise<Result<unknown, string>> {
   const client = new EtcdClient({ endpoints: [endpoint.url], tls: targetOf(endpoint).tls, user: environmentUser() });
-  const request = { key: probeKey, value: Buffer.from(String(clockMs())) };
+  const request = { key: Buffer.from(key), value: Buffer.from(String(clockMs())) };
   const answer = await client.call('/etcdserverpb.KV/Put', request, { timeoutMs, signal });
   client.close();
   return answer.ok ? answer : err(answer.error.message);

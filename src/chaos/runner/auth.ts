@@ -1,8 +1,10 @@
 /** Runs a scenario whose cluster has authentication. */
+
 import { err, ok, type Result } from '../../base/result.ts';
 import { errorText } from '../../etcd/client/call-failure.ts';
 import { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import type { ClusterAddress } from '../../run/first-cluster.ts';
+import { setVariables } from '../../run/variables.ts';
 import type { AuthPlan } from '../scenario/scenario.ts';
 
 const options = { timeoutMs: 20_000 } as const;
@@ -15,16 +17,8 @@ const root = 'root';
  */
 export async function asRoot<T>(auth: AuthPlan | null, work: () => Promise<T>): Promise<T> {
   if (auth === null) return work();
-  const { ETCDCTL_USER, ETCDCTL_PASSWORD } = process.env;
-  setVariables({ ETCDCTL_USER: `${root}:${auth.password}`, ETCDCTL_PASSWORD: undefined });
-  return work().finally(() => setVariables({ ETCDCTL_USER, ETCDCTL_PASSWORD }));
-}
-
-function setVariables(variables: Readonly<Record<string, string | undefined>>): void {
-  for (const [name, value] of Object.entries(variables)) {
-    if (value === undefined) delete process.env[name];
-    else process.env[name] = value;
-  }
+  const restore = setVariables({ ETCDCTL_USER: `${root}:${auth.password}`, ETCDCTL_PASSWORD: undefined });
+  return work().finally(restore);
 }
 
 /** Adds root to a new cluster, and turns authentication on. */

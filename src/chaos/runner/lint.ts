@@ -6,6 +6,8 @@ import { formatProblem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { shellWords } from '../../base/shell-word.ts';
 import { defaultRelease, releases } from '../../etcd/releases.ts';
+import { allTarget } from '../../faults/all-target.ts';
+import { roleIn } from '../../faults/target-resolver.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
 import { headlessOptions } from '../../run/headless.ts';
 import type { RunOptions } from '../../run/options.ts';
@@ -19,16 +21,30 @@ import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable, isMember } from '../../supervisor/etcd/endpoint.ts';
 import { isGenerable } from '../../supervisor/plan.ts';
 import { type RunContents, referenceComplaints } from '../scenario/references.ts';
+import { remoteComplaints, targetsIn } from '../scenario/remote.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import { flagWords } from './request.ts';
 import { type ClusterFlags, runOptionsOf } from './run-options.ts';
 
-/** Resolves to a line for each mistake. `file` is the path of the scenario. */
-export async function lintScenario(scenario: Scenario, file: string, flags: ClusterFlags): Promise<readonly string[]> {
+const noFlags = { etcd: null, members: null, procfile: null, formation: null };
+
+/**
+ * Resolves to a line for each mistake. `file` is the path of the scenario. `members` are the names in a cluster that runs elsewhere. Without
+ * them, any name may be one.
+ */
+export async function lintScenario(
+  scenario: Scenario,
+  file: string,
+  flags: ClusterFlags,
+  members?: readonly string[],
+): Promise<readonly string[]> {
   const options = headlessOptions(runOptionsOf(scenario, file, flags));
   /** A mistake in a flag has no place in the file. */
   const ofKey = (key: 'procfile' | 'etcd', message: string) =>
     flags[key] === null ? linesOf([about(['cluster', key], message)]) : [`${file}: --${key}: ${message}`];
   const linesOf = (complaints: readonly Complaint[]) => scenario.problemsOf(complaints).map(formatProblem);
+  const misplaced = [...placeComplaints(scenario, flags, options.remote !== null)];
+  if (misplaced.length > 0) return linesOf(misplaced);
   if (options.procfile === null && options.formation !== null)
     return [`${file}: -m needs a Procfile: name one with -f or cluster.procfile, or use --members`];
   if (options.procfile !== null && !existsSync(options.procfile))
@@ -41,10 +57,36 @@ export async function lintScenario(scenario: Scenario, file: string, flags: Clus
   );
   if (!plan.ok) return said.flatMap((message) => linesOf([{ path: ['cluster'], target: 'key', message }]));
   const etcd = etcdProblem(plan.value);
-  return [
-    ...(etcd === null ? [] : ofKey('etcd', etcd)),
-    ...linesOf([...flagComplaints(scenario, options), ...referenceComplaints(scenario, contentsOf(plan.value))]),
-  ];
+  const contents = contentsOf(plan.value);
+  const { remote } = plan.value;
+  const local = [...contents.names, ...contents.entries];
+  const mayWrite = options.remote?.writePrefix != null;
+  const named = members ?? targetsIn(scenario).filter((target) => roleIn(target) === null && target !== allTarget);
+  const complaints =
+    remote === undefined
+      ? [...flagComplaints(scenario, options), ...referenceComplaints(scenario, contents)]
+      : [
+          ...remoteComplaints(scenario, { commands: remote.commands, mayWrite, local }),
+          ...referenceComplaints(scenario, { ...contents, etcdNames: named }),
+        ];
+  return [...(etcd === null ? [] : ofKey('etcd', etcd)), ...linesOf(complaints)];
+}
+
+/** Finds the settings of a cluster here in a scenario whose cluster runs elsewhere, and the other way round. */
+function* placeComplaints({ cluster }: Scenario, flags: ClusterFlags, isRemote: boolean): Generator<Complaint> {
+  const { members, etcd, etcdVersion, tls, auth, remote } = cluster;
+  const settings = isRemote
+    ? { members, etcd, etcdVersion, flags: cluster.flags, fsync: !cluster.fsync, tls, auth }
+    : remote;
+  const why = isRemote
+    ? 'the cluster runs elsewhere: leave this out'
+    : 'this is for a cluster that runs elsewhere: add endpoints';
+  for (const [key, value] of Object.entries(settings)) if (value) yield about(['cluster', key], why);
+  const words = flagWords(
+    isRemote ? { ...flags, procfile: null, formation: null, remote: undefined } : { ...noFlags, remote: flags.remote },
+  );
+  const [flag] = isRemote && flags.etcd !== null ? ['--etcd'] : words;
+  if (flag !== undefined) yield { path: ['steps'], target: 'key', message: `${flag}: ${why}` };
 }
 
 function about(path: YamlPath, message: string): Complaint {
@@ -94,7 +136,8 @@ function* flagComplaints({ cluster }: Scenario, { etcd, etcdVersion }: RunOption
 function contentsOf({ planned, config, options }: RunPlan): RunContents {
   const others = planned.specs.filter((spec) => spec !== planned.application);
   const settled = others.map((spec) => ({ spec, ...processSettings(spec, config, options) }));
-  const hasEtcd = settled.some(({ spec, all }) => isMember(spec.command) || all.etcd.endpoint !== null);
+  const hasEtcd =
+    options.remote !== null || settled.some(({ spec, all }) => isMember(spec.command) || all.etcd.endpoint !== null);
   const application = planned.application === undefined ? [] : [planned.application];
   const ports = portVariables([...settled.map(({ spec, port }) => ({ ...spec, port })), ...application]);
   return {

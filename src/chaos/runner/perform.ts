@@ -1,5 +1,7 @@
 /** Performs a scenario on a run that is open: starts everything, carries out the steps, heals, and judges. */
+
 import { dirname, join, resolve } from 'node:path';
+import { invariant } from '../../base/assert.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { firstCluster } from '../../run/first-cluster.ts';
@@ -7,7 +9,7 @@ import { programsFolder } from '../../run/programs.ts';
 import { standingNow, untilReady } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
 import { isRestore, leaderProblem, withClusters } from '../../supervisor/observe/cluster-progress.ts';
-import { isMember, type Observation } from '../../supervisor/observe/model.ts';
+import { isMember, leaderless, type Observation } from '../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { runClock } from '../clock.ts';
 import { type CheckResult, onClock, type ProcessOutput, type ScenarioResult, severest } from '../evidence/result.ts';
@@ -24,7 +26,7 @@ import { LeaderChecks } from './leader-checks.ts';
 import type { LogFiles } from './log-files.ts';
 import { Probes } from './probes.ts';
 import type { ProgressListener } from './progress.ts';
-import { flagWords, type ScenarioRequest } from './request.ts';
+import { flagWords, programOf, type ScenarioRequest } from './request.ts';
 import { runOptionsOf } from './run-options.ts';
 import { StepContext } from './step-context.ts';
 import { checkOf, StepRunner } from './steps.ts';
@@ -119,8 +121,12 @@ class ScenarioRun {
   }
 
   async perform(): Promise<void> {
-    await this.#runSteps();
-    if (!this.#request.interrupted.aborted) for (const check of this.#probes.judgeOutput()) this.#check(check);
+    const { interrupted } = this.#request;
+    // A step may wait for the effect of a command for long.
+    const heal = () => void this.#run.faults.close();
+    if (this.#run.remote !== null) interrupted.addEventListener('abort', heal);
+    await this.#runSteps().finally(() => interrupted.removeEventListener('abort', heal));
+    if (!interrupted.aborted) for (const check of this.#probes.judgeOutput()) this.#check(check);
   }
 
   async #runSteps(): Promise<void> {
@@ -164,7 +170,7 @@ class ScenarioRun {
     const { scenario, progress } = this.#request;
     const { supervisor, application } = this.#run;
     const all = supervisor.processes.filter((one) => one !== application);
-    progress.begin('start the cluster', 0);
+    progress.begin(this.#run.remote === null ? 'start the cluster' : 'reach the cluster', 0);
     const { auth } = scenario.cluster;
     if (scenario.setup.length === 0 && auth === null) {
       await this.#run.start(all);
@@ -204,11 +210,17 @@ class ScenarioRun {
       : ` (it runs in ${spec.cwd}, not beside the Procfile; clusterctl.yaml can set its cwd)`;
   }
 
-  /** Waits until the declared clusters have a leader. An etcd has one when it is ready. */
+  /** Waits until the declared clusters have a leader, and one that runs elsewhere is whole. An etcd here has a leader when it is ready. */
   async #untilLed(): Promise<Result<void, string>> {
-    if (this.#run.observer.observation().clusters === undefined) return ok(undefined);
+    const { observer, remote } = this.#run;
+    if (observer.observation().clusters === undefined && remote === null) return ok(undefined);
     const { readyWithinMs } = this.#request.scenario.cluster;
-    const led = await this.#context.until(readyWithinMs, (now) => leaderProblem(withClusters(now)));
+    const problemOf = (now: Observation) => {
+      const away = now.processes.find((one) => one.remote !== undefined && !one.ready);
+      if (away === undefined) return leaderProblem(withClusters(now));
+      return `${away.name} is not ready at ${away.member?.clientUrl}: ${away.member?.clientError ?? leaderless}`;
+    };
+    const led = await this.#context.until(readyWithinMs, problemOf);
     return led.ok ? led : err(`${led.error} (cluster.readyWithin sets the limit)`);
   }
 
@@ -257,7 +269,7 @@ class ScenarioRun {
       startedAt: new Date(this.#startMs).toISOString(),
       startMs: this.#startMs,
       durationMs: clockMs() - this.#startMs,
-      etcd: { program: flags.etcd ?? scenario.cluster.etcd ?? 'bundled', version },
+      etcd: { program: programOf(this.#request), version },
       members: [...this.#context.members.keys()],
       steps,
       checks: this.#checks,
@@ -316,7 +328,15 @@ class ScenarioRun {
     );
     try {
       const program = join(programsFolder, 'load.js');
-      this.#load = await startLoad({ program, target, plan: load.plan, seed, history });
+      const prefix = this.#run.remote?.prefix;
+      invariant(prefix !== null, 'a load on a cluster that runs elsewhere has a prefix');
+      this.#load = await startLoad({
+        program,
+        target: { ...target, ...(prefix !== undefined && { prefix }) },
+        plan: load.plan,
+        seed,
+        history,
+      });
       return true;
     } catch (error) {
       this.#check(checkResult('load', 'inconclusive', messageOf(error)));

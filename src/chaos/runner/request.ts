@@ -1,6 +1,7 @@
 /** Everything that a scenario needs to run. */
 
 import type { Say } from '../../run/say.ts';
+import { remoteProgram } from '../evidence/result.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { ProgressListener } from './progress.ts';
 import type { ClusterFlags } from './run-options.ts';
@@ -23,18 +24,38 @@ export interface ScenarioRequest {
   readonly say: Say;
 }
 
-/** Returns the flags that a repetition of the run needs, as words. Results name the etcd by themselves. */
+/** Returns the flags that a repetition of the run needs, as words. Results name the etcd by themselves, and never a password. */
 export function flagWords({
   members,
   procfile,
   formation,
   'etcd-version': release = null,
+  remote,
 }: ClusterFlags): readonly string[] {
   const counts = formation === null ? [] : [['all', formation.others], ...formation.counts];
+  const ofRemote = {
+    endpoints: remote?.endpoints.join(','),
+    cacert: remote?.cacert,
+    cert: remote?.cert,
+    key: remote?.key,
+    user: remote?.user?.split(':')[0],
+    'write-prefix': remote?.writePrefix,
+    faults: remote?.faults,
+  };
   return [
+    ...Object.entries(ofRemote).flatMap(([name, value]) =>
+      typeof value === 'string' && value !== '' ? [`--${name}`, value] : [],
+    ),
+    ...(remote?.isVerified === false ? ['--insecure-skip-tls-verify'] : []),
     ...(release === null ? [] : ['--etcd-version', release]),
     ...(members === null ? [] : ['--members', String(members)]),
     ...(procfile === null ? [] : ['-f', procfile]),
     ...(formation === null ? [] : ['-m', counts.map((count) => count.join('=')).join(',')]),
   ];
+}
+
+/** Returns what a result calls the etcd of a scenario. */
+export function programOf({ scenario: { cluster }, flags }: Pick<ScenarioRequest, 'scenario' | 'flags'>): string {
+  const isRemote = cluster.remote.endpoints !== undefined || (flags.remote?.endpoints.length ?? 0) > 0;
+  return isRemote ? remoteProgram : (flags.etcd ?? cluster.etcd ?? 'bundled');
 }

@@ -3,9 +3,9 @@
 import { dirname, resolve } from 'node:path';
 import type { ReleaseName } from '../../etcd/releases.ts';
 import { linkEndsOf } from '../../faults/plan.ts';
-import type { RunOptions } from '../../run/options.ts';
+import type { RemoteOptions, RunOptions } from '../../run/options.ts';
 import type { Formation } from '../../supervisor/formation.ts';
-import type { Scenario, Step } from '../scenario/scenario.ts';
+import type { RemotePlan, Scenario, Step } from '../scenario/scenario.ts';
 
 const membersDefault = 3;
 
@@ -17,6 +17,8 @@ export interface ClusterFlags {
   /** Relative to the working folder. */
   readonly procfile: string | null;
   readonly formation: Formation | null;
+  /** What they say about a cluster that runs elsewhere, with or without its endpoints. */
+  readonly remote?: RemoteOptions | undefined;
 }
 
 /** `file` is the path of the scenario. */
@@ -28,9 +30,11 @@ export function runOptionsOf(
   const cwd = resolve(dirname(file));
   const own = cluster.procfile === null ? null : resolve(cwd, cluster.procfile);
   const procfile = flags.procfile === null ? own : resolve(flags.procfile);
+  const remote = remoteOf(cluster.remote, cwd, flags.remote);
   return {
     procfile,
-    members: flags.members ?? cluster.members ?? (procfile === null ? membersDefault : null),
+    remote,
+    members: flags.members ?? cluster.members ?? ((procfile ?? remote) === null ? membersDefault : null),
     formation: flags.formation,
     etcd: flags.etcd ?? cluster.etcd,
     // A real etcd on the command line has a version of its own.
@@ -40,6 +44,20 @@ export function runOptionsOf(
     fsync: cluster.fsync,
     links: linkEndsIn([...setup, ...steps]),
     application: app === null ? null : { ...app, cwd },
+  };
+}
+
+/** `cwd` is the folder of the scenario. */
+function remoteOf(plan: RemotePlan, cwd: string, flags: RemoteOptions | undefined): RemoteOptions | null {
+  const endpoints = flags?.endpoints.length ? flags.endpoints : plan.endpoints;
+  if (endpoints === undefined) return null;
+  const fileOf = (name: 'cacert' | 'cert' | 'key') =>
+    flags?.[name] ?? (plan[name] === undefined ? null : resolve(cwd, plan[name]));
+  return {
+    ...{ isVerified: true, user: null, password: null, ...flags, endpoints },
+    ...{ cacert: fileOf('cacert'), cert: fileOf('cert'), key: fileOf('key') },
+    writePrefix: flags?.writePrefix ?? plan.writePrefix ?? null,
+    ...(flags?.faults == null ? { faults: plan.faults ?? null, cwd } : { faults: flags.faults, cwd: flags.cwd }),
   };
 }
 

@@ -1,14 +1,16 @@
 /** Runs a scenario from the start of its cluster to the verdict. Nothing of it is left afterwards but the folder with the evidence. */
+
 import { cpSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { closeQuickly, withHeadlessRun } from '../../run/headless.ts';
 import type { Run } from '../../run/run.ts';
-import type { Refusal } from '../../run/say.ts';
+import { type Refusal, sayAll } from '../../run/say.ts';
 import { makeDataFolder } from '../evidence/folder.ts';
 import type { ScenarioResult } from '../evidence/result.ts';
 import { asRoot } from './auth.ts';
+import { lintScenario } from './lint.ts';
 import { LogFiles } from './log-files.ts';
 import { perform } from './perform.ts';
 import type { ScenarioRequest } from './request.ts';
@@ -25,9 +27,15 @@ async function runHeadless(request: ScenarioRequest): Promise<Ran> {
   const wanted = runOptionsOf(request.scenario, request.file, request.flags);
   const ran = await withHeadlessRun(wanted, request.say, async (run, { folders, stateDir }) => {
     run.supervisor.ownFolders(request.isTemporary ? [...folders, request.folder] : folders);
+    const members = run.remote?.members.flatMap(({ spec: { name, etcdName } }) => [name, etcdName ?? name]);
+    const mistakes =
+      members === undefined ? [] : await lintScenario(request.scenario, request.file, request.flags, members);
+    sayAll(mistakes, request.say);
+    if (mistakes.length > 0) return err('usage' as const);
     const result = await withLogs(run, request, (logs) => perform(run, stateDir, logs, request));
-    if (result === null) return err('interrupted' as const);
-    if (result.outcome !== 'passed') keepData(stateDir, request);
+    if (result === null)
+      return err(run.remote?.faults.unhealed.length ? ('failed' as const) : ('interrupted' as const));
+    if (result.outcome !== 'passed' && run.remote === null) keepData(stateDir, request);
     return ok(result);
   });
   return ran.ok ? ran.value : ran;

@@ -51,10 +51,15 @@ export class StepContext {
 
   /** Where clients reach the members, by name. */
   get members(): ReadonlyMap<string, MemberEndpoint> {
-    const all = this.run.supervisor.processes;
+    const all = this.run.everybody;
     return new Map(
       all.flatMap(({ spec: { name, endpoint } }) => (endpoint === null ? [] : [[name, endpoint] as const])),
     );
+  }
+
+  /** The prefix of the keys that checks write. Null if they may write none. */
+  get prefix(): string | null {
+    return this.run.remote === null ? '' : this.run.remote.prefix;
   }
 
   /** Replaces `$CLUSTERCTL_…` in an address, and `$PORT` with that of the application. */
@@ -64,7 +69,7 @@ export class StepContext {
   }
 
   #variables(): Readonly<Record<string, string>> {
-    const specs = this.run.supervisor.processes.map(({ spec }) => spec);
+    const specs = this.run.everybody.map(({ spec }) => spec);
     return besideRunEnv(specs, this.#options.stateDir);
   }
 

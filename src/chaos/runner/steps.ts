@@ -200,7 +200,7 @@ export class StepRunner {
       if (!led.ok) return { outcome: 'inconclusive', detail: `nobody leads: ${led.error}` };
     }
     const { run } = this.#context;
-    const running = run.supervisor.processes.filter(({ state, paused }) => state.type === 'running' && !paused);
+    const running = run.everybody.filter(({ state, paused }) => state.type === 'running' && !paused);
     const able = order.filter((name) => running.some(({ spec }) => spec.name === name));
     const names = [...able.filter((name) => !this.#chosen.has(name)), ...able.filter((name) => this.#chosen.has(name))];
     const healsMs = command.forMs === undefined ? {} : { healsMs: clockMs() + command.forMs };

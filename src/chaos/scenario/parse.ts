@@ -8,6 +8,7 @@ import type { ReadScalar } from '../../base/files/yaml-values.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { releaseNames } from '../../etcd/releases.ts';
+import { commandKeysAt } from '../../faults/remote/read-commands.ts';
 import type { LoadPlan } from '../load/api.ts';
 import { loadPlan, usualLoad } from '../load/plan.ts';
 import { probeComplaints, probeOf } from './parse-probes.ts';
@@ -78,6 +79,7 @@ function keysAt(path: YamlPath): readonly string[] {
   if (path.length === 0) return knownKeys.file;
   if (path.length === 2 && path[0] === 'probes') return knownKeys.probe;
   if (path.join('.') === 'cluster.auth') return knownKeys.auth;
+  if (path[0] === 'cluster' && path[1] === 'faults') return commandKeysAt(path.slice(2));
   if (typeof last === 'number') return knownKeys.step;
   if (last === 'expect') return path.length === 1 ? knownKeys.expect : knownKeys.stepExpect;
   if (path.length === 1 && (last === 'cluster' || last === 'load' || last === 'run')) return knownKeys[last];
@@ -130,7 +132,9 @@ function* endComplaints({ expect = {} }: RawScenario): Generator<Complaint> {
 
 function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {
   const { members, etcd, flags = {}, tls, auth = false, procfile, readyWithin = readyWithinDefault } = raw;
+  const { endpoints, cacert, cert, key, writePrefix, faults } = raw;
   return {
+    remote: { endpoints, cacert, cert, key, writePrefix, faults },
     members: members ?? null,
     procfile: procfile ?? null,
     etcd: etcd ?? null,

@@ -4,6 +4,7 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import type { ReleaseName } from '../../etcd/releases.ts';
+import type { WrittenCommands } from '../../faults/remote/read-commands.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import type { LoadPlan } from '../load/api.ts';
 
@@ -37,8 +38,19 @@ export interface ClusterPlan {
   readonly fsync: boolean;
   /** Null leaves authentication off. */
   readonly auth: AuthPlan | null;
+  readonly remote: RemotePlan;
   /** How long the members and the processes of the Procfile may take to be ready. */
   readonly readyWithinMs: number;
+}
+
+/** What the scenario says about a cluster that runs elsewhere. Flags may add to it. Paths are relative to the scenario. */
+export interface RemotePlan {
+  readonly endpoints?: readonly string[] | undefined;
+  readonly cacert?: string | undefined;
+  readonly cert?: string | undefined;
+  readonly key?: string | undefined;
+  readonly writePrefix?: string | undefined;
+  readonly faults?: string | WrittenCommands | undefined;
 }
 
 export interface AuthPlan {

@@ -3,6 +3,7 @@
 import * as z from 'zod';
 import { parseDuration } from '../../base/duration.ts';
 import { releaseNames } from '../../etcd/releases.ts';
+import { commandsSchema } from '../../faults/remote/read-commands.ts';
 import { addressees, milestones } from './scenario.ts';
 
 const timeMaxMs = 24 * 60 * 60 * 1000;
@@ -214,6 +215,8 @@ const loadSchema = z.strictObject(
 );
 
 const flagsError = 'expected flags of etcd, as in { snapshot-count: 100 }';
+const endpointsError = 'expected client URLs, as in [https://10.0.0.1:2379]';
+const file = (description: string) => words(`With endpoints: ${description}`, 'expected the path of a file').optional();
 const passwordError = 'expected a password that is not empty';
 
 const clusterSchema = z.strictObject(
@@ -262,6 +265,26 @@ const clusterSchema = z.strictObject(
       .optional()
       .describe('Turns authentication on before the setup. Everything logs in as root, named in ETCDCTL_USER'),
     procfile: words('Runs the processes of this Procfile; -f wins', 'expected the path of a Procfile').optional(),
+    endpoints: z
+      .array(text(endpointsError), { error: endpointsError })
+      .min(1, { error: endpointsError })
+      .optional()
+      .describe('Uses the cluster at these URLs, which runs elsewhere. ETCDCTL_USER logs in; --endpoints wins'),
+    cacert: file('the authority of its certificates'),
+    cert: file('the client certificate'),
+    key: file('the key of that certificate'),
+    writePrefix: words(
+      'With endpoints: allows the load to write, below this prefix',
+      'expected a prefix such as chaos/',
+    ).optional(),
+    faults: z
+      .union([text('expected kubectl, compose or the path of a file'), commandsSchema], {
+        error: 'expected kubectl, compose, a file, or commands such as { kill: { run: …, heal: … } }',
+      })
+      .optional()
+      .describe(
+        'With endpoints: the commands that carry out faults, or kubectl, compose, or a file with such commands',
+      ),
     readyWithin: time('How long these processes may take to be ready (default 1m)').optional(),
   },
   { error: 'expected a cluster, as in { members: 3 }' },

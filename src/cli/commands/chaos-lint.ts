@@ -14,6 +14,7 @@ import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { printResult } from '../output.ts';
+import { type RemoteValues, remoteOptions } from '../remote-flags.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
 
 export interface ScenarioFile {
@@ -29,12 +30,17 @@ export const command = defineCommand({
   operands: [{ type: 'files' }],
   flags: { ...scenarioFlags, ...outputFlags },
   async run({ words, flags }) {
-    const read = await readScenarios(words, flags);
+    const read = await readScenarios(words, clusterFlags(flags));
     const files = words.map((file, at) => ({ file, problems: read.ok ? [] : read.error[at] }));
     printResult(flags, { version: 1, valid: read.ok, files }, read.ok ? words.map((file) => `${file}: ok`) : []);
     return read.ok ? exitCode.ok : exitCode.usage;
   },
 });
+
+/** Returns what the flags say about the cluster of every scenario. */
+export function clusterFlags(flags: ClusterFlags & RemoteValues): ClusterFlags {
+  return { ...flags, remote: remoteOptions(flags, process.cwd()) };
+}
 
 /** Reads all scenarios, or says what is wrong with them. The error has the problems of each file. */
 export async function readScenarios(

@@ -17,7 +17,7 @@ import { printResult, wantsJson } from '../output.ts';
 import { type Played, play } from '../scenario-play.ts';
 import { outputFlags, scenarioFlags, styleFlags } from '../shared-flags.ts';
 import { listenForSignals } from '../signals.ts';
-import { readScenarios } from './chaos-lint.ts';
+import { clusterFlags, readScenarios } from './chaos-lint.ts';
 
 const exitCodes: Readonly<Record<Outcome, number>> = {
   passed: exitCode.ok,
@@ -41,7 +41,7 @@ const ownFlags = {
 type OwnValues = Values<typeof ownFlags>;
 
 export const command = defineCommand({
-  summary: 'Run scenarios, each on a new cluster',
+  summary: 'Run scenarios, each on a new cluster or on --endpoints',
   usage: 'FILE…',
   example: 'clusterctl chaos run leader-loss.yaml --repeat 3',
   operands: [{ type: 'files' }],
@@ -51,7 +51,8 @@ export const command = defineCommand({
 });
 
 async function runScenarios(files: readonly string[], flags: OwnValues): Promise<number> {
-  const read = await readScenarios(files, flags);
+  const ofCluster = clusterFlags(flags);
+  const read = await readScenarios(files, ofCluster);
   if (!read.ok) return exitCode.usage;
   const { junit, report } = flags;
   const rounds = flags.repeat ?? (flags['until-fail'] ? Number.POSITIVE_INFINITY : 1);
@@ -79,7 +80,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
       const seed = firstSeed + round;
       const keptIn =
         report === null || isSingle ? report : newFolder(join(report, folderName(file.scenario.name, seed)), folders);
-      const last = await play(file, { seed, flags, keptIn, screen, interrupted: interrupted.signal });
+      const last = await play(file, { seed, flags: ofCluster, keptIn, screen, interrupted: interrupted.signal });
       played.push(last);
       if (interrupted.signal.aborted) break;
       if (last.type !== 'begun') plays.delete(one); // it could not begin the next time either
@@ -91,7 +92,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
   const outcome = severest(results.map((one) => one.outcome));
   printResult(flags, { version: 1, outcome, scenarios: results }, []);
   if (interrupted.signal.aborted) {
-    complain('interrupted; everything is healed and stopped');
+    complain(played.at(-1)?.type === 'failed' ? 'interrupted' : 'interrupted; everything is healed and stopped');
     return signalCode(signal);
   }
   const isMistaken = outcome !== 'failed' && played.some(({ type }) => type === 'usage');

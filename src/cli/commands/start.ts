@@ -1,12 +1,15 @@
 /** `clusterctl start` runs the Procfile or a generated cluster in this terminal, with the dashboard or with lines. */
+
 import { ok, type Result } from '../../base/result.ts';
 import { sourceOf } from '../../run/options.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { defineCommand } from '../command.ts';
+import { misused } from '../complain.ts';
 import { foldersToNote } from '../control-target.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
 import { detachedTask, startDetached } from '../detached-start.ts';
 import { durationFlag, switchFlag, type Values } from '../flags.ts';
+import { remoteFlagProblem, remoteFlags } from '../remote-flags.ts';
 import { runHere } from '../run-here.ts';
 import { runOptions } from '../run-options.ts';
 import { dashboardScreen, lineScreen, noScreen, type RunScreen } from '../run-screen.ts';
@@ -18,14 +21,14 @@ Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
   -f, --procfile FILE    The Procfile (default Procfile; - reads stdin)
       --config FILE      Settings of the processes (default clusterctl.yaml)
   -d, --basedir DIR      Change to this folder first
-  -e, --env FILES        Env files, separated by commas (default .env)
-      --env-rules R      Read them as goreman (default), foreman or overmind do
+  -e, --env FILES        Env files (default .env); --env-rules foreman|overmind
   -m, --formation F      Instances: web=2 (no others), or all=1,web=2
   -b, --base-port N      PORT of the first (default 5000), or --set-ports=false
       --members N        No Procfile, but N etcds; --client-port N, --etcd-flags
       --tls              Give them certificates; --snapshot FILE: begin with it
       --etcd WHICH       bundled (default), system or a path; --etcd-version 3.7
       --state-dir DIR    Cluster data (default .clusterctl); --fresh deletes it
+      --endpoints URLS   Watch a cluster elsewhere; --faults, --write-prefix
       --links            Link faults on any process; real members: --fabric F
       --detach           Return when all is ready; clusterctl stop ends it
   -t, --grace TIME       From the stop signal to SIGKILL (default 10s)
@@ -41,6 +44,7 @@ Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
 
 const ownFlags = {
   ...runFlags,
+  ...remoteFlags,
   ...screenFlags,
   detach: switchFlag('Return when everything is ready, and keep it running'),
   deadline: durationFlag('For --detach: give up after this time (default 5m)'),
@@ -59,6 +63,16 @@ export const command = defineCommand({
       ? { form: 'start --detach', flags: ['tui', 'color', 'timestamps', 'prefix'] }
       : { form: 'start without --detach', flags: ['deadline'] },
   run({ words, flags, from }) {
+    const { members, tls, snapshot, fresh, etcd } = flags;
+    const ofMembers = {
+      'etcd-flags': flags['etcd-flags'],
+      'client-port': flags['client-port'],
+      'etcd-version': flags['etcd-version'],
+    };
+    const problem = remoteFlagProblem(flags, { members, tls, snapshot, fresh, etcd, ...ofMembers });
+    if (problem !== null) return misused(problem);
+    if (flags.endpoints !== null && flags.procfile === null && words.length > 0)
+      return misused('--endpoints runs no Procfile by itself: name it with -f');
     const task = detachedTask(flags.deadline);
     if (flags.detach && task === null) return startDetached(flags, from);
     const options = runOptions(flags, words);

@@ -1,5 +1,6 @@
 /** `clusterctl status` shows the processes of a run. With `--cluster` it shows the members of its clusters. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { plainText } from '../../base/plain-text.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
 import { rivalsText } from '../../supervisor/observe/event-text.ts';
@@ -15,17 +16,22 @@ import {
 } from '../../supervisor/observe/model.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import { defineCommand } from '../command.ts';
-import { failed } from '../complain.ts';
+import { failed, misused } from '../complain.ts';
 import { findSupervisorToShow } from '../control-target.ts';
 import { switchFlag, type Values } from '../flags.ts';
-import { noCluster, observedRun } from '../observed-run.ts';
+import { noCluster, observedCluster } from '../observed-run.ts';
 import { printResult, wantsJson } from '../output.ts';
+import { reachFlags, remoteFlagProblem } from '../remote-flags.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
+
+/** Rates and lag need two answers of each member, this far apart. */
+const watchedMs = 600;
 
 const ownFlags = {
   ...targetFlags,
   cluster: switchFlag('Show the members: roles, terms, indexes'),
+  ...reachFlags,
   ...outputFlags,
 };
 type OwnValues = Values<typeof ownFlags>;
@@ -34,10 +40,12 @@ export const command = defineCommand({
   summary: 'Show what runs; with --cluster, the members',
   example: 'clusterctl status --cluster',
   flags: ownFlags,
-  run: ({ flags }) => (flags.cluster ? showCluster(flags) : showProcesses(flags)),
+  run: ({ flags }) => (flags.cluster || flags.endpoints !== null ? showCluster(flags) : showProcesses(flags)),
 });
 
 async function showProcesses(flags: OwnValues): Promise<number> {
+  const problem = remoteFlagProblem(flags, {});
+  if (problem !== null) return misused(problem);
   const target = await findSupervisorToShow(flags);
   if (!target.ok) return failed(target.error);
   const { status } = target.value;
@@ -45,8 +53,8 @@ async function showProcesses(flags: OwnValues): Promise<number> {
 }
 
 async function showCluster(flags: OwnValues): Promise<number> {
-  const run = await observedRun(flags);
-  if (!run.ok) return failed(run.error);
+  const run = await observedCluster(flags, () => sleep(watchedMs));
+  if (!run.ok) return run.error;
   const { status, observation } = run.value;
   if (!wantsJson(flags) && !observation.processes.some(isMember)) return failed(noCluster);
   const { events: _, messages: __, ...facts } = observation;
@@ -144,7 +152,7 @@ function etcdLines({ processes }: Observation): string[] {
 }
 
 function memberRow(
-  { name, state }: ProcessFacts,
+  { name, state, remote }: ProcessFacts,
   member: MemberFacts,
   names: ReadonlyMap<string, string>,
 ): readonly string[] {
@@ -152,7 +160,7 @@ function memberRow(
   const isUp = state === 'running' || state === 'stopping';
   return [
     name,
-    isUp ? (role ?? '-') : state,
+    isUp ? (role ?? '-') : remote === undefined ? state : 'no answer',
     text(term, String),
     text(leader === '0' ? null : leader, (id) => names.get(id) ?? id),
     text(raftIndex, String),
@@ -169,11 +177,11 @@ function memberRow(
 }
 
 /** Explains why columns are empty if a member does not answer. */
-function silenceOf({ name, state, member }: Member): string[] {
-  if (member.clientError === null || state !== 'running') return [];
+function silenceOf({ name, state, member, remote }: Member): string[] {
+  if (member.clientError === null || (state !== 'running' && remote === undefined)) return [];
   const { source, clientUrl, clientError, raftIndex } = member;
   if (clientError === leaderless) return [`${name} answers no reads at ${clientUrl}: ${clientError}`];
-  if (source === 'admin') return [`${name} does not answer at ${clientUrl}: ${clientError}`];
+  if (source === 'admin' || remote !== undefined) return [`${name} does not answer at ${clientUrl}: ${clientError}`];
   const known = raftIndex === null ? 'only its log is known' : 'only its log and metrics are known';
   return [`${name} does not report its status at ${clientUrl}, so ${known}: ${clientError}`];
 }

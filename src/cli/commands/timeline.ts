@@ -1,32 +1,63 @@
 /** `clusterctl timeline` shows who led when, and what happened in the meantime. */
+
+import { pause } from '../../base/pause.ts';
 import { plainText } from '../../base/plain-text.ts';
+import type { Run } from '../../run/run.ts';
 import { durationText, eventText } from '../../supervisor/observe/event-text.ts';
 import { type LeaderPeriod, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
-import { eventsMax } from '../../supervisor/observe/model.ts';
+import { eventsMax, type RunEvent } from '../../supervisor/observe/model.ts';
 import { defineCommand } from '../command.ts';
-import { complain, failed } from '../complain.ts';
-import { eventsGone, momentText, observedRun } from '../observed-run.ts';
-import { printResult } from '../output.ts';
+import { complain } from '../complain.ts';
+import { durationFlag } from '../flags.ts';
+import { eventsGone, momentText, observedCluster } from '../observed-run.ts';
+import { printResult, wantsJson } from '../output.ts';
+import { reachFlags } from '../remote-flags.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
+
+/** The longest time that a timer can wait: 24 days. */
+const timerMaxMs = 2 ** 31 - 1;
 
 export const command = defineCommand({
   summary: 'Show who led when, with elections and faults',
   example: 'clusterctl timeline',
-  flags: { ...targetFlags, ...outputFlags },
+  flags: {
+    ...targetFlags,
+    ...reachFlags,
+    duration: durationFlag('Watch it so long, not until Ctrl-C'),
+    ...outputFlags,
+  },
+  ignores: (_, { endpoints }) =>
+    endpoints === null ? { form: 'timeline without --endpoints', flags: ['duration'] } : null,
   async run({ flags }) {
-    const run = await observedRun(flags);
-    if (!run.ok) return failed(run.error);
+    const isLive = flags.endpoints !== null && !wantsJson(flags);
+    const print = (event: RunEvent) => isLive && process.stdout.write(`${plainText(lineOf(event))}\n`);
+    const run = await observedCluster(flags, (watched) => watch(watched, flags.duration, print));
+    if (!run.ok) return run.error;
     const { version, pid, source } = run.value.status;
     const { startedMs, atMs, events } = run.value.observation;
     const [first] = events;
     if (first !== undefined && events.length >= eventsMax) complain(eventsGone(first.atMs));
     const leaders = timelineOf(events).periods;
-    const happened = events.map((event) => `${momentText(event.atMs)}  ${eventText(event)}`);
+    const happened = isLive ? [] : events.map(lineOf);
     const lines = [...happened, ...leaderTable(leaders, Date.now())];
     return printResult(flags, { version, pid, source, startedMs, atMs, leaders, events }, lines.map(plainText));
   },
 });
+
+/** A cluster keeps no record of its elections, so it has to be watched. Resolves after `durationMs`, or at Ctrl-C. */
+async function watch({ observer }: Run, durationMs: number | null, hear: (event: RunEvent) => void): Promise<void> {
+  const over = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => over.abort());
+  if (durationMs === null) complain('watching until Ctrl-C');
+  for (const event of observer.observation().events) hear(event);
+  observer.follow(hear);
+  await pause(durationMs ?? timerMaxMs, over.signal);
+}
+
+function lineOf(event: RunEvent): string {
+  return `${momentText(event.atMs)}  ${eventText(event)}`;
+}
 
 /** Returns an empty line and who led when, or nothing if nobody did. The last leader has led until `nowMs`. */
 export function leaderTable(periods: readonly LeaderPeriod[], nowMs: number): string[] {

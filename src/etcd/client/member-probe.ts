@@ -3,8 +3,10 @@
 import { err, ok, type Result } from '../../base/result.ts';
 import { httpEndpoint, type MemberEndpoint } from '../member-endpoint.ts';
 import type { MemberStatus } from '../member-status.ts';
+import { memberListResponse } from '../proto/etcdserverpb-cluster.ts';
 import { statusResponse } from '../proto/etcdserverpb-maintenance.ts';
 import { httpGet } from './http-get.ts';
+import type { User } from './login.ts';
 import { MemberCalls } from './member-calls.ts';
 
 const noBytes = new Uint8Array(0);
@@ -15,6 +17,25 @@ const learnerRequest = Buffer.from('\n\x06health\x38\x01', 'latin1');
 
 export class MemberProbe {
   readonly #connections = new Map<string, MemberCalls>();
+  readonly #user: User | null;
+
+  constructor(user: User | null = null) {
+    this.#user = user;
+  }
+
+  /** Requests the members that an etcd knows, without asking its leader. Ids are unpadded hex. */
+  async members(
+    endpoint: MemberEndpoint,
+    timeoutMs: number,
+  ): Promise<Result<readonly { id: string; name: string; clientUrls: readonly string[] }[], string>> {
+    const answer = await this.#connection(endpoint).call('/etcdserverpb.Cluster/MemberList', noBytes, timeoutMs);
+    if (!answer.ok) return answer;
+    try {
+      return ok(memberListResponse.decode(answer.value).members.map((one) => ({ ...one, id: one.id.toString(16) })));
+    } catch (error) {
+      return err(error instanceof Error ? error.message : String(error));
+    }
+  }
 
   /** Requests the status. The error says why there is none. */
   async status(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<MemberStatus, string>> {
@@ -77,7 +98,7 @@ export class MemberProbe {
 
   #connection(endpoint: MemberEndpoint): MemberCalls {
     const key = JSON.stringify(endpoint);
-    const connection = this.#connections.get(key) ?? new MemberCalls(endpoint);
+    const connection = this.#connections.get(key) ?? new MemberCalls(endpoint, this.#user);
     this.#connections.set(key, connection);
     return connection;
   }

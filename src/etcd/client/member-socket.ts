@@ -6,10 +6,10 @@ import { type DialTarget, type SocketAddress, textOf } from './socket.ts';
 
 /** Returns what to connect to for an endpoint. */
 export function targetOf(endpoint: MemberEndpoint): DialTarget {
-  const { cacert, cert, key } = endpoint;
+  const { cacert, cert, key, isVerified = cacert !== null } = endpoint;
   return {
     address: addressOf(endpoint),
-    tls: isSecure(endpoint) ? { cacert, cert, key, isVerified: cacert !== null, serverName: null } : null,
+    tls: isSecure(endpoint) ? { cacert, cert, key, isVerified, serverName: null } : null,
   };
 }
 
@@ -35,8 +35,10 @@ export function failureText(error: unknown, endpoint: MemberEndpoint): string {
   const { cacert, cert } = endpoint;
   const code = error instanceof Error && 'code' in error ? String(error.code) : '';
   if (certificateAlert.test(code)) {
+    const where =
+      endpoint.isVerified === undefined ? 'in clusterctl.yaml, etcd: { cert: …, key: … }' : 'with --cert and --key';
     return cert === null
-      ? 'it asks for a client certificate: name one in clusterctl.yaml, etcd: { cert: …, key: … }'
+      ? `it asks for a client certificate: name one ${where}`
       : `it refuses the client certificate ${cert} (${alertOf(code)})`;
   }
   if (brokenOff.includes(code)) return silenceText(text, endpoint);

@@ -53,6 +53,7 @@ export const kill: FaultKind<KillCommand> = {
     const tears = tearsWal ? ', leaves an unfinished record in its log' : '';
     return ok(planOn(name, command, `${name} is killed (SIGKILL) and stays down${loses}${tears}`));
   },
+  onProcess: 'silences',
   keepsDown: () => true,
   // A member may exit by itself when it loses power.
   explainsExit: ({ isMember, isHealed }) => isMember && !isHealed,

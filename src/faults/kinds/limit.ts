@@ -94,6 +94,7 @@ export const limit: FaultKind<LimitCommand> = {
   isUndone: (hasStarted) => hasStarted,
   // A member that can open nothing accepts no connection.
   healsFirst: true,
+  onProcess: 'hinders',
   steps({ command }, tools) {
     const limits = limitsByRun.get(tools) ?? new SoftLimits();
     limitsByRun.set(tools, limits);

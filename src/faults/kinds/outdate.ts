@@ -39,6 +39,7 @@ export const outdate: FaultKind<CommandOn<'outdate'>> = {
       ? ok(planOn(name.value, command, `${name.value} is down, and can catch up only by a snapshot`))
       : name;
   },
+  onProcess: 'hinders',
   keepsDown: () => true,
   // A member may need several starts until it is back in its cluster.
   explainsExit: ({ isMember }) => isMember,

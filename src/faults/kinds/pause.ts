@@ -19,6 +19,7 @@ export const pause: FaultKind<CommandOn<'pause'>> = {
     const { name, paused } = found.value;
     return paused ? err(`${name} is paused already`) : ok(planOn(name, command, `${name} is paused (SIGSTOP)`));
   },
+  onProcess: 'silences',
   healsFirst: true,
   isUndone: (_, process) => process?.paused !== true,
   watch: async (plan, tools) => () => findProcess(plan.process, tools)?.isSuspended() !== false,

@@ -31,6 +31,7 @@ export const restart: FaultKind<CommandOn<'restart'> & ReleaseChange> = {
       ? ok(planOn(found.value.name, command, `${found.value.name} is restarted${releaseText(command)}`))
       : found;
   },
+  onProcess: 'hinders',
   causesExits: true,
   steps: ({ command }, tools) => ({
     begin: (over) =>

@@ -32,6 +32,7 @@ export const rollingRestart: FaultKind<{ readonly type: 'rolling-restart' } & Re
     const text = 'the processes are restarted, one after the other';
     return targets.length === 0 ? err('no process runs') : ok({ command, text, targets });
   },
+  onProcess: 'hinders',
   causesExits: true,
   steps: ({ command, targets }, tools) => ({
     begin: (over) => restartAs(command, targets, () => tools.processes.rollingRestart(targets), tools, over),

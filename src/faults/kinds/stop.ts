@@ -17,6 +17,7 @@ export const stop: FaultKind<CommandOn<'stop'>> = {
     const found = resolver.running(command.target);
     return found.ok ? ok(planOn(found.value.name, command, `${found.value.name} is stopped`)) : found;
   },
+  onProcess: 'silences',
   keepsDown: () => true,
   isUndone: (hasStarted) => hasStarted,
   watch: async ({ command }, tools) => watchEnd(command.target, tools),

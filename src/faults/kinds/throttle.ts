@@ -40,6 +40,7 @@ export const throttle: FaultKind<ThrottleCommand> = {
     if (paused) return err(`${name} is paused: resume it first`);
     return ok(planOn(name, command, `${name} runs for ${formatShare(command.share)} of the time`));
   },
+  onProcess: 'hinders',
   isSuspending: true,
   steps: ({ command }, tools) => throttling(command, tools),
 };

@@ -19,6 +19,8 @@ import { yamlFile } from './yaml-file.ts';
 
 /** A check that fails this often, a second apart, ends `docker compose up` for those that wait for it. */
 const retries = 120;
+/** Members have fixed ports on the host, because the engine would choose another one at each start, and so after each fault. */
+const firstHostPort = 23791;
 const toolsVolume = 'tools';
 const copyService = 'copy-shell';
 
@@ -60,6 +62,7 @@ function membersOf({ name, replicas }: Workload): MemberPlace[] {
 function memberServices(deployment: Deployment, cluster: Cluster): (readonly [string, object])[] {
   const { app, etcdImage: image, snapshot } = deployment;
   const all = membersOf(cluster);
+  const everybody = deployment.clusters.flatMap(membersOf).map(({ name }) => name);
   const token = `${dnsLabel(app)}-${cluster.name}`;
   return all.flatMap((member) => {
     const data = `${member.name}:${volumePath}`;
@@ -75,7 +78,7 @@ function memberServices(deployment: Deployment, cluster: Cluster): (readonly [st
       entrypoint: [...memberCommand(member, all, token), ...cluster.flags.map(literal)],
       ...shared(deployment, cluster, {}, snapshot === null ? {} : afterSeed),
       volumes: [data],
-      ports: [`127.0.0.1::${clientPort}`],
+      ports: [`127.0.0.1:${firstHostPort + everybody.indexOf(member.name)}:${clientPort}`],
       healthcheck: { test: ['CMD', '/usr/local/bin/etcdctl', 'endpoint', 'health'], interval: '2s', retries },
     };
     return [...(snapshot === null ? [] : [[`${member.name}-seed`, seed] as const]), [member.name, service] as const];

@@ -96,6 +96,13 @@ export interface ProcessFacts {
   readonly member: MemberFacts | null;
   /** Present if the process is `etcd gateway` or `etcd grpc-proxy`: the host and port on which it listens. */
   readonly proxy?: string | undefined;
+  /** Present if it is a member that runs elsewhere. It has no process, and counts as stopped while it does not answer. */
+  readonly remote?: RemoteFacts | undefined;
+}
+
+export interface RemoteFacts {
+  /** The kinds of faults for which there are commands. */
+  readonly faults: readonly string[];
 }
 
 /** One direction of a link between two members, which are named by their processes. */

@@ -81,6 +81,7 @@ function processFacts(before: Observation, process: ObservedProcess, observed: O
     rssBytes: usage?.rssBytes ?? null,
     member: observed.members.get(name)?.facts ?? null,
     ...(proxy !== null && { proxy }),
+    ...(process.spec.remote !== undefined && { remote: process.spec.remote }),
   };
   const known = before.processes.find((one) => one.name === name);
   return known !== undefined && sameFields(facts, known) ? known : facts;

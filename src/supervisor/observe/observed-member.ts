@@ -53,6 +53,7 @@ const pendingLinesMax = 16;
 export class ObservedMember implements MemberSource {
   readonly name: string;
   readonly #listener: MemberListener;
+  readonly #isRemote: boolean;
   #record: TrackedMember;
   /** Keyed by member id. */
   #links: ReadonlyMap<string, LinkView> = new Map();
@@ -84,6 +85,7 @@ export class ObservedMember implements MemberSource {
   constructor(spec: ProcessSpec, listener: MemberListener) {
     this.name = spec.name;
     this.#listener = listener;
+    this.#isRemote = spec.remote !== undefined;
     this.#endpoint = spec.endpoint ?? plainEndpoint('');
     this.#record = unknownMember(this.#endpoint.url);
   }
@@ -160,6 +162,13 @@ export class ObservedMember implements MemberSource {
     this.#statusError = null;
     this.#healthError = null;
     this.#dueMs = 0;
+    this.#links = new Map();
+    this.#record = ended(this.#record);
+  }
+
+  /** A member that runs elsewhere and is silent may have ended, so its role is not known any more. */
+  setPaused(isPaused: boolean): void {
+    if (!isPaused || !this.#isRemote) return;
     this.#links = new Map();
     this.#record = ended(this.#record);
   }

@@ -184,13 +184,14 @@ export class Observer {
     return (block) => this.#members.get(name)?.hear(block);
   }
 
-  /** Called when a process of the run has started. */
+  /** Called when a process of the run has started, and once for each member that runs elsewhere. */
   started(spec: ProcessSpec, pid: number): void {
     const { name } = spec;
     this.#noteMemberships();
     if (spec.endpoint !== null) this.#expectEtcd(spec);
     const member = this.#members.get(name);
-    if (member !== undefined) this.#events.add({ type: 'member-started', atMs: Date.now(), name, pid });
+    if (member !== undefined && spec.remote === undefined)
+      this.#events.add({ type: 'member-started', atMs: Date.now(), name, pid });
     member?.started(spec);
     this.changed();
   }

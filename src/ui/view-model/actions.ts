@@ -11,6 +11,7 @@ import {
   isMember,
   type Observation,
   type ProcessFacts,
+  type RemoteFacts,
 } from '../../supervisor/observe/model.ts';
 import type { Binding } from '../input/bindings.ts';
 import type { DashboardAction } from '../source.ts';
@@ -54,7 +55,16 @@ const syncDelaysMs = [50, 500, 5_000];
 /** Returns what the key of `binding` means while `process` is selected. */
 export function intentOf(binding: ActionBinding, process: ProcessFacts | null, observation: Observation): Intent {
   if (process === null) return { type: 'nothing', reason: 'There is no process.' };
-  const { name } = process;
+  const { name, remote } = process;
+  if (remote !== undefined && !['kill-leader', 'heal', 'heal-all', 'undo'].includes(binding)) {
+    const types = [binding, ...(binding === 'pause' ? ['resume'] : [])];
+    const offer = remoteChoices(process, observation).findLast(({ action }) =>
+      types.includes(action.fault?.type ?? ''),
+    );
+    return offer === undefined
+      ? { type: 'nothing', reason: `${name} runs elsewhere, and --faults names no command for ${binding}.` }
+      : at(offer);
+  }
   switch (binding) {
     case 'kill':
       return process.pid === null ? notRunning(name) : at(kill(`Kill ${name}`, name));
@@ -103,15 +113,20 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
 export function allChoices(observation: Observation): readonly Choice[] {
   const { processes, faults } = observation;
   const members = withClusters(observation).processes;
-  const ofAll = [
-    ...faults.map(heal),
-    ...(faults.length > 0 ? [healAll] : []),
-    ...(leaderOf(observation) === null ? [] : [kill('Kill the leader', 'leader'), isolateLeader]),
+  const remote = processes.find((one) => one.remote !== undefined)?.remote;
+  const onLeader = leaderOf(observation) === null ? [] : [kill('Kill the leader', 'leader'), isolateLeader];
+  const onCluster = [
     ...(members.length > 2 ? shapes(members[0]?.name ?? '', members.length) : []),
     ...moves(observation),
     ...(processes.filter(isEtcd).length > 1 ? faultKinds.flatMap((kind) => kind.clusterOffers ?? []).map(offered) : []),
   ];
+  const ofAll = [
+    ...faults.map(heal),
+    ...(faults.length > 0 ? [healAll] : []),
+    ...(remote === undefined ? [...onLeader, ...onCluster] : withCommands(onLeader, remote)),
+  ];
   const ofEach = processes.flatMap((process) => {
+    if (process.remote !== undefined) return remoteChoices(process, observation);
     const { name, pid, state } = process;
     const life =
       state === 'stopped'
@@ -139,7 +154,25 @@ export function allChoices(observation: Observation): readonly Choice[] {
       ...faultKinds.flatMap((kind) => kind.memberOffers?.(name) ?? []).map(offered),
     ];
   });
-  return [...ofAll, ...ofEach, ...wholeRun(processes.length)];
+  const here = processes.filter((one) => one.remote === undefined).length;
+  return [...ofAll, ...ofEach, ...(remote !== undefined && here === 0 ? [] : wholeRun(here))];
+}
+
+/** Returns what commands can do to a member that runs elsewhere. */
+function remoteChoices({ name: target, remote }: ProcessFacts, { faults }: Observation): readonly Choice[] {
+  const isPaused = faults.some(({ type, targets }) => type === 'pause' && targets.includes(target));
+  const all = [
+    kill(`Kill ${target}`, target),
+    fault(`Stop ${target}`, { type: 'stop', target }),
+    fault(`Restart ${target}`, { type: 'restart', target }),
+    fault(`Pause ${target}`, { type: 'pause', target }),
+    isolate(target),
+  ];
+  return [...withCommands(all, remote), ...(isPaused ? [fault(`Resume ${target}`, { type: 'resume', target })] : [])];
+}
+
+function withCommands(choices: readonly Choice[], remote: RemoteFacts | undefined): readonly Choice[] {
+  return choices.filter(({ action }) => remote?.faults.includes(action.fault?.type ?? ''));
 }
 
 const noFaults: Intent = { type: 'nothing', reason: 'No fault is active.' };
@@ -256,8 +289,8 @@ export function leadersOf({
 }
 
 /** Whether quitting ends the process. */
-export function isAlive({ state }: ProcessFacts): boolean {
-  return state === 'running' || state === 'paused';
+export function isAlive({ state, remote }: ProcessFacts): boolean {
+  return remote === undefined && (state === 'running' || state === 'paused');
 }
 
 function ofMember(process: ProcessFacts, title: string, choices: readonly Choice[]): Intent {

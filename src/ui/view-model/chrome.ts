@@ -174,6 +174,9 @@ function offered(focus: SectionName, situation: Situation, keymap: Keymap): read
 
 function ofProcess(process: ProcessFacts | null): readonly AnyBinding[] {
   if (process === null) return [];
+  const { remote } = process;
+  if (remote !== undefined)
+    return ofMember.filter((key) => key === 'load' || remote.faults.includes(key === 'kill-leader' ? 'kill' : key));
   if (process.pid === null)
     return ['stop', ...(isEtcd(process) ? (['kill-leader', 'load', 'move-leader'] as const) : [])];
   if (isEtcd(process)) return ofMember;

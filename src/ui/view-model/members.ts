@@ -189,6 +189,8 @@ const columns: readonly Column[] = [
   },
 ];
 
+/** What cannot be seen of a member that runs elsewhere. */
+const localTitles = ['HEARD/CAMPAIGN', 'CPU', 'RSS', 'UP', 'STARTS', 'PID'];
 const plainTitles = ['NAME', 'ROLE', 'CPU', 'RSS', 'UP', 'STARTS', 'PID', 'ENDPOINT'];
 /** Without members, `✗ down, exit 137` is the longest role that is common. */
 const plainColumns = columns
@@ -197,6 +199,8 @@ const plainColumns = columns
 
 /** Returns the columns for which any of the processes can have a value. Members of declared clusters have no figures. */
 function columnsFor(processes: readonly ProcessFacts[]): readonly Column[] {
+  const areElsewhere = processes.length > 0 && processes.every(({ remote }) => remote !== undefined);
+  if (areElsewhere) return columns.filter(({ title }) => !localTitles.includes(title));
   if (processes.some(isEtcd)) return columns;
   if (!processes.some(isMember)) return plainColumns;
   const hasTerms = processes.some(({ member }) => member?.term != null);

@@ -23,7 +23,8 @@ export function roleView(process: ProcessFacts, reach: Reach): RoleView {
     case 'stopping':
       return { badge: '▪', text: 'stopping', style: 'warn' };
     case 'stopped': {
-      const { exit } = process;
+      const { exit, remote } = process;
+      if (remote !== undefined) return { badge: failedBadge, text: 'no answer', style: 'bad' };
       if (exit === null) return { badge: '○', text: 'not started', style: 'dim' };
       const text = `down, ${printable(exit.signal ?? `exit ${exit.code}`)}`;
       return exit.code === 0 && exit.signal === null

@@ -6,6 +6,7 @@ import { seededRandom } from '../../../src/base/prng.ts';
 import { ok } from '../../../src/base/result.ts';
 import { HistoryFile } from '../../../src/chaos/load/history-file.ts';
 import { Journal } from '../../../src/chaos/load/journal.ts';
+import { LoadKeys } from '../../../src/chaos/load/keys.ts';
 import { Pause } from '../../../src/chaos/load/pause.ts';
 import { Tally } from '../../../src/chaos/load/tally.ts';
 import { Values } from '../../../src/chaos/load/values.ts';
@@ -53,7 +54,7 @@ async function watched({
   const watch = new WatchClient(client, 1, {
     journal,
     values: new Values(16),
-    keys: 20,
+    keys: new LoadKeys(20),
     random: seededRandom(1),
     firstRevision: 2,
     asksForProgress: true,

@@ -46,6 +46,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
 function stageWith(url: string, interrupted = never): Parameters<typeof checkAnswers>[1] {
   return {
+    prefix: '',
     interrupted,
     members: new Map([['etcd1', plainEndpoint(url)]]),
     expand: (address) => address,

@@ -78,3 +78,27 @@ it('judges by the flags of the command line', async () => {
 it('leaves the flags of another etcd to that etcd', async () => {
   expect(await lint(`cluster: { flags: { of-the-future: 1 } }\n${wait}`, { etcd: process.execPath })).toEqual([]);
 });
+
+const elsewhere = (settings: string) => `cluster: { endpoints: [http://127.0.0.1:1]${settings} }`;
+const watched = `${elsewhere(', faults: kubectl')}\nload: false`;
+
+it.each([
+  [`${elsewhere('')}\n${wait}`, '2:1: the default load would write to a cluster that runs elsewhere'],
+  [`${watched}\nsteps: [{ wait: 1s, expect: { majority: accepts } }]`, '3:31: majority: this would write'],
+  [`${elsewhere(', writePrefix: a')}\nload: { puts: 1, compactions: 1 }\n${wait}`, '2:18: load.compactions'],
+  [`${watched}\nsteps: [{ random: [{ fault: pause leader }] }]`, '3:29: there is no command for pause'],
+  [`${watched}\nsteps: [{ fault: compact }]`, 'takes only kill, stop, pause, restart, partition, not compact'],
+  [`${watched}\nsteps: [{ fault: kill a --tear-wal }]`, 'leave out --tear-wal'],
+  [`${watched}\nsteps: [{ fault: partition --halves }]`, 'use --isolate NAME'],
+  [`${elsewhere(', members: 3')}\n${wait}`, 'cluster.members: the cluster runs elsewhere'],
+  [`${elsewhere(', faults: swarm')}\n${wait}`, 'expected compose, kubectl or a file with commands: swarm'],
+  [`${elsewhere(', cacert: none.crt')}\n${wait}`, 'none.crt: no such file'],
+  [`cluster: { faults: kubectl }\n${wait}`, 'cluster.faults: this is for a cluster that runs elsewhere'],
+])('a cluster that runs elsewhere is refused this before it is reached: %s', async (text, problem) => {
+  expect(await lint(text)).toEqual([expect.stringContaining(problem)]);
+});
+
+it('a process beside a cluster that runs elsewhere takes faults without commands', async () => {
+  const steps = 'steps: [{ fault: throttle web 5% }, { fault: kill any-member }]';
+  expect(await lint(`${elsewhere(', procfile: Procfile, faults: compose')}\nload: false\n${steps}`)).toEqual([]);
+});

@@ -45,7 +45,7 @@ async function afterAlarm(healAll: () => Promise<Result<FaultOutcome, string>>):
     healed = resolve;
   });
   const run = {
-    supervisor: { processes: [] },
+    everybody: [],
     changed: () => new Promise(setImmediate),
     faults: {
       faults: () => [...active],
@@ -105,9 +105,7 @@ describe('a fault whose target is open', () => {
         return ok(undefined);
       },
       run: {
-        supervisor: {
-          processes: ['a', 'b'].map((name) => ({ spec: { name }, state: { type: 'running' }, paused: false })),
-        },
+        everybody: ['a', 'b'].map((name) => ({ spec: { name }, state: { type: 'running' }, paused: false })),
         faults: {
           execute: async (command: FaultCommand) => {
             done.push(formatFault(command));

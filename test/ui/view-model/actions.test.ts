@@ -115,3 +115,14 @@ describe('the menu of partitions', () => {
     expect([rings(calm).length, rings(four).length]).toEqual([0, 2]);
   });
 });
+
+it('offers only the faults that have commands if the cluster runs elsewhere', () => {
+  const processes = calm.processes.map((one) => ({ ...one, pid: null, remote: { faults: ['kill', 'stop'] } }));
+  const now = { ...calm, processes };
+  expect(new Set(allChoices(now).map(({ action }) => action.words.slice(0, 2).join(' ')))).toEqual(
+    new Set(['fault kill', 'fault stop']),
+  );
+  const [first = null] = processes;
+  expect(intentOf('stop', first, now)).toMatchObject({ choice: { action: { words: ['fault', 'stop', first?.name] } } });
+  expect(intentOf('pause', first, now)).toMatchObject({ type: 'nothing' });
+});

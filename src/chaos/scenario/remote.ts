@@ -1,0 +1,60 @@
+/** Finds what a scenario must not ask of a cluster that runs elsewhere, before anything is done to it. Pure. */
+import type { Complaint } from '../../base/files/checked-yaml.ts';
+import type { YamlPath } from '../../base/files/yaml.ts';
+import { targetsOf } from '../../faults/plan.ts';
+import { type FaultCommands, remoteProblem } from '../../faults/remote/commands.ts';
+import { isInjection } from '../../faults/table.ts';
+import type { Scenario, Step, StepExpectations } from './scenario.ts';
+
+export interface RemoteRun {
+  readonly commands: FaultCommands;
+  readonly mayWrite: boolean;
+  /** The names of the processes and entries beside the cluster, which take faults as usual. */
+  readonly local: readonly string[];
+}
+
+const allowWrites = 'allow that with cluster.writePrefix or --write-prefix';
+
+export function* remoteComplaints(scenario: Scenario, run: RemoteRun): Generator<Complaint> {
+  const { load, setup, steps, expect } = scenario;
+  if (load.type === 'plan' && !run.mayWrite) {
+    const message = `the ${load.isDefault ? 'default ' : ''}load would write to a cluster that runs elsewhere`;
+    yield {
+      path: [load.isDefault ? 'steps' : 'load'],
+      target: 'key',
+      message,
+      hint: `${allowWrites}, or add load: false`,
+    };
+  }
+  if (load.type === 'plan' && load.plan.compactions > 0) {
+    const message = 'load.compactions: a compaction would take the history of all other keys too';
+    yield { path: ['load', 'compactions'], target: 'key', message, hint: 'leave it out' };
+  }
+  for (const { action, path, expect } of allSteps([...setup, ...steps])) {
+    yield* writeComplaints(expect, [...path, 'expect'], run);
+    if (action.type !== 'fault' || !isInjection(action.command)) continue;
+    const targets = targetsOf(action.command);
+    const isLocal = targets.length > 0 && targets.every((target) => run.local.includes(target));
+    const message = isLocal ? null : remoteProblem(action.command, run.commands);
+    if (message !== null) yield { path: [...path, 'fault'], target: 'value', message };
+  }
+  yield* writeComplaints(expect, ['expect'], run);
+}
+
+/** Returns the targets of all faults. */
+export function targetsIn({ setup, steps }: Scenario): readonly string[] {
+  return allSteps([...setup, ...steps]).flatMap(({ action }) =>
+    action.type === 'fault' ? targetsOf(action.command) : [],
+  );
+}
+
+function* writeComplaints(expect: StepExpectations, path: YamlPath, { mayWrite }: RemoteRun): Generator<Complaint> {
+  for (const side of ['majority', 'minority'] as const) {
+    const message = `${side}: this would write to a cluster that runs elsewhere`;
+    if (expect[side] !== null && !mayWrite) yield { path: [...path, side], target: 'key', message, hint: allowWrites };
+  }
+}
+
+function allSteps(steps: readonly Step[]): readonly Step[] {
+  return steps.flatMap((step) => [step, ...('steps' in step.action ? allSteps(step.action.steps) : [])]);
+}

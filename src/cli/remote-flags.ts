@@ -1,0 +1,60 @@
+/** The flags that point a command at a cluster that runs elsewhere. Those that reach it are spelled as in etcdctl. Pure. */
+import { err, ok, type Result } from '../base/result.ts';
+import type { RemoteOptions } from '../run/options.ts';
+import { files } from './completion/wanted.ts';
+import { switchFlag, textFlag, type Values, valueFlag } from './flags.ts';
+
+/** How to reach the cluster. */
+export const reachFlags = {
+  endpoints: valueFlag('URLs of a cluster that runs elsewhere', parseEndpoints),
+  cacert: textFlag('The authority of its certificates', files),
+  cert: textFlag('The client certificate for it', files),
+  key: textFlag('The key of that certificate', files),
+  'insecure-skip-tls-verify': switchFlag('Accept any certificate of it'),
+  // `user` is the account of `export`, which `.foreman` can set.
+  login: { ...textFlag('Log in there: NAME or NAME:PASSWORD'), localAliases: ['user'], spelling: 'user' },
+  password: textFlag('For --user; ETCDCTL_PASSWORD is safer'),
+};
+
+/** The same, and what may be done to it. */
+export const remoteFlags = {
+  ...reachFlags,
+  'write-prefix': textFlag('Allow a load there, below this prefix'),
+  faults: textFlag('Commands of faults: kubectl, compose, FILE', {
+    type: 'wordsOrFiles',
+    words: ['kubectl', 'compose'],
+  }),
+};
+
+export type RemoteValues = Partial<Omit<Values<typeof remoteFlags>, 'fileDefaults'>>;
+
+/** Returns what the flags say, whether they have endpoints or not. `cwd` is the working folder. */
+export function remoteOptions(flags: RemoteValues, cwd: string): RemoteOptions {
+  const {
+    endpoints,
+    cacert = null,
+    cert = null,
+    key = null,
+    login: user = null,
+    password = null,
+    faults = null,
+  } = flags;
+  const [isVerified, writePrefix] = [flags['insecure-skip-tls-verify'] !== true, flags['write-prefix'] ?? null];
+  return { endpoints: endpoints ?? [], cacert, cert, key, isVerified, user, password, writePrefix, faults, cwd };
+}
+
+/** Returns what is wrong if the flags do not fit where the cluster runs, or null. `local` are those that only a cluster here can follow. */
+export function remoteFlagProblem(flags: RemoteValues, local: Readonly<Record<string, unknown>>): string | null {
+  const isRemote = (flags.endpoints ?? null) !== null;
+  const others = isRemote ? Object.entries(local) : Object.entries(flags).filter(([name]) => name in remoteFlags);
+  const [name] = others.find(([, value]) => value !== null && value !== false) ?? [];
+  if (name === undefined) return null;
+  return isRemote
+    ? `--endpoints names a cluster that runs elsewhere: leave out --${name}`
+    : `--${name === 'login' ? 'user' : name} is for a cluster that runs elsewhere: add --endpoints`;
+}
+
+function parseEndpoints(text: string): Result<readonly string[], string> {
+  const endpoints = text.split(',').map((one) => one.trim());
+  return endpoints.includes('') ? err('expected URLs with commas between them') : ok(endpoints);
+}

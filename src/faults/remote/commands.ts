@@ -1,0 +1,50 @@
+/** The commands that carry out faults on a cluster that runs elsewhere: what they are, and which faults they allow. Pure. */
+import type { Injection } from '../table.ts';
+
+/** The kinds whose effect shows in the answers of members. */
+const remoteKinds = ['kill', 'stop', 'pause', 'restart', 'partition'] as const;
+
+/** Lines for the shell. A restart needs no healing. */
+export interface FaultLines {
+  readonly run: string;
+  readonly heal?: string | undefined;
+}
+
+export interface FaultCommands {
+  readonly kinds: ReadonlyMap<string, FaultLines>;
+  /** How long each of these may take: a command, its effect, and the return of a member. */
+  readonly withinMs: number;
+}
+
+/** Long enough for a pod to be scheduled again. */
+export const withinDefaultMs = 60_000;
+
+export const noCommands: FaultCommands = { kinds: new Map(), withinMs: withinDefaultMs };
+
+/** Returns why these commands cannot carry out a fault, or null if they can. */
+export function remoteProblem(command: Injection, { kinds }: FaultCommands): string | null {
+  const { type } = command;
+  if (!remoteKinds.some((kind) => kind === type))
+    return `a cluster that runs elsewhere takes only ${remoteKinds.join(', ')}, not ${type}`;
+  if (!kinds.has(type))
+    return `there is no command for ${type} on a cluster that runs elsewhere: name one with --faults or cluster.faults`;
+  const flag = flagBeyondCommands(command);
+  if (flag !== null) return `a command decides how ${type} is done: leave out ${flag}`;
+  return command.type === 'partition' && command.partition.type !== 'isolate'
+    ? 'the command for partition cuts off one member: use --isolate NAME'
+    : null;
+}
+
+function flagBeyondCommands(command: Injection): string | null {
+  if (command.flapMs !== undefined) return '--flap';
+  switch (command.type) {
+    case 'kill':
+      return command.losesUnsynced ? '--lose-unsynced' : command.tearsWal ? '--tear-wal' : null;
+    case 'restart':
+      return command.etcdVersion === undefined ? null : '--etcd-version';
+    case 'partition':
+      return command.messages !== null ? '--messages' : command.mode === 'hold' ? null : '--mode';
+    default:
+      return null;
+  }
+}

@@ -1,0 +1,188 @@
+/**
+ * Carries out faults on members that run elsewhere, by the user's commands. An exit code of 0 proves nothing: a fault counts once the members
+ * have shown its effect, and a heal once its member is back.
+ */
+
+import { pause } from '../../base/pause.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import type { MemberStatus } from '../../etcd/member-status.ts';
+import { pollUntil } from '../../supervisor/observe/poll-until.ts';
+import type { RemoteMember } from '../../supervisor/observe/remote-member.ts';
+import type { Plan } from '../kind.ts';
+import { type FaultPlan, withTimes } from '../plan.ts';
+import { type Outcome, type Steps, success } from '../tools.ts';
+import { type FaultCommands, type FaultLines, remoteProblem } from './commands.ts';
+import { FaultShell } from './shell.ts';
+
+const askMs = 1_000;
+/** Short enough to see a member that is down only for a restart. */
+const pollMs = 25;
+
+/** These replace the texts that speak of signals. */
+const deeds: Readonly<Record<string, string>> = { kill: 'killed', pause: 'paused' };
+
+export class RemoteFaults {
+  readonly #members: readonly RemoteMember[];
+  readonly #commands: FaultCommands;
+  readonly #cwd: string;
+  readonly #faults = new Set<RemoteFault>();
+
+  /** The commands run in `cwd`. */
+  constructor(members: readonly RemoteMember[], commands: FaultCommands, cwd: string) {
+    this.#members = members;
+    this.#commands = commands;
+    this.#cwd = cwd;
+  }
+
+  /** Returns a sentence for each fault that may still have its effect, with the command that heals it. */
+  get unhealed(): readonly string[] {
+    return [...this.#faults].flatMap(({ unhealed }) => unhealed ?? []);
+  }
+
+  /** Returns the plan as commands carry it out, or as it is if it hits no member of the cluster. */
+  adopt(plan: FaultPlan): Result<FaultPlan, string> {
+    const { command, targets, links = [] } = plan;
+    const hit = [...targets, ...links.map(({ from }) => from)];
+    if (!this.#members.some(({ spec }) => hit.includes(spec.name))) return ok(plan);
+    const problem = remoteProblem(command, this.#commands);
+    if (problem !== null) return err(problem);
+    const deed = deeds[command.type];
+    const text = deed === undefined ? plan.text : withTimes(`${plan.process} is ${deed}`, command);
+    return ok({ ...plan, text, isRemote: true });
+  }
+
+  steps({ command: { type }, targets: [name] }: Pick<Plan, 'command' | 'targets'>): Steps {
+    const member = this.#members.find(({ spec }) => spec.name === name);
+    const lines = this.#commands.kinds.get(type);
+    if (member === undefined || lines === undefined) throw new Error(`${type} ${name} has not been adopted`);
+    const others = this.#members.filter((one) => one !== member);
+    const fault = new RemoteFault({ type, member, others, lines, withinMs: this.#commands.withinMs, cwd: this.#cwd });
+    this.#faults.add(fault);
+    return {
+      begin: (over) => fault.begin(over),
+      end: async () => {
+        const healed = await fault.heal();
+        if (healed.ok) this.#faults.delete(fault);
+        return healed;
+      },
+    };
+  }
+}
+
+interface Task {
+  readonly type: string;
+  readonly member: RemoteMember;
+  readonly others: readonly RemoteMember[];
+  readonly lines: FaultLines;
+  readonly withinMs: number;
+  readonly cwd: string;
+}
+
+class RemoteFault {
+  readonly #task: Task;
+  readonly #shell: FaultShell;
+  readonly #name: string;
+  /** `tried`: the command has failed, perhaps halfway. `undone`: the heal has run, but the member is not back yet. */
+  #stage: 'harmless' | 'tried' | 'done' | 'undone' = 'harmless';
+
+  constructor(task: Task) {
+    this.#task = task;
+    this.#name = task.member.spec.name;
+    this.#shell = new FaultShell(task.cwd, variablesOf(task.member), task.withinMs);
+  }
+
+  get unhealed(): string | null {
+    const { type, member, lines } = this.#task;
+    if (this.#stage === 'harmless' || lines.heal === undefined) return null;
+    const variables = Object.entries(variablesOf(member)).map(([name, value]) => `${name}=${shellWord(value)}`);
+    return `${type} ${this.#name} is not healed; this heals it: ${variables.join(' ')} sh -c ${shellWord(lines.heal)}`;
+  }
+
+  async begin(over: AbortSignal): Promise<Outcome> {
+    const { type, member, lines, withinMs } = this.#task;
+    const before = await this.#before();
+    if (!before.ok) return err(`no effect could be observed: ${before.error}`);
+    if (over.aborted) return success;
+    this.#stage = 'tried';
+    if (lines.heal !== undefined) this.#shell.postGuard(lines.heal);
+    // The member may be back before the command returns.
+    let hasShown = false;
+    const look = async () => {
+      const answer = await member.ask(askMs);
+      hasShown ||= member.last === null || (type === 'partition' && answer.ok && answer.value.leader === '0');
+    };
+    const exited = new AbortController();
+    const [ran] = await Promise.all([
+      this.#shell.run(lines.run).finally(() => exited.abort()),
+      this.#until(() => look().then(() => (hasShown ? success : err(''))), exited.signal),
+    ]);
+    if (!ran.ok) return err(`the command for ${type} ${ran.error}`);
+    this.#stage = 'done';
+    const shown = await this.#until(async () => {
+      if (!hasShown) await look();
+      if (hasShown) return this.#deposed(before.value);
+      return err(`${this.#name} still ${type === 'partition' ? 'knows a leader' : 'answers'}`);
+    }, over);
+    if (shown.ok || over.aborted) return success;
+    return err(`the command for ${type} exited with 0, but had no effect within ${withinMs / 1000} s: ${shown.error}`);
+  }
+
+  /** Can be repeated if it fails. */
+  async heal(): Promise<Outcome> {
+    const { type, lines, withinMs } = this.#task;
+    if (this.#stage === 'harmless') return success;
+    if (this.#stage !== 'undone' && lines.heal !== undefined) {
+      const ran = await this.#shell.run(lines.heal);
+      // What could not be done often cannot be undone either, and need not be.
+      const isNeedless = !ran.ok && this.#stage === 'tried' && (await this.#isBack()).ok;
+      if (!ran.ok && !isNeedless) return err(`the command that heals ${type} ${ran.error}`);
+    }
+    this.#stage = 'undone';
+    this.#shell.dismissGuard();
+    const back = await this.#until(() => this.#isBack(), new AbortController().signal);
+    if (back.ok) this.#stage = 'harmless';
+    return back.ok ? back : err(`${this.#name} is not back ${withinMs / 1000} s after ${type}: ${back.error}`);
+  }
+
+  /** Resolves to the status of the member, unless it looks as if it had the fault already. */
+  async #before(): Promise<Result<MemberStatus, string>> {
+    const { type, member } = this.#task;
+    const first = await member.ask(askMs);
+    const answer = first.ok ? first : await member.ask(askMs);
+    if (!answer.ok) return err(`${this.#name} does not answer: ${answer.error}`);
+    return type === 'partition' && answer.value.leader === '0' ? err(`${this.#name} knows no leader`) : answer;
+  }
+
+  /** Fails while others follow the member as before. Then only our way to it has been hit. */
+  async #deposed({ memberId, leader, term }: MemberStatus): Promise<Outcome> {
+    const follower =
+      leader === memberId ? await this.#otherWho((one) => one.leader === leader && one.term === term) : null;
+    return follower === null ? success : err(`${follower} still follows ${this.#name}`);
+  }
+
+  /** Succeeds if the member answers, and knows a leader if the others do. */
+  async #isBack(): Promise<Outcome> {
+    const answer = await this.#task.member.ask(askMs);
+    if (!answer.ok) return answer;
+    const led = answer.value.leader === '0' ? await this.#otherWho((one) => one.leader !== '0') : null;
+    return led === null ? success : err(`it knows no leader, although ${led} does`);
+  }
+
+  /** Resolves to the name of another member whose status matches, or to null. */
+  async #otherWho(matches: (status: MemberStatus) => boolean): Promise<string | null> {
+    const { others } = this.#task;
+    await Promise.all(others.map((one) => one.ask(askMs)));
+    return others.find(({ last }) => last !== null && matches(last))?.spec.name ?? null;
+  }
+
+  #until(poll: () => Promise<Outcome>, signal: AbortSignal): Promise<Outcome> {
+    return pollUntil(poll, { timeoutMs: this.#task.withinMs, pause: () => pause(pollMs, signal), signal });
+  }
+}
+
+/** All of these are plain words, so they stay text even if a command passes them on to another shell, as ssh does. */
+function variablesOf({ id, spec: { etcdName = id, endpoint } }: RemoteMember): Record<string, string> {
+  const host = new URL(endpoint.url).hostname.replace(/^\[|\]$/g, '');
+  return { MEMBER: etcdName, MEMBER_ID: id, MEMBER_HOST: host, MEMBER_URL: endpoint.url };
+}
