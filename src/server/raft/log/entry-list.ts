@@ -21,31 +21,23 @@ export class EntryList {
   #chunks: Entry[][] = [];
   /** The index of the first slot of the first chunk; at most `start`. */
   #base: number;
-  #first: number;
-  #next: number;
+  /** Only the list itself changes these two. They are no getters, because a put reads them 200 times. */
+  start: number;
+  end: number;
 
   constructor(start: number) {
     this.#base = start;
-    this.#first = start;
-    this.#next = start;
-  }
-
-  get start(): number {
-    return this.#first;
-  }
-
-  get end(): number {
-    return this.#next;
+    this.start = start;
+    this.end = start;
   }
 
   get length(): number {
-    return this.#next - this.#first;
+    return this.end - this.start;
   }
 
   /** Returns the entry at `index`, which must be in [start, end). */
   at(index: number): Entry {
-    if (index < this.#first || index >= this.#next)
-      invariant(false, `index ${index} is in [${this.#first}, ${this.#next})`);
+    if (index < this.start || index >= this.end) invariant(false, `index ${index} is in [${this.start}, ${this.end})`);
     const position = index - this.#base;
     return (this.#chunks[position >>> chunkBits] as Entry[])[position & offsetMask] as Entry; // within [first, next)
   }
@@ -54,12 +46,11 @@ export class EntryList {
   append(entries: readonly Entry[], from = 0): void {
     for (let i = from; i < entries.length; i++) {
       const entry = entries[i] as Entry; // i < length
-      if (entry.index !== this.#next)
-        invariant(false, `entry ${entry.index} follows the last entry, ${this.#next - 1}`);
-      const offset = (this.#next - this.#base) & offsetMask;
+      if (entry.index !== this.end) invariant(false, `entry ${entry.index} follows the last entry, ${this.end - 1}`);
+      const offset = (this.end - this.#base) & offsetMask;
       if (offset === 0) this.#chunks.push([entry]);
       else (this.#chunks[this.#chunks.length - 1] as Entry[])[offset] = entry; // the last chunk has room
-      this.#next++;
+      this.end++;
     }
   }
 
@@ -67,15 +58,14 @@ export class EntryList {
   reset(start: number): void {
     this.#chunks = [];
     this.#base = start;
-    this.#first = start;
-    this.#next = start;
+    this.start = start;
+    this.end = start;
   }
 
   /** Drops the entries from `index` on. `index` must be in [start, end]. */
   truncateFrom(index: number): void {
-    if (index < this.#first || index > this.#next)
-      invariant(false, `index ${index} is in [${this.#first}, ${this.#next}]`);
-    if (index === this.#first) {
+    if (index < this.start || index > this.end) invariant(false, `index ${index} is in [${this.start}, ${this.end}]`);
+    if (index === this.start) {
       this.reset(index);
       return;
     }
@@ -84,14 +74,13 @@ export class EntryList {
     this.#chunks.length = chunkCount;
     const last = this.#chunks[chunkCount - 1] as Entry[]; // kept > 0
     last.length = kept - (chunkCount - 1) * chunkSize;
-    this.#next = index;
+    this.end = index;
   }
 
   /** Drops the entries below `index`. `index` must be in [start, end]. */
   dropBelow(index: number): void {
-    if (index < this.#first || index > this.#next)
-      invariant(false, `index ${index} is in [${this.#first}, ${this.#next}]`);
-    if (index === this.#next) {
+    if (index < this.start || index > this.end) invariant(false, `index ${index} is in [${this.start}, ${this.end}]`);
+    if (index === this.end) {
       this.reset(index);
       return;
     }
@@ -101,14 +90,14 @@ export class EntryList {
       this.#base += wholeChunks * chunkSize;
     }
     const head = this.#chunks[0] as Entry[]; // index < next
-    head.fill(dropped, Math.max(this.#first - this.#base, 0), index - this.#base);
-    this.#first = index;
+    head.fill(dropped, Math.max(this.start - this.#base, 0), index - this.#base);
+    this.start = index;
   }
 
   /** Returns the entries in [from, to), which must lie in [start, end). */
   slice(from: number, to: number): Entry[] {
-    if (from < this.#first || from > to || to > this.#next)
-      invariant(false, `[${from}, ${to}) is in [${this.#first}, ${this.#next})`);
+    if (from < this.start || from > to || to > this.end)
+      invariant(false, `[${from}, ${to}) is in [${this.start}, ${this.end})`);
     const entries: Entry[] = [];
     let position = from - this.#base;
     const stop = to - this.#base;
