@@ -29,6 +29,11 @@ export class HandedOver {
     return this.#lastNumber;
   }
 
+  /** Records that the engine has opened the file. It does so again after a move. */
+  opened(): void {
+    if (this.#settledNumber < 0) this.settle(0);
+  }
+
   /**
    * Records that all batches up to `number` are committed. Returns the last batch of `Backend.batch` that is now complete, or null if there
    * is none.

@@ -54,13 +54,13 @@ const numbered = bucketNames.map((name, number) => [name, number]);
 const bucketNumbers = Object.fromEntries(numbered) as Readonly<Record<BucketName, number>>;
 
 /**
- * When the first batch of a new database is committed. That starts the engine's thread, which takes as long as half of the member's start.
- * The member and its peers have better things to do while their cluster begins, and the log has everything.
+ * When the first batch of a new database is committed, which starts the engine. The member and its peers have better things to do while
+ * their cluster begins, and the log has everything.
  */
 const firstBatchMs = 1_000;
 /**
  * More writes than this do not wait for that time. A cluster needs fewer to begin, so clients write already, and records that pile up in
- * memory cost them more than the thread: a fifth of the processor time of the first 30,000 puts.
+ * memory cost them more than the engine: a fifth of the processor time of the first 30,000 puts.
  */
 const firstBatchWrites = 300;
 
@@ -289,7 +289,7 @@ export class BackendHost implements Backend {
         return;
       case 'opened':
         this.#moveTo(reply);
-        this.#handedOver.settle(0);
+        this.#handedOver.opened();
         return;
       default:
         unreachable(reply);
@@ -356,7 +356,6 @@ export class BackendHost implements Backend {
   }
 
   async #closeAll(): Promise<void> {
-    this.#link.startToClose();
     // This must happen before `closing` is set, after which commits are refused.
     await this.commit().catch(() => undefined);
     const closed = new Promise<void>((resolve) => {

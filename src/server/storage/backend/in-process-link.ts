@@ -6,9 +6,7 @@ import type { EngineLink, EngineReply, EngineRequest } from './messages.ts';
 /** Calls back later, never immediately. */
 export type Defer = (callback: () => void) => void;
 
-/**
- * For tests, the simulator and members that end at once: the disk, `defer` and the queue of promises determine everything that happens.
- */
+/** The disk, `defer` and the queue of promises determine everything that happens, as the simulator needs it. */
 export class InProcessLink implements EngineLink {
   readonly isRunning = true;
   onReply: (reply: EngineReply) => void = () => undefined;
@@ -24,8 +22,6 @@ export class InProcessLink implements EngineLink {
   }
 
   start(): void {}
-
-  startToClose(): void {}
 
   send(request: EngineRequest): void {
     this.#engine.handle(request);

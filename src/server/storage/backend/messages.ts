@@ -116,12 +116,10 @@ export type EngineReply =
 
 /** The connection to an engine, in this thread or another. */
 export interface EngineLink {
-  /** False while the engine's thread has not been started. */
+  /** False while the engine has not been started. */
   readonly isRunning: boolean;
   /** Makes sure that the engine runs. Every request but `open` does the same. */
   start(): void;
-  /** Makes sure that the engine runs for the little that is left to do. It does that in this thread if it has not started another. */
-  startToClose(): void;
   send(request: EngineRequest): void;
   /** Called for the replies in order, each in its own turn. */
   onReply: (reply: EngineReply) => void;

@@ -7,11 +7,13 @@ import { createDatabase, readMeta } from '../bolt/file.ts';
 import { removeSumsLog } from '../bolt/sums-log.ts';
 import { openSums } from '../bolt/sums-open.ts';
 import type { LockError, Release } from '../directory-lock.ts';
+import { DiskFaults } from '../disk-faults.ts';
 import { type Backend, bucketNames, type TimedAction } from './backend.ts';
 import { CommittedView } from './committed-view.ts';
 import { BackendHost } from './host.ts';
 import { type Defer, InProcessLink } from './in-process-link.ts';
 import type { EngineLink } from './messages.ts';
+import { MovingLink } from './moving-link.ts';
 import { SharedFile } from './shared-file.ts';
 import { WorkerLink } from './worker-link.ts';
 
@@ -21,8 +23,8 @@ export interface BackendOptions {
   /** The path of the file, etcd's `member/snap/db`. Its directory must exist. */
   readonly path: string;
   /**
-   * The script of a worker thread for the engine, see `bundledWorkerScript`. It uses Node's file system. Default, also for null: the engine
-   * runs in this thread.
+   * The script of a worker thread, to which the engine moves when there is much to write; see `bundledWorkerScript`. It uses Node's file
+   * system. Default, also for null: the engine stays in this thread.
    */
   readonly workerScript?: string | null;
   /** Controls faults of the thread's disk (DiskFaults.shared). */
@@ -86,22 +88,29 @@ const defaults = {
  * that only the walk finds are reported by `onFailed`, and by `commit`, which waits for the walk.
  */
 export async function openBackend(options: BackendOptions): Promise<Result<Backend, string>> {
-  const { disk, workerScript = null, defer = queueMicrotask } = options;
-  const threadDisk = { faults: options.diskFaults ?? null, isUnsynced: options.isUnsynced ?? false };
   const opened: (() => Promise<void>)[] = [];
   try {
-    const isMissing = await isMissingOrEmpty(disk, options.path);
-    const link =
-      workerScript === null ? new InProcessLink(disk, defer) : new WorkerLink(workerScript, disk, threadDisk);
+    const bytes = await sizeOf(options.disk, options.path);
+    const link = linkFor(options, bytes);
     opened.push(() => link.end());
-    // Starting the thread takes longer than everything else here. A member of a new cluster has no time for it until there is a leader.
-    if (isMissing) await create(options);
+    // As in bbolt, an empty file counts as missing. A member of a new cluster has no time for the engine until there is a leader.
+    if (bytes === 0) await create(options);
     else link.start();
     return ok(await openThrough(link, options, opened));
   } catch (error) {
     for (const close of opened.reverse()) await close().catch(() => undefined);
     return err(error instanceof Error ? error.message : String(error));
   }
+}
+
+function linkFor(options: BackendOptions, fileBytes: number): EngineLink {
+  const { disk, workerScript = null, defer = queueMicrotask, diskFaults: faults = null, isUnsynced = false } = options;
+  if (workerScript === null) return new InProcessLink(disk, defer);
+  const places = {
+    here: () => new InProcessLink(faults === null ? disk : new DiskFaults(faults).wrap(disk), defer),
+    thread: () => new WorkerLink(workerScript, { faults, isUnsynced }),
+  };
+  return new MovingLink(places, fileBytes);
 }
 
 async function openThrough(
@@ -137,16 +146,16 @@ async function openThrough(
   return host;
 }
 
-/** Whether the database must be created. As in bbolt, an empty file counts as missing. */
-async function isMissingOrEmpty(disk: Disk, path: string): Promise<boolean> {
-  if (!(await disk.exists(path))) return true;
+/** Resolves to 0 if there is no such file. */
+async function sizeOf(disk: Disk, path: string): Promise<number> {
+  if (!(await disk.exists(path))) return 0;
   const file = await disk.open(path, 'read');
   const bytes = await file.size();
   await file.close();
-  return bytes === 0;
+  return bytes;
 }
 
-/** An engine in this thread creates the buckets at once. A worker starts later, and etcd's tools fail on a file that is left without them. */
+/** An engine without a script creates the buckets at once. Any other starts later, and etcd's tools fail on a file that is left without them. */
 async function create({ disk, path, pageSize, sumsPath = null, workerScript = null }: BackendOptions): Promise<void> {
   if (sumsPath !== null) await removeSumsLog(disk, sumsPath);
   await createDatabase(disk, path, pageSize ?? defaultPageSize, workerScript === null ? [] : bucketNames);

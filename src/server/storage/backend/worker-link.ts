@@ -2,9 +2,6 @@
 import { join } from 'node:path';
 import { SHARE_ENV, type Worker } from 'node:worker_threads';
 import { hasOwnFile, startThread } from '../../../base/own-files.ts';
-import type { Disk } from '../../../base/ports.ts';
-import { DiskFaults } from '../disk-faults.ts';
-import { InProcessLink } from './in-process-link.ts';
 import type { EngineLink, EngineReply, EngineRequest } from './messages.ts';
 
 /** Returns the path of the engine's script, which the build puts beside this one, or null when running from source. */
@@ -22,45 +19,14 @@ export interface ThreadDisk {
 }
 
 export class WorkerLink implements EngineLink {
+  readonly isRunning = true;
   onReply: (reply: EngineReply) => void = () => undefined;
-  readonly #script: string;
-  readonly #disk: Disk;
-  readonly #threadDisk: ThreadDisk;
-  /** Null until the thread starts. */
-  #worker: Worker | null = null;
-  /** Takes the place of the thread if there is little left to do. */
-  #here: InProcessLink | null = null;
-  /** The request to open the database, while it waits for the thread to start. */
-  #opening: EngineRequest | null = null;
+  readonly #worker: Worker;
   #ended = false;
 
-  /** The disk is for the engine in this thread. The other thread opens its own, which differs from Node's in the same way. */
-  constructor(script: string, disk: Disk, threadDisk: ThreadDisk) {
-    this.#script = script;
-    this.#disk = disk;
-    this.#threadDisk = threadDisk;
-  }
-
-  get isRunning(): boolean {
-    return this.#worker !== null || this.#here !== null;
-  }
-
-  start(): void {
-    if (this.#here === null) this.#worker ??= this.#startThread();
-  }
-
-  startToClose(): void {
-    if (this.isRunning) return;
-    const { faults } = this.#threadDisk;
-    const disk = faults === null ? this.#disk : new DiskFaults(faults).wrap(this.#disk);
-    this.#here = new InProcessLink(disk, queueMicrotask);
-    this.#here.onReply = (reply) => this.onReply(reply);
-    if (this.#opening !== null) this.#here.send(this.#opening);
-    this.#opening = null;
-  }
-
-  #startThread(): Worker {
-    const worker = startThread(this.#script, { env: SHARE_ENV, execArgv: [], workerData: this.#threadDisk });
+  /** Starts the thread. Requests wait for it. */
+  constructor(script: string, threadDisk: ThreadDisk) {
+    const worker = startThread(script, { env: SHARE_ENV, execArgv: [], workerData: threadDisk });
     worker.on('message', (reply: EngineReply) => this.onReply(reply));
     worker.on('error', (error) => this.onReply({ type: 'failed', error, isCorrupt: false }));
     worker.on('exit', (code) => {
@@ -70,36 +36,25 @@ export class WorkerLink implements EngineLink {
       this.onReply({ type: 'failed', error, isCorrupt: false });
       this.onReply({ type: 'closed' });
     });
-    if (this.#opening !== null) worker.postMessage(this.#opening);
-    this.#opening = null;
-    return worker;
+    this.#worker = worker;
   }
 
-  /** Requests that are sent before the thread has started wait for it. */
+  start(): void {}
+
   send(request: EngineRequest): void {
-    if (this.#here !== null) {
-      this.#here.send(request);
-      return;
-    }
-    if (request.type === 'open' && this.#worker === null) {
-      this.#opening = request;
-      return;
-    }
-    this.#worker ??= this.#startThread();
-    const worker = this.#worker;
     if (request.type !== 'commit') {
-      worker.postMessage(request);
+      this.#worker.postMessage(request);
       return;
     }
     // The bytes are copied, not transferred, because the member reads its own writes in them. The garbage collector would not see a buffer
     // that both threads share.
     const parts = request.batch.parts.map((part) => new Uint8Array(part));
     const moved = parts.map(({ buffer }) => buffer);
-    worker.postMessage({ ...request, batch: { ...request.batch, parts } }, moved);
+    this.#worker.postMessage({ ...request, batch: { ...request.batch, parts } }, moved);
   }
 
   async end(): Promise<void> {
     this.#ended = true;
-    await this.#worker?.terminate();
+    await this.#worker.terminate();
   }
 }

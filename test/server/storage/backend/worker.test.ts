@@ -11,6 +11,7 @@ import { check } from '../../../../src/server/storage/bolt/check.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
 import { isCorruption } from '../../../../src/server/storage/bolt/errors.ts';
 import { lockFile } from '../../../../src/server/storage/directory-lock.ts';
+import { DiskFaults } from '../../../../src/server/storage/disk-faults.ts';
 import { nodeDisk } from '../../../../src/server/storage/node-disk.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { contentOf, copyOf, put, text } from './backends.ts';
@@ -86,11 +87,13 @@ describe('a backend whose engine has a thread', () => {
     await backend.close();
   });
 
-  it('starts no thread for a new file that is soon closed, and keeps what was marked', async () => {
+  it('starts no thread while there is little to write, and keeps what was marked', async () => {
     const path = await freshPath();
     const deadly = join(scratch, 'deadly.cjs');
     await writeFile(deadly, 'throw new Error("a thread was started")');
+    await (await opened(path, { workerScript: deadly })).close();
     const backend = await opened(path, { workerScript: deadly });
+    await backend.commit();
     put(backend, 'key', 'a', '1');
     backend.mark(1, 1);
     await backend.close();
@@ -133,6 +136,46 @@ describe('a backend whose engine has a thread', () => {
     await backend.close();
     const again = await opened(path, { workerScript: null });
     expect(await again.hash()).toBe(hash);
+    await again.close();
+  });
+
+  it('keeps the batches before, during and after its move to the thread, in order and with their checksums', async () => {
+    const path = await freshPath();
+    const news: unknown[] = [];
+    const options = { sumsPath: `${path}.sums`, batchLimit: 1, onSums: (one: unknown) => news.push(one) };
+    const backend = await opened(path, options);
+    const sizes = [1, 1, 1, 300_000, 1, 1];
+    for (const [i, size] of sizes.entries()) {
+      put(backend, 'key', `k${i}`, 'v'.repeat(size));
+      backend.mark(2 * i + 1, 1);
+      put(backend, 'lease', 'last', `${i}`);
+      backend.mark(2 * i + 2, 1);
+      if (i === 0) await backend.commit();
+    }
+    await backend.commit();
+    await backend.commit(); // has nothing to wait for
+    await backend.close();
+    const again = await opened(path, options);
+    expect(Object.values(contentOf(again).key ?? {}).map(({ length }) => length)).toEqual(sizes);
+    expect([contentOf(again).lease, again.committedIndex, news]).toEqual([{ last: '5' }, 12, []]);
+    await again.close();
+  });
+
+  it('commits nothing in the thread after a batch that was lost before the move', async () => {
+    const path = await freshPath();
+    const faults = new DiskFaults();
+    const backend = await opened(path, { diskFaults: faults.shared, batchLimit: 1 });
+    await backend.commit();
+    faults.set({ delayMs: 0, error: null, isFull: true });
+    backend.onFailed = () => faults.set(null);
+    put(backend, 'key', 'lost', 'v');
+    backend.mark(1, 1);
+    put(backend, 'key', 'later', 'v'.repeat(300_000));
+    backend.mark(2, 1);
+    await expect(backend.commit()).rejects.toThrow('ENOSPC');
+    await backend.close();
+    const again = await opened(path);
+    expect([Object.keys(contentOf(again).key ?? {}), again.committedIndex]).toEqual([[], 0]);
     await again.close();
   });
 
@@ -222,7 +265,7 @@ describe('a backend whose engine has a thread', () => {
     const failure = new Promise<string>((resolve) => {
       backend.onFailed = ({ message }) => resolve(message);
     });
-    await expect(backend.commit()).rejects.toThrow('out of luck');
+    await expect(backend.hash()).rejects.toThrow('out of luck');
     expect(await failure).toMatch(/^database .* failed: out of luck$/);
     await expect(backend.snapshot()).rejects.toThrow('out of luck');
     await backend.close();
