@@ -165,6 +165,29 @@ export class KeyIndex {
   }
 
   /**
+   * Returns the first revision in [fromMain, toMain] that has changed a key of a range, or `toMain + 1` if none has. Returns null if the
+   * range has more than about `keysMax` keys. Changes that a compaction has dropped do not count.
+   */
+  nextChange(key: Uint8Array, rangeEnd: Uint8Array, fromMain: number, toMain: number, keysMax: number): number | null {
+    const entries = this.#entries;
+    let next = toMain + 1;
+    let left = keysMax;
+    for (let more = this.#seek(key, rangeEnd); more; more = this.#nextLeaf(left)) {
+      const end = this.#slotEnd();
+      left -= end - this.#slot;
+      for (let slot = this.#slot; slot < end; slot++) {
+        const row = this.#tree.valueAt(this.#leaf, slot);
+        // A key's revisions can only be searched for the last one up to another. This halves [low, next) until it has none of them.
+        for (let low = fromMain, upTo = next - 1; low < next; upTo = Math.floor((low + next - 1) / 2)) {
+          if (entries.locate(row, upTo) && entries.foundMain >= fromMain) next = entries.foundMain;
+          else low = upTo + 1;
+        }
+      }
+    }
+    return this.rest === null ? next : null;
+  }
+
+  /**
    * Compacts the keys of some leaves, starting at the cursor: at least `keys` keys, if there are that many. Calls `keep` for every revision
    * up to `atMain` that is kept. Returns whether the walk is over. Keys may be put and deleted between two calls.
    */

@@ -245,18 +245,30 @@ export class WatchableStore {
       this.#endCompacted(group, view);
       let next: Place | null = { main: group.nextRevision, sub: 0 };
       while (group.size > 0) {
+        const { taken } = group;
         next = this.#collect(group, next, view);
         if (next === null) {
           this.#send(group);
           this.#join(group);
           return;
         }
+        if (group.taken === taken) next = this.#skipQuiet(group, next);
         yield;
       }
     } finally {
       group.clear();
       view.close();
     }
+  }
+
+  /**
+   * Returns where the next events of a group may be, which the index knows without reading the history in between. The group's view keeps
+   * compactions from dropping them there.
+   */
+  #skipQuiet(group: WatcherGroup, from: Place): Place {
+    if (this.revision - from.main <= (this.#ports.limits?.skipsBeyond ?? 1000)) return from;
+    const main = group.nextEventRevision(from.main, this.#store);
+    return main > from.main ? { main, sub: 0 } : from;
   }
 
   /**

@@ -19,12 +19,17 @@ export interface BatchLimits {
   readonly revisions: number;
   /** The last revision may exceed this. */
   readonly bytes: number;
+  /** With more revisions than this ahead, it skips those without events instead of reading them. Default: 1000. */
+  readonly skipsBeyond?: number;
 }
 
 export const defaultBatchLimits: BatchLimits = { revisions: 1000, bytes: 4 * 1024 * 1024 };
 
 /** The end of a range without an end, in requests. */
 const openEnd = '\0';
+
+/** Asking the index about this many keys takes no longer than reading the records of one step. */
+const askedKeysMax = 64;
 
 export class WatcherGroup {
   /** The number of cohorts. */
@@ -39,6 +44,7 @@ export class WatcherGroup {
   #collectedRevision = 0;
   #collectedRevisions = 0;
   #collectedBytes = 0;
+  #taken = 0;
   readonly #found: WatchedRange[] = [];
 
   add(cohort: Cohort): void {
@@ -93,12 +99,34 @@ export class WatcherGroup {
     return revision > this.#collectedRevision;
   }
 
+  /**
+   * Returns the first revision from `from` on that may have events for this group, or the one after the store's. That is `from` itself if
+   * the group watches too many keys to ask the index about each.
+   */
+  nextEventRevision(from: number, { index, revision }: KvStore): number {
+    const count = this.#keys.size + this.#ranges.size;
+    if (count > askedKeysMax) return from;
+    let next = revision + 1;
+    for (const { start, end } of [...this.#keys.values(), ...this.#ranges.values()]) {
+      const [key, rangeEnd] = [Buffer.from(start, 'latin1'), Buffer.from(end ?? openEnd, 'latin1')];
+      next = index.nextChange(key, rangeEnd, from, next - 1, askedKeysMax / count) ?? from;
+      if (next === from) break;
+    }
+    return next;
+  }
+
+  /** The number of changes so far that had watchers in this group. */
+  get taken(): number {
+    return this.#taken;
+  }
+
   /** Collects the change at the cursor, if it has watchers. What was there before is read as of `moment`. */
   take(cursor: RecordCursor, store: KvStore, moment: ReadMoment): void {
     const record = cursor.bytes.subarray(cursor.start, cursor.end);
     const key = keyOf(record);
     const found = this.#find(keyText(key));
     if (found.length === 0) return;
+    this.#taken++;
     const wantsPrevKv = found.some((range) => range.prevKvCohorts > 0);
     const event = storedEvent(store, moment, cursor, record, key, wantsPrevKv);
     for (const range of found) {

@@ -118,7 +118,7 @@ describe('every watcher', () => {
   it('gets each event of its keys once and in order, those of a revision together, or is told of its end', () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 200, size: 'max' }), (commands) => {
-        const watched = new WatchedStore({ revisions: 3, bytes: 200 });
+        const watched = new WatchedStore({ revisions: 3, bytes: 200, skipsBeyond: 0 });
         // Two of the clients are slow.
         for (const unreadMax of [Number.POSITIVE_INFINITY, 1, 3]) watched.connect(unreadMax);
         for (const one of commands) if (one.type !== 'write' || !isTwofold(one.write)) carryOut(watched, one);
@@ -261,7 +261,7 @@ describe('a compaction', () => {
     const others = command.filter(({ type }) => type !== 'cutOff' && type !== 'install');
     fc.assert(
       fc.property(fc.array(others, { maxLength: 200, size: 'max' }), (commands) => {
-        const watched = new WatchedStore({ revisions: 3, bytes: 200 });
+        const watched = new WatchedStore({ revisions: 3, bytes: 200, skipsBeyond: 0 });
         for (const unreadMax of [Number.POSITIVE_INFINITY, 1, 3]) watched.connect(unreadMax);
         for (const one of commands) {
           const isLate = one.type === 'watch' && watched.store.revision - (one.back ?? 0) <= watched.compactRevision;
@@ -276,6 +276,29 @@ describe('a compaction', () => {
       }),
       { numRuns: 20 },
     );
+  });
+});
+
+describe('a watcher far back in a history of other keys', () => {
+  it.each([
+    ['a key', 'q', ''],
+    ['a range', 'q', 'r'],
+    ['all keys from one on', 'p', '\0'],
+  ])('gets the events of %s without reading that history', (_, key, rangeEnd) => {
+    const watched = new WatchedStore(many, 128);
+    const noise = (): void => putEach(watched, ...Array.from({ length: 1500 }, (_, i) => `a${i}`));
+    noise();
+    watched.write({ puts: ['a', 'q'], deletes: [] });
+    noise();
+    watched.write({ puts: [], deletes: [{ key: 'q', rangeEnd: '' }] });
+    noise();
+    const client = watched.connect();
+    client.watch(key, rangeEnd, { startRevision: 1 });
+    watched.turn();
+    let steps = 0;
+    while (watched.step()) steps++;
+    expect(client.responses).toEqual(['0 created (4503)', '0 q@1502 -q@3003 (4503)']);
+    expect(steps).toBeLessThan(10);
   });
 });
 
