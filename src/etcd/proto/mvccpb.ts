@@ -150,13 +150,14 @@ export function decodeKeyValue(bytes: EncodedKeyValue): KeyValue {
 }
 
 /**
- * The parts of a stored KeyValue that a start needs. The object is reused for each of them, so that neither objects nor views are created.
+ * The parts of a stored KeyValue that a start and a sort need. The object is reused for each of them, so that neither objects nor views are created.
  */
 export class KeyValueHead {
   /** The key is `bytes[keyStart, keyEnd)` of the input. */
   keyStart = 0;
   keyEnd = 0;
   createRevision = 0;
+  modRevision = 0;
   version = 0;
   lease = 0n;
 
@@ -165,6 +166,7 @@ export class KeyValueHead {
     this.keyStart = start;
     this.keyEnd = start;
     this.createRevision = 0;
+    this.modRevision = 0;
     this.version = 0;
     this.lease = 0n;
     const reader = new Reader(bytes, start, end);
@@ -181,6 +183,10 @@ export class KeyValueHead {
         case 2:
           if ((tag & 7) !== wireType.varint) wrongWireType(tag, 'CreateRevision');
           this.createRevision = reader.int53();
+          break;
+        case 3:
+          if ((tag & 7) !== wireType.varint) wrongWireType(tag, 'ModRevision');
+          this.modRevision = reader.int53();
           break;
         case 4:
           if ((tag & 7) !== wireType.varint) wrongWireType(tag, 'Version');

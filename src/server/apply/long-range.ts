@@ -11,7 +11,7 @@ import {
   sortOrder,
   sortTarget,
 } from '../../etcd/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, type EncodedKeyValue, type KeyValue } from '../../etcd/proto/mvccpb.ts';
+import { decodeKeyValue, type EncodedKeyValue, KeyValueHead } from '../../etcd/proto/mvccpb.ts';
 import { type KeyValueTag, keyValueTag, PackedField } from '../../etcd/proto/packed-field.ts';
 import { defaultRelease, type Release } from '../../etcd/releases.ts';
 import type { Scan } from '../mvcc/scan.ts';
@@ -97,26 +97,34 @@ export class ReadingPace {
   }
 }
 
-/** Returns the positions of the key-values that pass the filter, in the requested order. Null means all, in key order. */
+/**
+ * Returns the positions of the key-values that pass the filter, in the requested order as far as the limit goes. Null means all, in key
+ * order.
+ */
 function* orderPlaces(scan: Scan, request: RangeRequest): Work<Uint32Array | null> {
   const descends = request.sortOrder === sortOrder.descend;
   const column = columnOf(request.sortTarget);
   if (column === null && !descends && !hasFilter(request)) return null;
   const places = new Uint32Array(scan.length);
   const pace = new ReadingPace(scan.keysAtOnce);
+  const head = new KeyValueHead();
+  const sign = descends ? -1 : 1;
   let count = 0;
+  let first = 0;
   for (let place = 0; place < scan.length; place++) {
     const encoded = scan.read(place);
-    const kv = decodeKeyValue(encoded);
-    if (passesFilter(request, kv)) {
+    head.read(encoded, 0, encoded.length);
+    if (passesFilter(request, head)) {
+      column?.add(head, encoded);
+      if (request.limit === 1 && column !== null && sign * column.compare(count, first) < 0) first = count;
       places[count++] = place;
-      column?.add(kv);
     }
     if (pace.isDue(encoded.length)) yield;
   }
   const passed = places.subarray(0, count);
   if (column === null) return descends ? passed.reverse() : passed;
-  const sign = descends ? -1 : 1;
+  // Each client that waits for a lock asks for one key of its queue, which takes no sort.
+  if (request.limit === 1) return passed.copyWithin(0, first, first + 1);
   const order = yield* sortInSteps(count, (a, b) => sign * column.compare(a, b));
   for (let at = 0; at < count; at++) order[at] = passed[order[at] as number] as number;
   return order;
@@ -124,7 +132,7 @@ function* orderPlaces(scan: Scan, request: RangeRequest): Work<Uint32Array | nul
 
 /** The values by which key-values are sorted, added in key order. */
 interface Column {
-  add(kv: KeyValue): void;
+  add(head: KeyValueHead, encoded: EncodedKeyValue): void;
   compare(a: number, b: number): number;
 }
 
@@ -146,13 +154,13 @@ function columnOf(target: number): Column | null {
 
 class NumberColumn implements Column {
   readonly #numbers: number[] = [];
-  readonly #numberOf: (kv: KeyValue) => number;
+  readonly #numberOf: (kv: KeyValueHead) => number;
 
-  constructor(numberOf: (kv: KeyValue) => number) {
+  constructor(numberOf: (kv: KeyValueHead) => number) {
     this.#numberOf = numberOf;
   }
 
-  add(kv: KeyValue): void {
+  add(kv: KeyValueHead): void {
     this.#numbers.push(this.#numberOf(kv));
   }
 
@@ -174,7 +182,8 @@ class ValueColumn implements Column {
   readonly #starts: number[] = [];
   readonly #ends: number[] = [];
 
-  add({ value }: KeyValue): void {
+  add(_: KeyValueHead, encoded: EncodedKeyValue): void {
+    const { value } = decodeKeyValue(encoded);
     if (this.#chunks.length === 0 || this.#used + value.length > valueChunkBytes) {
       this.#chunks.push(Buffer.allocUnsafeSlow(Math.max(value.length, valueChunkBytes)));
       this.#used = 0;
