@@ -3,7 +3,7 @@
  * them in the opposite order.
  */
 
-import { nodeClock, nodeRandom } from '../base/node-ports.ts';
+import { microtask, nodeClock, nodeRandom } from '../base/node-ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { adminSocketVariable } from '../etcd/admin-protocol.ts';
 import type { Admin } from './admin/admin.ts';
@@ -222,17 +222,17 @@ async function claim(config: EtcdConfig, logger: Logger, opened: Opened): Promis
   const isFounder = config.initialClusterState === 'new' && !(await hasLog(config));
   const listeners = await claimListeners(config, logger, (port) => opened.add(() => port.close()));
   if (!listeners.ok) return listeners;
-  const traffic = new PeerTraffic(config, isFounder, logger);
+  const traffic = new PeerTraffic(config, isFounder, logger, listeners.value);
   opened.add(() => traffic.close());
   // Other founders wait for an answer. Without TLS they get it before this member has its lock, which takes a process of its own.
   const isPlain = !needsTls(config);
-  if (isPlain) traffic.accept(listeners.value.peer, null);
+  if (isPlain) traffic.accept(null);
   const lock = await lockData(config);
   if (!lock.ok) return lock;
   opened.add(lock.value);
   const tls = isPlain ? ok(null) : await openTls(config, logger);
   if (!tls.ok) return tls;
-  if (!isPlain) traffic.accept(listeners.value.peer, tls.value);
+  if (!isPlain) traffic.accept(tls.value);
   return ok({ listeners: listeners.value, traffic, tls: tls.value });
 }
 
@@ -276,7 +276,7 @@ function memberPorts(
     schedule: (callback) => {
       setImmediate(callback);
     },
-    soon: (callback) => process.nextTick(callback),
+    soon: microtask,
     peers,
     failed: (error) => end({ type: 'failed', error }),
     removed: () => end({ type: 'removed' }),

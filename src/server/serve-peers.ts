@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { nodeClock } from '../base/node-ports.ts';
 import type { EtcdConfig } from './config/config.ts';
 import { versionJson } from './gateway/http.ts';
-import { type Listener, serveListeners } from './listeners.ts';
+import { type Listeners, serveListeners } from './listeners.ts';
 import type { Logger } from './log/logger.ts';
 import type { LocalMember } from './member/member.ts';
 import { peerMetrics } from './metric-hooks.ts';
@@ -24,12 +24,13 @@ export class PeerTraffic {
   readonly #logger: Logger;
   readonly #early: EarlyRequests;
   readonly #port: PeerPort;
-  #addresses: readonly string[] = [];
+  readonly #listeners: Listeners;
   #transport: PeerTransport | null = null;
   #closing: Promise<void> | null = null;
 
   /** A founder of a cluster cannot know yet who belongs to it: see EarlyRequests. */
-  constructor(config: EtcdConfig, isFounder: boolean, logger: Logger) {
+  constructor(config: EtcdConfig, isFounder: boolean, logger: Logger, listeners: Listeners) {
+    this.#listeners = listeners;
     this.#logger = logger.at('serve-peers.ts');
     this.#early = new EarlyRequests({ clock: nodeClock, isFounder });
     this.#port = createPeerPort({
@@ -39,16 +40,17 @@ export class PeerTraffic {
   }
 
   /** Accepts connections. Until `serve` is called, requests wait or are refused, whatever makes more sense for them. */
-  accept(listeners: readonly Listener[], tls: MemberTls | null): void {
-    this.#addresses = listeners.map(({ address }) => address);
+  accept(tls: MemberTls | null): void {
     const accept = (connection: Duplex) => this.#port.accept(connection);
-    serveListeners(listeners, { side: 'peer', protocols: ['http/1.1'], accept }, tls);
+    serveListeners(this.#listeners.peer, { side: 'peer', protocols: ['http/1.1'], accept }, tls);
   }
 
   /** Creates the transport of a starting member. `removed` is called when the cluster turns out to have removed the member. */
   connect(context: ServerContext, member: LocalMember, tls: TlsSource | undefined, removed: () => void): PeerTransport {
     const { config, logger, metrics, clock, admin } = context;
     const serverVersion = config.release.version;
+    const { client, clientHttp, metrics: monitoring } = this.#listeners;
+    const clientPorts = [...client, ...clientHttp, ...monitoring].map(({ port }) => port);
     const transport = new PeerTransport({
       localId: member.memberId,
       clusterId: member.clusterId,
@@ -72,6 +74,8 @@ export class PeerTraffic {
       logger: logger.at('peer/transport.ts'),
       versionJson: () => versionJson(member, serverVersion),
       membersJson: () => member.membership.json(),
+      // Until its ports are served, the member itself waits to be published.
+      hasClients: () => clientPorts.some((port) => !port.isIdle),
       metrics: peerMetrics(metrics.etcd),
       tls,
       dialling: config.peerDialling,
@@ -80,6 +84,7 @@ export class PeerTraffic {
       snapshots: { save: (message, database) => member.receiveSnapshot(message, database) },
       ...(admin !== null && { faults: admin.linkFaults, onSent: admin.messages.sent }),
     });
+    for (const port of clientPorts) port.onConnection = () => transport.clientCame();
     admin?.attach(member, transport);
     this.#transport = transport;
     return transport;
@@ -88,7 +93,7 @@ export class PeerTraffic {
   /** Serves all requests from now on, starting with those that wait. Has no effect if the member never connected to its peers. */
   serve(): void {
     if (this.#transport === null) return;
-    for (const address of this.#addresses) this.#logger.info('serving peer traffic', { address });
+    for (const { address } of this.#listeners.peer) this.#logger.info('serving peer traffic', { address });
     this.#early.serve(this.#transport.handler);
   }
 
@@ -104,6 +109,6 @@ export class PeerTraffic {
     await this.#port.close();
     if (this.#transport === null) return;
     await this.#transport.close();
-    for (const address of this.#addresses) this.#logger.info('stopped serving peer traffic', { address });
+    for (const { address } of this.#listeners.peer) this.#logger.info('stopped serving peer traffic', { address });
   }
 }

@@ -145,7 +145,7 @@ export function newMessage(type: MessageType, from: bigint, to: bigint, rest: Pa
  */
 export function changedMessage(
   message: Message,
-  changes: Partial<Pick<Message, 'to' | 'from' | 'term' | 'entries' | 'responses'>>,
+  changes: Partial<Pick<Message, 'to' | 'from' | 'term' | 'entries' | 'context' | 'responses'>>,
 ): Message {
   return {
     type: message.type,
@@ -160,7 +160,7 @@ export function changedMessage(
     snapshot: message.snapshot,
     reject: message.reject,
     rejectHint: message.rejectHint,
-    context: message.context,
+    context: changes.context ?? message.context,
     responses: changes.responses ?? message.responses,
   };
 }

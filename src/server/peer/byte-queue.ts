@@ -44,9 +44,24 @@ export class ByteQueue {
 
   /** Removes and returns a big-endian 64-bit length. Lengths that are above every limit become Infinity. Eight bytes must exist. */
   takeLength(): number {
-    const bytes = this.take(8);
-    const high = bytes.readUInt32BE(0);
-    return high >= 2 ** 21 ? Number.POSITIVE_INFINITY : high * 2 ** 32 + bytes.readUInt32BE(4);
+    const length = this.takeNumber(8);
+    return length > Number.MAX_SAFE_INTEGER ? Number.POSITIVE_INFINITY : length;
+  }
+
+  /** Removes the first `count` bytes, which must exist, and returns them as a big-endian number. It is exact below 2^53. */
+  takeNumber(count: number): number {
+    let bytes = this.#chunks[this.#head];
+    let at = this.#headPos;
+    if (bytes !== undefined && at + count <= bytes.length) {
+      this.#size -= count;
+      this.#advance(bytes, count);
+    } else {
+      bytes = this.take(count);
+      at = 0;
+    }
+    let value = 0;
+    for (const end = at + count; at < end; at++) value = value * 256 + (bytes[at] ?? 0);
+    return value;
   }
 
   #advance(chunk: Buffer, count: number): void {

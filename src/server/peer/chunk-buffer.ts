@@ -12,13 +12,16 @@ export const referencedBytesMin = 16 * 1024;
 /** Eight hex digits and CRLF. The width is fixed, so that the length can be filled in last. */
 const chunkHeaderBytes = 10;
 const crlf = [0x0d, 0x0a] as const;
+const hexDigits = Buffer.from('0123456789abcdef');
 
 export class ChunkBuffer {
   #out = Writer.sized(0);
   #segmentStart = 0;
   #parts: Uint8Array[] = [];
   #partBytes = 0;
+  /** The slab with the chunk's header, and where that is. Null while the chunk is empty. */
   #header: Buffer | null = null;
+  #headerPos = 0;
 
   /** The size of what was collected so far in bytes, including the framing. */
   get length(): number {
@@ -33,7 +36,8 @@ export class ChunkBuffer {
   writer(size: number): Writer {
     if (this.#header === null) {
       this.#reserve(chunkHeaderBytes + size);
-      this.#header = this.#out.bytes.subarray(this.#out.pos, this.#out.pos + chunkHeaderBytes);
+      this.#header = this.#out.bytes;
+      this.#headerPos = this.#out.pos;
       this.#out.pos += chunkHeaderBytes;
     } else this.#reserve(size);
     return this.#out;
@@ -55,7 +59,8 @@ export class ChunkBuffer {
     this.#out.byte(crlf[1]);
     this.#seal();
     const bodyBytes = this.#partBytes - chunkHeaderBytes - crlf.length;
-    header.write(`${bodyBytes.toString(16).padStart(8, '0')}\r\n`, 'latin1');
+    for (let i = 0; i < 8; i++) header[this.#headerPos + i] = hexDigits[(bodyBytes >>> (28 - 4 * i)) & 0xf] ?? 0;
+    header.set(crlf, this.#headerPos + 8);
     const parts = this.#parts;
     this.#parts = [];
     this.#partBytes = 0;

@@ -1,6 +1,7 @@
 /** Decides which of the messages from other members Raft gets to see, and when. */
 import { type Message, type MessageType, messageType } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
+import type { Announcements } from './announcements.ts';
 import type { PeerContext, Reception } from './context.ts';
 import type { FaultEnforcer } from './fault-enforcer.ts';
 
@@ -21,9 +22,11 @@ const knownTypes: ReadonlySet<number> = new Set(Object.values(messageType));
 export class IncomingMessages {
   readonly #context: PeerContext;
   readonly #enforcer: FaultEnforcer;
+  readonly #announcements: Announcements;
   #closed = false;
 
-  constructor(context: PeerContext, enforcer: FaultEnforcer) {
+  constructor(context: PeerContext, enforcer: FaultEnforcer, announcements: Announcements) {
+    this.#announcements = announcements;
     this.#context = context;
     this.#enforcer = enforcer;
   }
@@ -58,7 +61,9 @@ export class IncomingMessages {
 
   /** Passes a message to Raft that was checked already. */
   process(message: Message): void {
-    if (!this.#context.faults.take(message)) this.#context.raft.process(message);
+    if (this.#context.faults.take(message)) return;
+    this.#announcements.received(message);
+    this.#context.raft.process(message);
   }
 
   /** Raft gets no messages any more. Senders are not told. */

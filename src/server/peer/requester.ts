@@ -4,7 +4,9 @@
  */
 import http from 'node:http';
 import https from 'node:https';
+import { isIP, type OnReadOpts, type Socket } from 'node:net';
 import type { Clock } from '../../base/ports.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { PlainPeerAgent, securePeerAgent, type TlsSource, trustOnly } from './agent.ts';
 import { answerTimeoutMs, dialTimeoutMs, pipelineIdleMs, pipelineWorkersMax } from './limits.ts';
 
@@ -51,8 +53,8 @@ export class Requester {
     this.#plain = { stream: new PlainPeerAgent(), pipeline: new PlainPeerAgent(kept) };
   }
 
-  #agents(isSecure: boolean): Agents {
-    if (!isSecure) return this.#plain;
+  #agents(secure: boolean): Agents {
+    if (!secure) return this.#plain;
     if (this.#secure === null) {
       const source = this.#tls ?? trustOnly();
       const tls = () => ({ ...source(), serverName: this.#dialling.serverName });
@@ -66,7 +68,7 @@ export class Requester {
    * the headers of the answer then take longer than allowed; but see `signal`. The body of the answer may take any time.
    */
   request(request: PeerRequest): http.ClientRequest {
-    const secure = request.url.startsWith('https:') || request.url.startsWith('unixs:');
+    const secure = isSecure(request.url);
     const options: http.RequestOptions = {
       ...addressOf(request.url),
       localAddress: this.#dialling.localAddress ?? undefined,
@@ -81,6 +83,23 @@ export class Requester {
     const { signal, answerTimeoutMs: answerMs = signal === undefined ? answerTimeoutMs : undefined } = request;
     if (answerMs !== undefined) this.#limitWaiting(clientRequest, answerMs);
     return clientRequest;
+  }
+
+  /**
+   * Opens a connection that belongs to the caller. `done` gets a socket that may still be connecting, or later the reason why there is
+   * none. Unless it leads through a proxy, the socket passes what it reads to `onread`.
+   */
+  connect(url: string, onread: OnReadOpts, done: (socket: Result<Socket, Error>) => void): void {
+    const address = addressOf(url);
+    const { host, socketPath: path } = address;
+    const servername = typeof host === 'string' && isIP(host) === 0 ? host : '';
+    const options = { ...address, path, servername, onread, localAddress: this.#dialling.localAddress ?? undefined };
+    // The agents make nothing but sockets.
+    const made = (error: Error | null, socket: unknown) => done(error === null ? ok(socket as Socket) : err(error));
+    // Node would call back without arguments once a socket is connected that it has already returned.
+    const later = (error: Error | null = null, socket?: unknown) => (error ?? socket) && made(error, socket);
+    const socket = this.#agents(isSecure(url)).stream.createConnection(options, later);
+    if (socket) made(null, socket);
   }
 
   #limitWaiting(request: http.ClientRequest, answerMs: number | null): void {
@@ -108,6 +127,17 @@ export class Requester {
       agents?.pipeline.destroy();
     }
   }
+}
+
+function isSecure(url: string): boolean {
+  return url.startsWith('https:') || url.startsWith('unixs:');
+}
+
+/** Returns the header Host for requests to a peer URL. */
+export function hostHeader(url: string): string {
+  const { host, port } = addressOf(url);
+  if (typeof host !== 'string') return 'localhost';
+  return `${host.includes(':') ? `[${host}]` : host}:${port}`;
 }
 
 /**

@@ -59,8 +59,8 @@ function isLinkHeartbeat(message: Message): boolean {
 }
 
 function writeLength(writer: Writer, value: number): void {
-  writer.bytes.writeUInt32BE(Math.floor(value / 2 ** 32), writer.pos);
-  writer.bytes.writeUInt32BE(value % 2 ** 32, writer.pos + 4);
+  const { bytes, pos } = writer;
+  for (let at = pos + 7, rest = value; at >= pos; at--, rest = Math.floor(rest / 256)) bytes[at] = rest % 256;
   writer.pos += 8;
 }
 
@@ -207,7 +207,7 @@ class MsgAppDecoder implements StreamDecoder {
   #advance(): Message | null {
     switch (this.#expected) {
       case 'type':
-        this.#beginFrame(this.#queue.take(1)[0]);
+        this.#beginFrame(this.#queue.takeNumber(1));
         return null;
       case 'count':
         this.#entriesLeft = this.#queue.takeLength();
@@ -233,7 +233,7 @@ class MsgAppDecoder implements StreamDecoder {
     }
   }
 
-  #beginFrame(type: number | undefined): void {
+  #beginFrame(type: number): void {
     this.#frameBytes = 1;
     this.#entries = [];
     switch (type) {

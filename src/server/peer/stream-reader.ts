@@ -1,13 +1,14 @@
 /** The receiving end of a stream. It dials the peer until that answers, decodes what it sends, and dials again when the stream ends. */
-import type { ClientRequest, IncomingMessage } from 'node:http';
 import type { Timer } from '../../base/ports.ts';
 import type { Message } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
+import type { AnswerHead } from './answer-parser.ts';
 import { memberRemovedText, type PeerContext, requestHeaders } from './context.ts';
 import { errorText, isRefused } from './dial-error.ts';
-import { dialRetryMs, keepAliveMs } from './limits.ts';
+import { dialRetryMs } from './limits.ts';
 import type { PeerStatus } from './peer-status.ts';
-import { newStreamDecoder, type StreamType, streamTypeName } from './stream-codec.ts';
+import { newStreamDecoder, StreamError, type StreamType, streamTypeName } from './stream-codec.ts';
+import { isProtocolError, StreamRequest, type StreamRequestEvents } from './stream-request.ts';
 import type { UrlPicker } from './url-picker.ts';
 import { servesStreams, unsaidVersion } from './versions.ts';
 
@@ -23,9 +24,11 @@ export interface StreamReaderEvents {
 
 type State =
   | { readonly type: 'waiting'; readonly timer: Timer }
-  | { readonly type: 'dialling'; readonly request: ClientRequest }
-  | { readonly type: 'connected'; readonly response: IncomingMessage }
+  | { readonly type: 'dialling' | 'connected'; readonly request: StreamRequest }
   | { readonly type: 'closed' };
+
+/** What becomes of the rest of a request. That depends on the head of its answer. */
+type Rest = Pick<StreamRequestEvents, 'body' | 'ended'>;
 
 export class StreamReader {
   readonly #context: PeerContext;
@@ -84,19 +87,25 @@ export class StreamReader {
       address: url + path,
     });
     const headers = { ...requestHeaders(context), 'X-Raft-To': formatId(this.#peerId) };
-    const request = context.requester.request({ method: 'GET', url, path, headers, kind: 'stream' });
-    const state: State = { type: 'dialling', request };
-    this.#state = state;
-    request.once('response', (response) => {
-      if (this.#state === state) this.#answered(url, response);
-      else response.destroy();
-    });
-    request.on('error', (problem) => {
-      if (this.#state !== state) return;
-      this.#failed(url, errorText(problem));
-      if (isRefused(problem)) this.#events.refused();
-    });
-    request.end();
+    let rest: Rest = {
+      body: () => {},
+      ended: (problem) => {
+        this.#failed(url, errorText(problem));
+        if (isRefused(problem)) this.#events.refused();
+      },
+    };
+    const request: StreamRequest = new StreamRequest(
+      context,
+      { url, path, headers },
+      {
+        head: (head) => {
+          rest = this.#answered(url, request, head) ?? rest;
+        },
+        body: (bytes) => rest.body(bytes),
+        ended: (problem) => rest.ended(problem),
+      },
+    );
+    this.#state = { type: 'dialling', request };
   }
 
   #failed(url: string, reason: string): void {
@@ -105,38 +114,35 @@ export class StreamReader {
     this.#state = this.#wait();
   }
 
-  #answered(url: string, response: IncomingMessage): void {
-    const version = headerOf(response, 'x-server-version') ?? unsaidVersion;
-    if (!servesStreams(version, this.#context.serverVersion)) {
-      response.destroy();
-      this.#picker.skip(url);
-      this.#state = this.#wait();
-    } else if (response.statusCode === 200) this.#connected(response);
-    else this.#refused(url, response);
+  /** Returns null if the request has no rest. */
+  #answered(url: string, request: StreamRequest, head: AnswerHead): Rest | null {
+    if (servesStreams(head.headers.get('x-server-version') ?? unsaidVersion, this.#context.serverVersion)) {
+      return head.status === 200 ? this.#connected(request) : this.#refused(url, head);
+    }
+    request.close();
+    this.#picker.skip(url);
+    this.#state = this.#wait();
+    return null;
   }
 
-  #refused(url: string, response: IncomingMessage): void {
-    const state = this.#state;
-    const chunks: Buffer[] = [];
-    let length = 0;
-    response.on('data', (chunk: Buffer) => {
-      length += chunk.length;
-      if (length <= refusalBytesMax) chunks.push(chunk);
-      else response.destroy();
-    });
-    response.on('error', () => {});
-    response.once('close', () => {
-      if (this.#state !== state) return;
-      const body = Buffer.concat(chunks).toString('utf8').replace(/\n$/, '');
-      this.#failed(url, this.#refusalReason(response, body));
-      if (response.statusCode === 410) this.#context.raft.removedFromCluster();
-    });
+  #refused(url: string, head: AnswerHead): Rest {
+    let text = '';
+    return {
+      body: (bytes) => {
+        text += bytes.toString('utf8');
+        if (text.length > refusalBytesMax) throw new StreamError('the refusal is too long');
+      },
+      ended: () => {
+        this.#failed(url, this.#refusalReason(head, text.slice(0, refusalBytesMax).replace(/\n$/, '')));
+        if (head.status === 410) this.#context.raft.removedFromCluster();
+      },
+    };
   }
 
-  #refusalReason(response: IncomingMessage, body: string): string {
+  #refusalReason({ status, headers }: AnswerHead, body: string): string {
     const context = this.#context;
     const ids = { 'local-member-id': formatId(context.localId), 'remote-peer-id': formatId(this.#peerId) };
-    switch (response.statusCode) {
+    switch (status) {
       case 410:
         return memberRemovedText;
       case 404:
@@ -152,7 +158,7 @@ export class StreamReader {
         if (body === 'cluster ID mismatch') {
           this.#warn('request sent was ignored by remote peer due to cluster ID mismatch', {
             ...ids,
-            'remote-peer-cluster-id': headerOf(response, 'x-etcd-cluster-id') ?? '',
+            'remote-peer-cluster-id': headers.get('x-etcd-cluster-id') ?? '',
             'local-member-cluster-id': formatId(context.clusterId),
             error: body,
           });
@@ -160,7 +166,7 @@ export class StreamReader {
         }
         return `unhandled error "${body}" when precondition failed`;
       default:
-        return `unhandled http status ${response.statusCode}`;
+        return `unhandled http status ${status}`;
     }
   }
 
@@ -170,40 +176,34 @@ export class StreamReader {
     else logger.debug(message, fields);
   }
 
-  #connected(response: IncomingMessage): void {
+  #connected(request: StreamRequest): Rest {
     const { logger, metrics, localId } = this.#context;
     const decoder = newStreamDecoder(this.#type, localId, this.#peerId);
     const from = formatId(this.#peerId);
-    // As in etcd 3.5 and 3.6, a silent stream is kept. The kernel finds out whether the other machine still exists.
-    response.socket.setKeepAlive(true, keepAliveMs);
-    const state: State = { type: 'connected', response };
+    const state: State = { type: 'connected', request };
     this.#state = state;
     this.#status.activate();
     logger.info('established TCP streaming connection with remote peer', this.#fields());
     const deliver = (message: Message): void => {
       if (this.#state === state) this.#context.receive(message);
     };
-    response.on('data', (chunk: Buffer) => {
-      if (this.#state !== state) return;
-      metrics.receivedBytes(from, chunk.length);
-      try {
-        decoder.push(chunk, deliver);
-      } catch (problem) {
-        if (!(problem instanceof Error) || !protocolErrors.has(problem.name)) throw problem;
-        metrics.receivedFailure(from);
-        this.#lost(state, problem.message);
-      }
-    });
-    response.once('end', () => this.#lost(state, eof));
-    response.on('error', (problem) => this.#lost(state, endText(problem)));
-    response.once('close', () => this.#lost(state, 'unexpected EOF'));
+    return {
+      body: (bytes) => {
+        metrics.receivedBytes(from, bytes.length);
+        decoder.push(bytes, deliver);
+      },
+      ended: (problem) => {
+        if (isProtocolError(problem)) metrics.receivedFailure(from);
+        this.#lost(problem);
+      },
+    };
   }
 
-  #lost(state: Extract<State, { type: 'connected' }>, reason: string): void {
-    if (this.#state !== state) return;
-    state.response.destroy();
-    this.#context.logger.warn('lost TCP streaming connection with remote peer', { ...this.#fields(), error: reason });
-    if (reason !== eof) this.#status.deactivate('read', streamTypeName[this.#type], reason);
+  /** Without a problem, the peer has ended the stream in order. That is not a network failure. */
+  #lost(problem: Error | null): void {
+    const error = problem === null ? 'EOF' : errorText(problem);
+    this.#context.logger.warn('lost TCP streaming connection with remote peer', { ...this.#fields(), error });
+    if (problem !== null) this.#status.deactivate('read', streamTypeName[this.#type], error);
     this.#state = this.#wait();
     this.#events.ended();
   }
@@ -216,10 +216,10 @@ export class StreamReader {
         state.timer.cancel();
         break;
       case 'dialling':
-        state.request.destroy();
+        state.request.close();
         break;
       case 'connected':
-        state.response.destroy();
+        state.request.close();
         this.#context.logger.warn('lost TCP streaming connection with remote peer', {
           ...this.#fields(),
           error: 'context canceled',
@@ -238,19 +238,4 @@ export class StreamReader {
       'remote-peer-id': formatId(this.#peerId),
     };
   }
-}
-
-/** The error text if the peer ended the stream in order, or its process ended. This is not a network failure. */
-const eof = 'EOF';
-
-/** The errors that a decoder throws for malformed bytes. Any other error is a bug here. */
-const protocolErrors: ReadonlySet<string> = new Set(['StreamError', 'ProtoError']);
-
-function endText(problem: Error): string {
-  return problem.message === 'aborted' ? 'unexpected EOF' : errorText(problem);
-}
-
-function headerOf(response: IncomingMessage, name: string): string | null {
-  const value = response.headers[name];
-  return typeof value === 'string' ? value : null;
 }

@@ -3,6 +3,7 @@
  * turn of the event loop are sent in one socket write, up to a limit, without waiting for a timer.
  */
 import type { Socket } from 'node:net';
+import { microtask } from '../../base/node-ports.ts';
 import type { Timer } from '../../base/ports.ts';
 import type { Message } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
@@ -14,6 +15,7 @@ import { newStreamEncoder, type StreamEncoder, type StreamType, streamTypeName }
 
 /** The end of a chunked body, which shows the reader that the stream ended in order. */
 const lastChunk = '0\r\n\r\n';
+const noBytes = Buffer.alloc(0);
 /** How long an orderly end may wait for the network. */
 const lingerMs = 250;
 
@@ -116,7 +118,7 @@ export class StreamWriter {
   #scheduleFlush(attachment: Attachment): void {
     if (attachment.flushScheduled) return;
     attachment.flushScheduled = true;
-    process.nextTick(attachment.flush);
+    microtask(attachment.flush);
   }
 
   #flush(attachment: Attachment): void {
@@ -138,8 +140,16 @@ export class StreamWriter {
   #write(attachment: Attachment): void {
     const parts = takeBytes(attachment.unwritten, streamWriteBytesMax);
     const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    const { socket } = attachment;
+    // A plain socket nearly always takes the bytes at once, and a callback would cost a tick to say so.
+    const isPlain = !('encrypted' in socket);
+    if (isPlain) writeAll(socket, parts);
+    if (isPlain && socket.writableLength === 0 && socket.writable) {
+      this.#written(attachment, bytes);
+      return;
+    }
     attachment.stalledSince = this.#context.clock.monotonicMs();
-    writeAll(attachment.socket, parts, (problem) => {
+    writeAll(socket, isPlain ? [noBytes] : parts, (problem) => {
       if (!problem) this.#written(attachment, bytes);
     });
   }
@@ -237,12 +247,10 @@ function takeBytes(parts: Uint8Array[], bytesMax: number): readonly Uint8Array[]
   return taken;
 }
 
-function writeAll(socket: Socket, parts: readonly Uint8Array[], done: (problem?: Error | null) => void): void {
+function writeAll(socket: Socket, parts: readonly Uint8Array[], done?: (problem?: Error | null) => void): void {
   const last = parts.length - 1;
   if (last > 0) socket.cork();
-  for (const [i, part] of parts.entries()) {
-    if (i === last) socket.write(part, done);
-    else socket.write(part);
-  }
+  let i = 0;
+  for (const part of parts) socket.write(part, i++ === last ? done : undefined);
   if (last > 0) socket.uncork();
 }

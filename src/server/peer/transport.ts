@@ -3,6 +3,7 @@
  * be lost, late, repeated or out of order, and Raft can handle that. What the transport promises is to report lost ones.
  */
 import type { RequestListener } from 'node:http';
+import { microtask } from '../../base/node-ports.ts';
 import type { Clock } from '../../base/ports.ts';
 import type { HeldCounters } from '../../etcd/admin-protocol.ts';
 import { type Message, messageType } from '../../etcd/proto/raftpb.ts';
@@ -10,6 +11,7 @@ import { formatId } from '../cluster/ids.ts';
 import { parsePeerUrls } from '../cluster/peer-urls.ts';
 import type { OutgoingSnapshot, PeerLinks } from '../member/peers.ts';
 import type { TlsSource } from './agent.ts';
+import { Announcements } from './announcements.ts';
 import type { Identity, PeerContext, RaftPort } from './context.ts';
 import { FaultEnforcer } from './fault-enforcer.ts';
 import { type FaultVerdict, noFaults, type PeerFaults } from './faults.ts';
@@ -36,6 +38,8 @@ export interface PeerTransportOptions extends Identity {
   versionJson(): string;
   /** Returns the body of GET /members: a JSON array and a newline. */
   membersJson(): string;
+  /** See AnnouncementPorts. Without this, the member always has some. */
+  hasClients?(): boolean;
   /** Without this, nothing is counted. */
   readonly metrics?: PeerMetrics;
   /** Without this, snapshots are refused with status 500. */
@@ -63,6 +67,7 @@ export class PeerTransport implements PeerLinks {
   readonly #incoming: IncomingMessages;
   readonly #enforcer: FaultEnforcer;
   readonly #losses: LossReports;
+  readonly #announcements: Announcements;
   readonly #leaving = new Set<Promise<void>>();
   readonly #onSent: PeerTransportOptions['onSent'];
   #closed = false;
@@ -98,7 +103,14 @@ export class PeerTransport implements PeerLinks {
       transmit: (message) => this.#transmit(message),
       process: (message) => this.#incoming.process(message),
     });
-    this.#incoming = new IncomingMessages(context, this.#enforcer);
+    this.#announcements = new Announcements({
+      clock: options.clock,
+      // The answers are sent in an immediate that the running code has yet to ask for.
+      afterAnswers: (callback) => microtask(() => setImmediate(callback)),
+      hasClients: options.hasClients ?? (() => true),
+      send: (message) => this.#sendNow(message),
+    });
+    this.#incoming = new IncomingMessages(context, this.#enforcer, this.#announcements);
     this.handler = newPeerHandler({
       context,
       peer: (id) => this.#peers.get(id) ?? null,
@@ -132,6 +144,7 @@ export class PeerTransport implements PeerLinks {
       logger.warn('skipped removing already removed peer', fields);
       return;
     }
+    this.#announcements.release(id);
     this.#peers.delete(id);
     this.#enforcer.forget(id);
     const leaving = peer.close();
@@ -190,11 +203,20 @@ export class PeerTransport implements PeerLinks {
     const superseded = supersededAppResps(messages);
     for (const message of messages) {
       if (message.to === 0n || superseded.has(message) || this.#context.raft.isIdRemoved(message.to)) continue;
-      const verdict = this.#context.faults.outgoing(message);
-      this.#onSent?.(message, verdict);
-      if (verdict === 'pass') this.#transmit(message);
-      else this.#enforcer.hinderOutgoing(message, verdict);
+      this.#announcements.send(message);
     }
+  }
+
+  /** Must be called when a client has connected to this member. */
+  clientCame(): void {
+    if (!this.#closed) this.#announcements.clientCame();
+  }
+
+  #sendNow(message: Message): void {
+    const verdict = this.#context.faults.outgoing(message);
+    this.#onSent?.(message, verdict);
+    if (verdict === 'pass') this.#transmit(message);
+    else this.#enforcer.hinderOutgoing(message, verdict);
   }
 
   #transmit(message: Message): void {
@@ -242,6 +264,7 @@ export class PeerTransport implements PeerLinks {
 
   /** Ends all streams in order and cancels all timers. Resolves when every connection of the transport is closed. */
   async close(): Promise<void> {
+    this.#announcements.releaseAll();
     this.#closed = true;
     this.#incoming.close();
     this.#losses.close();

@@ -37,6 +37,22 @@ async function pair(): Promise<readonly [TestMember, TestMember]> {
 }
 
 describe('connected transports', () => {
+  it.each([
+    ['is closed', (leader: TestMember) => leader.transport.close()],
+    ['removes the follower', (leader: TestMember) => leader.transport.removePeer(2n)],
+  ])('carry an announcement that waits, when the leader %s', async (_, end) => {
+    const [a, b] = await Promise.all([startMember(1n), startMember(2n, { hasClients: () => false })]);
+    connect(a, b);
+    await connected(a, b);
+    b.transport.send([newMessage(messageType.appResp, 2n, 1n, { term: 2, index: 7 })]);
+    await until(() => a.received.length === 1);
+    a.transport.send([newMessage(messageType.app, 1n, 2n, { term: 2, logTerm: 2, index: 7, commit: 7 })]);
+    a.removedIds.add(2n);
+    await end(a);
+    await until(() => b.received.length === 1);
+    expect(b.received).toMatchObject([{ commit: 7 }]);
+  });
+
   it('carry messages of three members in order, appends and others on their own streams', async () => {
     const [a, b, c] = await Promise.all([startMember(1n), startMember(2n), startMember(0xffffffffffffffffn)]);
     connect(a, b, c);
