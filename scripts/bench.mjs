@@ -1,11 +1,11 @@
-// `npm run bench [-- NAME [ARGS]]`: bundles bench/NAME.ts (default: etcd) into dist/bench and runs it.
+// `npm run bench [-- NAME [ARGS]]`: bundles bench/NAME.ts (default: goals) into dist/bench and runs it.
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const [name = 'etcd', ...args] = process.argv.slice(2);
+const [name = 'goals', ...args] = process.argv.slice(2);
 const source = join(root, 'bench', `${name}.ts`);
 if (!existsSync(source)) {
   const names = readdirSync(join(root, 'bench')).filter((file) => file.endsWith('.ts'));

@@ -68,6 +68,7 @@ export function usualLoads(scale: number): readonly Load[] {
     load('range s', 1000, 100_000, ['range', 'foo', '--consistency=s']),
     load('range s', 1, 8_000, ['range', 'foo', '--consistency=s'], 'leader'),
     load('txn-put', 1000, 60_000, ['txn-put', '--key-size=8', '--val-size=256', '--txn-ops=1']),
+    load('keep-alive', 1000, 100_000, ['lease-keepalive']),
   ];
 }
 
@@ -101,7 +102,11 @@ function run(command: string, args: readonly string[]): Promise<{ code: number |
   });
 }
 
-export async function startCluster(subject: Subject, members: number): Promise<Cluster> {
+/** A connection that stays open would count as a client of its member. */
+const once = { headers: { connection: 'close' } };
+
+/** Starts the processes, and does not wait for them. Nobody leads yet, so all kinds of endpoints are the same. */
+export async function spawnCluster(subject: Subject, members: number): Promise<Cluster> {
   const ports = await freePorts(members * 2);
   const directory = mkdtempSync(join(tmpdir(), 'clusterctl-bench-'));
   const url = (index: number) => `http://127.0.0.1:${ports[index]}`;
@@ -123,10 +128,19 @@ export async function startCluster(subject: Subject, members: number): Promise<C
     ),
   );
   const endpoints = Array.from({ length: members }, (_, i) => url(2 * i + 1));
+  return { endpoints: { all: endpoints, leader: endpoints, follower: endpoints }, processes, directory };
+}
+
+export async function startCluster(subject: Subject, members: number): Promise<Cluster> {
+  const {
+    endpoints: { all: endpoints },
+    processes,
+    directory,
+  } = await spawnCluster(subject, members);
   const deadline = Date.now() + 30_000;
   for (const endpoint of endpoints) {
     for (;;) {
-      const healthy = await fetch(`${endpoint}/health`).then(
+      const healthy = await fetch(`${endpoint}/health`, once).then(
         (answer) => answer.status === 200,
         () => false,
       );
@@ -144,7 +158,7 @@ export async function startCluster(subject: Subject, members: number): Promise<C
 }
 
 async function isLeader(endpoint: string): Promise<boolean> {
-  const metrics = await (await fetch(`${endpoint}/metrics`)).text();
+  const metrics = await (await fetch(`${endpoint}/metrics`, once)).text();
   return /^etcd_server_is_leader 1$/m.test(metrics);
 }
 
@@ -160,7 +174,7 @@ export async function stopCluster(cluster: Cluster): Promise<void> {
   rmSync(cluster.directory, { recursive: true, force: true });
 }
 
-function clusterCpuMicros(cluster: Cluster): number {
+export function clusterCpuMicros(cluster: Cluster): number {
   return cluster.processes.reduce((sum, child) => sum + cpuMicros(child.pid ?? 0), 0);
 }
 

@@ -1,0 +1,166 @@
+/** The measurements behind the table of bench/goals.ts. Each is one round for all subjects, and returns their figures by row. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
+import { Watch } from '../../src/etcd/client/watch.ts';
+import { callsOfPut, messagesAmong, put } from '../../test/support/put-calls.ts';
+import { contents, ctl, prepare, start, stop, timed } from './filled-directory.ts';
+import { lonePuts } from './lone-puts.ts';
+import {
+  type Cluster,
+  clusterCpuMicros,
+  type Load,
+  largestMegabytes,
+  measure,
+  median,
+  type Subject,
+  spawnCluster,
+  startCluster,
+  stopCluster,
+  usualLoads,
+} from './member-load.ts';
+
+export type Figures = Readonly<Record<string, number>>;
+
+/** `scale` is the part of the usual amount of work. */
+export type Trial = (subjects: readonly Subject[], scale: number) => Promise<Figures[]>;
+
+/** Makes a trial that takes one subject after the other. */
+function inTurn(trial: (subject: Subject, scale: number) => Promise<Figures>): Trial {
+  return async (subjects, scale) => {
+    const figures: Figures[] = [];
+    for (const subject of subjects) figures.push(await trial(subject, scale));
+    return figures;
+  };
+}
+
+/** Makes a trial that gets a new cluster, and a client of its leader. */
+function onCluster(
+  members: number,
+  trial: (cluster: Cluster, client: EtcdClient, scale: number) => Promise<Figures>,
+): Trial {
+  return inTurn(async (subject, scale) => {
+    const cluster = await startCluster(subject, members);
+    const client = new EtcdClient({ endpoints: cluster.endpoints.leader });
+    try {
+      return await trial(cluster, client, scale);
+    } finally {
+      client.close();
+      await stopCluster(cluster);
+    }
+  });
+}
+
+function heavyLoad(name: string, scale: number): Load {
+  const load = usualLoads(scale).find((one) => one.name === name && one.clients > 1);
+  if (load === undefined) throw new Error(`there is no load ${name}`);
+  return load;
+}
+
+async function cpuMsOf(cluster: Cluster, work: () => Promise<unknown>): Promise<number> {
+  const before = clusterCpuMicros(cluster);
+  await work();
+  return (clusterCpuMicros(cluster) - before) / 1000;
+}
+
+const lone: Trial = async (subjects) => {
+  const clusters: Cluster[] = [];
+  try {
+    for (const subject of subjects) clusters.push(await startCluster(subject, 3));
+    const measured = await lonePuts(clusters, 'leader', 1000);
+    return measured.map(({ waitsMicros, cpuMicros }) => ({ loneWait: median(waitsMicros), loneCpu: cpuMicros }));
+  } finally {
+    await Promise.all(clusters.map(stopCluster));
+  }
+};
+
+const calls = inTurn(async ({ name, binary }) => {
+  if (name.startsWith('etcd')) return {};
+  const counted = await callsOfPut(200, { binary });
+  return { calls: [...counted.values()].reduce((sum, times) => sum + times), messages: messagesAmong(counted) };
+});
+
+const firstPut = inTurn(async (subject) => {
+  const begunMs = performance.now();
+  const cluster = await spawnCluster(subject, 3);
+  const client = new EtcdClient({ endpoints: cluster.endpoints.all.slice(0, 1), reconnectDelayMs: () => 5 });
+  try {
+    await put(client, 1);
+    return { firstPut: performance.now() - begunMs, firstPutCpu: clusterCpuMicros(cluster) / 1000 };
+  } finally {
+    client.close();
+    await stopCluster(cluster);
+  }
+});
+
+const three = onCluster(3, async (cluster, _, scale) => {
+  const figures: Record<string, number> = {};
+  for (const name of ['put', 'txn-put', 'range l', 'keep-alive']) {
+    const { requestsPerSecond, cpuMicros } = await measure(cluster, heavyLoad(name, scale));
+    figures[name] = requestsPerSecond;
+    figures[`${name} cpu`] = cpuMicros;
+  }
+  return { ...figures, memoryOfThree: largestMegabytes(cluster) };
+});
+
+const one = onCluster(1, async (cluster, _, scale) => {
+  const { requestsPerSecond, cpuMicros } = await measure(cluster, heavyLoad('put', scale));
+  return { putAlone: requestsPerSecond, 'putAlone cpu': cpuMicros, memoryAlone: largestMegabytes(cluster) };
+});
+
+/** Waiters come 50 at a time. They have queued when each has a key, and all but the holder watch one. */
+const lock = onCluster(1, async (cluster, client) => {
+  const name = Buffer.from('lock');
+  const watchers = async (): Promise<number> => {
+    const metrics = await (await fetch(`${cluster.endpoints.leader[0]}/metrics`)).text();
+    return Number(/^etcd_debugging_mvcc_watcher_total (\d+)/m.exec(metrics)?.[1]);
+  };
+  for (let id = 1n; id <= 1001n; id++) await client.call('/etcdserverpb.Lease/LeaseGrant', { id, ttl: 600 });
+  await client.call('/v3lockpb.Lock/Lock', { name, lease: 1001n });
+  const queue = async (): Promise<void> => {
+    for (let lease = 1; lease <= 1000; lease++) {
+      void client.call('/v3lockpb.Lock/Lock', { name, lease: BigInt(lease) });
+      while (lease % 50 === 0 && (await watchers()) < lease) await new Promise((done) => setTimeout(done, 50));
+    }
+  };
+  return { lock: await cpuMsOf(cluster, queue) };
+});
+
+/** One watch after the other, each until it has the key's two events: the first and the last of the history. */
+const quiet = onCluster(1, async (cluster, client, scale) => {
+  const key = Buffer.from('quiet');
+  await client.call('/etcdserverpb.KV/Put', { key });
+  await measure(cluster, heavyLoad('put', 2 * scale));
+  await client.call('/etcdserverpb.KV/Put', { key });
+  const watchAll = async (): Promise<void> => {
+    for (let i = 0; i < 20; i++) {
+      let events = 0;
+      for await (const { response } of new Watch(client, { key, startRevision: 1 })) {
+        events += response.events.length;
+        if (events === 2) break;
+      }
+    }
+  };
+  return { quiet: await cpuMsOf(cluster, watchAll) };
+});
+
+/** All subjects and rounds use the same directory, because filling it takes a minute. */
+let filled: Promise<string> | null = null;
+
+const hash = inTurn(async (subject, scale) => {
+  if (filled === null) {
+    const folder = mkdtempSync(join(tmpdir(), 'clusterctl-bench-'));
+    process.on('exit', () => rmSync(folder, { recursive: true, force: true }));
+    const records = Math.ceil(contents.large.keys * scale);
+    filled = prepare(join(folder, 'data'), { ...contents.large, revisions: records, keys: records });
+  }
+  const running = await start(subject, await filled);
+  try {
+    return { hash: timed(() => ctl(running, 'endpoint', 'hashkv')) * 1000 };
+  } finally {
+    await stop(running);
+  }
+});
+
+export const trials: Readonly<Record<string, Trial>> = { lone, calls, start: firstPut, three, one, lock, quiet, hash };
