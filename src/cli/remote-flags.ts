@@ -2,15 +2,15 @@
 import { err, ok, type Result } from '../base/result.ts';
 import type { RemoteOptions } from '../run/options.ts';
 import { files } from './completion/wanted.ts';
-import { switchFlag, textFlag, type Values, valueFlag } from './flags.ts';
+import { switchFlag, textFlag, unlisted, type Values, valueFlag } from './flags.ts';
 
 /** How to reach the cluster. */
 export const reachFlags = {
   endpoints: valueFlag('URLs of a cluster that runs elsewhere', parseEndpoints),
-  cacert: textFlag('The authority of its certificates', files),
+  cacert: textFlag('Its authority, or --insecure-skip-tls-verify', files),
   cert: textFlag('The client certificate for it', files),
   key: textFlag('The key of that certificate', files),
-  'insecure-skip-tls-verify': switchFlag('Accept any certificate of it'),
+  ...unlisted({ 'insecure-skip-tls-verify': switchFlag('Accept any certificate of it') }),
   // `user` is the account of `export`, which `.foreman` can set.
   login: { ...textFlag('Log in there: NAME or NAME:PASSWORD'), localAliases: ['user'], spelling: 'user' },
   password: textFlag('For --user; ETCDCTL_PASSWORD is safer'),

@@ -84,8 +84,8 @@ export const scenarioFlags = {
   procfile: { ...projectFlags.procfile, summary: 'Run the processes of this Procfile' },
   formation: formationFlags.formation,
   ...remoteFlags,
-  // The help has no room for these.
-  ...unlisted({ password: remoteFlags.password, 'insecure-skip-tls-verify': remoteFlags['insecure-skip-tls-verify'] }),
+  // The help has no room for it.
+  ...unlisted({ password: remoteFlags.password }),
 };
 
 /** The options of a run. `run-options.ts` turns their values into `RunOptions`. */

@@ -143,6 +143,12 @@ export class ActiveFaults {
     this.#options.onEvent({ type: 'fault-effective', atMs, id, afterMs: atMs - injectedMs });
   }
 
+  /** Tells that a fault is about to be undone, which may take a while. */
+  healing({ facts, over }: ActiveFault): void {
+    over.abort();
+    this.#note(facts, 'is being healed');
+  }
+
   /** Ends a fault and reports it as healed. Its effect is undone by others. Safe to repeat. */
   end(active: ActiveFault): void {
     const { id, command } = active.facts;

@@ -162,7 +162,11 @@ export class FaultController {
     this.#options.procedures.close();
     this.#closing ??= this.#turns.take(async () => {
       const all = this.#active.all;
-      for (const active of all) this.#active.end(active);
+      // A cluster that runs elsewhere outlives the run, so its faults are reported as healed only once they are.
+      for (const active of all) {
+        if (active.plan.isRemote) this.#active.healing(active);
+        else this.#active.end(active);
+      }
       await this.#undoAlone(all.filter(({ kind }) => !kind.needsQuorum));
       await this.#undo(all.filter(({ kind }) => kind.needsQuorum));
     });

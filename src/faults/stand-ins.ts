@@ -16,6 +16,8 @@ import { type Outcome, success } from './tools.ts';
 /** How long an etcd may take to fall silent after its process, and its peers to notice. */
 const timeoutMs = 5_000;
 const pollMs = 50;
+/** Members tell their links at once, even while they have no leader and leave a health check unanswered. */
+const askMs = 300;
 
 type Answers = (endpoint: MemberEndpoint) => Promise<boolean>;
 
@@ -67,7 +69,7 @@ export class StandIns {
 
   /** Whether other members are still connected to it. They are if the process was only a tunnel. */
   async #hasPeers(name: string): Promise<boolean> {
-    const { processes, links } = await this.#observer.poll();
+    const { processes, links } = await this.#observer.poll(askMs);
     const isFresh = (from: string) =>
       processes.some((one) => one.name === from && one.state === 'running' && one.member?.clientError === null);
     return links.some(({ from, to, up, faults }) => to === name && up === true && faults.length === 0 && isFresh(from));

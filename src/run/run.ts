@@ -274,6 +274,11 @@ export class Run {
     const elsewhere = this.#remoteSpecs().map(({ name }) => name);
     if (command === 'status')
       return this.supervisor.execute({ ...request, names: names.filter((name) => !elsewhere.includes(name)) });
+    if (command === 'stop-all') {
+      const stopped = await this.supervisor.execute(request);
+      const unhealed = this.remote?.faults.unhealed ?? [];
+      return unhealed.length === 0 ? stopped : err(unhealed.join('\n'));
+    }
     const isOnAll = names.length === 0 && command.includes('restart') && this.supervisor.processes.length === 0;
     const meant = elsewhere.find((name) => isOnAll || names.includes(name));
     return meant === undefined

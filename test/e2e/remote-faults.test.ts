@@ -1,9 +1,14 @@
 /** Faults on a cluster that runs elsewhere are the user's commands. They count only by their effect, and are always healed. */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { startCluster } from 'clusterctl';
+import { describe, expect, it, vi } from 'vitest';
 import { elsewhere } from '../support/elsewhere.ts';
 import { freePorts } from '../support/ports.ts';
+
+// Each test runs many commands, one after the other.
+vi.setConfig({ testTimeout: 180_000 });
 
 const members = { members: 3, flags: { 'heartbeat-interval': 50, 'election-timeout': 500 } };
 
@@ -26,7 +31,7 @@ it('a scenario breaks the cluster through commands, and judges the history', asy
 
 it('commands that do nothing, fail or hang give no green verdict, and are healed', async () => {
   const { endpoints, faults, run, write, cwd } = await elsewhere(members);
-  const play = async (name: string, fault: string, lines: object, within = '1s') => {
+  const play = async (name: string, fault: string, lines: object, within = '3s') => {
     const cluster = { endpoints, faults: { [fault.split(' ')[0] ?? '']: lines, within } };
     const { exitCode, all } = await run(['chaos', 'run', write(name, { cluster, load: false, steps: [{ fault }] })]);
     expect(exitCode, all).toBe(3);
@@ -41,10 +46,10 @@ it('commands that do nothing, fail or hang give no green verdict, and are healed
       play('d.yaml', 'pause etcd1', { run: 'sleep 600', heal: heal('d') }),
     ]),
   ).toEqual([
-    expect.stringMatching(/exited with 0, but had no effect within 1 s: etcd\d still answers/),
+    expect.stringMatching(/exited with 0, but had no effect within 3 s: etcd\d still answers/),
     expect.stringContaining('still knows a leader'),
     expect.stringContaining('exited with code 7: no such etcd1'),
-    expect.stringContaining('was not done within 1 s'),
+    expect.stringContaining('was not done within 3 s'),
   ]);
   expect([...'abcd'].filter((file) => !existsSync(join(cwd, file)))).toEqual([]);
 
@@ -56,7 +61,7 @@ it('commands that do nothing, fail or hang give no green verdict, and are healed
     stderr: expect.stringContaining('heals kill exited with code 5'),
   });
   expect((await run(['fault', 'list'])).stdout).toContain('is killed');
-  await run(['stop']);
+  expect(await run(['stop'])).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('is not healed') });
 });
 
 it('a fault is healed after Ctrl-C and SIGKILL, and one that cannot be is named with its command', async () => {
@@ -69,7 +74,7 @@ it('a fault is healed after Ctrl-C and SIGKILL, and one that cannot be is named 
       'run',
       write('a.yaml', { cluster: { endpoints, faults: { kill } }, load: false, steps }),
     ]);
-    await expect.poll(active).toBe(1);
+    await expect.poll(active, { timeout: 60_000 }).toBe(1);
     running.kill(signal);
     return running;
   };
@@ -101,6 +106,35 @@ describe('an entry that only points to an etcd', () => {
     await run(['stop']);
     expect(results).toMatchObject(faults.map(() => refusal));
     expect(JSON.parse(stdout).processes).toMatchObject([{ state: 'running', restarts: 0 }]);
+  });
+
+  it('is refused to the library and to scenarios as well', async () => {
+    const { endpoints, run, write, cwd } = await elsewhere({ members: 1 });
+    write('Procfile', 'db: exec sleep 600\n');
+    write('clusterctl.yaml', { processes: { db: { etcd: { endpoint: endpoints[0] } } } });
+    const scenario = { cluster: { procfile: 'Procfile' }, load: false, steps: [{ fault: 'kill leader' }] };
+    expect(await run(['chaos', 'run', write('a.yaml', scenario)])).toMatchObject({ exitCode: 3, all: refusal.stderr });
+    await using cluster = await startCluster({ procfile: join(cwd, 'Procfile') });
+    await expect(cluster.kill('db')).rejects.toThrow('only points to the etcd at');
+  });
+
+  it('is told apart from a script that runs one, which takes all faults', async () => {
+    const { run, write } = await elsewhere({ members: 1 });
+    const [client, peer] = (await freePorts(2)).map((port) => `http://127.0.0.1:${port}`);
+    write('db.sh', `etcd --listen-client-urls ${client} --advertise-client-urls ${client} --listen-peer-urls ${peer}`);
+    write('Procfile', 'db: sh db.sh\n');
+    write('clusterctl.yaml', { processes: { db: { etcd: { endpoint: client } } } });
+    const steps = ['kill db', 'pause db', 'restart db'].flatMap((fault) => [
+      { fault },
+      { fault: 'heal --all' },
+      { wait: 'caught-up', within: '1m' },
+    ]);
+    const { exitCode, all } = await run([
+      'chaos',
+      'run',
+      write('a.yaml', { cluster: { procfile: 'Procfile' }, load: false, steps }),
+    ]);
+    expect(exitCode, all).toBe(0);
   });
 
   it('is found out by its peers if it is a tunnel, and is started again', async () => {

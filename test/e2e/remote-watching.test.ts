@@ -1,10 +1,13 @@
 /** `--endpoints` shows a cluster that runs elsewhere, and writes only what it has been allowed to. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { elsewhere } from '../support/elsewhere.ts';
 import { realProgram } from '../support/real-etcd.ts';
+
+// Each test runs many commands, one after the other.
+vi.setConfig({ testTimeout: 180_000 });
 
 const etcd = realProgram('etcd') ?? 'bundled';
 

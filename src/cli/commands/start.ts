@@ -62,7 +62,7 @@ export const command = defineCommand({
     detach
       ? { form: 'start --detach', flags: ['tui', 'color', 'timestamps', 'prefix'] }
       : { form: 'start without --detach', flags: ['deadline'] },
-  run({ words, flags, from }) {
+  run({ words, flags, from, settings }) {
     const { members, tls, snapshot, fresh, etcd } = flags;
     const ofMembers = {
       'etcd-flags': flags['etcd-flags'],
@@ -71,7 +71,9 @@ export const command = defineCommand({
     };
     const problem = remoteFlagProblem(flags, { members, tls, snapshot, fresh, etcd, ...ofMembers });
     if (problem !== null) return misused(problem);
-    if (flags.endpoints !== null && flags.procfile === null && words.length > 0)
+    const choosesEntries =
+      words.length > 0 || (flags.formation !== null && !settings.some(({ flag }) => flag === 'formation'));
+    if (flags.endpoints !== null && flags.procfile === null && choosesEntries)
       return misused('--endpoints runs no Procfile by itself: name it with -f');
     const task = detachedTask(flags.deadline);
     if (flags.detach && task === null) return startDetached(flags, from);

@@ -3,6 +3,7 @@
  * have shown its effect, and a heal once its member is back.
  */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { pause } from '../../base/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -18,6 +19,12 @@ import { FaultShell } from './shell.ts';
 const askMs = 1_000;
 /** Short enough to see a member that is down only for a restart. */
 const pollMs = 25;
+/** An election takes less than this, and the news of its winner less than that. */
+const electionMs = 5_000;
+const newsMs = 250;
+/** A member that is silent for less than this may only be slow. */
+const silenceMs = 5_000;
+const refused = /ECONNREFUSED|ECONNRESET|EHOSTUNREACH|ENOTFOUND/;
 
 /** These replace the texts that speak of signals. */
 const deeds: Readonly<Record<string, string>> = { kill: 'killed', pause: 'paused' };
@@ -85,6 +92,9 @@ class RemoteFault {
   readonly #name: string;
   /** `tried`: the command has failed, perhaps halfway. `undone`: the heal has run, but the member is not back yet. */
   #stage: 'harmless' | 'tried' | 'done' | 'undone' = 'harmless';
+  /** Since when the member has not answered, and has known no leader, on the monotonic clock. */
+  #silentMs: number | null = null;
+  #leaderlessMs: number | null = null;
 
   constructor(task: Task) {
     this.#task = task;
@@ -100,7 +110,7 @@ class RemoteFault {
   }
 
   async begin(over: AbortSignal): Promise<Outcome> {
-    const { type, member, lines, withinMs } = this.#task;
+    const { type, lines, withinMs } = this.#task;
     const before = await this.#before();
     if (!before.ok) return err(`no effect could be observed: ${before.error}`);
     if (over.aborted) return success;
@@ -109,8 +119,7 @@ class RemoteFault {
     // The member may be back before the command returns.
     let hasShown = false;
     const look = async () => {
-      const answer = await member.ask(askMs);
-      hasShown ||= member.last === null || (type === 'partition' && answer.ok && answer.value.leader === '0');
+      hasShown ||= (await this.#isGone()) || (type === 'partition' && (await this.#isCutOff()));
     };
     const exited = new AbortController();
     const [ran] = await Promise.all([
@@ -148,10 +157,34 @@ class RemoteFault {
   /** Resolves to the status of the member, unless it looks as if it had the fault already. */
   async #before(): Promise<Result<MemberStatus, string>> {
     const { type, member } = this.#task;
-    const first = await member.ask(askMs);
-    const answer = first.ok ? first : await member.ask(askMs);
+    const timeoutMs = Math.min(silenceMs, this.#task.withinMs);
+    const answer = await pollUntil(() => member.ask(askMs), { timeoutMs, pause: () => sleep(newsMs) });
     if (!answer.ok) return err(`${this.#name} does not answer: ${answer.error}`);
     return type === 'partition' && answer.value.leader === '0' ? err(`${this.#name} knows no leader`) : answer;
+  }
+
+  /** Asks the member. Resolves to whether it refuses connections, or has been silent for longer than a busy machine explains. */
+  async #isGone(): Promise<boolean> {
+    const { member } = this.#task;
+    const askedMs = performance.now();
+    const answer = await member.ask(askMs);
+    this.#silentMs = answer.ok ? null : (this.#silentMs ?? askedMs);
+    if (answer.ok || member.last !== null) return false;
+    return refused.test(answer.error) || performance.now() - (this.#silentMs ?? askedMs) > silenceMs;
+  }
+
+  /** Whether the member knows no leader although others do, or for longer than an election explains. */
+  async #isCutOff(): Promise<boolean> {
+    const { member } = this.#task;
+    const nowMs = performance.now();
+    this.#leaderlessMs = member.last?.leader === '0' ? (this.#leaderlessMs ?? nowMs) : null;
+    if (this.#leaderlessMs === null) return false;
+    if (nowMs - this.#leaderlessMs > electionMs) return true;
+    const isLed = (await this.#otherWho(({ leader }) => leader !== '0' && leader !== member.id)) !== null;
+    // It may be about to hear of a leader that is new.
+    if (isLed) await sleep(newsMs);
+    const again = await member.ask(askMs);
+    return isLed && again.ok && again.value.leader === '0';
   }
 
   /** Fails while others follow the member as before. Then only our way to it has been hit. */

@@ -62,7 +62,7 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
       types.includes(action.fault?.type ?? ''),
     );
     return offer === undefined
-      ? { type: 'nothing', reason: `${name} runs elsewhere, and --faults names no command for ${binding}.` }
+      ? { type: 'nothing', reason: `${name} runs elsewhere, and there is no command for ${binding}.` }
       : at(offer);
   }
   switch (binding) {
