@@ -48,7 +48,7 @@ const tooHigh =
 /** Processing this many keys takes less than half a millisecond. */
 const defaultKeysAtOnce = 128;
 
-const defaultOptions: StoreOptions = { compactionBatchRecords: 1000, recentBytesMax: 32 * 1024 * 1024 };
+const defaultOptions: StoreOptions = { compactionBatchRecords: 1000, recentBytesMax: 8 * 1024 * 1024 };
 
 export class KvStore {
   readonly totals: StoreTotals = { ranges: 0, puts: 0, putBytes: 0, deletes: 0, txns: 0, compactedRevisions: 0 };

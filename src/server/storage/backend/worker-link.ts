@@ -26,7 +26,9 @@ export class WorkerLink implements EngineLink {
 
   /** Starts the thread. Requests wait for it. */
   constructor(script: string, threadDisk: ThreadDisk) {
-    const worker = startThread(script, { env: SHARE_ENV, execArgv: [], workerData: threadDisk });
+    // The garbage of a commit dies young, and V8 would give it 48 MB.
+    const resourceLimits = { maxYoungGenerationSizeMb: 6 };
+    const worker = startThread(script, { env: SHARE_ENV, execArgv: [], resourceLimits, workerData: threadDisk });
     worker.on('message', (reply: EngineReply) => this.onReply(reply));
     worker.on('error', (error) => this.onReply({ type: 'failed', error, isCorrupt: false }));
     worker.on('exit', (code) => {
