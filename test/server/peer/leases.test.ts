@@ -5,8 +5,9 @@ import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { nodeClock } from '../../../src/base/node-ports.ts';
 import { leaseInternalRequest, leaseKeepAliveRequest } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
 import type { ClusterMember } from '../../../src/server/member/api.ts';
-import { answerRenewal, answerTimeToLive } from '../../../src/server/peer/questions/lease-answers.ts';
+import { answerRenewal, answerRenewals, answerTimeToLive } from '../../../src/server/peer/questions/lease-answers.ts';
 import { internalLeasesPath, leasesPath, PeerLeases } from '../../../src/server/peer/questions/leases.ts';
+import { renewalsPath } from '../../../src/server/peer/questions/renewal-batches.ts';
 import { Requester } from '../../../src/server/peer/requester.ts';
 import { LeaseBench } from '../../support/lease-bench.ts';
 import { nobodyListens } from '../../support/nobody.ts';
@@ -17,14 +18,22 @@ afterAll(() => nobody.remove());
 let bench: LeaseBench;
 let server: http.Server;
 let url: string;
+/** The paths that were asked for. */
+let paths: string[];
+let isReal: boolean;
 const requester = new Requester(nodeClock);
 
 beforeEach(async () => {
   bench = new LeaseBench();
   bench.lessor.grant(7n, 60);
+  paths = [];
+  isReal = false;
   server = http.createServer((request, response) => {
     const { keeper } = bench.leases;
-    if (request.url === leasesPath) void answerRenewal(keeper, request, response);
+    paths.push(request.url ?? '');
+    if (request.url === renewalsPath && isReal) response.writeHead(404).end();
+    else if (request.url === renewalsPath) void answerRenewals(keeper, request, response);
+    else if (request.url === leasesPath) void answerRenewal(keeper, request, response);
     else void answerTimeToLive(keeper, request, response);
   });
   await new Promise<void>((done) => server.listen(0, '127.0.0.1', done));
@@ -120,5 +129,37 @@ describe('asking the leader', () => {
     const answers = await Promise.all(Array.from({ length: 300 }, () => leases.renew(leaderAt(url), 7n, 15_000)));
     expect(answers.every(({ type }) => type === 'found')).toBe(true);
     expect(connections.size).toBeLessThanOrEqual(64 + 16);
+  });
+});
+
+describe('the renewals of one turn', () => {
+  const found = (value: number) => ({ type: 'found', value });
+  const renewer = (): ((...ids: bigint[]) => Promise<unknown[]>) => {
+    const leases = new PeerLeases(requester, nodeClock);
+    const leader: ClusterMember = { id: 1n, name: 'a', peerUrls: [url], clientUrls: [], isLearner: false };
+    bench.lessor.grant(-9n, 90);
+    return (...ids) => Promise.all(ids.map((id) => leases.renew(leader, id, 20_000)));
+  };
+
+  it('go in one request, after which only the unknown lease is asked for alone', async () => {
+    const renew = renewer();
+    await bench.clock.advance(30_000);
+    await renew(-9n); // lets a quorum confirm the leader
+    expect(await renew(7n, 8n, -9n)).toEqual([found(60), { type: 'notFound' }, found(90)]);
+    expect(paths).toEqual([leasesPath, renewalsPath, leasesPath]);
+    expect(await ask(internalLeasesPath, question(7n))).toBe('200 0a080a001007183c203c'); // all of its 60 s are left
+  });
+
+  it('are not acknowledged by a member that has lost its leadership', async () => {
+    const renew = renewer();
+    bench.lead(2n);
+    expect(await renew(7n, -9n)).toEqual([{ type: 'failed' }, { type: 'failed' }]);
+  });
+
+  it('go one by one to a real member, which is asked for more only once', async () => {
+    isReal = true;
+    const renew = renewer();
+    for (let round = 0; round < 2; round++) expect(await renew(7n, -9n)).toEqual([found(60), found(90)]);
+    expect(paths).toEqual([renewalsPath, leasesPath, leasesPath, leasesPath, leasesPath]);
   });
 });

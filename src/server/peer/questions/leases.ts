@@ -14,6 +14,7 @@ import type { ClusterMember } from '../../member/api.ts';
 import type { LeaderLeases, RemoteAnswer } from '../../member/peers.ts';
 import type { Requester } from '../requester.ts';
 import { askPeer } from './ask.ts';
+import { RenewalBatches, renewalsPath } from './renewal-batches.ts';
 
 export const leasesPath = '/leases';
 export const internalLeasesPath = '/leases/internal';
@@ -31,6 +32,9 @@ const questionsWaitingMax = 10_000;
 export class PeerLeases implements LeaderLeases {
   readonly #requester: Requester;
   readonly #clock: Clock;
+  readonly #batches = new RenewalBatches((leader, body, timeoutMs) =>
+    this.#ask(leader, renewalsPath, body, timeoutMs, (bytes) => Buffer.from(bytes)),
+  );
   #asking = 0;
   /** In the order of their arrival. */
   readonly #waiting = new Set<(isMyTurn: boolean) => void>();
@@ -40,8 +44,12 @@ export class PeerLeases implements LeaderLeases {
     this.#clock = clock;
   }
 
-  renew(leader: ClusterMember, id: bigint, timeoutMs: number): Promise<RemoteAnswer<number>> {
-    return this.#ask(leader, leasesPath, leaseKeepAliveRequest.encode({ id }), timeoutMs, (bytes) => {
+  async renew(leader: ClusterMember, id: bigint, timeoutMs: number): Promise<RemoteAnswer<number>> {
+    const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
+    const ttl = await this.#batches.renew(leader, id, timeoutMs);
+    if (ttl > 0) return { type: 'found', value: ttl };
+    const leftMs = deadlineMs - this.#clock.monotonicMs();
+    return this.#ask(leader, leasesPath, leaseKeepAliveRequest.encode({ id }), leftMs, (bytes) => {
       const answer = leaseKeepAliveResponse.decode(bytes);
       return answer.id === id ? answer.ttl : null;
     });

@@ -5,9 +5,10 @@ import { formatId, parseId } from '../../cluster/ids.ts';
 import { JsonError, parseJson } from '../../cluster/json.ts';
 import type { LocalMember } from '../../member/member.ts';
 import { allowMethod, answerError, answerNotFound } from '../http-answers.ts';
-import { answerRenewal, answerTimeToLive } from './lease-answers.ts';
+import { answerRenewal, answerRenewals, answerTimeToLive } from './lease-answers.ts';
 import { internalLeasesPath, leasesPath } from './leases.ts';
 import { answerPromotion } from './promotion.ts';
+import { renewalsPath } from './renewal-batches.ts';
 
 const promotePath = /^\/members\/promote\/([^/]*)$/;
 /** The largest request for a hash. It usually has a few bytes. */
@@ -20,6 +21,7 @@ export function peerRoutes(member: LocalMember): RequestListener {
     if (promote !== null) answerPromotion(member, promote[1] ?? '', request, response);
     else if (path === '/members/hashkv') void answerHash(member, request, response);
     else if (path === leasesPath) void answerRenewal(member.leases.keeper, request, response);
+    else if (path === renewalsPath) void answerRenewals(member.leases.keeper, request, response);
     else if (path === internalLeasesPath) void answerTimeToLive(member.leases.keeper, request, response);
     else if (path === '/downgrade/enabled') answerDowngrade(member, request, response);
     else answerNotFound(response);
