@@ -83,26 +83,24 @@ export async function openData(context: ServerContext, peers: BootstrapPeers): P
   return data;
 }
 
-/** Returns the disk, with the faults that are ordered for it. */
+/** Returns the disk for everything but the database. */
 export function diskOf({ config, admin }: Pick<ServerContext, 'config' | 'admin'>): Disk {
   const disk = config.unsafeNoFsync ? withoutSync(nodeDisk) : nodeDisk;
   return admin?.disk(disk) ?? disk;
 }
 
-/** Opens the database at a path. A thread of its own writes it, if the member may have one. */
+/** Opens the database at a path. A thread of its own writes it once there is much to write. */
 export function openDatabase(
-  { surroundings, config, logger, metrics, clock, admin }: ServerContext,
+  { config, logger, metrics, clock, admin }: ServerContext,
   path: string,
 ): Promise<Result<Backend, string>> {
-  const { hasDatabaseThread } = surroundings;
   return openBackend({
-    // A thread adds the faults to its disk itself.
-    disk: diskOf({ config, admin: hasDatabaseThread ? null : admin }),
+    disk: config.unsafeNoFsync ? withoutSync(nodeDisk) : nodeDisk,
     isUnsynced: config.unsafeNoFsync,
     clock,
     path,
-    workerScript: hasDatabaseThread ? bundledWorkerScript() : null,
-    // An exception in a microtask could not be traced to its member.
+    workerScript: bundledWorkerScript(),
+    // Node 20 could not trace an exception in `queueMicrotask` to one of several members.
     defer: (callback) => process.nextTick(callback),
     sumsPath: pageSumsPath(path),
     onSums: (news) => logSums(logger.at('data-directory.ts'), news),

@@ -65,7 +65,6 @@ class Opened {
 const ownProcess: Surroundings = {
   environment: process.env,
   printError: (text) => void process.stderr.write(text),
-  hasDatabaseThread: true,
 };
 
 /**

@@ -80,8 +80,6 @@ export class InProcessMember implements InProcessProgram {
     const started = await startEtcdServer(config, logger, {
       environment: this.#call.environment,
       printError: (text) => void this.#print('stderr', Buffer.from(text)),
-      // A thread for each member would take more memory than all the members together.
-      hasDatabaseThread: false,
       aborted,
     });
     if (!started.ok) return this.#abort(logNotStarted(logger, started.error));

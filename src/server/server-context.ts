@@ -11,8 +11,6 @@ export interface Surroundings {
   readonly environment: EnvironmentVariables;
   /** Prints on the member's standard error. */
   printError(text: string): void;
-  /** False writes the database in the thread that does everything else. */
-  readonly hasDatabaseThread: boolean;
   /** Makes a start fail that is still waiting for the other founders. */
   readonly aborted?: AbortSignal;
 }

@@ -224,6 +224,8 @@ class SniffingPort implements ClientPort {
       clearTimeout(timer);
     }
     await stopped;
+    // Its timer would keep the whole member in memory.
+    (await this.#httpServer)?.close();
   }
 
   #destroyAll(): void {
