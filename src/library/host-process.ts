@@ -6,12 +6,12 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { clearTimeout, setTimeout } from 'node:timers'; // those of jsdom, in which tests may run, return numbers
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { closedDebuggerFlags } from '../base/launch/debugger.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { ResetRequest } from '../run/reset.ts';
 import type { ClusterRequest, HostReply, HostRequest } from './host-protocol.ts';
+import { clearTimeout, setTimeout } from './real-time.ts';
 
 /** Only this many characters from the end of the host's standard error are kept. */
 const saidMax = 16 * 1024;

@@ -1,7 +1,6 @@
 /** A running cluster as programs see it. Each method sends requests to the cluster's supervisor. */
 
 import { randomInt } from 'node:crypto';
-import { setTimeout } from 'node:timers';
 import { err, ok } from '../base/result.ts';
 import { Turns } from '../base/turns.ts';
 import type { FaultCommand } from '../faults/table.ts';
@@ -64,6 +63,7 @@ import {
   starveFault,
 } from './fault-commands.ts';
 import { writtenSince } from './process-log.ts';
+import { monotonicMs, setTimeout } from './real-time.ts';
 import type { SupervisorProcess } from './supervisor-process.ts';
 import { milliseconds } from './time.ts';
 import { warnOfUnknown } from './warnings.ts';
@@ -366,7 +366,7 @@ export class RunningCluster implements Cluster {
 
   /** Waits for a process that has been started. One that keeps running may lack a quorum, so the time limit is no error. */
   async #becomeReady(name: string): Promise<void> {
-    for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; await nextPoll()) {
+    for (const endMs = monotonicMs() + timeoutMs; monotonicMs() < endMs; await nextPoll()) {
       const { status } = await this.#supervisor.ask({ command: 'status', names: [] });
       const process = status.processes.find((one) => one.name === name);
       if (process?.ready === true) return;
@@ -400,7 +400,7 @@ export class RunningCluster implements Cluster {
       const problem = problemOf(ofEtcds);
       return problem === null ? ok(ofEtcds) : err(problem);
     };
-    const reached = await pollUntil(poll, { timeoutMs: withinMs, pause: nextPoll });
+    const reached = await pollUntil(poll, { timeoutMs: withinMs, pause: nextPoll, nowMs: monotonicMs });
     if (!reached.ok) throw new ClusterError('timed-out', `after ${withinMs} ms: ${reached.error}`);
     return reached.value;
   }

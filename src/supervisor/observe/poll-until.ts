@@ -7,17 +7,19 @@ export interface Polling {
   pause(): Promise<unknown>;
   /** Ends the wait early, like a timeout. */
   readonly signal?: AbortSignal;
+  /** The clock of the timeout. The default is `performance.now`. */
+  readonly nowMs?: () => number;
 }
 
 /** Calls `poll` until it succeeds, and at least once. Resolves to its last error when the time is up. */
 export async function pollUntil<T, E>(
   poll: () => Promise<Result<T, E>>,
-  { timeoutMs, pause, signal }: Polling,
+  { timeoutMs, pause, signal, nowMs = () => performance.now() }: Polling,
 ): Promise<Result<T, E>> {
-  const endMs = performance.now() + timeoutMs;
+  const endMs = nowMs() + timeoutMs;
   for (;;) {
     const polled = await poll();
-    if (polled.ok || performance.now() >= endMs || signal?.aborted === true) return polled;
+    if (polled.ok || nowMs() >= endMs || signal?.aborted === true) return polled;
     await pause();
   }
 }
