@@ -13,27 +13,30 @@ export type CallMember = <Path extends MethodPath>(
 const allKeys = { key: Buffer.of(0), rangeEnd: Buffer.of(0) };
 const alarmActions = { get: 0, deactivate: 2 } as const;
 const noSpace = 1;
+/** The auth revision of a cluster that has never had a user or a role. */
+const untouchedAuthRevision = 1;
 const compaction = { ...maintenanceOptions, unless: rpcErrors.compacted };
 /** A database without keys is no larger than this. */
 const emptyBytesMax = 64 * 1024;
 /** At most this many calls are under way at once. etcd refuses requests when 5000 wait to be applied. */
 const callsMax = 256;
 
-/** Resolves when each of the members has applied all of it. Each must have answered a linearizable call just before. */
+/**
+ * Resolves when each of the members has applied all of it. The first gets the requests, so it should be the leader. It must have answered a
+ * linearizable call just before.
+ */
 export async function emptyCluster(members: readonly CallMember[]): Promise<void> {
-  const [call] = members;
+  const [call, ...others] = members;
   if (call === undefined) return;
-  const [{ users }, { roles }, { alarms }, { leases }, { dbSize, dbSizeQuota }] = await Promise.all([
-    call('/etcdserverpb.Auth/UserList', {}),
-    call('/etcdserverpb.Auth/RoleList', {}),
-    call('/etcdserverpb.Maintenance/Alarm', { action: alarmActions.get }),
+  const [{ authRevision }, { leases }, { errors, dbSize, dbSizeQuota }] = await Promise.all([
+    call('/etcdserverpb.Auth/AuthStatus', {}),
     call('/etcdserverpb.Lease/LeaseLeases', {}),
     call('/etcdserverpb.Maintenance/Status', {}),
   ]);
-  // Authentication can still be on, if the certificate of this client names root.
-  if (users.includes('root')) await call('/etcdserverpb.Auth/AuthDisable', {});
-  await each(users, (name) => call('/etcdserverpb.Auth/UserDelete', { name }, { unless: rpcErrors.userNotFound }));
-  await each(roles, (role) => call('/etcdserverpb.Auth/RoleDelete', { role }, { unless: rpcErrors.roleNotFound }));
+  if (authRevision > untouchedAuthRevision) await removeAuth(call);
+  // The status has a line for each alarm.
+  const { alarms } =
+    errors.length === 0 ? { alarms: [] } : await call('/etcdserverpb.Maintenance/Alarm', { action: alarmActions.get });
   const disarm = (chosen: typeof alarms) =>
     each(chosen, (alarm) => call('/etcdserverpb.Maintenance/Alarm', { ...alarm, action: alarmActions.deactivate }));
   // CORRUPT refuses everything that follows. NOSPACE refuses none of it, and would come back while the database is full.
@@ -50,7 +53,18 @@ export async function emptyCluster(members: readonly CallMember[]): Promise<void
     await each(members, (member) => shrink(member, revision));
     await disarm(full);
   }
-  await each(members, (member) => member('/etcdserverpb.KV/Range', { ...allKeys, countOnly: true }));
+  await each(others, (member) => member('/etcdserverpb.KV/Range', { key: allKeys.key }));
+}
+
+async function removeAuth(call: CallMember): Promise<void> {
+  const [{ users }, { roles }] = await Promise.all([
+    call('/etcdserverpb.Auth/UserList', {}),
+    call('/etcdserverpb.Auth/RoleList', {}),
+  ]);
+  // Authentication can still be on, if the certificate of this client names root.
+  if (users.includes('root')) await call('/etcdserverpb.Auth/AuthDisable', {});
+  await each(users, (name) => call('/etcdserverpb.Auth/UserDelete', { name }, { unless: rpcErrors.userNotFound }));
+  await each(roles, (role) => call('/etcdserverpb.Auth/RoleDelete', { role }, { unless: rpcErrors.roleNotFound }));
 }
 
 /** Gives back the space that the compaction at this revision frees. Each member compacts at its own pace. */

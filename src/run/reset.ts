@@ -2,7 +2,7 @@
  * Empties the etcd clusters of a run. It does only what any client could do, so it works with every etcd, and clients that stay connected see
  * nothing but ordinary changes. That is also why revisions go on.
  */
-import { rm } from 'node:fs/promises';
+import { rmSync } from 'node:fs';
 import { pause } from '../base/pause.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -14,6 +14,7 @@ import { targetOf } from '../etcd/client/member-socket.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { messagesOf } from '../etcd/proto/methods.ts';
 import { snapshotFolder } from '../supervisor/etcd/fault-notes.ts';
+import { followedLeaders } from '../supervisor/observe/cluster-progress.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { type CallMember, emptyCluster } from './empty-cluster.ts';
 import type { Run } from './run.ts';
@@ -36,13 +37,13 @@ const callTimeoutMs = 5_000;
 
 /** Resets the clusters of one run, one call at a time. It keeps its connections for the next call, and must be closed. */
 export class Resets {
-  readonly #run: Pick<Run, 'supervisor' | 'faults'>;
+  readonly #run: Pick<Run, 'supervisor' | 'faults' | 'observer'>;
   /** The client of each etcd, and which of its instances it is for. */
   readonly #clients = new Map<SupervisedProcess, { readonly starts: number; readonly client: EtcdClient }>();
   /** Ends the newest reset. */
   #over = new AbortController();
 
-  constructor(run: Pick<Run, 'supervisor' | 'faults'>) {
+  constructor(run: Pick<Run, 'supervisor' | 'faults' | 'observer'>) {
     this.#run = run;
   }
 
@@ -87,16 +88,20 @@ export class Resets {
     attempt.waitsFor = 'not all members answer';
     for (const members of await this.#clusters(etcds, attempt)) await emptyCluster(members);
     const dataDirs = etcds.flatMap(({ spec }) => spec.generated?.dataDir ?? []);
-    for (const folder of new Set(dataDirs.map(snapshotFolder))) await rm(folder, { recursive: true, force: true });
+    for (const folder of new Set(dataDirs.map(snapshotFolder))) rmSync(folder, { recursive: true, force: true });
   }
 
-  /** Resolves to the members of each cluster when all of them follow a leader. Rejects if a cluster has members outside the run. */
+  /** Resolves to the members of each cluster when all of them follow a leader, which comes first. Rejects if one has members outside the run. */
   async #clusters(etcds: readonly SupervisedProcess[], attempt: Attempt): Promise<readonly (readonly CallMember[])[]> {
+    const leaders = followedLeaders(this.#run.observer.observation()).map(({ name }) => name);
+    const leads = ({ spec }: SupervisedProcess) => Number(leaders.includes(spec.name));
     const answers = await Promise.all(
-      etcds.map(async (process) => {
-        const call = this.#caller(process, attempt);
-        return { call, ...(await call('/etcdserverpb.Cluster/MemberList', { linearizable: true })) };
-      }),
+      etcds
+        .toSorted((a, b) => leads(b) - leads(a))
+        .map(async (process) => {
+          const call = this.#caller(process, attempt);
+          return { call, ...(await call('/etcdserverpb.Cluster/MemberList', { linearizable: true })) };
+        }),
     );
     const own = answers.map(({ header }) => header?.memberId);
     const stranger = answers.flatMap(({ members }) => members).find(({ id }) => !own.includes(id));
