@@ -42,7 +42,6 @@ const slow = [
   'first-minutes',
   'grpc-golden',
   'in-process-faults',
-  'in-process-leaks',
   'load',
   'mcp',
   'member-flags',

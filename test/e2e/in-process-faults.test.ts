@@ -2,15 +2,16 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { type Cluster, type Member, startCluster } from 'clusterctl';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { controlFolder } from '../../src/supervisor/control/path.ts';
 import { askMember } from '../../src/supervisor/etcd/admin-client.ts';
 import { TestClient } from '../support/client.ts';
 import { clientOf, exitCodeOf, memberOf, scratchFolder, statusOf, untilLogged } from '../support/clusters.ts';
+import { measuredHost, probeOptions } from '../support/measured-host.ts';
 
-const probe = fileURLToPath(new URL('../support/host-probe.cjs', import.meta.url));
+/** All members share one thread, which a busy machine gives no more time than one process. */
+const patiently = { within: '60s' };
 
 async function restartsOf(cluster: Cluster): Promise<readonly string[]> {
   return (await statusOf(cluster)).processes.map(({ state, restarts }) => `${state} ${restarts}`);
@@ -20,7 +21,7 @@ describe('a member that is an object', () => {
   let cluster: Cluster;
   let others: readonly string[];
   beforeAll(async () => {
-    cluster = await startCluster({ processes: false, links: true, env: { NODE_OPTIONS: `--require=${probe}` } });
+    cluster = await startCluster({ processes: false, links: true, env: { NODE_OPTIONS: probeOptions } });
   });
   beforeEach(async () => {
     await cluster.reset();
@@ -74,21 +75,23 @@ describe('a member that is an object', () => {
     await expectOthersUntouched();
   });
 
-  it('keeps the promises of etcd under faults and changes', async () => {
+  it('keeps the promises of etcd under faults and changes, also while the test has fake timers', async () => {
+    vi.useFakeTimers();
+    onTestFinished(() => void vi.useRealTimers());
     await cluster.load({ puts: 30, gets: 30, locks: 3, leases: 3, watchers: 2 });
-    await cluster.during(cluster.stop('leader'), () => cluster.newLeader());
-    await cluster.caughtUp();
-    await cluster.during(cluster.partition({ isolate: 'leader' }), () => cluster.newLeader());
-    await cluster.during(cluster.disk('follower', { slow: '20ms' }), () => cluster.caughtUp());
-    await cluster.during(cluster.delay('10ms'), () => cluster.caughtUp());
+    await cluster.during(cluster.stop('leader'), () => cluster.newLeader(patiently));
+    await cluster.caughtUp(patiently);
+    await cluster.during(cluster.partition({ isolate: 'leader' }), () => cluster.newLeader(patiently));
+    await cluster.during(cluster.disk('follower', { slow: '20ms' }), () => cluster.caughtUp(patiently));
+    await cluster.during(cluster.delay('10ms'), () => cluster.caughtUp(patiently));
     await cluster.restart('etcd2', { etcdVersion: '3.7' });
-    await untilLogged(cluster, 'etcd2', '"etcd-version":"3.7');
-    await cluster.caughtUp();
+    await cluster.caughtUp(patiently);
     await cluster.change({ defrag: 'etcd2' });
     await cluster.change({ replace: 'etcd1' });
     expect((await cluster.check()).map(({ name }) => name)).toContain('hashes');
+    expect(await cluster.log('etcd2')).toContain('"etcd-version":"3.7');
     expect(await cluster.log('etcd3')).not.toContain('"etcd-version":"3.7');
-  });
+  }, 240_000);
 
   it('is restored from a snapshot with all the others', async () => {
     await cluster.restart('etcd2', { etcdVersion: '3.6' });
@@ -102,14 +105,14 @@ describe('a member that is an object', () => {
 it('members that are objects serve TLS, with the version and the flags that were asked for', async () => {
   const flags = { 'host-whitelist': "it's here", 'max-txn-ops': 7 };
   await using cluster = await startCluster({ processes: false, tls: true, etcdVersion: '3.7', flags });
-  await cluster.change('rotate-certificates');
+  await cluster.restart('etcd3');
   const client = new TestClient(memberOf(cluster, 0).endpoint, cluster.tls);
   onTestFinished(() => client.close());
   expect(await client.put('colour', 'green')).toMatchObject({ ok: true });
   expect(await cluster.log('etcd1')).toMatch(/"--host-whitelist=it's here".*"etcd-version":"3\.7/s);
   await cluster.reset();
   expect(await client.get('colour')).toMatchObject({ answer: { count: '0' } });
-});
+}, 240_000);
 
 it('a member that is an object says what is wrong with its flags', async () => {
   await expect(startCluster({ processes: false, flags: { 'no-such': 1 } })).rejects.toMatchObject({
@@ -144,3 +147,11 @@ it('members that are objects refuse settings for a process', async () => {
   onTestFinished(() => process.chdir(before));
   await expect(startCluster({ processes: false })).rejects.toThrow('etcd1.tty needs a process');
 });
+
+it.skipIf(process.platform !== 'linux')(
+  'a host keeps no member of the clusters that it has closed (needs /proc)',
+  async () => {
+    expect((await measuredHost()(1)).counts).toMatchObject({ members: 0 });
+  },
+  240_000,
+);

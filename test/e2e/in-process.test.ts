@@ -25,14 +25,15 @@ describe('a cluster whose members are objects', () => {
 
   it('serves while the test is blocked and has fake timers, and is empty after a reset', async () => {
     const run = (...words: string[]) =>
-      execFileSync(etcdctl, ['--endpoints', cluster.endpoints.join(), ...words], { encoding: 'utf8' });
+      execFileSync(etcdctl, ['--endpoints', cluster.endpoints.join(), '--command-timeout=30s', ...words], {
+        encoding: 'utf8',
+      });
     vi.useFakeTimers();
     onTestFinished(() => void vi.useRealTimers());
     expect(run('put', 'colour', 'green')).toBe('OK\n');
-    const cut = await cluster.partition({ isolate: 'follower' });
-    await cluster.leader();
+    await cluster.partition({ isolate: 'follower' });
+    await expect(cluster.newLeader({ within: 50 })).rejects.toMatchObject({ code: 'timed-out' });
     await cluster.reset();
-    await cut.heal();
     vi.useRealTimers();
     expect(await clientOf(memberOf(cluster, 2)).get('colour', true)).toMatchObject({ answer: { count: '0' } });
   });

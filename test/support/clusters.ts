@@ -48,8 +48,11 @@ export async function clusterctlIn({ env }: Cluster, ...words: string[]): Promis
   return (await execa(clusterctl, words, { env })).stdout;
 }
 
+/** Asks again if the supervisor is too busy to answer in time. */
 export async function statusOf(cluster: Cluster): Promise<RunStatus> {
-  return JSON.parse(await clusterctlIn(cluster, 'status', '--json'));
+  const words = ['status', '--json', '--state-dir', cluster.env['CLUSTERCTL_RUN'] ?? ''];
+  const ask = () => clusterctlIn(cluster, ...words).catch(() => null);
+  return JSON.parse(await until(ask, { what: 'the status of the cluster', withinMs: 30_000, everyMs: 100 }));
 }
 
 /** Resolves to the exit code of a process when it has ended by itself. */

@@ -1,4 +1,5 @@
 // Loaded into a host with --require. It plants bugs that a client can set off, and says what the host holds when it gets SIGWINCH.
+const { AsyncLocalStorage } = require('node:async_hooks');
 const { appendFileSync, readdirSync, renameSync, writeFileSync } = require('node:fs');
 const { Socket } = require('node:net');
 const { getHeapStatistics } = require('node:v8');
@@ -22,13 +23,28 @@ Socket.prototype.emit = function (event, ...values) {
 };
 
 if (process.env.HOST_PROBE_FILE) appendFileSync(`${process.env.HOST_PROBE_FILE}.pids`, `${process.pid}\n`);
+
+// Whatever a member leaves behind, such as a timer or a socket, holds its scope.
+const scopes = [];
+const seen = new WeakSet();
+const { run } = AsyncLocalStorage.prototype;
+AsyncLocalStorage.prototype.run = function (scope, ...rest) {
+  if (scope !== null && !seen.has(scope)) {
+    seen.add(scope);
+    scopes.push(new WeakRef(scope));
+  }
+  return run.call(this, scope, ...rest);
+};
+const membersHeld = () => scopes.filter((scope) => scope.deref() !== undefined).length;
+
 process.on('SIGWINCH', async () => {
-  // What is only weakly held, or waits for a finalizer, goes in a later round.
-  for (let round = 0; round < 4; round++) {
+  // The last timers of a run end within a second, and what waits for a finalizer goes in a later round.
+  for (let round = 0; round < 4 || (round < 100 && membersHeld() > 0); round++) {
+    await new Promise((later) => setTimeout(later, 100));
     globalThis.gc();
-    await new Promise(setImmediate);
   }
   const held = {
+    members: membersHeld(),
     heapBytes: getHeapStatistics().used_heap_size,
     bufferBytes: process.memoryUsage().arrayBuffers,
     handles: process.report.getReport().libuv.length,
