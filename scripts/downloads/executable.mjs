@@ -1,0 +1,94 @@
+// Puts Node, the build and the examples into one file, as a "single executable application". src/base/launch/executable runs in it.
+import { chmodSync, copyFileSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { delimiter, dirname, join, relative } from 'node:path';
+import { build } from 'esbuild';
+import { fetched, root, run } from './tools.mjs';
+
+const programs = ['clusterctl', 'etcd', 'etcdctl', 'etcdutl'];
+/** The main script is no asset. The library and the scripts that start Node are of no use in the executable. */
+const leftOut = /^dist\/(?:main\.js|index\.|(?:member-)?host\.|shims\/|path-first\/|\.built|THIRD-PARTY)/;
+/** How long a trial of the new executable may take. */
+const trialMs = 120_000;
+
+/** Builds the programs with this Node, because their compiled code fits no other. Returns their folder, which is in `work`. */
+export async function buildPrograms(node, work) {
+  const dist = join(work, 'dist');
+  const env = {
+    ...process.env,
+    PATH: dirname(node) + delimiter + process.env.PATH,
+    XDG_CACHE_HOME: join(work, 'cache'),
+  };
+  run(node, [join(root, 'scripts', 'build.mjs'), dist], { env: { ...env, NODE_OPTIONS: '' } });
+  const cold = programs.find((program) => !existsSync(join(dist, `${program}.cache`)));
+  if (cold !== undefined) throw new Error(`${cold} could not be run during the build: npm run build says why`);
+  if (process.platform === 'linux') run('cc', ['-O2', '-s', '-o', join(dist, 'tap'), join(dist, 'tap.c')]);
+  const starters = join(root, 'src', 'base', 'launch', 'executable');
+  await build({
+    entryPoints: [join(starters, 'main.ts'), join(starters, 'thread.ts')],
+    outdir: dist,
+    bundle: true,
+    platform: 'node',
+    format: 'cjs',
+    minify: true,
+    logLevel: 'warning',
+  });
+  return dist;
+}
+
+/** Writes the executable, and throws unless it runs a cluster. `dist` comes from `buildPrograms`. */
+export async function writeExecutable(file, { node, dist, work }) {
+  const assets = [...filesBelow(dist, 'dist'), ...filesBelow(join(root, 'examples', 'chaos'), 'examples/chaos')];
+  const needed = assets.filter(([key]) => !leftOut.test(key));
+  const terminals = filesBelow(join(root, 'node_modules', '@lydell'), 'node_modules/@lydell');
+  const trial = (...words) => run(file, words, { cwd: work, timeout: trialMs });
+  await inject(file, node, work, [...needed, ...terminals]);
+  trial('test', '--members', '1', 'etcdctl --endpoints=$CLUSTERCTL_ENDPOINTS put key value');
+  writeFileSync(join(work, 'Procfile'), 'terminal: test -t 0\n');
+  writeFileSync(join(work, 'clusterctl.yaml'), 'processes: { terminal: { tty: true } }\n');
+  try {
+    trial('start', '--exit-code', 'max');
+  } catch (error) {
+    // On arm64, postject can damage the table in which native code finds Node's functions (nodejs/postject#105). A terminal would then end
+    // the supervisor. Without the package, it gets an error message.
+    console.error(`dist: warning: the executable will have no terminals, because ${error.message}`);
+    await inject(file, node, work, needed);
+  }
+}
+
+/** Returns pairs of an asset's key and the path of its file. */
+function filesBelow(folder, prefix) {
+  return readdirSync(folder, { withFileTypes: true, recursive: true })
+    .filter((entry) => entry.isFile())
+    .map((entry) => join(entry.parentPath, entry.name))
+    .map((path) => [join(prefix, relative(folder, path)), path]);
+}
+
+async function inject(file, node, work, assets) {
+  const config = {
+    main: 'dist/main.js',
+    output: 'sea.blob',
+    assets: Object.fromEntries(assets),
+    disableExperimentalSEAWarning: true,
+    // See src/base/launch/debugger.ts.
+    execArgv: ['--inspect-port=[ff00::]:0'],
+    // NODE_OPTIONS is meant for the user's own programs.
+    execArgvExtension: 'none',
+  };
+  writeFileSync(join(work, 'sea.json'), JSON.stringify(config));
+  run(node, ['--experimental-sea-config', 'sea.json'], { cwd: work });
+  rmSync(file, { force: true });
+  copyFileSync(node, file);
+  chmodSync(file, 0o755);
+  const isMac = process.platform === 'darwin';
+  if (isMac) run('codesign', ['--remove-signature', file]);
+  const postject = join(fetched('postject', '1.0.0-alpha.6'), 'dist', 'cli.js');
+  const flags = [
+    '--sentinel-fuse',
+    'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2',
+    '--macho-segment-name',
+    'NODE_SEA',
+  ];
+  run(node, [postject, file, 'NODE_SEA_BLOB', config.output, ...flags], { cwd: work });
+  // macOS runs no program for arm64 without a signature. This one names no developer.
+  if (isMac) run('codesign', ['--sign', '-', file]);
+}
