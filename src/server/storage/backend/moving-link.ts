@@ -75,16 +75,28 @@ export class MovingLink implements EngineLink {
     const link = this.#places[place]();
     this.#link = link;
     this.#isSettled = place === 'thread';
-    link.onReply = place === 'here' ? (reply) => this.#replied(reply) : (reply) => this.onReply(reply);
-    if (this.#options !== null) link.send({ type: 'open', options: this.#options });
+    link.onReply = place === 'here' ? (reply) => this.#replied(reply) : (reply) => this.#threadReplied(reply);
+    if (this.#options === null) return;
+    // An engine refuses to read until it has opened the file.
+    if (place === 'thread') this.#waiting ??= [];
+    link.send({ type: 'open', options: this.#options });
+  }
+
+  #threadReplied(reply: EngineReply): void {
+    if (reply.type === 'opened' || reply.type === 'failed') this.#sendWaiting();
+    this.onReply(reply);
+  }
+
+  #sendWaiting(): void {
+    const waiting = this.#waiting ?? [];
+    this.#waiting = null;
+    for (const request of waiting) this.#link?.send(request);
   }
 
   #replied(reply: EngineReply): void {
-    const waiting = this.#waiting;
-    if (reply.type === 'closed' && waiting !== null) {
-      this.#waiting = null;
-      if (!this.#isSettled) this.#run('thread');
-      for (const request of waiting) this.#link?.send(request);
+    if (reply.type === 'closed' && this.#waiting !== null) {
+      if (this.#isSettled) this.#sendWaiting();
+      else this.#run('thread');
       return;
     }
     if (reply.type === 'failed') this.#isSettled = true;
