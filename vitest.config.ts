@@ -1,3 +1,4 @@
+import { realpathSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { integrationTests } from './test/support/integration.ts';
@@ -10,7 +11,11 @@ import { isFull } from './test/support/sweep.ts';
 /** All but the unit and integration tests run dist/: it is built anew if a source is younger. */
 const globalSetup = ['test/support/built.ts'];
 /** Node parses these certificates at every start of a process, which takes longer than the rest of it. These tests need none of them. */
-const env = { NODE_EXTRA_CA_CERTS: '' };
+const env = {
+  NODE_EXTRA_CA_CERTS: '',
+  // The temporary folder of macOS is behind a link, and its path leaves little room for that of a socket.
+  ...(process.platform === 'darwin' && { TMPDIR: realpathSync('/tmp') }),
+};
 /** Files share a worker's modules: a third of the time was spent on loading them a hundred times. */
 const isolate = false;
 /**

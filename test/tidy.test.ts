@@ -421,6 +421,7 @@ const impureParts = [
   'certificates',
   'files',
   'launch',
+  'system',
   'display-width.ts',
   'node-ports.ts',
   'own-files.ts',

@@ -7,12 +7,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { system } from '../base/system/system.ts';
 import { controlFolder } from '../supervisor/control/path.ts';
 import { commandOption, isMember } from '../supervisor/etcd/endpoint.ts';
 import { portOffsetMax } from '../supervisor/etcd/members.ts';
 import { historyFolder } from '../supervisor/history/files.ts';
 import { claimPort, releasePort } from '../supervisor/ports/claims.ts';
-import { listeners } from '../supervisor/ports/holder.ts';
 import type { RunOptions } from './options.ts';
 import { planAll } from './planned-specs.ts';
 
@@ -84,8 +84,8 @@ async function freeBasePort(options: RunOptions, draw: () => number): Promise<nu
     const planned = planAll({ ...options, basePort }, {}, () => {});
     const ports = planned.ok ? planned.value.specs.flatMap(({ port }) => port ?? []) : [];
     if (ports.length === 0 || attempt === attemptsMax) return basePort;
-    const unusable = new Set([...blockedPorts, ...listeners().map(({ port }) => port)]);
-    if (!ports.some((port) => unusable.has(port)) && (await claimAll(ports))) return basePort;
+    const isUsable = !ports.some((port) => blockedPorts.has(port)) && (await system.listening(ports)).length === 0;
+    if (isUsable && (await claimAll(ports))) return basePort;
   }
 }
 

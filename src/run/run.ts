@@ -10,7 +10,7 @@ import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
-import { controlFolder, type Source } from '../supervisor/control/path.ts';
+import type { Source } from '../supervisor/control/path.ts';
 import type { ControlRequest } from '../supervisor/control/protocol.ts';
 import { eventText } from '../supervisor/observe/event-text.ts';
 import type { ObservedProcess } from '../supervisor/observe/observation.ts';
@@ -25,7 +25,6 @@ import { isAlive } from '../supervisor/process/alive.ts';
 import type { Exit, Signal } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
-import { endLeftBehind } from '../supervisor/run-record.ts';
 import { type RunResult, Supervisor } from '../supervisor/supervisor.ts';
 import { renewedCertificates } from './certificates.ts';
 import { openControl, type RunControl } from './control.ts';
@@ -77,20 +76,12 @@ export async function openRun(plan: RunPlan, surroundings: RunSurroundings): Pro
     }
     const prepared = await prepare(plan, [], resources.value);
     if (!prepared.ok) return failed(prepared.error);
-    await endOthers(say);
     if (!(await portsAreFree(prepared.value, say))) return err('failed');
     run = new Run(plan, prepared.value, resources.value, surroundings);
     return ok(run);
   } finally {
     if (run === null) await resources.value.close();
   }
-}
-
-/** Ends what a killed supervisor has left behind, which may hold our ports. On Linux there is nothing left. */
-async function endOthers(say: Say): Promise<void> {
-  if (process.platform === 'linux') return;
-  const folder = controlFolder();
-  for (const ended of folder.ok ? await endLeftBehind(folder.value) : []) say(`warning: ${ended}`);
 }
 
 /** Returns false if a process could not listen, after saying why. The ports of generated clusters have just been tested. */

@@ -1,10 +1,12 @@
 /** The programs take signals as programs in Go do, have their own names, and open no debugger. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { bundledEtcd, TestMember } from '../support/member.ts';
+import { isLinux } from '../support/processes.ts';
 import { until } from '../support/until.ts';
 
 const inRepository = (path: string) => resolve(import.meta.dirname, '../..', path);
@@ -33,7 +35,7 @@ async function started(name: string, [program = '', ...args]: readonly string[])
   return { child, pid };
 }
 
-describe('a member', () => {
+describe.runIf(isLinux)('a member, which has its name only on Linux,', () => {
   it('survives nohup and the signals that Go ignores, and pgrep finds it', async () => {
     const binary = join(folder, 'nohup-etcd');
     writeFileSync(binary, `#!/bin/sh\nexec nohup "${bundledEtcd}" "$@"\n`, { mode: 0o755 });
@@ -52,7 +54,7 @@ describe('a member', () => {
   });
 });
 
-describe('a program that waits', () => {
+describe.runIf(isLinux)('a program that waits, which has its name only on Linux,', () => {
   // This reads its value from standard input before it connects.
   const waiting = ['--endpoints', 'unix://nobody', 'put', 'key'];
 

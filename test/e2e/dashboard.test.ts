@@ -1,10 +1,12 @@
 /** The built dashboard in a pseudo-terminal, over a real cluster of three bundled members. Tests press keys and read the screen. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { enterSequence, leaveSequence } from '../../src/ui/terminal/terminal.ts';
+import { processesWith } from '../support/processes.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
 const bin = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));
@@ -74,16 +76,7 @@ function leaderOn(screen: string): string {
 
 /** Returns the processes that run in this test's folder. */
 function running(): string[] {
-  if (process.platform !== 'linux') return [];
-  return readdirSync('/proc').flatMap((pid) => {
-    try {
-      return readFileSync(`/proc/${pid}/environ`, 'latin1').includes(`HOME=${cwd}\0`)
-        ? [readFileSync(`/proc/${pid}/cmdline`, 'latin1')]
-        : [];
-    } catch {
-      return [];
-    }
-  });
+  return processesWith(`HOME=${cwd}`).map(({ command }) => command);
 }
 
 describe('the dashboard', () => {

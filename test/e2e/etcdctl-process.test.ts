@@ -1,4 +1,5 @@
 /** What etcdctl makes of signals, of a terminal and of the system's authorities, as a process of its own. */
+
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import type { ServerHttp2Stream } from 'node:http2';
 import { tmpdir } from 'node:os';
@@ -10,6 +11,7 @@ import { leaseKeepAliveResponse } from '../../src/etcd/proto/etcdserverpb-lease.
 import { keyValue } from '../../src/etcd/proto/mvccpb-tables.ts';
 import { createAuthority } from '../support/certificates.ts';
 import { answerWith, framed, grpcServer } from '../support/grpc-answers.ts';
+import { isLinux } from '../support/processes.ts';
 import { run } from '../support/real-etcd.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
@@ -90,7 +92,7 @@ describe('a signal', () => {
       grant(stream, path);
     };
     // Signals that follow each other within a second count as one.
-    const command = 'kill -TERM $PPID; sleep 1.2; kill -TERM $PPID; /bin/true; exit 3';
+    const command = 'kill -TERM $PPID; sleep 1.2; kill -TERM $PPID; /usr/bin/true; exit 3';
     const { exitCode, signal } = await runBefore(answer, ['lock', 'name', '--', 'sh', '-c', command]);
     expect({ exitCode, signal }).toEqual({ exitCode: 3, signal: undefined });
     expect(called.at(-1)).toBe('/etcdserverpb.KV/DeleteRange');
@@ -112,8 +114,8 @@ describe('the command of a lock inherits', () => {
     return (await execa('bash', ['-c', `${lock}; ${script}`])).stdout;
   }
 
-  it.each([[etcdctl], [clusterctl, 'etcdctl']])(
-    'the open files of its caller, and none of Node (%#)',
+  it.runIf(isLinux).each([[etcdctl], [clusterctl, 'etcdctl']])(
+    'the open files of its caller, and none of Node (needs Linux, %#)',
     async (...program) => {
       const list = `sh -c 'ls /proc/$$/fd; true'`;
       const script = `exec 3>&1 5< <(echo piped) 9</dev/null 44>/dev/null; lock sh -c 'cat <&5 >&3'; lock ${list}; echo; ${list}`;
@@ -122,7 +124,7 @@ describe('the command of a lock inherits', () => {
     },
   );
 
-  it('ignored signals, but for those that etcdctl catches', async () => {
+  it.runIf(isLinux)('ignored signals, but for those that etcdctl catches (needs Linux)', async () => {
     const show = 'lock grep SigIgn /proc/self/status';
     const masks = await output(`${show}; trap '' HUP INT QUIT USR1 TSTP; ${show}`);
     expect(masks).toBe('SigIgn:\t0000000000000000\nSigIgn:\t0000000000080001');

@@ -1,8 +1,10 @@
 /** Faults on the data, the disks, the clocks and the membership of a generated cluster of bundled members. */
+
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { TestClient } from '../support/client.ts';
 import { FaultRun } from '../support/fault-run.ts';
+import { isLinux, stateOf } from '../support/processes.ts';
 
 let run: FaultRun;
 beforeAll(async () => {
@@ -282,13 +284,12 @@ describe('a process', () => {
     const pid = (await run.status()).processes.find((process) => process.name === name)?.pid;
     const states = new Set<string>();
     await run.until('it runs and stands still', async () => {
-      const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-      states.add(stat.slice(stat.lastIndexOf(')') + 2).startsWith('T') ? 'still' : 'runs');
+      states.add(stateOf(pid) === 'T' ? 'still' : 'runs');
       return states.size === 2;
     });
   });
 
-  it('cannot open connections without file descriptors', async () => {
+  it.runIf(isLinux)('cannot open connections without file descriptors (needs Linux)', async () => {
     const { name } = await aFollower();
     await run.inject('limit', name, '--files');
     const clients = Array.from({ length: 8 }, () => new TestClient(run.clientUrl(name)));
@@ -302,7 +303,7 @@ describe('a process', () => {
   });
 });
 
-describe('two limits of a process', () => {
+describe.runIf(isLinux)('two limits of a process (needs Linux)', () => {
   it('apply together, and leave nothing behind in whatever order they are healed', async () => {
     const { name } = await aFollower();
     const pid = (await run.status()).processes.find((process) => process.name === name)?.pid;

@@ -1,9 +1,11 @@
 /** What is left of a fault when its supervisor is killed: the next run of the cluster puts everything in order. */
+
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import type { RunStatus } from '../../src/supervisor/control/protocol.ts';
+import { isRunning } from '../support/processes.ts';
 import { run as runProgram } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';
 
@@ -24,8 +26,7 @@ const status = async (): Promise<RunStatus> => JSON.parse(await clusterctl('stat
 async function killSupervisor(): Promise<void> {
   const { pid, processes } = await status();
   process.kill(pid, 'SIGKILL');
-  const isAlive = (one: number) => existsSync(`/proc/${one}/fd/0`);
-  await until(() => ![pid, ...processes.flatMap((one) => one.pid ?? [])].some(isAlive));
+  await until(() => ![pid, ...processes.flatMap((one) => one.pid ?? [])].some(isRunning));
 }
 
 afterEach(() => clusterctl('stop').catch(() => undefined));

@@ -1,5 +1,6 @@
 /** Faults on the processes and disks of a real cluster, the commands for them, and what remains of them at the end. */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -7,6 +8,7 @@ import type { AdminMessage, AdminStatus } from '../../src/etcd/admin-protocol.ts
 import { AdminClient } from '../../src/supervisor/etcd/admin-client.ts';
 import { TestClient } from '../support/client.ts';
 import { FaultRun } from '../support/fault-run.ts';
+import { stateOf } from '../support/processes.ts';
 import { writeProcfile } from '../support/procfile.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'clusterctl-faults-'));
@@ -31,11 +33,6 @@ async function process(name: string) {
   const found = (await run.status()).processes.find((one) => one.name === name);
   if (found === undefined) throw new Error(`no process ${name}`);
   return found;
-}
-
-function stateOf(pid: number | null): string {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-  return stat.slice(stat.lastIndexOf(')') + 2, stat.lastIndexOf(')') + 3);
 }
 
 describe('the admin socket of a member', () => {

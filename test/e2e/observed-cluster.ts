@@ -59,8 +59,7 @@ export class ObservedCluster {
   async close(): Promise<void> {
     await this.run.endBy('SIGKILL');
     // This cannot be expect.poll, which works only inside a test, because the tests of a file may share this run.
-    if (process.platform === 'linux')
-      await vi.waitFor(() => expect(this.run.survivors()).toEqual([]), { timeout: 10_000 });
+    await vi.waitFor(() => expect(this.run.survivors()).toEqual([]), { timeout: 10_000 });
     this.place.remove();
   }
 }

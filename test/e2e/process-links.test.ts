@@ -59,22 +59,19 @@ it('cuts one named client off under TLS, while another goes on', async () => {
   await expect(cluster.endpointsOf('leader')).rejects.toThrow('leader already means a process');
 });
 
-it.runIf(process.platform === 'linux')(
-  'does not call a fault effective while a connection goes past the relay',
-  async () => {
-    const both = `require('net').connect(Number(require('fs').readFileSync('${cwd}/real')), '127.0.0.1', () => require('${cwd}/web.cjs'))`;
-    writeFileSync(join(cwd, 'both.cjs'), both);
-    writeFileSync(
-      join(cwd, 'Both'),
-      `db: echo $PORT > ${cwd}/real; node ${cwd}/db.cjs\nweb: until node ${cwd}/both.cjs; do sleep 0.1; done\n`,
-    );
-    await using cluster = await startCluster({ links: true, procfile: join(cwd, 'Both'), env: withoutTap });
-    await until(async () => (await cluster.log('web')).includes('answered'), { everyMs: 50 });
-    await expect(cluster.during(cluster.partition({ links: ['web=db'] }), () => {})).rejects.toThrow(
-      'web and db have a connection that goes past the relay',
-    );
-  },
-);
+it('does not call a fault effective while a connection goes past the relay', async () => {
+  const both = `require('net').connect(Number(require('fs').readFileSync('${cwd}/real')), '127.0.0.1', () => require('${cwd}/web.cjs'))`;
+  writeFileSync(join(cwd, 'both.cjs'), both);
+  writeFileSync(
+    join(cwd, 'Both'),
+    `db: echo $PORT > ${cwd}/real; node ${cwd}/db.cjs\nweb: until node ${cwd}/both.cjs; do sleep 0.1; done\n`,
+  );
+  await using cluster = await startCluster({ links: true, procfile: join(cwd, 'Both'), env: withoutTap });
+  await until(async () => (await cluster.log('web')).includes('answered'), { everyMs: 50 });
+  await expect(cluster.during(cluster.partition({ links: ['web=db'] }), () => {})).rejects.toThrow(
+    'web and db have a connection that goes past the relay',
+  );
+});
 
 it('resets the connections of a process, but never those of its ready check', async () => {
   const check = `node -e "require('net').connect(process.env.CLUSTERCTL_PORT_DB, '127.0.0.1').end('x').on('data', () => process.exit(0)); process.exitCode = 1"`;

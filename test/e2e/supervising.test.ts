@@ -10,7 +10,7 @@ import { hashesOf, WriteLoad } from '../support/write-load.ts';
 import { Run, workplace } from './supervisor-harness.ts';
 
 const place = workplace('SIGTERM', async (run) => {
-  if (process.platform === 'linux') await expect.poll(() => run.survivors(), { timeout: 5_000 }).toEqual([]);
+  await expect.poll(() => run.survivors(), { timeout: 5_000 }).toEqual([]);
 });
 let cwd: string;
 beforeEach(() => {

@@ -1,20 +1,13 @@
 /** Runs the built `clusterctl` command, and watches its processes. */
-import { type ChildProcess, spawn } from 'node:child_process';
+
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import {
-  chmodSync,
-  copyFileSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest';
+import { processesWith, withoutAirPlay } from '../support/processes.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -178,8 +171,9 @@ export class Run {
     return text === '' ? [] : text.split('\n').map((line) => line.replace(/^\d\d:\d\d:\d\d +/, ''));
   }
 
+  /** Leaves out the warning about the first PORT, which most Macs give. */
   get stderr(): string {
-    return Buffer.concat(this.#err).toString();
+    return withoutAirPlay(Buffer.concat(this.#err).toString());
   }
 
   /** Resolves when standard output matches. Rejects if the run ends before that. */
@@ -212,33 +206,17 @@ export class Run {
 
   /** The pid of the guard, which outlives the supervisor by a moment. */
   get guardPid(): number {
-    const isGuard = (pid: string) => {
-      const [parent] = read(pid, 'stat').split(') ').at(-1)?.split(' ').slice(1) ?? [];
-      return parent === String(this.child.pid) && read(pid, 'cmdline').includes('clusterctl-guard');
-    };
-    return Number(readdirSync('/proc').find((pid) => /^\d+$/.test(pid) && isGuard(pid)) ?? Number.NaN);
+    return Number(execFileSync('pgrep', ['-P', String(this.child.pid), '-f', 'clusterctl-guard']));
   }
 
   /** Returns the command lines of all processes of this run that are alive, including the supervisor. */
   survivors(): string[] {
-    return readdirSync('/proc')
-      .filter(
-        (pid) => /^\d+$/.test(pid) && read(pid, 'environ').includes(this.#mark) && !/\) Z /.test(read(pid, 'stat')),
-      )
-      .map((pid) => `${pid} ${read(pid, 'cmdline').replaceAll('\0', ' ')}`);
+    return processesWith(this.#mark).map(({ pid, command }) => `${pid} ${command}`);
   }
 
   #wake(): void {
     const changed = this.#changed;
     this.#changed = [];
     for (const resolve of changed) resolve();
-  }
-}
-
-function read(pid: string, file: string): string {
-  try {
-    return readFileSync(`/proc/${pid}/${file}`, 'latin1');
-  } catch {
-    return '';
   }
 }

@@ -27,7 +27,7 @@ afterEach(async () => {
   rmSync(cwd, { recursive: true, force: true });
 });
 
-describe.runIf(process.platform === 'linux')('a port that is in use', () => {
+describe('a port that is in use', () => {
   it('as the PORT of a process is a warning that names who holds it', async () => {
     writeFileSync(join(cwd, 'Procfile'), 'web: echo up\n');
     const run = new Run(installation, { cwd, args: ['start', '-b', String(port)] });
@@ -38,16 +38,19 @@ describe.runIf(process.platform === 'linux')('a port that is in use', () => {
     );
   });
 
-  it('brings no escape sequence of its holder to the terminal', async () => {
-    const { title } = process;
-    process.title = '\x1b[2Jholder';
-    writeFileSync(join(cwd, 'Procfile'), 'web: true\n');
-    const run = new Run(installation, { cwd, args: ['start', '-b', String(port)] });
-    await run.ended;
-    process.title = title;
-    expect(run.stderr).toContain(`is in use by process ${process.pid} (\\x1b[2Jholder`);
-    expect(run.stderr).not.toContain('\x1b');
-  });
+  it.runIf(process.platform === 'linux')(
+    'brings no escape sequence of its holder to the terminal (needs Linux)',
+    async () => {
+      const { title } = process;
+      process.title = '\x1b[2Jholder';
+      writeFileSync(join(cwd, 'Procfile'), 'web: true\n');
+      const run = new Run(installation, { cwd, args: ['start', '-b', String(port)] });
+      await run.ended;
+      process.title = title;
+      expect(run.stderr).toContain(`is in use by process ${process.pid} (\\x1b[2Jholder`);
+      expect(run.stderr).not.toContain('\x1b');
+    },
+  );
 
   it('as the address of an etcd is an error before anything starts', async () => {
     const url = `http://127.0.0.1:${port}`;

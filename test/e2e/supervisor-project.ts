@@ -19,7 +19,7 @@ export interface Project {
 /** Call this once in a file, outside of its tests. */
 export function project(): Project {
   const place = workplace('SIGTERM', async (run) => {
-    if (process.platform === 'linux') await expect.poll(() => run.survivors()).toEqual([]);
+    await expect.poll(() => run.survivors()).toEqual([]);
   });
   const command: Project['command'] = async (...args) => {
     const run = new Run(place.installation, { cwd: place.cwd, args });

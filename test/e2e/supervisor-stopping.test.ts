@@ -1,10 +1,12 @@
 /** How processes end: in which order, by which signals, and with which daemons. */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { isAlive } from '../../src/supervisor/process/alive.ts';
+import { setsid, stateOf } from '../support/processes.ts';
 import { project } from './supervisor-project.ts';
 
 const here = project();
@@ -78,9 +80,9 @@ it('warns as process 1 that orphans stay', ({ skip }) => {
   expect(stderr.toString()).toMatch(/warning: as process 1, .*docker run --init/);
 });
 
-describe.runIf(process.platform === 'linux')('a launcher that leaves a daemon', () => {
+describe('a launcher that leaves a daemon', () => {
   /** Like Redis, the daemon has a session of its own, and neither the environment nor the standard streams of its launcher. */
-  const launcher = `setsid env -i sh -c 'echo $$ > id.new; mv id.new id; exec sleep 100' < /dev/null > /dev/null 2>&1 &
+  const launcher = `${setsid} env -i sh -c 'echo $$ > id.new; mv id.new id; exec sleep 100' < /dev/null > /dev/null 2>&1 &
 until [ -e id ]; do sleep 0.01; done`;
   const settings = { pidFile: 'pidFile: id', stop: `stop: 'kill $(cat id); echo stopped'` };
   async function startWith(setting: string) {
@@ -129,7 +131,7 @@ until [ -e id ]; do sleep 0.01; done`;
     await started.seen(/has ended, which counts as a failure[\s\S]*Starting db/);
     await command('wait');
     expect((await command('fault', 'pause', 'db'))[2]).toBe(0);
-    expect(readFileSync(`/proc/${Number(read('id'))}/stat`, 'utf8')).toContain(') T ');
+    expect(stateOf(Number(read('id')))).toBe('T');
     await command('fault', 'kill', 'db');
     expect(isAlive(Number(read('id')))).toBe(false);
   });

@@ -1,11 +1,12 @@
 /** The supervisor printing lines in a real terminal: how it reacts to keys, a closed window, and a reader that goes away. */
 
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type IPty, spawn } from '@lydell/node-pty';
 import { execaSync } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { processesWith } from '../support/processes.ts';
 import { until } from '../support/until.ts';
 import { type Installation, install, pressedAgain } from './supervisor-harness.ts';
 
@@ -89,15 +90,7 @@ class Terminal {
 
 /** Returns the command lines of the processes that run in this test's folder. */
 function running(): string[] {
-  if (process.platform !== 'linux') return [];
-  return readdirSync('/proc').flatMap((pid) => {
-    try {
-      const environ = readFileSync(`/proc/${pid}/environ`, 'latin1');
-      return environ.includes(`PWD=${cwd}\0`) ? [readFileSync(`/proc/${pid}/cmdline`, 'latin1')] : [];
-    } catch {
-      return [];
-    }
-  });
+  return processesWith(`PWD=${cwd}`).map(({ command }) => command);
 }
 
 const stubborn = "s: trap '' INT TERM HUP; echo ready; while :; do sleep 0.1; done\n";

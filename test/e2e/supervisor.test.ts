@@ -1,4 +1,5 @@
 /** The built command. What it makes of the collected Procfiles is compared in supervisor-goreman.test.ts and supervisor-foreman.test.ts. */
+
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -6,14 +7,14 @@ import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { freePorts } from '../support/ports.ts';
+import { isLinux, isRunning, setsid } from '../support/processes.ts';
 import { type Run, workplace } from './supervisor-harness.ts';
 
 const cases = new URL('../testdata/procfile/', import.meta.url).pathname;
-const onLinux = process.platform === 'linux';
 const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
 
 const place = workplace('SIGKILL', (run) => {
-  if (onLinux) expect(run.survivors()).toEqual([]);
+  expect(run.survivors()).toEqual([]);
 });
 let cwd: string;
 beforeEach(() => {
@@ -128,38 +129,42 @@ describe('clusterctl start', () => {
     await run.seen(/up/);
     // The other entry says nothing. A signal that arrives while its shell still starts jobs misses some of them.
     const sleeps = () => run.survivors().filter((line) => /^\d+ sleep 97\d/.test(line));
-    if (onLinux) await expect.poll(() => sleeps().length).toBe(4);
+    // macOS hides the environment of its own programs.
+    if (isLinux) await expect.poll(() => sleeps().length).toBe(4);
     const { tookMs } = await run.endBy('SIGINT');
     expect(tookMs).toBeLessThan(3_000);
-    if (onLinux) expect(run.survivors()).toEqual([]);
+    expect(run.survivors()).toEqual([]);
   });
 
   it('leaves nothing when it is killed itself', async () => {
-    procfile('a: echo up; setsid sleep 971 & sleep 972\nb: (sleep 973 & sleep 974) & echo up; exec sleep 975\n');
+    const stray = `${setsid} node -e 'console.log("up"); setInterval(Date, 1e3)'`;
+    procfile(`a: ${stray} & sleep 972\nb: (sleep 973 & sleep 974) & echo up; exec sleep 975\n`);
     const run = clusterctl('start');
     await run.seen(/(?:\| up\n[\s\S]*){2}/);
     run.child.kill('SIGKILL');
     await run.ended; // the pipes close when the last process that holds them has ended
-    await expect.poll(() => (onLinux ? run.survivors() : []), { timeout: 20_000 }).toEqual([]);
+    await expect.poll(() => run.survivors(), { timeout: 20_000 }).toEqual([]);
   });
 
   // Commands that run Node have sockets, others have pipes.
-  it.skipIf(!onLinux).each([
+  it.skipIf(!isLinux).each([
     ['SIGINT', 'sleep 977'],
     ['SIGKILL', 'sleep 977'],
     ['SIGINT', 'node -e "setInterval(() => {}, 1e9)"'],
     ['SIGKILL', 'node -e "setInterval(() => {}, 1e9)"'],
-  ] as const)('leaves no daemon that has wiped its environment, ended by %s, beside %s', async (signal, beside) => {
-    procfile(`a: env -i setsid sh -c 'echo pid $$; exec sleep 976' & exec ${beside}\n`);
-    const run = clusterctl('start');
-    await run.seen(/pid \d+/);
-    const pid = /pid (\d+)/.exec(run.stdout.toString())?.[1] ?? '';
-    run.child.kill(signal);
-    await run.ended;
-    const isAlive = () => existsSync(`/proc/${pid}`) && !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'latin1'));
-    // The guard looks through all processes of the machine, twice.
-    await expect.poll(isAlive, { timeout: 20_000 }).toBe(false);
-  });
+  ] as const)(
+    'leaves no daemon that has wiped its environment (needs Linux), ended by %s, beside %s',
+    async (signal, beside) => {
+      procfile(`a: env -i setsid sh -c 'echo pid $$; exec sleep 976' & exec ${beside}\n`);
+      const run = clusterctl('start');
+      await run.seen(/pid \d+/);
+      const pid = /pid (\d+)/.exec(run.stdout.toString())?.[1] ?? '';
+      run.child.kill(signal);
+      await run.ended;
+      // The guard looks through all processes of the machine, twice.
+      await expect.poll(() => isRunning(Number(pid)), { timeout: 20_000 }).toBe(false);
+    },
+  );
 
   it('does not wait for a guard that is suspended', async () => {
     procfile('web: echo up; exec sleep 60\n');
@@ -168,7 +173,7 @@ describe('clusterctl start', () => {
     const { guardPid } = run;
     process.kill(guardPid, 'SIGSTOP');
     expect(await run.endBy('SIGINT')).toMatchObject({ code: 0 });
-    expect(existsSync(`/proc/${guardPid}`)).toBe(false);
+    expect(isRunning(guardPid)).toBe(false);
   });
 
   it('runs on when the folder of its log history is removed', async () => {
@@ -317,7 +322,7 @@ describe('clusterctl start', () => {
     expect((await run.ended).code).toBe(0);
   });
 
-  it.skipIf(!onLinux)('runs on when the disk under its output is full', async () => {
+  it.skipIf(!isLinux)('runs on when the disk under its output is full (needs /dev/full)', async () => {
     procfile('a: echo up; sleep 0.3; echo on > went\n');
     const env = { PATH: process.env['PATH'], XDG_RUNTIME_DIR: cwd, XDG_STATE_HOME: join(cwd, 'state') };
     const options = { cwd, env, extendEnv: false };

@@ -1,9 +1,11 @@
 /** A run without a command line, in this process. */
+
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { system } from '../../src/base/system/system.ts';
 import { defaultOptions, type RunOptions } from '../../src/run/options.ts';
 import { planRun } from '../../src/run/plan.ts';
 import { untilReady } from '../../src/run/ready.ts';
@@ -451,7 +453,7 @@ describe('a run', () => {
     const logs = historyFolder(source, process.env, controlFolder);
     if (!logs.ok || socket.type === 'taken') throw new Error('not prepared');
     mkdirSync(logs.value, { recursive: true });
-    const start = process.platform === 'linux' ? readFileSync(`/proc/${pid}/stat`, 'utf8').split(' ')[21] : '-';
+    const start = system.status(pid ?? 0)?.startedAt;
     writeFileSync(join(logs.value, 'writer'), `${pid} ${start}\n`);
 
     const run = await opened('a', 'web: while :; do echo up; sleep 0.02; done\n', { history: defaultHistoryLimits });

@@ -1,6 +1,7 @@
 /** Finds ports for the members of generated clusters, and keeps them from other supervisors. */
-import { createServer } from 'node:net';
+
 import { err, ok, type Result } from '../../base/result.ts';
+import { system } from '../../base/system/system.ts';
 import { claimPort, releasePort } from '../ports/claims.ts';
 import { holderText } from '../ports/holder.ts';
 import { type GeneratedCluster, type MemberAddress, portCandidates } from './members.ts';
@@ -98,11 +99,7 @@ export async function claimProblem({ members }: GeneratedCluster): Promise<strin
   return taken === undefined ? null : `port ${taken} is kept for a cluster whose supervisor runs, probably this one`;
 }
 
-/** True if the port can be bound on the loopback address right now. */
-function isFree(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once('error', () => resolve(false));
-    server.listen({ port, host: '127.0.0.1', exclusive: true }, () => server.close(() => resolve(true)));
-  });
+/** True if a member can have the port on the loopback address right now. */
+async function isFree(port: number): Promise<boolean> {
+  return (await system.listenError('127.0.0.1', port)) === null;
 }

@@ -3,11 +3,14 @@
 import { closeSync, openSync, unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { errnoCode } from '../../base/go/errno.ts';
+import { system } from '../../base/system/system.ts';
 import { makeFolder } from '../make-folder.ts';
 import { isAlive } from '../process/alive.ts';
 import { readIfThere, removeIfThere } from '../small-files.ts';
 
 const lockName = 'writer';
+/** Stands for a start time that the system has not told. */
+const unknown = '-';
 
 export type HistoryLock =
   | { readonly type: 'locked'; release(): void }
@@ -53,11 +56,11 @@ function livingOwner(file: string): number | null {
   const pid = Number(word);
   if (!Number.isInteger(pid) || pid <= 0) return null;
   if (!isAlive(pid)) return null;
-  return startOf(pid) === start ? pid : null;
+  const now = startOf(pid);
+  return now === start || now === unknown || start === unknown ? pid : null;
 }
 
-/** Returns the start time of a process, which tells it from a later one with the same id. Without /proc it is the same for all. */
+/** Returns the start time of a process, which tells it from a later one with the same id. */
 function startOf(pid: number): string {
-  const fields = readIfThere(`/proc/${pid}/stat`).split(') ').at(-1)?.split(' ') ?? [];
-  return fields[19] ?? '-';
+  return system.status(pid)?.startedAt ?? unknown;
 }

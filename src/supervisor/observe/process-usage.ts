@@ -1,5 +1,7 @@
-/** Measures from /proc how much of the machine processes use. Without /proc nothing is known. */
-import { readFileSync } from 'node:fs';
+/** Measures how much of the machine processes use. */
+
+import type { ProcessTable } from '../../base/system/api.ts';
+import { system } from '../../base/system/system.ts';
 
 interface Usage {
   /** CPU time so far, in seconds. */
@@ -47,14 +49,15 @@ export class UsageMeter {
   measure(processes: Iterable<Measured>): boolean {
     const beginMs = performance.now();
     if (beginMs < this.#restUntilMs) return false;
-    for (const process of processes) this.#sample(process);
+    const table = system.processes();
+    for (const process of processes) this.#sample(table, process);
     const endMs = performance.now();
     this.#restUntilMs = endMs + (endMs - beginMs) / shareMax - this.#intervalMs;
     return true;
   }
 
-  #sample({ name, pid, isThrottled }: Measured): void {
-    const usage = pid > 0 ? usageOf(pid) : null;
+  #sample(table: ProcessTable, { name, pid, isThrottled }: Measured): void {
+    const usage = pid > 0 ? usageOf(table, pid) : null;
     const before = this.#samples.get(name);
     if (usage === null) {
       this.#samples.delete(name);
@@ -74,51 +77,24 @@ export class UsageMeter {
   }
 }
 
-/** Linux reports CPU time in hundredths of a second, whatever its clock. */
-const ticksPerSecond = 100;
 /** The most processes that are counted for one that the supervisor started. */
 const descendantsMax = 64;
 
 /**
  * Returns the use of a process and everything that it has started and not orphaned. Null if it does not exist, or if we may not read it.
  */
-function usageOf(pid: number): Usage | null {
-  let [cpuTicks, rssBytes] = [0, 0];
+function usageOf(table: ProcessTable, pid: number): Usage | null {
+  let [cpuSeconds, rssBytes] = [0, 0];
   let paused = false;
   const pids = [pid];
   for (const [at, one] of pids.entries()) {
-    const stat = statOf(one);
-    if (stat === null && at === 0) return null;
-    if (stat === null) continue;
-    cpuTicks += stat.ticks;
-    rssBytes += rssOf(one);
-    paused ||= stat.state === 'T';
-    if (pids.length < descendantsMax) pids.push(...childrenOf(one));
+    const status = table.status(one);
+    if (status === null && at === 0) return null;
+    if (status === null) continue;
+    cpuSeconds += status.cpuSeconds;
+    rssBytes += table.residentBytes(one);
+    paused ||= status.isSuspended;
+    if (pids.length < descendantsMax) pids.push(...table.children(one));
   }
-  return { cpuSeconds: cpuTicks / ticksPerSecond, rssBytes, paused };
-}
-
-function statOf(pid: number): { readonly state: string; readonly ticks: number } | null {
-  // The name of the program is in parentheses and may contain anything.
-  const [state = '', ...fields] = read(`/proc/${pid}/stat`).split(') ').at(-1)?.split(' ') ?? [];
-  const ticks = Number(fields[10]) + Number(fields[11]); // utime, stime
-  return Number.isFinite(ticks) ? { state, ticks } : null;
-}
-
-function rssOf(pid: number): number {
-  const [, kilobytes] = /^VmRSS:\s+(\d+) kB$/m.exec(read(`/proc/${pid}/status`)) ?? [];
-  return Number(kilobytes ?? 0) * 1024;
-}
-
-function childrenOf(pid: number): number[] {
-  const text = read(`/proc/${pid}/task/${pid}/children`).trim();
-  return text === '' ? [] : text.split(' ').map(Number);
-}
-
-function read(file: string): string {
-  try {
-    return readFileSync(file, 'latin1');
-  } catch {
-    return '';
-  }
+  return { cpuSeconds, rssBytes, paused };
 }

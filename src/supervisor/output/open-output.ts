@@ -1,7 +1,9 @@
 /** Opens outputs to what the supervisor writes to: pipes, files and terminals. None of them can block the event loop. */
-import { constants, fstatSync, openSync, writev } from 'node:fs';
+
+import { fstatSync, writev } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { isatty } from 'node:tty';
+import { nonBlockingTerminal } from './non-blocking-terminal.ts';
 import { Output, type Send } from './output.ts';
 import { Spill } from './spill.ts';
 import type { BlockPool } from './text-blocks.ts';
@@ -44,15 +46,6 @@ export function terminalSend(): Send {
 /** Returns standard error if it is a terminal, else null. To anything else Node's own writes do not block either. */
 export function terminalErrors(): Output | null {
   return isatty(2) ? new Output(sendToDescriptor(nonBlockingTerminal(2)), null) : null;
-}
-
-/** Opens the terminal of a descriptor a second time. O_NONBLOCK on the descriptor itself would also apply to the user's shell. */
-function nonBlockingTerminal(descriptor: 1 | 2): number {
-  try {
-    return openSync(`/dev/fd/${descriptor}`, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
-  } catch {
-    return descriptor; // not ours to open, as after su: writes may then block a thread, but not the loop
-  }
 }
 
 /** Writes through a stream that Node drives by polling. */

@@ -1,11 +1,10 @@
 /** Finds out, before processes start, who already holds the ports that they are going to listen on. */
 
-import { createServer } from 'node:net';
-import { errnoCode } from '../../base/go/errno.ts';
+import { system } from '../../base/system/system.ts';
 import { type ListenUrl, listenUrlsOf } from '../etcd/members.ts';
 import { programOf } from '../plan.ts';
 import type { ProcessSpec } from '../process/spec.ts';
-import { holderText, listeners } from './holder.ts';
+import { holderText } from './holder.ts';
 
 const secondLookMs = 50;
 
@@ -20,25 +19,22 @@ export async function portConflicts(
   specs: readonly Pick<ProcessSpec, 'name' | 'command' | 'env' | 'port'>[],
 ): Promise<PortConflicts> {
   if (specs.length === 0) return { refused: new Map(), warnings: [] };
-  const listening = new Set(listeners().map((one) => one.port));
-  const warnings = specs.flatMap(({ name, port }) => {
+  const etcds = specs.filter((spec) => programOf(spec.command) === 'etcd');
+  // etcd itself does not read the variable.
+  const users = specs.filter((spec) => !etcds.includes(spec) || /\$\{?PORT\b/.test(spec.command));
+  const listening = new Set(await system.listening(users.flatMap(({ port }) => port ?? [])));
+  const warnings = users.flatMap(({ name, port }) => {
     if (port === null || !listening.has(port)) return [];
     return [`port ${port}, the PORT of ${name}, is in use${holderText(port)}`];
   });
-  const etcds = specs.filter((spec) => programOf(spec.command) === 'etcd');
   const busy = await Promise.all(
-    etcds.map(async ({ name, command, env }) => [name, await busyUrls(command, env, listening)] as const),
+    etcds.map(async ({ name, command, env }) => [name, await busyUrls(command, env)] as const),
   );
   return { refused: new Map(busy.filter(([, reasons]) => reasons.length > 0)), warnings };
 }
 
-async function busyUrls(
-  command: string,
-  env: ProcessSpec['env'],
-  listening: ReadonlySet<number>,
-): Promise<readonly string[]> {
-  // If the kernel shows no table of sockets, all addresses are tried.
-  const urls = listenUrlsOf(command, env).filter(({ port }) => listening.size === 0 || listening.has(port));
+async function busyUrls(command: string, env: ProcessSpec['env']): Promise<readonly string[]> {
+  const urls = listenUrlsOf(command, env);
   const busy = await Promise.all(urls.map(async (url) => ((await staysTaken(url)) ? [url] : [])));
   return busy.flat().map(({ port, flag, isDefault }) => {
     const of = isDefault ? `, etcd's default for --${flag},` : ` of --${flag}`;
@@ -53,12 +49,7 @@ async function staysTaken(url: ListenUrl): Promise<boolean> {
   return isTaken(url);
 }
 
-/** Asks the kernel whether the address is taken. Only the kernel knows which addresses exclude each other. */
-function isTaken({ host, port }: ListenUrl): Promise<boolean> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    // Any error but EADDRINUSE is left for etcd itself to report.
-    server.once('error', (error) => resolve(errnoCode(error) === 'EADDRINUSE'));
-    server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(false)));
-  });
+/** Any other error is left for etcd itself to report. */
+async function isTaken({ host, port }: ListenUrl): Promise<boolean> {
+  return (await system.listenError(host, port)) === 'EADDRINUSE';
 }

@@ -1,6 +1,7 @@
 /** Sends signals to processes, and asks about them, although they may end at any moment. */
+
 import { errnoCode } from '../../base/go/errno.ts';
-import { readIfThere } from '../small-files.ts';
+import { system } from '../../base/system/system.ts';
 
 /** Sends a signal to a process, or to a process group if the id is negative. Does nothing if it has ended in the meantime. */
 export function trySignal(pid: number, signal: NodeJS.Signals): void {
@@ -19,6 +20,5 @@ export function isAlive(pid: number): boolean {
   } catch (error) {
     if (errnoCode(error) !== 'EPERM') return false;
   }
-  // In a container whose first process does not reap its children, every orphan stays as a zombie.
-  return !/\) Z /.test(readIfThere(`/proc/${pid}/stat`));
+  return !system.isZombie(pid);
 }

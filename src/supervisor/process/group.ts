@@ -2,8 +2,10 @@
  * The process group of one instance, as the operating system has it: starting its leader, signals, suspension, and what the leader leaves
  * behind. This does not use tree-kill, which misses children that have left the tree.
  */
+
 import { existsSync } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
+import { system } from '../../base/system/system.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { trySignal } from './alive.ts';
 import { commandOf, type Program } from './launcher.ts';
@@ -12,7 +14,7 @@ import type { Exit, Signal } from './machine.ts';
 import { startOnPipes } from './on-pipes.ts';
 import { startOnTerminal, type TerminalLeader } from './on-terminal.ts';
 import type { Pipes } from './pipes.ts';
-import { groupExists, groupOf, type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
+import { groupExists, type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /** The explanation of the system error E2BIG. */
@@ -129,7 +131,7 @@ export class ProcessGroup {
   #send(signal: NodeJS.Signals): void {
     const daemon = this.#daemon;
     if (!this.#isGone) trySignal(-this.id, signal);
-    if (daemon !== null && daemon !== this.id && groupOf(daemon) !== this.id)
+    if (daemon !== null && daemon !== this.id && system.status(daemon)?.groupId !== this.id)
       trySignal(groupExists(daemon) ? -daemon : daemon, signal);
   }
 

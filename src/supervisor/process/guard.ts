@@ -1,14 +1,14 @@
 /**
  * Runs a small shell that outlives the supervisor for a moment. If the supervisor dies without warning (kill -9, out of memory), the shell
  * kills everything that the supervisor ran and gives back the terminal that a dashboard had. It notices the death when its standard input
- * ends. Outside of Linux it finds process groups only, so a record of the run lets the next run end the rest.
+ * ends.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { isatty } from 'node:tty';
+import { system } from '../../base/system/system.ts';
 import { within } from '../../base/within.ts';
-import { controlFolder } from '../control/path.ts';
-import { RunRecord } from '../run-record.ts';
-import { markDescriptor } from './pipes.ts';
+import { outputDescriptors, tagVariable } from './scan.ts';
 
 /**
  * The guard reads these lines:
@@ -18,10 +18,13 @@ import { markDescriptor } from './pipes.ts';
  * - `bye` before an orderly end
  *
  * If the input ends without `bye`, the guard writes that text, without waiting for a terminal that is blocked. It kills the groups and
- * then, on Linux, all processes that carry the run's tag or have one of the outputs. Some may have been forked in the meantime, so it looks
+ * then all processes that carry the run's tag or have one of the outputs. Some may have been forked in the meantime, so it looks
  * again until it has found nothing twice. Finally it removes the folders.
  */
 const script = `trap '' INT TERM HUP
+search() {
+${system.searchScript(tagVariable, outputDescriptors)}
+}
 known=' '
 folders=
 undo=
@@ -49,15 +52,11 @@ for one in $known; do
 done
 round=0
 empty=0
-while [ $round -lt 10 ] && [ $empty -lt 2 ] && [ -d /proc/self ]; do
-  found=$(grep -lsF "$1" /proc/[0-9]*/environ
-    [ -z "$outputs" ] || ls -ln /proc/[0-9]*/fd/[12] /proc/[0-9]*/fd/${markDescriptor} 2>/dev/null | grep -F "$outputs" | sed 's/ -> .*//; s/.* //')
+while [ $round -lt 10 ] && [ $empty -lt 2 ]; do
+  found=$(search "$1")
   empty=$((empty + 1))
   [ -z "$found" ] || empty=0
-  for file in $found; do
-    pid=\${file#/proc/}
-    kill -s KILL "\${pid%%/*}"
-  done
+  for pid in $found; do kill -s KILL "$pid"; done
   round=$((round + 1))
 done
 printf '%s\\n' "$folders" | while read -r folder; do
@@ -71,7 +70,6 @@ const closeGraceMs = 1_000;
 export class Guard {
   readonly #child: ChildProcess;
   readonly #exited: Promise<void>;
-  readonly #record: RunRecord | null;
   /** The items that the guard has been told for each group. */
   readonly #items = new Map<number, readonly string[]>();
   /** Lines that have not been sent yet. */
@@ -79,12 +77,10 @@ export class Guard {
 
   /** `runTag` is what the tags of all instances of the run begin with. */
   constructor(runTag: string) {
-    const folder = process.platform === 'linux' ? null : controlFolder();
-    this.#record = folder?.ok === true ? new RunRecord(folder.value, runTag) : null;
     this.#child = spawn('/bin/sh', ['-c', script, 'clusterctl-guard', runTag], {
       cwd: '/',
       // No variable here may carry the tag of the run, or the guard would find itself.
-      env: { PATH: process.env['PATH'] },
+      env: { PATH: `${process.env['PATH'] ?? ''}:/usr/bin:/bin` },
       stdio: ['pipe', 'ignore', 'ignore', isatty(1) ? 1 : 'ignore'],
       detached: true,
     });
@@ -101,13 +97,11 @@ export class Guard {
     const items = [String(groupId), ...outputs];
     this.#items.set(groupId, items);
     for (const item of items) this.#note(`+${item}`);
-    this.#record?.groupStarted(groupId);
   }
 
   groupOver(groupId: number): void {
     for (const item of this.#items.get(groupId) ?? []) this.#note(`-${item}`);
     this.#items.delete(groupId);
-    this.#record?.groupOver(groupId);
   }
 
   /** Registers a folder by its absolute path. If the supervisor is killed, the folder is removed with everything in it. */
@@ -128,19 +122,19 @@ export class Guard {
     this.#tell();
     this.#child.stdin?.end();
     const killing = setTimeout(() => this.#child.kill('SIGKILL'), closeGraceMs);
-    await within(Promise.all([this.#exited, this.#record?.close()]), 2 * closeGraceMs);
+    await within(this.#exited, 2 * closeGraceMs);
     clearTimeout(killing);
   }
 
   /**
    * Queues a line for the guard. On Linux, a hundred starts in a row become one message. It is sent before any output of the new processes
-   * is read, because later the supervisor may be gone. On other systems the guard cannot find unknown processes by their tags, so each line
-   * is sent at once.
+   * is read, because later the supervisor may be gone. On macOS the guard cannot see the tags of Apple's own programs, so each line is
+   * sent at once.
    */
   #note(line: string): void {
-    if (this.#untold === '' && process.platform === 'linux') queueMicrotask(() => this.#tell());
+    if (this.#untold === '' && system.name === 'Linux') queueMicrotask(() => this.#tell());
     this.#untold += `${line}\n`;
-    if (process.platform !== 'linux') this.#tell();
+    if (system.name !== 'Linux') this.#tell();
   }
 
   #tell(): void {

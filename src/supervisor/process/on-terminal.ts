@@ -2,11 +2,13 @@
  * Runs a command on a pseudo-terminal of its own, for programs that use colours, buffers or questions differently without one. Its output
  * is read like that of a pipe, and what somebody types goes to its standard input.
  */
+
 import { accessSync, closeSync, constants as files, openSync } from 'node:fs';
 import { constants } from 'node:os';
 import { Readable } from 'node:stream';
 import type { IPty } from '@lydell/node-pty';
 import { err, ok, type Result } from '../../base/result.ts';
+import { system } from '../../base/system/system.ts';
 import { isAlive } from './alive.ts';
 import { inShell } from './direct-command.ts';
 import { type Program, underLauncher } from './launcher.ts';
@@ -31,6 +33,9 @@ let library: typeof import('@lydell/node-pty') | null = null;
 
 /** Call this before the first process starts on a terminal. The error says how to get what is missing. */
 export async function loadTerminals(): Promise<Result<null, string>> {
+  // The library would load, and crash when it starts the first process.
+  if (!system.hasUsualLibc())
+    return err('terminals need glibc, and this system has another C library, such as musl: leave out tty');
   try {
     library ??= await import('@lydell/node-pty');
     return ok(null);

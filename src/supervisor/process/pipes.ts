@@ -5,11 +5,13 @@
  *
  * Other systems open sockets by such a path too. They get none of these pipes, because Node does not see the end of a named one on macOS.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, mkdtempSync, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { system } from '../../base/system/system.ts';
 import { runsNode } from './runs-node.ts';
 import type { ProcessSpec } from './spec.ts';
 
@@ -60,7 +62,7 @@ export class PipePool {
   #hasFailed = false;
   #isClosed = false;
 
-  constructor(isNeeded = process.platform === 'linux') {
+  constructor(isNeeded = system.name === 'Linux') {
     this.#isNeeded = isNeeded;
   }
 

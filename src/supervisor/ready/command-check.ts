@@ -2,6 +2,7 @@
 
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { system } from '../../base/system/system.ts';
 import { trySignal } from '../process/alive.ts';
 
 /** The folder and the environment in which the command of a check runs. */
@@ -28,8 +29,8 @@ export async function commandSucceeds(
     if (child.pid !== undefined) trySignal(-child.pid, 'SIGKILL');
   };
   const end = () => {
-    if (calledOff.aborted) endGroup();
-    else void endTree(child.pid).then(endGroup);
+    if (calledOff.aborted || child.pid === undefined) endGroup();
+    else void system.killTree(child.pid).then(endGroup);
   };
   signal.addEventListener('abort', end);
   calledOff.addEventListener('abort', endGroup);
@@ -42,14 +43,4 @@ export async function commandSucceeds(
   if (result.exitCode !== undefined) return err(`\`${command}\` exits with ${result.exitCode}`);
   if (result.signal !== undefined) return err(`\`${command}\` dies of ${result.signal}`);
   return err(result.originalMessage ?? 'cannot run');
-}
-
-/** Ends the whole tree, including what has left the process group. Never rejects. */
-async function endTree(pid: number | undefined): Promise<void> {
-  if (pid === undefined) return;
-  const [{ execa }, { default: treeKill }] = await Promise.all([import('execa'), import('tree-kill')]);
-  // tree-kill runs the same program. If that cannot be started, tree-kill throws where nobody can catch it, so this tries first.
-  const [program, parent] = process.platform === 'darwin' ? ['pgrep', '-P'] : ['ps', '--ppid'];
-  const { code } = await execa(program, [parent, String(pid)], { stdio: 'ignore', reject: false });
-  if (code === undefined) await new Promise<void>((resolve) => treeKill(pid, 'SIGKILL', () => resolve()));
 }

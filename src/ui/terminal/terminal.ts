@@ -4,10 +4,11 @@
  * has been taken.
  */
 
-import { closeSync, constants, openSync, writeSync } from 'node:fs';
+import { closeSync, writeSync } from 'node:fs';
 import { StringDecoder } from 'node:string_decoder';
 import type { ReadStream, WriteStream } from 'node:tty';
 import { errnoCode } from '../../base/go/errno.ts';
+import { nonBlockingTerminal } from '../../supervisor/output/non-blocking-terminal.ts';
 import { isInBackground } from './background.ts';
 
 /**
@@ -67,7 +68,7 @@ export class Terminal {
     this.#output = output;
     this.#events = events;
     this.#isWithShell = isWithShell;
-    this.#descriptor = nonBlocking(output.fd);
+    this.#descriptor = nonBlockingTerminal(output.fd);
     if (input.isTTY) process.on('exit', () => keepSettings(input));
   }
 
@@ -221,13 +222,4 @@ function ignore(): void {}
 function keepSettings(input: ReadStream): void {
   const { _handle: handle } = input as { readonly _handle?: { readonly fd?: number } | null };
   if (isInBackground() && handle?.fd !== undefined) closeSync(handle.fd);
-}
-
-/** Opens the terminal a second time. O_NONBLOCK on the descriptor itself would also apply to the user's shell. */
-function nonBlocking(descriptor: number): number {
-  try {
-    return openSync(`/dev/fd/${descriptor}`, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
-  } catch {
-    return descriptor;
-  }
 }

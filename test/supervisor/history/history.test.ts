@@ -86,7 +86,7 @@ describe('a history that cannot go on', () => {
     expect(failures).toEqual([expect.stringContaining('ENOENT')]);
   });
 
-  it('says so when the disk is full', async () => {
+  it.runIf(existsSync('/dev/full'))('says so when the disk is full (needs /dev/full)', async () => {
     symlinkSync('/dev/full', historyFile(folder, 'a'));
     const failed = new Promise<Error>((resolve) => {
       const writer = new HistoryWriter(folder, 'a');

@@ -1,7 +1,7 @@
 /** Tests the observer with etcds that exist only in the tests' answers. */
 
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,6 +17,7 @@ import { Observer } from '../../../src/supervisor/observe/observer.ts';
 import { defaultRestart } from '../../../src/supervisor/process/restart-policy.ts';
 import type { ProcessSpec } from '../../../src/supervisor/process/spec.ts';
 import { cutLinks } from '../../support/fault-links.ts';
+import { stateOf } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 import { adminStatus } from './admin-status.ts';
 
@@ -207,7 +208,7 @@ describe('Observer', () => {
       ['web', 3, 'running', undefined],
     ]);
     expect(processes[1]?.member).toMatchObject({ lag: [3], healthMs: 1.2, version: '3.6.5' });
-    if (process.platform === 'linux') expect(processes[0]?.rssBytes).toBeGreaterThan(1_000_000);
+    expect(processes[0]?.rssBytes).toBeGreaterThan(1_000_000);
     expect(links[0]).toEqual({ from: 'a', to: 'b', up: true, rttMs: null, faults: ['f1'] });
     expect(faults.map((fault) => fault.id)).toEqual(['f1']);
     observer.record({ type: 'fault-effective', atMs: Date.now(), id: 'f1', afterMs: 5 });
@@ -306,7 +307,7 @@ describe('Observer', () => {
     }
   });
 
-  it.runIf(process.platform === 'linux')('does not take a leader for paused that is only throttled', async () => {
+  it('does not take a leader for paused that is only throttled', async () => {
     const child = spawn('sleep', ['600']);
     closers.push(() => child.kill('SIGKILL'));
     const { observer } = observe(new Map([['http://a', polled]]));
@@ -314,7 +315,7 @@ describe('Observer', () => {
     observer.watch(() => [running(a, child.pid)]);
     observer.started(a, child.pid ?? 0);
     child.kill('SIGSTOP');
-    await until(() => readFileSync(`/proc/${child.pid}/stat`, 'latin1').includes(') T '));
+    await until(() => stateOf(child.pid) === 'T');
     const facts = { id: 'f1', delayMs: null, command: '', text: '', targets: ['a'], links: [], healsMs: null };
     const fault = {
       ...facts,

@@ -1,45 +1,33 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { clusterHintOf, listenUrlsOf, mayBeOneCluster } from '../../../src/supervisor/etcd/members.ts';
-import { holderOf, parseListeners } from '../../../src/supervisor/ports/holder.ts';
+import { holderText } from '../../../src/supervisor/ports/holder.ts';
 
-describe('the table of sockets', () => {
-  it('gives those that listen', () => {
-    const text = `  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode
-   0: 0100007F:094B 00000000:0000 0A 00000000:00000000 00:00000000 00000000     0        0 4711 1 0000000000000000 100 0 0 10 0
-   1: 0100007F:094B 0100007F:D431 01 00000000:00000000 00:00000000 00000000     0        0 4712 1 0000000000000000 20 4 30 10 -1
-`;
-    expect(parseListeners(text)).toEqual([{ port: 2379, inode: '4711' }]);
-    expect(parseListeners('')).toEqual([]);
-  });
-});
-
-describe.runIf(process.platform === 'linux')('the holder of a port', () => {
-  it('is named with its command', async () => {
-    const server = createServer();
-    await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-    const address = server.address();
-    const port = typeof address === 'object' && address !== null ? address.port : 0;
-    expect(holderOf(port)).toEqual({ pid: process.pid, command: expect.stringContaining('node') });
-    await new Promise((resolve) => server.close(resolve));
-    expect(holderOf(port)).toBe(null);
-  });
-
-  it('is named in one line, whatever its command', async () => {
-    const script = `require('node:net').createServer().listen(0, function () {
-      console.log(this.address().port);
-    }); // \x1b[2J`;
-    const child = spawn(process.execPath, ['-e', script], { stdio: ['ignore', 'pipe', 'inherit'] });
+describe('the holder of a port', () => {
+  async function textFor(script: string, argv0 = 'node'): Promise<string> {
+    const listen =
+      "require('node:net').createServer().listen(0, function () { console.log(String(this.address().port)); })";
+    const child = spawn(process.execPath, ['-e', `${script}\n${listen}`], {
+      argv0,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     try {
       const [port] = (await once(child.stdout, 'data')) as [Buffer];
-      const command = holderOf(Number(port.toString()))?.command;
-      expect(command).toContain('listen(0, function () { console.log(this.address().port); }); // \\x1b[2J');
+      return holderText(Number(port.toString())).replace(String(child.pid), 'PID');
     } finally {
       child.kill('SIGKILL');
       await once(child, 'exit');
     }
+  }
+
+  it('is named in one line, whatever its command', async () => {
+    expect(await textFor('// \x1b[2J')).toMatch(/^ by process PID \(node -e \/\/ [ -~]+\[2J[ -~]+…\)$/);
+  });
+
+  it('is called AirPlay, if it is that part of macOS', async () => {
+    const program = '/System/Library/CoreServices/ControlCenter.app/Contents/MacOS/ControlCenter';
+    expect(await textFor('', program)).toMatch(/^ by AirPlay Receiver \(switch it off .* --base-port\)$/);
   });
 });
 

@@ -10,6 +10,7 @@ import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { resolveReady } from '../../../src/supervisor/config/settings.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
 import { etcdHealth, type PolledCheck, probe } from '../../../src/supervisor/ready/probes.ts';
+import { setsid } from '../../support/processes.ts';
 import { serveFakeMember } from '../../support/served-member.ts';
 
 const servers: Server[] = [];
@@ -122,7 +123,7 @@ describe('an attempt', () => {
     const folder = mkdtempSync(join(tmpdir(), 'clusterctl-probe-'));
     const pids = join(folder, 'pids');
     try {
-      const command = `setsid sleep 60 & echo $! >${pids}; sleep 60 & echo $! >>${pids}; wait`;
+      const command = `${setsid} sleep 60 & echo $! >${pids}; sleep 60 & echo $! >>${pids}; wait`;
       expect(await attempt({ type: 'exec', command, intervalMs: 10, timeoutMs: 1_000 })).toBe('no answer within 1 s');
       const started = readFileSync(pids, 'utf8').trim().split('\n').map(Number);
       expect(started).toHaveLength(2);

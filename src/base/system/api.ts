@@ -1,0 +1,91 @@
+/** What clusterctl needs from the operating system, and gets in different ways from Linux and macOS. `system.ts` chooses between them. */
+
+export interface System {
+  /** Features that only one kernel has, such as the tap, ask for the name. */
+  readonly name: 'Linux' | 'macOS';
+
+  /** Returns null if the process has ended, is a zombie, or cannot be seen. On macOS this blocks while `ps` runs. */
+  status(pid: number): ProcessStatus | null;
+  /** Returns true for a process that has ended, and that nobody is going to reap soon. It is cheap enough for polling. */
+  isZombie(pid: number): boolean;
+  /** Returns a table for one look at the processes. On macOS its first use blocks while `ps` runs. */
+  processes(): ProcessTable;
+  /** Like `processes`, but with their environments, and without waiting for a program in the event loop. */
+  environments(): Promise<EnvironmentTable>;
+  /** Returns what a descriptor of a process refers to, such as `socket:[42]`. Empty if it is closed, or if the system does not tell. */
+  openFile(pid: number, descriptor: number): string;
+  /** Kills a process and its descendants, including those in other sessions. Never rejects. */
+  killTree(pid: number): Promise<void>;
+  /**
+   * Shell commands that print the ids of the processes whose `variable` contains `$1`, one on each line. They also print those whose
+   * `descriptors` refer to a line of `$outputs`, if the system tells that.
+   */
+  searchScript(variable: string, descriptors: readonly number[]): string;
+
+  /**
+   * Locks a file or a directory as flock(2) does, without waiting. The lock ends with the process, even after kill -9. Resolves to null if
+   * another lock is in the way, and rejects if the path cannot be opened or locked.
+   */
+  lock(path: string, mode: LockMode): Promise<Release | null>;
+
+  /** Reserves the number of a TCP port among all supervisors of the machine, until the process ends. Resolves to null if it is taken. */
+  claimPort(port: number): Promise<Release | null>;
+  /** Resolves to the reason why a server cannot have this address to itself, such as `EADDRINUSE`, or to null if it can. */
+  listenError(host: string, port: number): Promise<string | null>;
+  /** Resolves to those of the ports on which somebody listens. */
+  listening(ports: readonly number[]): Promise<readonly number[]>;
+  /** Returns who listens on a port, or null if nobody is found. It looks through all processes, so call it only for ports that are in use. */
+  portHolder(port: number): PortHolder | null;
+  /** Returns the established TCP connections of these processes. */
+  connections(pids: readonly number[]): readonly Connection[];
+
+  /** Returns a path that opens the terminal of a descriptor anew, with flags of its own, or null if there is none. */
+  terminalPath(descriptor: number): string | null;
+  /** Returns false if native modules from npm do not fit this system's C library, as on Alpine. */
+  hasUsualLibc(): boolean;
+}
+
+export interface ProcessStatus {
+  readonly parentId: number;
+  readonly groupId: number;
+  /** The group that has the terminal of the process. Not positive if it has no terminal. */
+  readonly foregroundGroupId: number;
+  /** True if a signal has stopped it. */
+  readonly isSuspended: boolean;
+  /** A text that tells the process from a later one with the same id. */
+  readonly startedAt: string;
+  readonly cpuSeconds: number;
+}
+
+export interface ProcessTable {
+  /** Empty only if the system does not tell, as in a sandbox. */
+  ids(): readonly number[];
+  /** Null as for `System.status`. */
+  status(pid: number): ProcessStatus | null;
+  children(pid: number): readonly number[];
+  residentBytes(pid: number): number;
+}
+
+export interface EnvironmentTable extends Pick<ProcessTable, 'ids' | 'status'> {
+  /** Returns the variables as `NAME=VALUE`, separated by NUL. Null if the process has ended, or if we may not look. */
+  environment(pid: number): string | null;
+}
+
+export type LockMode = 'shared' | 'exclusive';
+
+/** Gives up a lock or a claim, and resolves when others can have it. Call it once. */
+export type Release = () => Promise<void>;
+
+export interface PortHolder {
+  /** Null if the process belongs to another user. */
+  readonly pid: number | null;
+  /** Its words are separated by blanks or NUL, and may contain anything. */
+  readonly command: string;
+}
+
+/** One end of a TCP connection. */
+export interface Connection {
+  readonly pid: number;
+  readonly localPort: number;
+  readonly remotePort: number;
+}

@@ -1,0 +1,87 @@
+/** Linux tells nearly everything through /proc, so this works in an image without `ps`. */
+import type { Connection, EnvironmentTable, PortHolder, ProcessStatus, ProcessTable, System } from './api.ts';
+import { bindError } from './bind.ts';
+import { claimName, lock } from './linux-locks.ts';
+import { numbersIn, openFile, parseStat, readProc, tcpSockets } from './proc.ts';
+
+/** Each question reads the kernel's present state, so one table serves all looks. */
+const table: ProcessTable & EnvironmentTable = {
+  ids: () => numbersIn(''),
+  status,
+  children: (pid) => readProc(`${pid}/task/${pid}/children`)?.match(/\d+/g)?.map(Number) ?? [],
+  residentBytes: (pid) => Number(/^VmRSS:\s+(\d+) kB$/m.exec(readProc(`${pid}/status`) ?? '')?.[1] ?? 0) * 1024,
+  environment: (pid) => readProc(`${pid}/environ`),
+};
+
+export const linux: System = {
+  name: 'Linux',
+  status,
+  // In a container whose first process does not reap its children, every orphan stays as a zombie.
+  isZombie: (pid) => /\) Z [^)]*$/.test(readProc(`${pid}/stat`) ?? ''),
+  processes: () => table,
+  environments: async () => table,
+  openFile,
+  killTree,
+  searchScript,
+  lock,
+  // Where there is no such namespace, nothing can be claimed.
+  claimPort: (port) => claimName(`clusterctl-port-${port}`).catch(() => async () => {}),
+  listenError: bindError,
+  async listening(ports) {
+    const taken = new Set(tcpSockets('listening').map(({ localPort }) => localPort));
+    return ports.filter((port) => taken.has(port));
+  },
+  portHolder,
+  connections,
+  terminalPath: (descriptor) => `/dev/fd/${descriptor}`,
+  hasUsualLibc: () => /^$|\/libc(?:\.so\.6|-2\.\d+\.so)\b/.test(readProc('self/maps') ?? ''),
+};
+
+function status(pid: number): ProcessStatus | null {
+  return parseStat(readProc(`${pid}/stat`) ?? '');
+}
+
+async function killTree(root: number): Promise<void> {
+  // `children` would miss those that other threads have started.
+  const parents = table.ids().map((pid) => [pid, status(pid)?.parentId] as const);
+  const tree = new Set([root]);
+  for (const one of tree) for (const [pid, parent] of parents) if (parent === one) tree.add(pid);
+  for (const pid of tree) {
+    try {
+      process.kill(pid, 'SIGKILL');
+    } catch {
+      // It has ended in the meantime.
+    }
+  }
+}
+
+/** With -F, busybox's grep stops at the first NUL. So the text becomes a pattern, in which the dots are escaped. */
+function searchScript(variable: string, descriptors: readonly number[]): string {
+  const links = descriptors.map((descriptor) => `/proc/[0-9]*/fd/${descriptor}`).join(' ');
+  return `{
+  grep -ls "${variable}=.*$(echo "$1" | sed 's/[.]/[.]/g')" /proc/[0-9]*/environ
+  [ -z "$outputs" ] || ls -ln ${links} 2>/dev/null | grep -F "$outputs" | sed 's/ -> .*//; s/.* //'
+} | sed 's|^/proc/||; s|/.*||'`;
+}
+
+function portHolder(port: number): PortHolder | null {
+  const sockets = new Set(tcpSockets('listening').flatMap(({ localPort, file }) => (localPort === port ? file : [])));
+  if (sockets.size === 0) return null;
+  const pid = table.ids().find((one) => filesOf(one).some((file) => sockets.has(file)));
+  if (pid === undefined) return { pid: null, command: '' };
+  return { pid, command: Buffer.from(readProc(`${pid}/cmdline`) ?? '', 'latin1').toString() };
+}
+
+function connections(pids: readonly number[]): Connection[] {
+  const sockets = new Map(tcpSockets('established').map(({ file, ...ports }) => [file, ports]));
+  return pids.flatMap((pid) =>
+    filesOf(pid).flatMap((file) => {
+      const ports = sockets.get(file);
+      return ports === undefined ? [] : { pid, ...ports };
+    }),
+  );
+}
+
+function filesOf(pid: number): string[] {
+  return numbersIn(`${pid}/fd`).map((descriptor) => openFile(pid, descriptor));
+}

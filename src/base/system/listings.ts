@@ -1,0 +1,47 @@
+/** Parses what ps(1) and lsof(8) print on macOS. Pure. */
+import type { Connection, ProcessStatus } from './api.ts';
+
+export interface ListedProcess extends ProcessStatus {
+  readonly residentBytes: number;
+  /** Empty unless it was asked for, as the last column. */
+  readonly command: string;
+}
+
+/** The arguments of ps for the columns that `parsePs` reads, without headings. */
+export const psColumns = ['pid', 'ppid', 'pgid', 'tpgid', 'rss', 'stat', 'time', 'lstart'].flatMap((column) => [
+  '-o',
+  `${column}=`,
+]);
+
+const psRow = /^ *(\d+) +(\d+) +(\d+) +(-?\d+) +(\d+) +(\S+) +(\S+) +(\w{3} +\w{3} +\d+ +[\d:]+ +\d{4}) *(.*)$/s;
+
+/** Returns the processes by their ids, without zombies. */
+export function parsePs(text: string): ReadonlyMap<number, ListedProcess> {
+  const listed = new Map<number, ListedProcess>();
+  for (const line of text.split('\n')) {
+    const [, pid, parent, group, foreground, kilobytes, state = '', time = '', start = '', command = ''] =
+      psRow.exec(line) ?? [];
+    if (pid === undefined || state.startsWith('Z')) continue;
+    listed.set(Number(pid), {
+      parentId: Number(parent),
+      groupId: Number(group),
+      foregroundGroupId: Number(foreground),
+      isSuspended: state.startsWith('T'),
+      startedAt: start.replace(/ +/g, '-'),
+      cpuSeconds: time.split(':').reduce((sum, part) => sum * 60 + Number(part), 0),
+      residentBytes: Number(kilobytes) * 1024,
+      command,
+    });
+  }
+  return listed;
+}
+
+/** Parses the output of `lsof -Fpn`: a line such as `p42` for each process, then one such as `n[::1]:80->[::1]:50000` for each socket. */
+export function parseLsof(text: string): Connection[] {
+  let pid = 0;
+  return text.split('\n').flatMap((line) => {
+    if (line.startsWith('p')) pid = Number(line.slice(1));
+    const [, local, remote] = /^n.*:(\d+)->.*:(\d+)$/.exec(line) ?? [];
+    return local === undefined ? [] : { pid, localPort: Number(local), remotePort: Number(remote) };
+  });
+}

@@ -1,0 +1,164 @@
+/** macOS has no /proc. It tells about processes through programs that are part of every installation. Locks and claims need none of them. */
+import { execFile, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { constants } from 'node:fs';
+import { open } from 'node:fs/promises';
+import { connect } from 'node:net';
+import { errnoCode } from '../go/errno.ts';
+import type { Connection, EnvironmentTable, LockMode, PortHolder, ProcessTable, Release, System } from './api.ts';
+import { bindError } from './bind.ts';
+import { type ListedProcess, parseLsof, parsePs, psColumns } from './listings.ts';
+
+const ps = '/bin/ps';
+const lsof = '/usr/sbin/lsof';
+/** The output may have thousands of processes with their environments. A program that takes longer than the time-out is stuck. */
+const listing = {
+  env: { LC_ALL: 'C', TZ: 'UTC' },
+  encoding: 'utf8',
+  maxBuffer: 256 * 1024 * 1024,
+  timeout: 5_000,
+  killSignal: 'SIGKILL',
+} as const;
+
+/** With O_SHLOCK or O_EXLOCK, open(2) takes a flock(2) lock. Node has no names for them. */
+const lockFlags: Readonly<Record<LockMode, number>> = { shared: 0x10, exclusive: 0x20 };
+/** A connection to this machine that is neither accepted nor refused for this long waits at a server whose queue is full. */
+const connectMs = 1_000;
+
+export const macos: System = {
+  name: 'macOS',
+  status: (pid) => parsePs(outputOf(ps, ['-p', String(pid), ...psColumns])).get(pid) ?? null,
+  isZombie: () => false, // launchd reaps orphans at once
+  processes,
+  environments,
+  openFile: () => '',
+  killTree,
+  searchScript,
+  lock,
+  claimPort,
+  // The kernel lets a server have 127.0.0.1 while another one listens on all addresses, and then gives it the other's connections.
+  listenError: async (host, port) =>
+    (await bindError(host, port)) ?? ((await answers(host, port)) ? 'EADDRINUSE' : null),
+  listening,
+  portHolder,
+  connections,
+  // Opening /dev/fd/N would only duplicate the descriptor, and ignore the flags.
+  terminalPath: (descriptor) => /^\/.*/.exec(outputOf('/usr/bin/tty', [], descriptor))?.[0] ?? null,
+  hasUsualLibc: () => true,
+};
+
+function processes(): ProcessTable {
+  let listed: ReadonlyMap<number, ListedProcess> | null = null;
+  const all = () => {
+    listed ??= parsePs(outputOf(ps, ['-ax', ...psColumns]));
+    return listed;
+  };
+  return {
+    ids: () => [...all().keys()],
+    status: (pid) => all().get(pid) ?? null,
+    children: (pid) => [...all()].flatMap(([id, { parentId }]) => (parentId === pid ? id : [])),
+    residentBytes: (pid) => all().get(pid)?.residentBytes ?? 0,
+  };
+}
+
+/** ps prints the environment behind the command, but not that of Apple's own programs. */
+async function environments(): Promise<EnvironmentTable> {
+  const listed = parsePs(await laterOutputOf(ps, ['-axEww', ...psColumns, '-o', 'command=']));
+  return {
+    ids: () => [...listed.keys()],
+    status: (pid) => listed.get(pid) ?? null,
+    environment: (pid) => listed.get(pid)?.command.replaceAll(' ', '\0') ?? null,
+  };
+}
+
+async function killTree(pid: number): Promise<void> {
+  // tree-kill runs pgrep. If that cannot be started, it throws where nobody can catch it, so this tries first.
+  if (spawnSync('pgrep', ['-P', String(pid)], { stdio: 'ignore' }).error !== undefined) return;
+  const { default: treeKill } = await import('tree-kill');
+  await new Promise<void>((resolve) => treeKill(pid, 'SIGKILL', () => resolve()));
+}
+
+function searchScript(variable: string): string {
+  return `set -f
+${ps} -axEww -o pid= -o command= | while read -r pid words; do
+  case $words in *"$1"*)
+    for word in $words; do
+      case $word in ${variable}=*"$1"*) echo "$pid" ;; esac
+    done ;;
+  esac
+done`;
+}
+
+async function lock(path: string, mode: LockMode): Promise<Release | null> {
+  try {
+    const file = await open(path, constants.O_RDONLY | constants.O_NONBLOCK | lockFlags[mode]);
+    return () => file.close();
+  } catch (error) {
+    if (errnoCode(error) === 'EAGAIN') return null;
+    throw error;
+  }
+}
+
+/**
+ * A claim is a UDP socket: only one process of the machine can have its port, and it leaves no file behind. Applications may want the UDP
+ * port with the number of their PORT, so the low numbers are moved to just below those that the kernel hands out, which begin at 49152.
+ */
+async function claimPort(port: number): Promise<Release | null> {
+  const socket = process.getBuiltinModule('node:dgram').createSocket('udp4').unref();
+  const release = () => new Promise<void>((resolve) => socket.close(resolve));
+  try {
+    const bound = once(socket, 'listening');
+    socket.bind({ address: '127.0.0.1', port: port < 16_384 ? port + 32_768 : port, exclusive: true });
+    await bound;
+    return release;
+  } catch (error) {
+    await release();
+    return errnoCode(error) === 'EADDRINUSE' ? null : async () => {}; // a sandbox may forbid UDP
+  }
+}
+
+/** Binding all addresses would tell the same, but the firewall would ask the user about it. */
+async function listening(ports: readonly number[]): Promise<readonly number[]> {
+  const isTaken = async (port: number) => (await answers('127.0.0.1', port)) || answers('::1', port);
+  const taken = await Promise.all(ports.map(isTaken));
+  return ports.filter((_, at) => taken[at]);
+}
+
+/** Whether a server listens at an address of this machine. It gets a connection that is closed at once. */
+function answers(host: string, port: number): Promise<boolean> {
+  if (!(port > 0 && port <= 65_535)) return Promise.resolve(false);
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, timeout: connectMs });
+    const end = (isThere: boolean) => {
+      socket.destroy();
+      resolve(isThere);
+    };
+    socket.on('connect', () => end(true)).on('error', () => end(false));
+    // After a stall of this process, the timer comes before the answer that has long been there.
+    socket.on('timeout', () => setImmediate(end, true));
+  });
+}
+
+/** lsof shows only the processes of this user. */
+function portHolder(port: number): PortHolder | null {
+  const [, pid] = /^p(\d+)$/m.exec(outputOf(lsof, ['-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-Fp'])) ?? [];
+  return pid === undefined ? null : { pid: Number(pid), command: outputOf(ps, ['-ww', '-p', pid, '-o', 'command=']) };
+}
+
+function connections(pids: readonly number[]): Connection[] {
+  if (pids.length === 0) return [];
+  return parseLsof(outputOf(lsof, ['-nP', '-a', '-p', pids.join(), '-iTCP', '-sTCP:ESTABLISHED', '-Fpn']));
+}
+
+/** Returns what a program prints. That is nothing if it is stuck, or if a sandbox forbids it. It exits with 1 if it finds nothing. */
+function outputOf(program: string, words: readonly string[], input: number | 'ignore' = 'ignore'): string {
+  const { stdout, error } = spawnSync(program, words, { ...listing, stdio: [input, 'pipe', 'ignore'] });
+  return error === undefined ? stdout : '';
+}
+
+function laterOutputOf(program: string, words: readonly string[]): Promise<string> {
+  // Some errors of a start, such as EPERM, are thrown at once.
+  return new Promise<string>((resolve) => {
+    execFile(program, words, listing, (error, stdout) => resolve(error === null ? stdout : ''));
+  }).catch(() => '');
+}

@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { parseLsof, parsePs } from '../../../src/base/system/listings.ts';
+
+it("reads the columns of Apple's ps, and leaves out zombies", () => {
+  const text = [
+    '    7     1     7    0   2048 Ss   125:03.50 Sun Nov  2 12:04:01 2026     sh -c x A=b',
+    '   12     7     7   12     16 T+     0:00.01 Sun Nov 22 02:04:01 2026    ',
+    '   13     7     7    0      0 Z      0:00.00 Sun Nov 22 02:04:01 2026     <defunct>',
+  ].join('\n');
+  const listed = parsePs(text);
+  expect([...listed.keys()]).toEqual([7, 12]);
+  expect(listed.get(7)).toEqual({
+    parentId: 1,
+    groupId: 7,
+    foregroundGroupId: 0,
+    isSuspended: false,
+    startedAt: 'Sun-Nov-2-12:04:01-2026',
+    cpuSeconds: 7503.5,
+    residentBytes: 2 * 1024 * 1024,
+    command: 'sh -c x A=b',
+  });
+  expect(listed.get(12)).toMatchObject({ isSuspended: true, foregroundGroupId: 12, command: '' });
+});
+
+it('reads connections from lsof', () => {
+  expect(parseLsof('p4\nf20\nn127.0.0.1:80->127.0.0.1:50000\np5\nf3\nn[::1]:1->[::1]:2\nn*:9\n')).toEqual([
+    { pid: 4, localPort: 80, remotePort: 50000 },
+    { pid: 5, localPort: 1, remotePort: 2 },
+  ]);
+});
