@@ -40,7 +40,7 @@ runs:
         "$ACTION/examples/ci/run-scenarios.sh" $SCENARIOS
     - name: Keep the evidence
       if: always() && inputs.artifact != ''
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.artifact }}
         path: ${{ inputs.evidence }}

@@ -33,7 +33,7 @@ let folder = '';
 let caches = '';
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
-  caches = join(folder, 'home/.cache/clusterctl/code');
+  caches = join(folder, 'home', process.platform === 'darwin' ? 'Library/Caches' : '.cache', 'clusterctl/code');
   writeFileSync(join(folder, 'spy.cjs'), spy);
   for (const file of ['etcdctl.js', 'etcdctl.bundle.js', 'etcdctl.cache'])
     copyFileSync(join(dist, file), join(folder, file));

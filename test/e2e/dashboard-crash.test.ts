@@ -2,6 +2,7 @@
  * `clusterctl start` gives the terminal back even if it ends by a bug. No known bug ends it, so a module that Node loads before it brings one
  * along.
  */
+import { withoutAirPlay } from '../support/processes.ts';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,7 +34,7 @@ describe('the terminal', () => {
     terminal.kill('SIGUSR2');
     expect(await terminal.ended).toBe(expected);
     const { bytes } = terminal;
-    expect(bytes.startsWith(enterSequence)).toBe(true);
+    expect(withoutAirPlay(bytes).startsWith(enterSequence)).toBe(true);
     expect(bytes.split(leaveSequence)).toHaveLength(2);
     // The report of a bug is printed on the screen that remains.
     if (end.includes('a bug')) expect(bytes.slice(bytes.indexOf(leaveSequence))).toContain('Error: a bug');

@@ -94,6 +94,16 @@ describe('clusterctl export', () => {
     for (const name of ['a', 'b'] as const) expect(runUpstart(`app-${name}-1`)).toBe(said[name]);
   });
 
+  it('gives an agent of launchd a PATH with /usr/local/bin, logs that it can write, and no other user', async () => {
+    write('Procfile', 'web: sleep 1\n');
+    expect(await run('export', 'launchd', 'Library/LaunchAgents')).toMatchObject({ code: 0, stderr: '' });
+    const text = readFileSync(join(folder, 'Library/LaunchAgents/app-web-1.plist'), 'utf8');
+    expect(text).toMatch(/<key>PATH<\/key>\s*<string>[^<]*:\/usr\/local\/bin:/);
+    expect(text).toContain('/Library/Logs/app/app-web-1.log<');
+    expect(text).not.toContain('UserName');
+    expect(existsSync(join(folder, 'Library/Logs/app'))).toBe(true);
+  });
+
   it.skipIf(!has('python3'))('writes what supervisord and launchd read, by the rules of Python', async () => {
     write('Procfile', procfile);
     write('.env', env);

@@ -43,7 +43,7 @@ export function isRunning(pid: number): boolean {
 
 /** Removes the warning that AirPlay has the default PORT. */
 export function withoutAirPlay(said: string): string {
-  return said.replace(/^.*warning: port \d+, .* by AirPlay Receiver .*\n?/gm, '');
+  return said.replace(/^.*warning: port \d+, .* by AirPlay Receiver .*\r?\n?/gm, '');
 }
 
 function read(pid: string, file: string): string {

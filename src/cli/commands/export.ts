@@ -118,9 +118,10 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   const config = await readConfig(options, { entries, specs: all }, { say: complain, checkKeys: keyProblems });
   if (!config.ok) return exitCode[config.error];
   const exported = { specs, config: config.value, added, options };
+  const folder = resolve(from, location);
   const generated = await (isEngine(format)
     ? forEngine(format, app, exported, invocation)
-    : forInitSystem(format, app, exported, invocation));
+    : forInitSystem(format, app, folder, exported, invocation));
   if (!generated.ok) return failedAll(generated.error);
   for (const message of [...generated.value.warnings, ...settingsLeftOut(exported)]) complain(`warning: ${message}`);
 
@@ -128,7 +129,6 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   const mode = exportMode(
     [...envFilesOf(options), ...ofProcesses, procfileOf(options), configFile(options)].flatMap(modeOf),
   );
-  const folder = resolve(from, location);
   try {
     const changed = writeExport(folder, generated.value.files, { format, app, force: flags.force, mode });
     if (!changed.ok) return failedAll(changed.error);
@@ -161,13 +161,17 @@ function flagMistake(app: string, flags: OwnInvocation['flags']): string | null 
 async function forInitSystem(
   format: ExportFormat,
   name: string,
+  folder: string,
   exported: Exported,
   { flags, from }: OwnInvocation,
 ): Promise<Result<Generated, string[]>> {
   const units = await localUnits(exported);
   if (!units.ok) return err([units.error]);
-  const user = flags.user === '' ? null : (flags.user ?? name);
-  const app = { name, user, log: flags.log === null ? null : resolve(from, flags.log), units: units.value };
+  // An agent of launchd runs as whoever has logged in, who cannot write to /var/log.
+  const isAgent = format === 'launchd' && folder.endsWith('/Library/LaunchAgents');
+  const user = flags.user === '' ? null : (flags.user ?? (isAgent ? null : name));
+  const usualLog = isAgent ? resolve(folder, '../Logs', name) : null;
+  const app = { name, user, log: flags.log === null ? usualLog : resolve(from, flags.log), units: units.value };
   const generated = generate(format, app);
   if (!generated.ok) return generated;
   const prepare = () => {

@@ -49,7 +49,8 @@ _clusterctl() {
     COMPREPLY+=("$line")
   done
 }
-complete -F _clusterctl clusterctl
+# The bash 3.2 of macOS has no compopt, so it offers files whenever nothing else fits.
+if type compopt &>/dev/null; then complete -F _clusterctl clusterctl; else complete -o default -F _clusterctl clusterctl; fi
 `;
 
 const zsh = `#compdef clusterctl

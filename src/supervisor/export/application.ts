@@ -57,6 +57,9 @@ export function exportMode(sources: readonly number[]): number {
 /** Letters and digits, with single dots, dashes and underscores between them: safe in every format and file system. */
 export const applicationName = /^[A-Za-z0-9]+(?:[._-][A-Za-z0-9]+)*$/;
 
+/** The PATH that init systems give a service, at most. */
+export const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+
 /** Returns the folder for logs, for formats without a journal. */
 export function logFolder(app: Application): string {
   return app.log ?? `/var/log/${app.name}`;

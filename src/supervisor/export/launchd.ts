@@ -7,6 +7,7 @@ import {
   logFolder,
   restartsWhen,
   signature,
+  systemPath,
   type Unit,
   wholeSeconds,
 } from './application.ts';
@@ -18,6 +19,7 @@ export function launchd(app: Application): readonly ExportFile[] {
   });
 }
 
+/** launchd's own PATH lacks /usr/local/bin, so each job gets one. */
 function propertyList(app: Application, unit: Unit, label: string): string {
   const log = `${logFolder(app)}/${label}.log`;
   const lines = [
@@ -29,7 +31,7 @@ function propertyList(app: Application, unit: Unit, label: string): string {
     ...pair('Label', [text(label)]),
     ...pair('EnvironmentVariables', [
       '<dict>',
-      ...Object.entries(unit.env).flatMap(([key, value]) => pair(key, [text(value)])),
+      ...Object.entries({ PATH: systemPath, ...unit.env }).flatMap(([key, value]) => pair(key, [text(value)])),
       '</dict>',
     ]),
     ...pair('ProgramArguments', [

@@ -7,12 +7,14 @@ interface Usage {
   /** CPU time so far, in seconds. */
   readonly cpuSeconds: number;
   readonly rssBytes: number;
-  /** True if a signal has stopped the process for longer than a moment. A debugger does not count. */
-  readonly paused: boolean;
+  /** The id of one of its processes that a signal has stopped, or null. A debugger does not count. */
+  readonly stopped: number | null;
 }
 
 /** What a process uses. */
 export interface MeasuredUsage extends Usage {
+  /** True if the process is stopped for longer than a moment. */
+  readonly paused: boolean;
   /** The CPU use since the measurement before, as a share of one core. Null at the first. */
   readonly cpu: number | null;
 }
@@ -45,15 +47,22 @@ export class UsageMeter {
     this.#intervalMs = intervalMs;
   }
 
-  /** Measures the processes, by name. Returns false if it is too early for that. */
+  /** Measures the processes, by name. Returns false if nothing is new, because it is too early for that. */
   measure(processes: Iterable<Measured>): boolean {
     const beginMs = performance.now();
-    if (beginMs < this.#restUntilMs) return false;
+    if (beginMs < this.#restUntilMs && !this.#hasOneResumed()) return false;
     const table = system.processes();
     for (const process of processes) this.#sample(table, process);
     const endMs = performance.now();
     this.#restUntilMs = endMs + (endMs - beginMs) / shareMax - this.#intervalMs;
     return true;
+  }
+
+  /** Where measuring is slow, as on macOS, a process would otherwise count as paused for seconds after it has resumed. */
+  #hasOneResumed(): boolean {
+    return [...this.#samples.values()].some(
+      ({ usage }) => usage.paused && usage.stopped !== null && system.status(usage.stopped)?.isSuspended !== true,
+    );
   }
 
   #sample(table: ProcessTable, { name, pid, isThrottled }: Measured): void {
@@ -66,7 +75,7 @@ export class UsageMeter {
     const atMs = performance.now();
     const isSame = before?.pid === pid && atMs > before.atMs;
     const cpu = isSame ? ((usage.cpuSeconds - before.usage.cpuSeconds) * 1000) / (atMs - before.atMs) : null;
-    const paused = usage.paused && !isThrottled;
+    const paused = usage.stopped !== null && !isThrottled;
     this.#samples.set(name, { pid, atMs, usage: { ...usage, paused, cpu: cpu === null ? null : Math.max(0, cpu) } });
   }
 
@@ -85,7 +94,7 @@ const descendantsMax = 64;
  */
 function usageOf(table: ProcessTable, pid: number): Usage | null {
   let [cpuSeconds, rssBytes] = [0, 0];
-  let paused = false;
+  let stopped: number | null = null;
   const pids = [pid];
   for (const [at, one] of pids.entries()) {
     const status = table.status(one);
@@ -93,8 +102,8 @@ function usageOf(table: ProcessTable, pid: number): Usage | null {
     if (status === null) continue;
     cpuSeconds += status.cpuSeconds;
     rssBytes += table.residentBytes(one);
-    paused ||= status.isSuspended;
+    if (status.isSuspended) stopped = one;
     if (pids.length < descendantsMax) pids.push(...table.children(one));
   }
-  return { cpuSeconds, rssBytes, paused };
+  return { cpuSeconds, rssBytes, stopped };
 }

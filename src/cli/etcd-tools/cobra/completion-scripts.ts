@@ -4,18 +4,17 @@
  */
 
 /** PROGRAM stands for the name of the program. */
-const bash = `# Completion of PROGRAM for bash: source <(PROGRAM completion bash) in ~/.bashrc,
+const bash = `# Completion of PROGRAM for bash: eval "$(PROGRAM completion bash)" in ~/.bashrc,
 # or this text as a file called PROGRAM in ~/.local/share/bash-completion/completions.
 _PROGRAM() {
-  local line=\${COMP_LINE:0:COMP_POINT} words=() answers=() answer directive current cut=
+  local line=\${COMP_LINE:0:COMP_POINT} words=() answers=() answer directive= current cut=
   # bash cuts words at = and : too, so they are read from the line again.
   read -ra words <<< "$line"
   [[ $line == *[[:space:]] ]] && words+=("")
-  current=\${words[-1]}
-  mapfile -t answers < <("\${words[0]/#\\~/$HOME}" __complete "\${words[@]:1}" 2>/dev/null)
-  (( \${#answers[@]} )) || return
-  directive=\${answers[-1]#:}
-  unset "answers[-1]"
+  current=\${words[\${#words[@]} - 1]}
+  while IFS= read -r answer; do
+    [[ $answer == :* ]] && directive=\${answer#:} || answers+=("$answer")
+  done < <("\${words[0]/#\\~/$HOME}" __complete "\${words[@]:1}" 2>/dev/null)
   case $directive in
     0) compopt -o default 2>/dev/null ;;
     16) compopt -o dirnames 2>/dev/null ;;
@@ -28,7 +27,8 @@ _PROGRAM() {
     [[ $answer == "$current"* ]] && COMPREPLY+=("$cut$answer")
   done
 }
-complete -F _PROGRAM PROGRAM
+# The bash 3.2 of macOS has no compopt, so it offers files whenever nothing else fits.
+if type compopt &>/dev/null; then complete -F _PROGRAM PROGRAM; else complete -o default -F _PROGRAM PROGRAM; fi
 `;
 
 const zsh = `#compdef PROGRAM

@@ -12,7 +12,7 @@ export function completionCommand(program: string): Command<Action> {
     description: [
       'Put one of these lines into the file that the shell reads when it starts:',
       '',
-      `bash: source <(${program} completion bash)`,
+      `bash: eval "$(${program} completion bash)"`,
       `zsh: source <(${program} completion zsh), after compinit`,
       `fish: ${program} completion fish | source`,
       `powershell: ${program} completion powershell | Out-String | Invoke-Expression`,
