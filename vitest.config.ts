@@ -54,6 +54,7 @@ const slow = [
   'observation',
   'observed-fields',
   'page-sums',
+  'platforms',
   'process-links',
   'process-terminal',
   'proxies',

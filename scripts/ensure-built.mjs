@@ -31,6 +31,10 @@ if (major < 20 || (major === 20 && minor < 19)) {
   console.error(`clusterctl: needs Node 20.19 or newer, this is ${process.versions.node}`);
   process.exit(1);
 }
+if (process.platform === 'win32') {
+  console.error('clusterctl: Windows itself is not supported: use WSL (https://aka.ms/wsl)');
+  process.exit(1);
+}
 const installed = join(root, 'node_modules', '.package-lock.json');
 // All packages are needed only for building, so an install for production has left them out.
 const isComplete = existsSync(join(root, 'node_modules', 'esbuild'));

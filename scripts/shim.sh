@@ -33,8 +33,11 @@ fi
 export CLUSTERCTL_IGNORED_SIGNALS="$shim_mask"
 
 set -- "$(CDPATH= cd -P -- "$shim_folder/.." && pwd)/$shim_program.js" "$@"
+# A supervisor names its own Node: see src/base/launch/node.ts.
+shim_node=${CLUSTERCTL_NODE-}
+[ -x "$shim_node" ] || shim_node=node
 # Unless the user asks for the debugger, it gets an address on which it cannot listen: see src/base/launch/debugger.ts.
 case "${NODE_OPTIONS-} " in
-  *--inspect[!-]* | *--inspect-[!p]* | *--inspect-publish*) exec node "$@" ;;
-  *) exec node '--inspect-port=[ff00::]:0' "$@" ;;
+  *--inspect[!-]* | *--inspect-[!p]* | *--inspect-publish*) exec "$shim_node" "$@" ;;
+  *) exec "$shim_node" '--inspect-port=[ff00::]:0' "$@" ;;
 esac

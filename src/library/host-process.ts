@@ -2,14 +2,17 @@
  * The processes that run clusters for this program (`host-loop.ts`). A cluster keeps running while this program is blocked, and ends with it.
  * When a cluster is closed, its process stays for a moment: the next cluster starts much sooner in a process that already runs.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
-import { Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { closedDebuggerFlags } from '../base/launch/debugger.ts';
+import { findNode } from '../base/launch/node.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { ResetRequest } from '../run/reset.ts';
+import { ClusterError } from './api.ts';
 import type { ClusterRequest, HostReply, HostRequest } from './host-protocol.ts';
 import { clearTimeout, setTimeout } from './real-time.ts';
 
@@ -55,8 +58,11 @@ export class HostProcess {
   /** Only `takeHost` calls this. */
   constructor(program: HostProgram, kind: string, { [extraCaVariable]: extraCa, ...environment }: NodeJS.ProcessEnv) {
     this.kind = kind;
+    const node = findNode(process.env['PATH'] ?? '');
+    if (node === null)
+      throw new ClusterError('not-ready', 'under Bun and Deno, clusters need Node: put it on the PATH');
     const flags = closedDebuggerFlags([environment['NODE_OPTIONS'] ?? '']);
-    const child = spawn(process.execPath, [...flags, join(__dirname, `${program}.js`)], {
+    const child = spawn(node, [...flags, join(__dirname, `${program}.js`)], {
       env: extraCa === undefined ? environment : { ...environment, [extraCaVariableAside]: extraCa },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
@@ -160,8 +166,8 @@ export class HostProcess {
     this.#holds += isHeld ? 1 : -1;
     const verb = this.#holds > 0 ? 'ref' : 'unref';
     this.#child[verb]();
-    this.#child.channel?.[verb]();
-    if (this.#child.stderr instanceof Socket) this.#child.stderr[verb]();
+    this.#child.channel?.[verb]?.(); // that of Bun follows its process
+    (this.#child.stderr as Socket | null)?.[verb](); // a pipe, which has these methods in Bun too
   }
 }
 

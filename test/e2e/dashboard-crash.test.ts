@@ -2,13 +2,14 @@
  * `clusterctl start` gives the terminal back even if it ends by a bug. No known bug ends it, so a module that Node loads before it brings one
  * along.
  */
-import { withoutAirPlay } from '../support/processes.ts';
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { enterSequence, leaveSequence } from '../../src/ui/terminal/terminal.ts';
+import { withoutAirPlay } from '../support/processes.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
 const bin = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));

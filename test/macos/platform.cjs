@@ -12,4 +12,4 @@ function platform() {
   Object.assign(Error, { prepareStackTrace, stackTraceLimit });
   return /^node:|\/node_modules\/(?!clusterctl\/)/.test(caller?.getFileName() ?? '') ? 'linux' : 'darwin';
 }
-Object.defineProperty(process, 'platform', { get: platform });
+Object.defineProperty(process, 'platform', { get: platform, configurable: true });

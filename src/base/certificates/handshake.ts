@@ -18,8 +18,8 @@ export class RefusedCertificate extends Error {}
 export function judgedContext({ ciphers, ...options }: SecureContextOptions): SecureContextOptions {
   const { DEFAULT_CIPHERS } = process.getBuiltinModule('node:tls');
   const list = ciphers ?? DEFAULT_CIPHERS;
-  // Node puts the level into the list for TLS 1.2, which must not be empty otherwise.
-  const takesLevel = list.split(':').some((name) => !name.startsWith('TLS_'));
+  // Node puts the level into the list for TLS 1.2, which must not be empty otherwise. The BoringSSL of Bun has no levels.
+  const takesLevel = !('boringssl' in process.versions) && list.split(':').some((name) => !name.startsWith('TLS_'));
   return {
     ...options,
     ca: [],

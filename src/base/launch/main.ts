@@ -2,11 +2,13 @@
  * The launcher, which the build writes to dist/etcd.js, clusterctl.js and the like. It makes the process behave as a program in Go does, and
  * runs the bundle of the same name. It is compiled at every start, so it must stay small.
  */
+
 import { writeFileSync } from 'node:fs';
 import { join, parse } from 'node:path';
 import { CachedScript } from './code-cache.ts';
 import { keepDebuggerClosed } from './debugger.ts';
 import { handOver } from './handover.ts';
+import { passNodeOn } from './node.ts';
 import { ignoreSignals, inheritedIgnoredSignals } from './signals.ts';
 
 const program = parse(__filename).name;
@@ -18,7 +20,12 @@ if (major < 20 || (major === 20 && minor < 19)) {
   );
   process.exit(1);
 }
+if (process.platform === 'win32') {
+  process.stderr.write(`${program}: Windows itself is not supported: use WSL (https://aka.ms/wsl)\n`);
+  process.exit(1);
+}
 
+if (!program.startsWith('etcd')) passNodeOn();
 keepDebuggerClosed();
 // Node's warnings are for those who change this program, and ask for them with --trace-warnings.
 if (![...process.execArgv, process.env['NODE_OPTIONS']].join().includes('--trace-warnings'))

@@ -29,14 +29,14 @@ async function main(): Promise<void> {
     } catch (error) {
       tell({ type: 'failed', reason: messageOf(error) });
     }
-    port.close();
+    // This ends only the thread, in which last reads may have begun. The port of Deno cannot be closed.
+    process.exit();
   };
   const fail = (error: unknown) => end(() => run.close().then(() => Promise.reject(error)));
   const suspended = () => tell({ type: 'suspended' });
   const orders: Readonly<Record<LoadOrder, () => Promise<void>>> = {
     finish: () => end(() => run.finish()),
-    // Last reads that have begun would go on for a while.
-    close: () => end(() => run.close()).then(() => process.exit()),
+    close: () => end(() => run.close()),
     'finish-part': () => run.finish().then(suspended, fail),
     'close-part': () => run.close().then(suspended, fail),
     resume() {

@@ -1,4 +1,5 @@
 /** `clusterctl export FORMAT LOCATION` writes the files with which an init system or an engine for containers runs the Procfile. */
+
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -12,7 +13,7 @@ import { processSettings } from '../../run/process-settings.ts';
 import { configFile, ownEnvFiles, readConfig } from '../../run/read-config.ts';
 import { envFilesOf, readEnvFiles } from '../../run/read-env.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
-import { applicationName, type ExportFile, exportMode } from '../../supervisor/export/application.ts';
+import { applicationName, type ExportFile, exportMode, systemPath } from '../../supervisor/export/application.ts';
 import {
   type Engine,
   type ExportFormat,
@@ -27,7 +28,7 @@ import { defineCommand, type Invocation } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { files, oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
-import { type Exported, localUnits, portableUnit, settingsLeftOut, systemPath } from '../export/units.ts';
+import { type Exported, localUnits, portableUnit, settingsLeftOut } from '../export/units.ts';
 import { writeExport } from '../export/write.ts';
 import { switchFlag, textFlag } from '../flags.ts';
 import { makeLogFolder } from '../log-folder.ts';

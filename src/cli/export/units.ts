@@ -20,12 +20,9 @@ import {
 } from '../../supervisor/config/settings.ts';
 import { neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
 import type { GeneratedCluster } from '../../supervisor/etcd/members.ts';
-import type { Unit } from '../../supervisor/export/application.ts';
+import { systemPath, type Unit } from '../../supervisor/export/application.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import { isProgram } from '../../supervisor/process/direct-command.ts';
-
-/** The PATH that init systems give a service, at most. */
-export const systemPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 /** What the user's files and flags say. */
 export interface Exported {
