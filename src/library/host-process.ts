@@ -2,7 +2,6 @@
  * The processes that run clusters for this program (`host-loop.ts`). A cluster keeps running while this program is blocked, and ends with it.
  * When a cluster is closed, its process stays for a moment: the next cluster starts much sooner in a process that already runs.
  */
-
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';

@@ -1,5 +1,4 @@
 /** The programs take signals as programs in Go do, have their own names, and open no debugger. */
-
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';

@@ -2,7 +2,6 @@
  * `clusterctl start` gives the terminal back even if it ends by a bug. No known bug ends it, so a module that Node loads before it brings one
  * along.
  */
-
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

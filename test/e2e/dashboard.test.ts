@@ -1,5 +1,4 @@
 /** The built dashboard in a pseudo-terminal, over a real cluster of three bundled members. Tests press keys and read the screen. */
-
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,4 @@
 /** What etcdctl makes of signals, of a terminal and of the system's authorities, as a process of its own. */
-
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import type { ServerHttp2Stream } from 'node:http2';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,4 @@
 /** Faults on the data, the disks, the clocks and the membership of a generated cluster of bundled members. */
-
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { TestClient } from '../support/client.ts';

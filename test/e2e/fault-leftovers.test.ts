@@ -1,5 +1,4 @@
 /** What is left of a fault when its supervisor is killed: the next run of the cluster puts everything in order. */
-
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';

@@ -1,5 +1,4 @@
 /** Faults on the processes and disks of a real cluster, the commands for them, and what remains of them at the end. */
-
 import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,5 +1,4 @@
 /** How processes end: in which order, by which signals, and with which daemons. */
-
 import { spawn, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,4 @@
 /** The built command. What it makes of the collected Procfiles is compared in supervisor-goreman.test.ts and supervisor-foreman.test.ts. */
-
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';

@@ -2,7 +2,6 @@
  * The launcher, which the build writes to dist/etcd.js, clusterctl.js and the like. It makes the process behave as a program in Go does, and
  * runs the bundle of the same name. It is compiled at every start, so it must stay small.
  */
-
 import { writeFileSync } from 'node:fs';
 import { join, parse } from 'node:path';
 import { CachedScript } from './code-cache.ts';

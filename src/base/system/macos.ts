@@ -1,4 +1,5 @@
 /** macOS has no /proc. It tells about processes through programs that are part of every installation. Locks and claims need none of them. */
+import { isatty } from 'node:tty';
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:fs';
@@ -43,7 +44,7 @@ export const macos: System = {
   portHolder,
   connections,
   // Opening /dev/fd/N would only duplicate the descriptor, and ignore the flags.
-  terminalPath: (descriptor) => /^\/.*/.exec(outputOf('/usr/bin/tty', [], descriptor))?.[0] ?? null,
+  terminalPath: (descriptor) => (isatty(descriptor) && outputOf('/usr/bin/tty', [], descriptor).trim()) || null,
   hasUsualLibc: () => true,
 };
 

@@ -1,5 +1,4 @@
 /** `clusterctl export FORMAT LOCATION` writes the files with which an init system or an engine for containers runs the Procfile. */
-
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';

@@ -1,5 +1,4 @@
 /** Finds ports for the members of generated clusters, and keeps them from other supervisors. */
-
 import { err, ok, type Result } from '../../base/result.ts';
 import { system } from '../../base/system/system.ts';
 import { claimPort, releasePort } from '../ports/claims.ts';

@@ -1,5 +1,4 @@
 /** Measures how much of the machine processes use. */
-
 import type { ProcessTable } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 

@@ -1,5 +1,4 @@
 /** Opens outputs to what the supervisor writes to: pipes, files and terminals. None of them can block the event loop. */
-
 import { fstatSync, writev } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { isatty } from 'node:tty';

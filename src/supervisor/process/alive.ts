@@ -1,5 +1,4 @@
 /** Sends signals to processes, and asks about them, although they may end at any moment. */
-
 import { errnoCode } from '../../base/go/errno.ts';
 import { system } from '../../base/system/system.ts';
 

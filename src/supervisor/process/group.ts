@@ -2,7 +2,6 @@
  * The process group of one instance, as the operating system has it: starting its leader, signals, suspension, and what the leader leaves
  * behind. This does not use tree-kill, which misses children that have left the tree.
  */
-
 import { existsSync } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
 import { system } from '../../base/system/system.ts';

@@ -3,7 +3,6 @@
  * kills everything that the supervisor ran and gives back the terminal that a dashboard had. It notices the death when its standard input
  * ends.
  */
-
 import { type ChildProcess, spawn } from 'node:child_process';
 import { isatty } from 'node:tty';
 import { system } from '../../base/system/system.ts';

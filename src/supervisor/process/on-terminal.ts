@@ -2,7 +2,6 @@
  * Runs a command on a pseudo-terminal of its own, for programs that use colours, buffers or questions differently without one. Its output
  * is read like that of a pipe, and what somebody types goes to its standard input.
  */
-
 import { accessSync, closeSync, constants as files, openSync } from 'node:fs';
 import { constants } from 'node:os';
 import { Readable } from 'node:stream';

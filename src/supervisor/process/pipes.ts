@@ -5,7 +5,6 @@
  *
  * Other systems open sockets by such a path too. They get none of these pipes, because Node does not see the end of a named one on macOS.
  */
-
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, mkdtempSync, openSync, rmSync } from 'node:fs';
