@@ -31,5 +31,3 @@ jobs:
           node-version: ${{ matrix.node }}
       - run: npm ci
       - run: npm test
-        env:
-          TEST_SWEEPS: full

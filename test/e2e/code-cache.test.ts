@@ -78,7 +78,8 @@ describe('a cache', () => {
     ['architecture', otherNode],
     ['build', { execPath: '/bin/sh' }],
   ])('is not given to a Node of another %s, which writes its own', async (_, pose) => {
-    expect([await origin(pose), await origin(pose)]).toEqual(['source', 'cache']);
+    const env = { XDG_CACHE_HOME: join(caches, '../..') };
+    expect([await origin(pose, env), await origin(pose, env)]).toEqual(['source', 'cache']);
     expect([statSync(caches).mode & 0o777, statSync(onlyCache()).mode & 0o777]).toEqual([0o700, 0o600]);
   });
 

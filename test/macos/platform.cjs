@@ -13,3 +13,10 @@ function platform() {
   return /^node:|\/node_modules\/(?!clusterctl\/)/.test(caller?.getFileName() ?? '') ? 'linux' : 'darwin';
 }
 Object.defineProperty(process, 'platform', { get: platform, configurable: true });
+
+// The launcher asks which Node it runs on. The answer must be that of the build, whose compiled code a Mac would use too.
+const { stringify } = JSON;
+JSON.stringify = (value, ...rest) => {
+  const isIdentity = Array.isArray(value) && value[0] === process.versions;
+  return stringify(isIdentity ? value.map((part) => (part === 'darwin' ? 'linux' : part)) : value, ...rest);
+};

@@ -1,4 +1,5 @@
 /** A run without a command line, in this process. */
+
 import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,6 +17,7 @@ import { defaultHistoryLimits, historyFolder } from '../../src/supervisor/histor
 import { HistoryReader } from '../../src/supervisor/history/reader.ts';
 import { Output } from '../../src/supervisor/output/output.ts';
 import { isAlive } from '../../src/supervisor/process/alive.ts';
+import { withoutAirPlay } from '../support/processes.ts';
 import { until } from '../support/until.ts';
 
 const timeoutMs = 10_000;
@@ -63,7 +65,7 @@ describe('a run', () => {
     await runs[1]?.close();
     expect(second.map(isAlive)).toEqual([false, false]);
     expect(readdirSync(join(folder, 'clusterctl'))).toEqual([]);
-    expect(said).toEqual([]);
+    expect(withoutAirPlay(said.join('\n'))).toBe('');
   });
 
   it('that is closed before its start has started nothing', async () => {

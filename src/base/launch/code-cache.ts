@@ -111,5 +111,5 @@ export class CachedScript {
 /** One version can be built in many ways, so the executable itself is part of this. */
 function nodeIdentity(): string {
   const { size, mtimeMs } = statSync(process.execPath, { throwIfNoEntry: false }) ?? {};
-  return JSON.stringify([process.versions, process.arch, process.execPath, size, mtimeMs]);
+  return JSON.stringify([process.versions, process.platform, process.arch, process.execPath, size, mtimeMs]);
 }

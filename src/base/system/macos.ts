@@ -1,10 +1,11 @@
 /** macOS has no /proc. It tells about processes through programs that are part of every installation. Locks and claims need none of them. */
-import { isatty } from 'node:tty';
+
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { connect } from 'node:net';
+import { isatty } from 'node:tty';
 import { errnoCode } from '../go/errno.ts';
 import type { Connection, EnvironmentTable, LockMode, PortHolder, ProcessTable, Release, System } from './api.ts';
 import { bindError } from './bind.ts';

@@ -1,4 +1,5 @@
 /** Reads exported files by the documentation of the init systems, and returns what would run, and with which variables. */
+import { systemPath } from '../../../src/supervisor/export/application.ts';
 import type { ExportFormat } from '../../../src/supervisor/export/generate.ts';
 
 export interface Decoded {
@@ -69,7 +70,9 @@ function fromLaunchd(text: string): Decoded {
   const [, array = ''] = /<key>ProgramArguments<\/key>\s*<array>(.*?)<\/array>/s.exec(text) ?? [];
   const keys = [...dict.matchAll(/<key>([^<]*)<\/key>/g)].map((match) => unescapeXml(match[1]));
   const values = strings(dict);
-  return { argv: strings(array), env: Object.fromEntries(keys.map((key, at) => [key, values[at] ?? ''])) };
+  // The other init systems give a service this PATH by themselves.
+  const own = keys.map((key, at) => [key, values[at] ?? '']).filter((pair) => pair.join('=') !== `PATH=${systemPath}`);
+  return { argv: strings(array), env: Object.fromEntries(own) };
 }
 
 function unescapeXml(text: string | undefined): string {
