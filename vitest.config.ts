@@ -76,6 +76,8 @@ const slow = [
   'tap-launcher',
   'tour',
 ].map((name) => `test/e2e/${name}.test.ts`);
+/** These slow tests run anyway outside Linux, where the code that they test is another. */
+const ofSystem = /\/(?:platforms|process-links|supervisor-stopping|supervisor-terminal)\./;
 const areFilesNamed = process.argv.some((word) => word.includes('test/'));
 const areAllWanted = isFull || areFilesNamed;
 const elsewhere = 'the tests with real etcd, the long tests and the simulations (.ci/run, .ci/deep)';
@@ -114,7 +116,7 @@ export default defineConfig({
           env,
           isolate,
           include: ['test/e2e/**/*.test.ts'],
-          exclude: areAllWanted ? [] : slow,
+          exclude: areAllWanted ? [] : slow.filter((file) => process.platform === 'linux' || !ofSystem.test(file)),
           maxWorkers: e2eWorkers,
           sequence: { groupOrder: 1 },
           // Programs may need longer than the usual second while many of them start.
