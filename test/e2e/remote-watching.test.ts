@@ -98,7 +98,9 @@ it('a load stays below its prefix and is not confused by the writes, leases and 
 });
 
 it('certificates and a login are taken as etcdctl takes them, and a stranger’s certificate is not', async () => {
-  const { outside, endpoints, run, write, etcdctl } = await elsewhere({ members: 1, tls: true, etcd });
+  // So many logins at the usual cost would time out on a busy machine.
+  const flags = { 'bcrypt-cost': 4 };
+  const { outside, endpoints, run, write, etcdctl } = await elsewhere({ members: 1, tls: true, etcd, flags });
   await etcdctl('user', 'add', 'root:secret');
   await etcdctl('auth', 'enable');
   const { ETCDCTL_CACERT = '', ETCDCTL_CERT = '', ETCDCTL_KEY = '' } = outside.cluster.env;
