@@ -52,7 +52,7 @@ export class Resets {
     const over = new AbortController();
     this.#over = over;
     const root = rootPassword === null ? environmentUser() : { name: 'root', password: rootPassword };
-    const attempt: Attempt = { root, over: over.signal, waitsFor: 'the faults are not healed' };
+    const attempt: Attempt = { root, over: over.signal, starts: new Map(), waitsFor: 'the faults are not healed' };
     const late = pause(withinMs, over.signal).then(() =>
       err<ResetProblem>({ code: 'timed-out', message: `not reset after ${withinMs} ms: ${attempt.waitsFor}` }),
     );
@@ -73,18 +73,12 @@ export class Resets {
     const heal = () => faults.execute({ type: 'heal', ids: 'all' });
     const healed = await heal();
     const etcds = supervisor.processes.filter(({ spec, dormant }) => spec.endpoint !== null && !dormant);
-    attempt.over.throwIfAborted();
-    attempt.waitsFor = 'not all members have started';
-    const down = etcds
-      .filter(({ state }) => state.type !== 'running')
-      .map(({ spec }) => supervisor.nameOfOnly(spec.name));
     if (!healed.ok) {
       // Some faults can be healed only by root, or while authentication is off.
       const [first] = etcds.filter(({ state }) => state.type === 'running');
       if (first !== undefined) await this.#caller(first, attempt)('/etcdserverpb.Auth/UserList', {});
       orThrow(await heal());
     }
-    if (down.length > 0) orThrow(await supervisor.execute({ command: 'start', names: down }));
     attempt.waitsFor = 'not all members answer';
     for (const members of await this.#clusters(etcds, attempt)) await emptyCluster(members);
     const dataDirs = etcds.flatMap(({ spec }) => spec.generated?.dataDir ?? []);
@@ -113,12 +107,13 @@ export class Resets {
     return [...ids].map((id) => answers.filter(({ header }) => header?.clusterId === id).map(({ call }) => call));
   }
 
-  /** Returns a function that repeats a call until it succeeds, and turns authentication off if that is in the way. */
+  /** Returns a function that repeats a call until it succeeds. It starts the member, and turns authentication off, if that is needed. */
   #caller(process: SupervisedProcess, attempt: Attempt): CallMember {
     const { name, endpoint } = process.spec;
     return async (path, request, options = {}) => {
       for (let isOpened = false; ; await pause(retryMs, attempt.over)) {
         attempt.over.throwIfAborted();
+        if (process.over) await this.#startOnce(process, attempt);
         if (process.over || endpoint === null) throw new Error(`${name} has ended: cluster.log('${name}') says why`);
         const limits = { timeoutMs: options.timeoutMs ?? callTimeoutMs, signal: attempt.over };
         const answer = await this.#clientOf(process, endpoint).call(path, request, limits);
@@ -131,6 +126,15 @@ export class Resets {
         }
       }
     };
+  }
+
+  /** A member may also end during a reset, of a fault that has just been healed. */
+  async #startOnce(process: SupervisedProcess, { starts }: Attempt): Promise<void> {
+    const { supervisor } = this.#run;
+    const names = [supervisor.nameOfOnly(process.spec.name)];
+    const started = starts.get(process) ?? supervisor.execute({ command: 'start', names });
+    starts.set(process, started);
+    orThrow(await started);
   }
 
   #clientOf(process: SupervisedProcess, endpoint: MemberEndpoint): EtcdClient {
@@ -148,6 +152,8 @@ interface Attempt {
   readonly root: User | null;
   /** Aborted when the time is up. */
   readonly over: AbortSignal;
+  /** The members that it has started. */
+  readonly starts: Map<SupervisedProcess, Promise<Result<null, string>>>;
   /** What is missing at the moment, for the error when the time is up. */
   waitsFor: string;
 }
