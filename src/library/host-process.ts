@@ -49,6 +49,7 @@ export class HostProcess {
   #said = '';
   #hasServed = false;
   #holds = 0;
+  #lastVerb: 'ref' | 'unref' = 'ref';
   /** Those who wait for a reply. */
   readonly #waiting = new Set<(reply: HostReply | null) => void>();
   #hasExited = false;
@@ -164,6 +165,9 @@ export class HostProcess {
   #hold(isHeld: boolean): void {
     this.#holds += isHeld ? 1 : -1;
     const verb = this.#holds > 0 ? 'ref' : 'unref';
+    // Bun counts these calls, so they must take turns.
+    if (verb === this.#lastVerb) return;
+    this.#lastVerb = verb;
     this.#child[verb]();
     this.#child.channel?.[verb]?.(); // that of Bun follows its process
     (this.#child.stderr as Socket | null)?.[verb](); // a pipe, which has these methods in Bun too

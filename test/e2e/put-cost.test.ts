@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest';
 import { callsOfPut, messagesAmong } from '../support/put-calls.ts';
 
-it('takes four messages and at most 4000 function calls for a put at the leader of three', async () => {
+it('takes four messages and at most 4000 function calls for a put at the leader of three', async ({ skip }) => {
+  skip(process.platform !== 'linux', 'the limit was measured on Linux');
   const calls = await callsOfPut(100);
   expect(messagesAmong(calls)).toBeCloseTo(4, 0);
   // Node's own share differs between its versions.

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
 import { isAlive } from '../../src/supervisor/process/alive.ts';
-import { setsid, stateOf } from '../support/processes.ts';
+import { isLinux, setsid, stateOf } from '../support/processes.ts';
 import { project } from './supervisor-project.ts';
 
 const here = project();
@@ -96,7 +96,8 @@ until [ -e id ]; do sleep 0.01; done`;
     return { started, pid: Number(read('id')) };
   }
 
-  it('has it ended, with a line that says how to keep it', async () => {
+  it('has it ended, with a line that says how to keep it', async ({ skip }) => {
+    skip(!isLinux, 'only Linux finds a daemon without its environment');
     write({ 'launch.sh': launcher, Procfile: 'db: sh launch.sh\n' });
     expect((await command('start'))[0]).toContain(
       'ending what it has left running; to keep a daemon, set pidFile or stop',
@@ -104,19 +105,23 @@ until [ -e id ]; do sleep 0.01; done`;
     expect(isAlive(Number(read('id')))).toBe(false);
   });
 
-  it.each(Object.entries(settings))('keeps it with %s, restarts it, and ends it with the run', async (key, setting) => {
-    const { started, pid } = await startWith(setting);
-    expect([isAlive(pid), await processes()]).toMatchObject([
-      true,
-      [{ state: 'running', ...(key === 'pidFile' && { pid }) }],
-    ]);
-    await command('run', 'restart', 'db');
-    await command('wait');
-    const next = Number(read('id'));
-    expect([isAlive(pid), isAlive(next)]).toEqual([false, true]);
-    await started.endBy('SIGTERM');
-    expect([isAlive(next), started.lines.includes('db | stopped')]).toEqual([false, key === 'stop']);
-  });
+  // Without a pid file, only Linux can wait for a daemon that has no environment.
+  it.each(Object.entries(settings).filter(([key]) => isLinux || key === 'pidFile'))(
+    'keeps it with %s, restarts it, and ends it with the run',
+    async (key, setting) => {
+      const { started, pid } = await startWith(setting);
+      expect([isAlive(pid), await processes()]).toMatchObject([
+        true,
+        [{ state: 'running', ...(key === 'pidFile' && { pid }) }],
+      ]);
+      await command('run', 'restart', 'db');
+      await command('wait');
+      const next = Number(read('id'));
+      expect([isAlive(pid), isAlive(next)]).toEqual([false, true]);
+      await started.endBy('SIGTERM');
+      expect([isAlive(next), started.lines.includes('db | stopped')]).toEqual([false, key === 'stop']);
+    },
+  );
 
   it.each(Object.entries(settings))('ends it with %s if the supervisor is killed', async (key, setting) => {
     const { started, pid } = await startWith(setting.replace('echo stopped', 'touch stopped'));
