@@ -32,32 +32,47 @@ afterEach(async () => {
 
 const names = Array.from({ length: 200 }, (_, i) => `map-${String(i).padStart(3, '0')}`);
 
-it('serves Kubernetes, whose watch misses and repeats nothing while the leader is lost', async ({ skip }) => {
-  const program = await install(apiServer);
-  if (!program.ok) return skip(program.error);
-  const cluster = await startCluster();
-  closers.push(() => cluster.close());
-  const kubernetes = await Kubernetes.start(program.value.command[0], cluster.endpoints.join(','));
-  closers.push(() => kubernetes.stop());
-  await kubernetes.post('/api/v1/namespaces', { metadata: { name: 'demo' } });
+it.for(['3.6', '3.7'] as const)(
+  'serves Kubernetes as %s, whose watch misses and repeats nothing while the leader is lost',
+  async (etcdVersion, { skip }) => {
+    const program = await install(apiServer);
+    if (!program.ok) return skip(program.error);
+    const cluster = await startCluster({ etcdVersion });
+    closers.push(() => cluster.close());
+    const kubernetes = await Kubernetes.start(program.value.command[0], cluster.endpoints.join(','));
+    closers.push(() => kubernetes.stop());
+    await kubernetes.post('/api/v1/namespaces', { metadata: { name: 'demo' } });
 
-  const maps = '/api/v1/namespaces/demo/configmaps';
-  const { metadata } = await kubernetes.get<List>(maps);
-  const seen = kubernetes.watch(maps, metadata.resourceVersion, names.length + 2);
-  let killed: Fault | null = null;
-  for (const [i, name] of names.entries()) {
-    if (i === 70) killed = await cluster.kill('leader');
-    if (i === 140) await killed?.heal();
-    await kubernetes.post(maps, { metadata: { name }, data: { i: String(i) } });
-  }
-  await kubernetes.call('PUT', `${maps}/${names[0]}`, { metadata: { name: names[0] }, data: { i: 'changed' } });
-  await kubernetes.call('DELETE', `${maps}/${names[1]}`);
+    // It has filled its caches by now: through RangeStream where that exists, and page by page elsewhere.
+    expect((await rangeStreams(cluster.endpoints)) > 0).toBe(etcdVersion === '3.7');
 
-  const changes = [`MODIFIED ${names[0]}`, `DELETED ${names[1]}`];
-  expect(await seen).toEqual([...names.map((name) => `ADDED ${name}`), ...changes]);
-  const left = names.filter((name) => name !== names[1]);
-  expect(await kubernetes.list(maps)).toEqual(left);
-});
+    const maps = '/api/v1/namespaces/demo/configmaps';
+    const { metadata } = await kubernetes.get<List>(maps);
+    const seen = kubernetes.watch(maps, metadata.resourceVersion, names.length + 2);
+    let killed: Fault | null = null;
+    for (const [i, name] of names.entries()) {
+      if (i === 70) killed = await cluster.kill('leader');
+      if (i === 140) await killed?.heal();
+      await kubernetes.post(maps, { metadata: { name }, data: { i: String(i) } });
+    }
+    await kubernetes.call('PUT', `${maps}/${names[0]}`, { metadata: { name: names[0] }, data: { i: 'changed' } });
+    await kubernetes.call('DELETE', `${maps}/${names[1]}`);
+
+    const changes = [`MODIFIED ${names[0]}`, `DELETED ${names[1]}`];
+    expect(await seen).toEqual([...names.map((name) => `ADDED ${name}`), ...changes]);
+    const left = names.filter((name) => name !== names[1]);
+    expect(await kubernetes.list(maps)).toEqual(left);
+  },
+);
+
+/** Resolves to the number of calls of RangeStream that have succeeded. */
+async function rangeStreams(endpoints: readonly string[]): Promise<number> {
+  const pages = await Promise.all(endpoints.map(async (endpoint) => (await fetch(`${endpoint}/metrics`)).text()));
+  const counts = pages
+    .join('')
+    .matchAll(/^grpc_server_handled_total\{grpc_code="OK",grpc_method="RangeStream".* (\d+)$/gm);
+  return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
+}
 
 interface List {
   readonly metadata: { readonly resourceVersion: string; readonly continue?: string };

@@ -9,13 +9,9 @@ import { clientPrograms, install } from './programs.ts';
 
 type ProxyKind = 'gateway' | 'grpc-proxy';
 
-/**
- * No gRPC proxy serves the JSON API that some libraries use. A gateway may join a client to the leader that is killed, so it takes a
- * program that connects again, whichever member it has lost.
- */
+/** No gRPC proxy serves the JSON API that some libraries use. */
 export function proxyKindsFor(name: string): readonly ProxyKind[] {
-  if (name === 'clientv3 for Go') return ['gateway', 'grpc-proxy'];
-  return ['etcd3gw', 'etcd3-py', 'Patroni'].includes(name) ? [] : ['grpc-proxy'];
+  return ['etcd3gw', 'etcd3-py', 'Patroni'].includes(name) ? ['gateway'] : ['gateway', 'grpc-proxy'];
 }
 
 /**
@@ -30,7 +26,10 @@ export async function compareProxies(name: string, kind: ProxyKind, skip: (reaso
   const told = async (etcd: string, binary: string | null) => {
     const cluster = await startCluster({ etcd, flags: { 'bcrypt-cost': 4 } });
     onTestFinished(() => cluster.close());
-    const proxy = binary === null ? null : await startProxy(kind, cluster.endpoints, { binary, flags });
+    // A gateway may join any connection to the leader that is killed, and only the program in Go connects again wherever that happens.
+    const spared = kind === 'gateway' && name !== 'clientv3 for Go' ? (await cluster.leader()).endpoint : null;
+    const endpoints = cluster.endpoints.filter((endpoint) => endpoint !== spared);
+    const proxy = binary === null ? null : await startProxy(kind, endpoints, { binary, flags });
     return story(program.value, cluster, proxy?.endpoint);
   };
   const realEtcd = realProgram('etcd') ?? '';

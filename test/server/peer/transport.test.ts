@@ -1,6 +1,6 @@
 import http from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { afterAll, afterEach, describe, expect, it } from 'vitest';
+import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest';
 import { Reader } from '../../../src/etcd/proto/codec.ts';
 import { emptyConfState, entryType, type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { decodeMessage } from '../../../src/etcd/proto/raftpb-message.ts';
@@ -13,7 +13,16 @@ import {
 import { ManualClock } from '../../support/manual-clock.ts';
 import { nobodyListens } from '../../support/nobody.ts';
 import { until } from '../../support/until.ts';
-import { ask, closeAll, connect, connected, established, startMember, type TestMember } from './harness.ts';
+import {
+  ask,
+  closeAll,
+  connect,
+  connected,
+  established,
+  startMember,
+  type TestMember,
+  testClusterId,
+} from './harness.ts';
 
 const nobody = await nobodyListens();
 afterAll(() => nobody.remove());
@@ -35,6 +44,28 @@ async function pair(): Promise<readonly [TestMember, TestMember]> {
   await connected(a, b);
   return [a, b];
 }
+
+describe('a stream whose reader takes nothing', () => {
+  it('is kept for --raft-write-timeout, and then broken', async () => {
+    const clock = new ManualClock();
+    const [a, b] = await Promise.all([
+      startMember(1n, { clock, timeouts: { readMs: 3_000, writeMs: 20_000 } }),
+      startMember(2n),
+    ]);
+    a.transport.addPeer(2n, [b.url]);
+    const headers = { 'X-Server-Version': '3.6.5', 'X-Etcd-Cluster-Id': testClusterId.toString(16), 'X-Raft-To': '1' };
+    const request = http.get(`${a.url}/raft/stream/msgapp/2`, { headers }, (unread) => unread.on('error', () => {}));
+    onTestFinished(() => void request.destroy());
+    await until(() => established(a, 'writer') === 1);
+    for (let i = 0; i < 40; i++) a.transport.send([append(a, b, i, Buffer.alloc(1 << 20))]);
+    const isBroken = () =>
+      a.logged.some((line) => line.includes('lost TCP streaming connection with remote peer {"stream-writer'));
+    await clock.advance(19_000);
+    expect(isBroken()).toBe(false);
+    await clock.advance(20_000);
+    expect([isBroken(), a.unreachable]).toEqual([true, [2n]]);
+  });
+});
 
 describe('connected transports', () => {
   it.each([
