@@ -46,7 +46,7 @@ export async function findSupervisorToShow(flags: TargetValues): Promise<Result<
   const found = await search(flags);
   if (found.type === 'found') return ok(found.target);
   const [only] = found.others;
-  const isClear = !isNamed(flags) && !existsSync(procfileOf(runOptions(flags)));
+  const isClear = !isChosen(flags) && !existsSync(procfileOf(runOptions(flags))) && !(await mayRun(flags));
   if (only === undefined || found.others.length > 1 || !isClear) return err(found.problem);
   complain(`nothing runs here: this is ${only.status.source} (process ${only.status.pid})`);
   return ok(only);
@@ -136,8 +136,7 @@ export async function findRunHere(flags: RunName): Promise<ControlTarget | null>
 /** Returns the other runs that were started from this folder, also those that have ended. None if the command names a run. */
 function originsHere(flags: RunName): Origin[] {
   const folder = controlFolder();
-  const isChosen = isNamed(flags) || (process.env[runVariable] ?? '') !== '';
-  return isChosen || !folder.ok ? [] : startedFrom(folder.value, process.cwd());
+  return isChosen(flags) || !folder.ok ? [] : startedFrom(folder.value, process.cwd());
 }
 
 async function livingOrigins(flags: RunName): Promise<Origin[]> {
@@ -225,6 +224,11 @@ export function sourcesHere(flags: RunName): Source[] {
   const around = process.env[runVariable] ?? '';
   if (around !== '') return [{ type: 'cluster', stateDir: around }];
   return [sourceOf(run), { type: 'cluster', stateDir: stateDirOf({ ...run, procfile: null }) }];
+}
+
+/** Whether flags or the environment name a run. */
+function isChosen(flags: RunName): boolean {
+  return isNamed(flags) || (process.env[runVariable] ?? '') !== '';
 }
 
 /** Whether flags of the command line name a run. */

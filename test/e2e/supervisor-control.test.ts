@@ -127,6 +127,8 @@ describe('clusterctl run, from another terminal', () => {
       `clusterctl: nothing runs here: this is ${join(realpathSync(cwd), 'Procfile')} (process ${child.pid})\n`,
     );
     expect((await command(['logs', '-n', '1'], elsewhere))[1]).toBe(note);
+    const another = place.run(['run', 'status'], { CLUSTERCTL_RUN: elsewhere }, elsewhere);
+    expect((await another.ended).code).toBe(1);
     expect(await command(['-f', join(cwd, 'Procfile'), 'run', 'status'], elsewhere)).toEqual(['*web\n*db\n', '', 0]);
   });
 
