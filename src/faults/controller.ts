@@ -149,6 +149,11 @@ export class FaultController {
     await this.#options.standIns?.survey();
   }
 
+  /** Fails if a process is known only to point to an etcd that runs without it. */
+  checkRunsHere(name: string): Outcome {
+    return this.#options.standIns?.admit(name) ?? success;
+  }
+
   /** Puts in order what an earlier run has left in the middle of a fault. Call this when the processes have been told to start. */
   async settle(): Promise<void> {
     const replace = (target: string) =>
@@ -208,12 +213,11 @@ export class FaultController {
 
   /** Returns the plan as it will be carried out, unless the fault is impossible in this run. */
   #admit(planned: FaultPlan): Result<FaultPlan, string> {
-    const { standIns } = this.#options;
     const adopted = this.#options.adopt?.(planned) ?? ok(planned);
     if (!adopted.ok) return adopted;
     const plan = adopted.value;
     const kind = carrierOf(plan);
-    const hit = kind.onProcess === undefined ? [] : plan.targets.map((name) => standIns?.admit(name) ?? success);
+    const hit = kind.onProcess === undefined ? [] : plan.targets.map((name) => this.checkRunsHere(name));
     const admitted = firstFailure([...hit, kind.admit?.(plan, this.#options, this.#active.plans) ?? success]);
     return admitted.ok ? adopted : admitted;
   }

@@ -116,6 +116,7 @@ describe('an entry that only points to an etcd', () => {
     expect(await run(['chaos', 'run', write('a.yaml', scenario)])).toMatchObject({ exitCode: 3, all: refusal.stderr });
     await using cluster = await startCluster({ procfile: join(cwd, 'Procfile') });
     await expect(cluster.kill('db')).rejects.toThrow('only points to the etcd at');
+    await expect(cluster.reset()).rejects.toThrow('only points to an etcd that runs elsewhere');
   });
 
   it('is told apart from a script that runs one, which takes all faults', async () => {
