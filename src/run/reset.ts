@@ -73,6 +73,9 @@ export class Resets {
     const heal = () => faults.execute({ type: 'heal', ids: 'all' });
     const healed = await heal();
     const etcds = supervisor.processes.filter(({ spec, dormant }) => spec.endpoint !== null && !dormant);
+    const outside = etcds.find(({ spec }) => !faults.checkRunsHere(spec.name).ok);
+    if (outside !== undefined)
+      throw new Error(`${outside.spec.name} only points to an etcd that runs elsewhere, whose data stays`);
     if (!healed.ok) {
       // Some faults can be healed only by root, or while authentication is off.
       const [first] = etcds.filter(({ state }) => state.type === 'running');
