@@ -106,8 +106,8 @@ tools() {
   }
   # The tests of `clusterctl export` verify and run units with systemd, supervisor and libplist-utils.
   apt etcd-server etcd-client curl tmux systemd supervisor libplist-utils python3 nats-server redis-server gcc libc6-dev
-  # These count syncs, and imitate macOS.
-  apt strace procps lsof iproute2
+  # These count syncs, and imitate macOS and slim images.
+  apt strace procps lsof iproute2 busybox-static
   [ -x "$REAL_ETCD_DIR/etcdctl" ]
 }
 

@@ -18,6 +18,7 @@ try {
 } finally {
   await cluster.close();
 }
+await (await startCluster({ processes: false })).close();
 assert.match(clusterctl('test', '--members', '1', 'clusterctl status --cluster'), /^etcd1 +leader /m);
 
 const cached = readdirSync(join(process.env.XDG_CACHE_HOME, 'clusterctl/code')).map((name) => name.split('-')[0]);
