@@ -38,6 +38,7 @@ const late = {
   config: 'src/supervisor/config/parse.ts',
   settings: 'src/cli/settings-file.ts',
   'folder-cluster': 'src/cli/folder-cluster.ts',
+  'fault-commands': 'src/faults/remote/read-commands.ts',
   chaos: 'src/cli/commands/chaos-table.ts',
   recording: 'src/chaos/recording/read.ts',
   judge: 'src/chaos/runner/judge.ts',
