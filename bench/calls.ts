@@ -1,7 +1,7 @@
 /** Lists the functions that three members call for one put, the most frequent first: `npm run bench -- calls [LINES]`. */
 import { callsOfPut } from '../test/support/put-calls.ts';
 
-const calls = [...(await callsOfPut(200))].sort(([, a], [, b]) => b - a);
+const calls = [...(await callsOfPut(60))].sort(([, a], [, b]) => b - a);
 for (const [name, times] of calls.slice(0, Number(process.argv[2] ?? 40))) {
   console.log(`${times.toFixed(1).padStart(8)} ${name}`);
 }

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { Watch } from '../../src/etcd/client/watch.ts';
-import { callsOfPut, messagesAmong, put } from '../../test/support/put-calls.ts';
+import { callsOfPut, messagesAmong, put, totalOf } from '../../test/support/put-calls.ts';
 import { contents, ctl, prepare, start, stop, timed } from './filled-directory.ts';
 import { lonePuts } from './lone-puts.ts';
 import {
@@ -77,8 +77,8 @@ const lone: Trial = async (subjects) => {
 
 const calls = inTurn(async ({ name, binary }) => {
   if (name.startsWith('etcd')) return {};
-  const counted = await callsOfPut(200, { binary });
-  return { calls: [...counted.values()].reduce((sum, times) => sum + times), messages: messagesAmong(counted) };
+  const counted = await callsOfPut(60, { binary });
+  return { calls: totalOf(counted), messages: messagesAmong(counted) };
 });
 
 const firstPut = inTurn(async (subject) => {

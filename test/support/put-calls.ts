@@ -51,12 +51,17 @@ export async function callsOfPut(
     }
     await put(leader, 20);
     await Promise.all(members.map(count));
-    await put(leader, puts);
-    const calls = new Map<string, number>();
-    for (const [name, times] of (await Promise.all(members.map(count))).flat()) {
-      calls.set(name, (calls.get(name) ?? 0) + times / puts);
+    // Something else may happen during a round, such as a probe or the first commit of a database. The one with the fewest calls counts.
+    let fewest: Map<string, number> | null = null;
+    for (let round = 0; round < 4; round++) {
+      await put(leader, puts, round * puts);
+      const calls = new Map<string, number>();
+      for (const [name, times] of (await Promise.all(members.map(count))).flat()) {
+        calls.set(name, (calls.get(name) ?? 0) + times / puts);
+      }
+      if (fewest === null || totalOf(calls) < totalOf(fewest)) fewest = calls;
     }
-    return calls;
+    return fewest ?? new Map();
   } finally {
     for (const client of clients) client.close();
     await Promise.all(members.map((member) => member.close()));
@@ -88,6 +93,10 @@ async function count(member: TestMember): Promise<[string, number][]> {
   member.process?.kill('SIGUSR2');
   await counted;
   return JSON.parse(readFileSync(join(member.folder, 'calls.json'), 'utf8'));
+}
+
+export function totalOf(calls: ReadonlyMap<string, number>): number {
+  return [...calls.values()].reduce((sum, times) => sum + times, 0);
 }
 
 /** Returns the messages between members that these calls have sent: each passes `PeerTransport.#transmit`. */
