@@ -26,9 +26,7 @@ export class WorkerLink implements EngineLink {
 
   /** Starts the thread. Requests wait for it. */
   constructor(script: string, threadDisk: ThreadDisk) {
-    // The garbage of a commit dies young, and V8 would give it 48 MB.
-    const resourceLimits = { maxYoungGenerationSizeMb: 6 };
-    const worker = startThread(script, { env: SHARE_ENV, execArgv: [], resourceLimits, workerData: threadDisk });
+    const worker = startThread(script, { env: SHARE_ENV, execArgv: [], workerData: threadDisk });
     worker.on('message', (reply: EngineReply) => this.onReply(reply));
     worker.on('error', (error) => this.onReply({ type: 'failed', error, isCorrupt: false }));
     worker.on('exit', (code) => {
@@ -48,11 +46,10 @@ export class WorkerLink implements EngineLink {
       this.#worker.postMessage(request);
       return;
     }
-    // The bytes are copied, not transferred, because the member reads its own writes in them. The garbage collector would not see a buffer
-    // that both threads share.
+    // Posting a view would copy its whole arena. Nothing is transferred: at the first buffer that is detached, V8 discards all compiled code
+    // that uses typed arrays. The garbage collector would not see a buffer that both threads share.
     const parts = request.batch.parts.map((part) => new Uint8Array(part));
-    const moved = parts.map(({ buffer }) => buffer);
-    this.#worker.postMessage({ ...request, batch: { ...request.batch, parts } }, moved);
+    this.#worker.postMessage({ ...request, batch: { ...request.batch, parts } });
   }
 
   async end(): Promise<void> {
