@@ -21,5 +21,5 @@ try {
 await (await startCluster({ processes: false })).close();
 assert.match(clusterctl('test', '--members', '1', 'clusterctl status --cluster'), /^etcd1 +leader /m);
 
-const cached = readdirSync(join(process.env.XDG_CACHE_HOME, 'clusterctl/code')).map((name) => name.split('-')[0]);
+const cached = readdirSync(join(process.env.XDG_CACHE_HOME, 'clusterctl/code')).map((name) => name.split('-v')[0]);
 assert.deepEqual(cached.sort(), ['clusterctl', 'etcd', 'etcdctl', 'etcdutl', 'host', 'member-host']);
