@@ -1,6 +1,6 @@
 /**
  * Runs the engine in this thread while there is little to write, and moves it to a thread of its own for good once there is more. Such a
- * thread costs half as much as the member's start, and a fifth of its memory. Most clusters of tests end without one.
+ * thread takes long to start, and has a heap of its own. Most clusters of tests end without one.
  *
  * A move closes the engine and opens the file again, as a restart would. Requests wait meanwhile, and keep their order. An engine that has
  * failed never moves, because the next one would commit later batches without the one that was lost.
