@@ -15,7 +15,7 @@ import {
   adminOrdersSuffix,
 } from '../etcd/admin-protocol.ts';
 import { type AdminOrder, askMember } from '../supervisor/etcd/admin-client.ts';
-import type { LinkBackend, LinkObservation, LinkRule } from './link-backend.ts';
+import type { Link, LinkBackend, LinkObservation, LinkRule } from './link-backend.ts';
 import type { FaultProcess, FaultProcesses } from './processes.ts';
 import { type DiskRule, firstFailure, type MemberBackend, type Outcome, success } from './tools.ts';
 import { isAwake } from './view.ts';
@@ -31,7 +31,6 @@ type FaultOrder = Extract<AdminOrder, { op: 'set-links' | 'set-disk' | 'set-cloc
 
 /** The bundled members are the processes that have an admin socket. This does nothing with the others. */
 export class AdminBackend implements LinkBackend, MemberBackend {
-  readonly tellsMessages = true;
   readonly #processes: FaultProcesses;
   readonly #knownIds: () => Promise<ReadonlyMap<string, string>>;
   /** The last known member ids, keyed by process name. */
@@ -167,11 +166,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     return [...links.values()];
   }
 
-  probesFrom(name: string): boolean {
-    return this.#hasAdmin(name);
-  }
-
-  async probe(links: readonly { readonly from: string; readonly to: string }[]): Promise<void> {
+  async probe(links: readonly Link[]): Promise<void> {
     const peers = new Map<string, string[]>();
     for (const { from, to } of links) {
       const id = this.#ids.get(to);

@@ -1,6 +1,6 @@
 /** Finds TCP connections between two processes that do not pass the relay. */
 import { system } from '../base/system/system.ts';
-import type { Link } from './links.ts';
+import type { Link } from './link-backend.ts';
 import type { FaultProcess } from './processes.ts';
 
 /** Returns the first of these links whose processes have the two ends of one connection now, or null. Takes some milliseconds. */

@@ -1,6 +1,6 @@
 /**
- * Puts faults on the links between members of any kind. Bundled members do it themselves over their admin sockets; for real ones, a fabric
- * of proxies does it.
+ * Puts faults on the links between processes. Bundled members do it themselves over their admin sockets; for real ones and for
+ * other processes, the proxy does it.
  *
  * Names are process names. A rule is about Raft messages in one direction of one link: `from` sends, `to` receives. Bytes inside a stream
  * are never dropped. A cut holds them all back or resets connections, and a loss takes whole messages.
@@ -9,9 +9,15 @@
 import type { Result } from '../base/result.ts';
 import type { CutMode } from '../etcd/admin-protocol.ts';
 
-export interface LinkRule {
+/** One direction of a link. */
+export interface Link {
   readonly from: string;
   readonly to: string;
+  /** The relay carries the link, so its rules are about bytes. */
+  readonly isRelayed?: true;
+}
+
+export interface LinkRule extends Link {
   readonly cut: boolean;
   /** What a cut does to messages and connections. A fabric can hold and reset, but not drop. */
   readonly mode: CutMode;
@@ -22,11 +28,9 @@ export interface LinkRule {
   readonly loss: number;
   /**
    * The types of Raft messages (`MsgApp`, `MsgHeartbeat`…) that the rule applies to, or all if absent. A link has at most one rule without
-   * types and any number with them. All rules that match a message apply to it. Only for backends that tell messages apart.
+   * types and any number with them. All rules that match a message apply to it. Only for bundled members.
    */
   readonly messages?: readonly string[];
-  /** The relay carries the link, and the rule is about its bytes. */
-  readonly isRelayed?: true;
   /** The cut resets open connections, and new ones are refused. Only for the relay. */
   readonly refuses?: true;
   /** The most that each connection carries. Only for the relay. */
@@ -36,9 +40,7 @@ export interface LinkRule {
 }
 
 /** What was seen on one direction of one link since the run began. The counters only ever rise. */
-export interface LinkObservation {
-  readonly from: string;
-  readonly to: string;
+export interface LinkObservation extends Link {
   /** Messages that went through untouched. Where messages cannot be told apart, these are chunks. */
   readonly passed: number;
   /** Messages that a rule has dropped, held back or delayed. */
@@ -46,8 +48,6 @@ export interface LinkObservation {
 }
 
 export interface LinkBackend {
-  /** Present if the backend can put rules on only some types of messages. */
-  readonly tellsMessages?: true;
   /** Fails if the links of this member cannot have faults here. The error says what to do about it. */
   supports(name: string): Result<void, string>;
   /**
@@ -58,12 +58,10 @@ export interface LinkBackend {
   /** Returns the counters of the links among the members that can be asked now. If `among` is given, at least its members are included. */
   observed(among?: ReadonlySet<string>): Promise<readonly LinkObservation[]>;
   /**
-   * Sends a message along each of these links, so that a rule shows its effect even where nothing is said at the moment (followers do not
-   * talk to each other). Absent if there is always something under way.
+   * Sends a message along each of these links, so that a rule shows its effect even on an idle link, such as one between
+   * followers. It can send from every member that is supported.
    */
-  probe?(links: readonly { readonly from: string; readonly to: string }[]): Promise<void>;
-  /** Whether `probe` can send from this member. If absent, it can from all. */
-  probesFrom?(name: string): boolean;
-  /** Says why no connection on any of these links has ever passed the relay, or returns null if one has. Absent without a relay. */
-  whyUnused?(links: readonly { readonly from: string; readonly to: string }[]): string | null;
+  probe?(links: readonly Link[]): Promise<void>;
+  /** Says why no connection on any of these links has ever passed the relay, or returns null if one has. */
+  whyUnused?(links: readonly Link[]): string | null;
 }

@@ -2,18 +2,10 @@
 import { unreachable } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Command, Plan } from './kind.ts';
-import type { LinkRule } from './link-backend.ts';
+import type { Link, LinkRule } from './link-backend.ts';
 import type { LinkChoice, LinkScope, LinkSpec } from './link-words.ts';
 import { needsRelay, type Target, type TargetResolver } from './target-resolver.ts';
 import { isEtcd, type ProcessView } from './view.ts';
-
-/** One direction of a link. */
-export interface Link {
-  readonly from: string;
-  readonly to: string;
-  /** The relay carries the link. */
-  readonly isRelayed?: true;
-}
 
 interface ChosenLinks<Choice = LinkChoice> {
   readonly links: readonly Link[];

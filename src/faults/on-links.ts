@@ -20,9 +20,6 @@ export const onLinks = {
 } as const;
 
 function admit({ links: rules = [] }: Plan, { links }: FaultTools): Outcome {
-  if (links.tellsMessages !== true && rules.some(({ messages }) => messages !== undefined)) {
-    return err('only bundled members tell types of messages apart: leave out --messages, or use --etcd bundled');
-  }
   for (const rule of rules) {
     const { from, to } = rule;
     if (rule.isRelayed) {
@@ -82,7 +79,7 @@ async function watch({ links: rules = [] }: Plan, { processes, links }: FaultToo
       return false;
     if (relayed.length === rules.length) return true;
     const isRare = live.some(({ cut, delayMs }) => !cut && delayMs === 0);
-    const probed = links.probe === undefined ? [] : live.filter(({ from }) => links.probesFrom?.(from) ?? true);
+    const probed = links.probe === undefined ? [] : live.filter(({ from }) => links.supports(from).ok);
     return isRare || probed.length === 0 ? live.some(isHit) : probed.every(isHit);
   };
 }

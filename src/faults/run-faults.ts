@@ -14,15 +14,15 @@ import { isWanted } from '../supervisor/process/process-status.ts';
 import { isGroupPartlySuspended, isGroupSuspended, pidsOfGroup } from '../supervisor/process/scan.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { AdminBackend } from './admin-backend.ts';
-import { AllLinks } from './all-links.ts';
+import type { ClusterFabric } from './cluster-fabric.ts';
 import { FaultController } from './controller.ts';
-import type { LinkBackend } from './link-backend.ts';
+import { linksOf } from './link-carriers.ts';
 import { answers, memberClients } from './member-clients.ts';
 import type { FaultPlan } from './plan.ts';
 import { Procedures } from './procedures.ts';
 import type { FaultProcess, FaultProcesses } from './processes.ts';
-import type { RelayPorts } from './relay/relay-ports.ts';
-import { RelayedLinks } from './relay/relayed-links.ts';
+import type { ProxyThread } from './proxy/thread.ts';
+import type { Relay } from './relay.ts';
 import type { RemoteFaults } from './remote/remote-faults.ts';
 import { StandIns } from './stand-ins.ts';
 import { type FaultTools, firstFailure, type Outcome, success } from './tools.ts';
@@ -42,10 +42,10 @@ export interface RunFaultsOptions {
   readonly supervisor: Supervisor;
   /** Knows the ids of etcds that are not bundled, and who of them leads. */
   readonly observer: Pick<Observer, 'poll' | 'observation'>;
-  /** Carries the links between members that are not bundled. */
-  readonly fabric: LinkBackend;
-  /** Carries the links of other processes. Null if the run has no relay. */
-  readonly relay: RelayPorts | null;
+  readonly proxy: ProxyThread;
+  readonly fabric: ClusterFabric;
+  /** Null if the run has no relay. */
+  readonly relay: Relay | null;
   /** Null unless the cluster runs elsewhere. */
   readonly remote: { readonly members: readonly RemoteMember[]; readonly faults: RemoteFaults } | null;
   /** Writes a line into the log of a process, or of a member that runs elsewhere. */
@@ -58,6 +58,7 @@ export interface RunFaultsOptions {
 export function newRunFaults({
   supervisor,
   observer,
+  proxy,
   fabric,
   relay,
   remote,
@@ -76,14 +77,12 @@ export function newRunFaults({
   const moveLeader = (from: string, to: string) => moveLeadership(from, to, processes, admin, factsOf);
   const leaderOf = async (names: readonly string[]) =>
     (await views()).find(({ name, member }) => member?.leads === true && names.includes(name))?.name ?? null;
-  const ofMembers = new AllLinks(admin, fabric);
   const tapped = () => supervisor.processes.flatMap(({ spec }) => (spec.launcher === undefined ? [] : [spec.name]));
-  const relayed = relay === null ? null : new RelayedLinks(ofMembers, relay, tapped);
   const tools = {
     ...memberClients,
     ...ofRun,
     processes,
-    links: relayed ?? ofMembers,
+    links: linksOf({ admin, fabric, proxy, whyUnused: (links) => relay?.whyUnused(links, tapped()) ?? null }),
     members: admin,
     leaderOf,
     moveLeader,
@@ -93,7 +92,7 @@ export function newRunFaults({
     ...tools,
     ...(remote !== null && { adopt: (plan: FaultPlan) => remote.faults.adopt(plan) }),
     standIns,
-    views: relayed === null ? views : async () => relayed.withCalls(await views()),
+    views: relay === null ? views : async () => relay.withCalls(await views(), tapped()),
     procedures: new Procedures(tools),
     random: { below: (bound) => randomInt(bound) },
     now: () => Date.now(),

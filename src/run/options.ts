@@ -6,7 +6,7 @@
 import { dirname, resolve } from 'node:path';
 import type { StartInProcess } from '../base/in-process.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
-import type { FabricChoice } from '../faults/fabric/cluster-fabric.ts';
+import type { FabricChoice } from '../faults/cluster-fabric.ts';
 import type { WrittenCommands } from '../faults/remote/read-commands.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import type { EnvRules } from '../supervisor/env-file/parse.ts';

@@ -1,7 +1,7 @@
 /** Gives processes, and clients beside the run, addresses of their own for the others. These lead through the relay. */
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
-import type { RelayPorts } from '../faults/relay/relay-ports.ts';
+import type { Relay } from '../faults/relay.ts';
 import { needsRelay, roleTargets } from '../faults/target-resolver.ts';
 import { endpointsVariable, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -11,7 +11,7 @@ import { portVariables } from './variables.ts';
 const clientsMax = 100;
 
 /** Returns the specs with the ports and endpoints at which `caller` reaches them. Its own stay as they are. */
-export function seenBy(caller: string, specs: readonly ProcessSpec[], ports: RelayPorts): Promise<ProcessSpec[]> {
+export function seenBy(caller: string, specs: readonly ProcessSpec[], ports: Relay): Promise<ProcessSpec[]> {
   return Promise.all(
     specs.map(async (spec) => {
       const { name: server, port, endpoint } = spec;
@@ -32,7 +32,7 @@ export function seenBy(caller: string, specs: readonly ProcessSpec[], ports: Rel
 export async function withOwnAddresses(
   spec: ProcessSpec,
   specs: readonly ProcessSpec[],
-  ports: RelayPorts,
+  ports: Relay,
 ): Promise<ProcessSpec> {
   const variablesFor = (others: readonly ProcessSpec[]) => ({
     ...neighbourEnv(others, process.env[endpointsVariable])(spec),
@@ -48,13 +48,13 @@ export async function withOwnAddresses(
 export async function clientEndpoints(
   name: string,
   specs: readonly ProcessSpec[],
-  ports: RelayPorts | null,
+  ports: Relay | null,
 ): Promise<Result<readonly string[], string>> {
   if (ports === null) return err(`a client with a name needs the relay: ${needsRelay}`);
   if (!/^\w[\w.-]{0,63}$/.test(name)) return err(`"${name}" is no name for a client: use one such as client-a`);
   const taken = [...roleTargets, 'etcd', ...specs.flatMap((spec) => [spec.name, spec.entry])];
   if (taken.includes(name)) return err(`${name} already means a process: give the client another name`);
-  const others = new Set(ports.calls.map(({ caller }) => caller).filter((one) => one !== name && !taken.includes(one)));
+  const others = new Set([...ports.ownServers.keys()].filter((one) => one !== name && !taken.includes(one)));
   if (others.size >= clientsMax) return err(`the run has ${clientsMax} named clients already: use a name again`);
   const urls = specs.flatMap(({ name: server, endpoint }) =>
     endpoint === null ? [] : [relayedUrl(name, server, endpoint.url, ports)],
@@ -64,7 +64,7 @@ export async function clientEndpoints(
 }
 
 /** Only the port changes, so that certificates still match. Unix sockets, and hosts on which the relay does not listen, stay direct. */
-async function relayedUrl(caller: string, server: string, url: string, ports: RelayPorts): Promise<string> {
+async function relayedUrl(caller: string, server: string, url: string, ports: Relay): Promise<string> {
   const [, scheme, host, port] = /^(https?):\/\/(localhost|127\.0\.0\.1|0\.0\.0\.0):(\d+)\/?$/.exec(url) ?? [];
   if (host === undefined) return url;
   return `${scheme}://${host}:${await ports.portFor({ caller, server }, { host, port: Number(port) })}`;

@@ -2,9 +2,9 @@
 
 import { err, ok, type Result } from '../base/result.ts';
 import { adminSocketVariable } from '../etcd/admin-protocol.ts';
-import type { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
-import type { RelayPorts } from '../faults/relay/relay-ports.ts';
-import type { Tap } from '../faults/tap/tap.ts';
+import type { ClusterFabric } from '../faults/cluster-fabric.ts';
+import type { ProxyThread } from '../faults/proxy/thread.ts';
+import type { Relay } from '../faults/relay.ts';
 import { membershipOf } from '../supervisor/config/clusters.ts';
 import { dependenciesOf, restartPolicy, type Settings } from '../supervisor/config/settings.ts';
 import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';
@@ -45,11 +45,11 @@ export interface RunResources {
   readonly etcds: Etcds;
   /** For the admin sockets of bundled members. Null if they offer none. */
   readonly admin: AdminFolder | null;
+  /** Carries the links of the fabric and the relay. */
+  readonly proxy: ProxyThread;
   readonly fabric: ClusterFabric;
   /** Null if processes reach each other directly. */
-  readonly relay: RelayPorts | null;
-  /** Null if there is no relay, or if processes get addresses of their own that lead through it. */
-  readonly tap: Tap | null;
+  readonly relay: Relay | null;
   /** Null unless the cluster runs elsewhere. */
   readonly remote: RemoteCluster | null;
   /** The ports that this process may have claimed for the run. */
@@ -70,7 +70,7 @@ export async function prepare(
   const stateDir = stateDirOf(options);
   const clusters = await clustersFor(options, specs, starting, resources);
   if (!clusters.ok) return clusters;
-  const relay = resources.tap === null ? resources.relay : null;
+  const relay = resources.relay?.tap === null ? resources.relay : null;
   const elsewhere = resources.remote?.members.map(({ spec }) => spec) ?? [];
   const prepared: Prepared[] = [];
   for (const spec of specs) {
@@ -118,10 +118,11 @@ function asWanted(spec: ProcessSpec, { fsync = true, inProcess }: RunOptions): R
 }
 
 /** Returns the process with the tap's launcher, if there is one. Bundled members and those on the fabric have their own ways. */
-function underTap(process: ProcessSpec, { tap, fabric }: RunResources): ProcessSpec {
+function underTap(process: ProcessSpec, { relay, fabric }: RunResources): ProcessSpec {
   const { name, adminSocket } = process;
+  const tap = relay?.tap ?? null;
   if (tap === null || adminSocket !== null || fabric.supports(name).ok) return process;
-  return { ...process, launcher: tap.launcherOf(name) };
+  return { ...process, launcher: [...tap, name] };
 }
 
 /** Returns the generated clusters of these specs. Their ports are claimed, and the fabric and the certificates are there. */

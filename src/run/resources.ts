@@ -3,7 +3,8 @@
 import { join } from 'node:path';
 import { ok, type Result } from '../base/result.ts';
 import { within } from '../base/within.ts';
-import { ClusterFabric } from '../faults/fabric/cluster-fabric.ts';
+import { ClusterFabric } from '../faults/cluster-fabric.ts';
+import { ProxyThread } from '../faults/proxy/thread.ts';
 import { roleIn } from '../faults/target-resolver.ts';
 import { clustersWith } from '../supervisor/config/clusters.ts';
 import { type AdminFolder, openAdminFolder } from '../supervisor/etcd/admin-folder.ts';
@@ -23,7 +24,7 @@ export interface OpenResources extends RunResources {
   close(): Promise<void>;
 }
 
-/** How long to wait for the fabric to close. No process that could need it is running any more. */
+/** How long to wait for the proxy to close. No process that could need it is running any more. */
 const farewellMs = 1_000;
 
 export async function openResources(plan: RunPlan, say: Say): Promise<Result<OpenResources, string>> {
@@ -37,28 +38,30 @@ export async function openResources(plan: RunPlan, say: Say): Promise<Result<Ope
     etcds.close();
     return remote;
   }
-  const links = wantsRelay(plan, etcds) ? await (await import('./open-relay.ts')).openRelay(say) : ok(null);
+  const proxy = new ProxyThread(join(programsFolder, 'link-proxy.js'), say);
+  const links = wantsRelay(plan, etcds) ? await (await import('./open-relay.ts')).openRelay(proxy, say) : ok(null);
   if (!links.ok) {
     etcds.close();
     await remote.value?.close();
+    await proxy.close();
     return links;
   }
   // In a run for a program, a member may be changed to the bundled etcd later.
   const admin = etcds.haveBundled || options.isIsolated ? adminFolder(say) : null;
-  const fabric = new ClusterFabric(options.fabric, etcds.haveReal, join(programsFolder, 'fabric.js'), say);
+  const fabric = new ClusterFabric(options.fabric, etcds.haveReal, proxy);
   const ports = new Set<number>();
   return ok({
     etcds,
     admin,
+    proxy,
     fabric,
-    relay: links.value?.ports ?? null,
-    tap: links.value?.tap ?? null,
+    relay: links.value?.relay ?? null,
     remote: remote.value,
     ports,
     close: async () => {
       await remote.value?.close();
-      await within(fabric.close(), farewellMs);
-      await links.value?.close();
+      await within(proxy.close(), farewellMs);
+      links.value?.close();
       await Promise.all([...ports].map(releasePort));
       admin?.close();
       etcds.close();

@@ -147,7 +147,7 @@ export class Run {
     this.#history = openHistory(this.source, options.history, say);
     this.observer = new Observer({
       colourIndexOf: (name) => this.#colourIndexOf(name),
-      calls: () => resources.relay?.relay.calls(),
+      calls: () => (resources.relay === null ? undefined : resources.proxy.calls),
       openProbe: async () => remote?.probe ?? new (await import('../etcd/client/member-probe.ts')).MemberProbe(),
     });
     setMaxListeners(0, this.#observing.signal); // one for each process
@@ -173,6 +173,7 @@ export class Run {
     this.faults = newRunFaults({
       supervisor: this.supervisor,
       observer: this.observer,
+      proxy: resources.proxy,
       fabric: resources.fabric,
       relay: resources.relay,
       remote,
@@ -401,14 +402,12 @@ export class Run {
   }
 
   #started(spec: ProcessSpec, pid: number): void {
-    void this.#resources.relay?.setRunning(spec.name, true);
-    this.#resources.tap?.started(spec.name, pid);
+    this.#resources.relay?.started(spec.name, pid);
     this.observer.started(spec, pid);
   }
 
   #exited(spec: ProcessSpec, exit: Exit): void {
-    void this.#resources.relay?.setRunning(spec.name, false);
-    this.#resources.tap?.exited(spec.name);
+    this.#resources.relay?.exited(spec.name);
     this.observer.exited(spec, exit);
     const process = this.supervisor.processes.find((one) => one.spec === spec);
     if (process !== undefined) for (const listener of this.#exitListeners) listener(process, exit);

@@ -7,8 +7,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { wholeLink } from '../../src/faults/fabric/link-policy.ts';
-import { Relay } from '../../src/faults/relay/relay.ts';
+import { wholeLink } from '../../src/faults/proxy/link-policy.ts';
+import { LinkProxy } from '../../src/faults/proxy/proxy.ts';
+import { ownerOfSocket } from '../../src/faults/tap/socket-owner.ts';
 import { addressesMax, Tap } from '../../src/faults/tap/tap.ts';
 import { isAlive } from '../../src/supervisor/process/alive.ts';
 import { type ProcessGroup, type Streams, startGroup } from '../../src/supervisor/process/group.ts';
@@ -40,17 +41,21 @@ int main(int count, char **words) {
 const server = `const server = net.createServer((s) => s.on('error', () => {}).on('data', (text) => { console.log('got ' + text); s.write(text); }));
   server.listen({ port: 0, backlog: 2000 }, () => console.log(server.address().port));`;
 
-let relay: Relay;
+let relay: LinkProxy;
 let tap: Tap;
+let socketName: string;
+const pids = new Map<string, number>();
+/** Each test has its own, because connections of the one before may close late. */
+let seen: ReadonlySet<string>;
 let wrapper: readonly string[] = [];
 const groups: ProcessGroup[] = [];
 
 function start(name: string, command: string, streams: Streams = { pipes: null }) {
-  const spec = { command, cwd: folder, launcher: [...wrapper, ...tap.launcherOf(name)] };
+  const spec = { command, cwd: folder, launcher: [...wrapper, program, socketName, name] };
   const group = startGroup(spec, process.env, streams, (why) => expect.fail(JSON.stringify(why)));
   if (group === null) throw new Error(`${name} has not started`);
   groups.push(group);
-  tap.started(name, group.id);
+  pids.set(name, group.id);
   const { leader } = group;
   const exit = new Promise((resolve) => leader.once('exit', (code, signal) => resolve(signal ?? code)));
   const closed = Promise.all([leader.stdout, leader.stderr].map((stream) => stream && once(stream, 'end')));
@@ -79,7 +84,7 @@ async function startDb(command = `exec ${node(server)}`) {
   return { db, port: Number(await until(() => /^\d+$/m.exec(db.text)?.[0])) };
 }
 
-const calls = () => relay.calls().map(({ caller, server }) => `${caller}>${server}`);
+const calls = () => [...seen];
 
 describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
   beforeAll(async () => {
@@ -98,8 +103,16 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
 
   beforeEach(async () => {
     wrapper = [];
-    relay = new Relay({ below: () => 0 });
-    tap = await Tap.open(program, relay, (message) => expect.fail(message));
+    pids.clear();
+    const calls = new Set<string>();
+    seen = calls;
+    relay = new LinkProxy({ below: () => 0 }, ({ caller, server }) => calls.add(`${caller}>${server}`));
+    tap = new Tap(
+      relay,
+      async (inode) => ownerOfSocket(inode, pids),
+      (message) => expect.fail(message),
+    );
+    socketName = await tap.open();
   });
 
   afterEach(() => {
@@ -169,8 +182,8 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     expect(await outputOf('web', ask(port))).toBe('ECONNREFUSED');
     relay.setRules([{ ...wholeLink('web', 'db'), cut: true }]);
     const web = start('web', ask(port));
-    await until(() => relay.usedBy('web').length > 0);
-    expect([await settled(() => relay.usedBy('web').length), web.text]).toEqual([1, '']);
+    await until(() => relay.openCalls().length > 0);
+    expect([await settled(() => relay.openCalls().length), web.text]).toEqual([1, '']);
   });
 
   it('leaves alone what goes outside the run, to the process itself, or over UDP', async () => {
@@ -192,14 +205,14 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     tap.close();
     const dying = createServer((socket) => socket.once('data', () => socket.destroy()));
     onTestFinished(() => void dying.close());
-    await once(dying.listen(`\0${tap.launcherOf('web')[1]}`), 'listening');
+    await once(dying.listen(`\0${socketName}`), 'listening');
     const warned = /^clusterctl: warning: faults miss connections of web: the relay does not answer.*$/m;
     const text = await outputOf('web', `${ask(port)}; ${ask(port)}`);
     expect(text.replace(warned, 'warned').split('\n').sort()).toEqual(['hello', 'hello', 'warned']);
   });
 
-  it.each(['nonsense\n', '127.0.0.1 99999 1 web\n', 'x'.repeat(4_097)])('drops a bad question (%#)', async (text) => {
-    const socket = connect(`\0${tap.launcherOf('web')[1]}`).on('data', () => expect.fail('it has answered'));
+  it.each(['nonsense\n', '127.0.0.1 99999 1 web\n', 'x'.repeat(4_097)])('drops a bad request (%#)', async (text) => {
+    const socket = connect(`\0${socketName}`).on('data', () => expect.fail('it has answered'));
     socket.write(text);
     await once(socket, 'close');
   });
@@ -209,7 +222,7 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     const files = `/proc/${db.group.id}/fd`;
     const links = readdirSync(files).flatMap((fd) => (Number(fd) > 2 ? readlinkSync(`${files}/${fd}`) : []));
     const [, inode] = /socket:\[(\d+)/.exec(links.join()) ?? [];
-    const launcher = connect(`\0${tap.launcherOf('web')[1]}`);
+    const launcher = connect(`\0${socketName}`);
     const portFor = async (caller: number): Promise<number> => {
       launcher.write(`127.0.0.1 ${port} ${inode} web.${caller}\n`);
       return (await once(launcher, 'data'))[0].readInt32BE();

@@ -1,6 +1,5 @@
 import { describe, expect, it, vi } from 'vitest';
 import { err, ok } from '../../src/base/result.ts';
-import { AllLinks } from '../../src/faults/all-links.ts';
 import { FaultController } from '../../src/faults/controller.ts';
 import type { LinkBackend, LinkObservation, LinkRule } from '../../src/faults/link-backend.ts';
 import { memberClients } from '../../src/faults/member-clients.ts';
@@ -364,9 +363,6 @@ describe('a fault', () => {
     expect(await text(faults, 'partition --ring --messages MsgApp')).toBe(
       'refused: a ring needs four members or more: in a smaller one everybody is a neighbour',
     );
-    expect(await text(faults, 'loss 5% --messages MsgApp')).toBe(
-      'refused: only bundled members tell types of messages apart: leave out --messages, or use --etcd bundled',
-    );
     await faults.close();
   });
 
@@ -629,34 +625,5 @@ describe('several faults', () => {
     expect([links.rules, faults.faults()]).toEqual([[], []]);
     expect([processes.of('b').paused, processes.of('c').state]).toEqual([false, 'stopped']);
     expect(await text(faults, 'kill a')).toBe('refused: everything is being stopped already');
-  });
-});
-
-describe('a run with members of both kinds', () => {
-  it('puts rules on the bundled end of a link, and others on the fabric', async () => {
-    const [own, fabric] = [new FakeLinks(), new FakeLinks()];
-    own.unsupportedNames.add('real1').add('real2');
-    const all = new AllLinks(own, fabric);
-    const rule = (from: string, to: string): LinkRule => ({
-      from,
-      to,
-      cut: true,
-      mode: 'hold',
-      delayMs: 0,
-      jitterMs: 0,
-      loss: 0,
-    });
-    await all.setLinks([rule('a', 'real1'), rule('real1', 'a'), rule('real1', 'real2')]);
-    expect(own.rules.map(({ from, to }) => `${from}>${to}`)).toEqual(['a>real1', 'real1>a']);
-    expect(fabric.rules.map(({ from, to }) => `${from}>${to}`)).toEqual(['real1>real2']);
-    expect((await all.observed()).map(({ from, to }) => `${from}>${to}`)).toEqual([
-      'a>real1',
-      'real1>a',
-      'real1>real2',
-    ]);
-    const typed = { ...rule('real1', 'real2'), messages: ['MsgApp'] };
-    expect(await all.setLinks([typed])).toMatchObject({ ok: false });
-    fabric.unsupportedNames.add('real2');
-    expect([all.supports('a'), all.supports('real2')]).toEqual([success, err('real2 cannot be faulted: do this')]);
   });
 });

@@ -4,6 +4,7 @@ import { listOf, oneOf, orNull, variants } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { cutModes } from '../../etcd/admin-protocol.ts';
 import type { FaultKind } from '../kind.ts';
+import type { Link } from '../link-backend.ts';
 import {
   formatLinks,
   type LinkSpec,
@@ -19,7 +20,6 @@ import {
   between,
   endsOf,
   hitBy,
-  type Link,
   linksAround,
   meshOf,
   namesOf,

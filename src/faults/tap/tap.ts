@@ -1,87 +1,77 @@
 /**
- * The way into the relay that leaves addresses as they are. Processes run under the launcher in `tap.c`, which asks here before each
+ * The way into the proxy that leaves addresses as they are. Processes run under the launcher in `tap.c`, which asks here before each
  * connection to this machine. If the server belongs to the run, the answer is a port of the relay that only this caller is told.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
 import { messageOf } from '../../base/thrown.ts';
-import type { Call, Relay } from '../relay/relay.ts';
-import type { Address } from '../relay/relay-ports.ts';
-import { ownerOfSocket } from './socket-owner.ts';
+import { isRefused } from '../proxy/link-policy.ts';
+import { type Address, type Call, type LinkProxy, socketOptions } from '../proxy/proxy.ts';
 
-interface Question extends Address {
+interface Request extends Address {
   /** The inode of the socket that listens there, or 0 if none does. */
   readonly inode: number;
   readonly caller: string;
 }
 
-/** Who listened at an address when it was last asked for. */
+/** The process that listened at an address at the last connection to it. */
 interface Owner {
   readonly inode: number;
   /** Null if it is no process of the run. */
-  readonly server: string | null;
+  readonly server: Promise<string | null>;
 }
 
-interface Entrance {
-  readonly listener: Server;
+interface Listener {
+  readonly server: Server;
   readonly port: Promise<number>;
 }
 
-/** The answers that are no port. */
+/** The answers other than a port. */
 const direct = 0;
 const refuse = -1;
 /** The name fills `sun_path`, because some versions of Node pad a shorter one with zeros, and others do not. */
 const socketNameBytes = 107;
-/** A launcher whose question is longer loses its connection. */
-const questionBytesMax = 4_096;
+/** A launcher whose request is longer loses its connection. */
+const requestBytesMax = 4_096;
 /** The most addresses that are remembered, and the most ports that are open. The one that was unused for the longest time makes room. */
 export const addressesMax = 1_024;
 
 export class Tap {
-  readonly #program: string;
-  readonly #relay: Relay;
+  readonly #proxy: LinkProxy;
+  readonly #ownerOf: (inode: number) => Promise<string | null>;
   readonly #onFailed: (message: string) => void;
   readonly #socketName = `clusterctl-tap-${randomBytes(socketNameBytes).toString('hex')}`.slice(0, socketNameBytes);
   readonly #server = createServer((socket) => this.#serve(socket));
   readonly #launchers = new Set<Socket>();
-  readonly #pids = new Map<string, number>();
   readonly #owners = new Map<string, Owner>();
-  readonly #entrances = new Map<string, Entrance>();
+  readonly #listeners = new Map<string, Listener>();
 
-  private constructor(program: string, relay: Relay, onFailed: (message: string) => void) {
-    this.#program = program;
-    this.#relay = relay;
+  /** `ownerOf` resolves to the process of the run that has a socket. `onFailed` is called when a connection cannot be relayed. */
+  constructor(
+    proxy: LinkProxy,
+    ownerOf: (inode: number) => Promise<string | null>,
+    onFailed: (message: string) => void,
+  ) {
+    this.#proxy = proxy;
+    this.#ownerOf = ownerOf;
     this.#onFailed = onFailed;
   }
 
-  /** `program` is the compiled launcher. `onFailed` is called when a connection cannot be relayed. Rejects if it cannot listen. */
-  static async open(program: string, relay: Relay, onFailed: (message: string) => void): Promise<Tap> {
-    const tap = new Tap(program, relay, onFailed);
-    await once(tap.#server.listen(`\0${tap.#socketName}`), 'listening');
-    tap.#server.on('error', (error) => onFailed(`warning: the tap cannot accept a process: ${messageOf(error)}`));
-    return tap;
-  }
-
-  /** Returns the `launcher` for the spec of this process. */
-  launcherOf(name: string): readonly string[] {
-    return [this.#program, this.#socketName, name];
-  }
-
-  /** Call this when a process has started, under the launcher or not. */
-  started(name: string, pid: number): void {
-    this.#pids.set(name, pid);
-  }
-
-  exited(name: string): void {
-    this.#pids.delete(name);
+  /** Resolves to the name of the socket at which launchers ask. Rejects if it cannot listen. */
+  async open(): Promise<string> {
+    await once(this.#server.listen(`\0${this.#socketName}`), 'listening');
+    this.#server.on('error', (error) =>
+      this.#onFailed(`warning: the tap cannot accept a process: ${messageOf(error)}`),
+    );
+    return this.#socketName;
   }
 
   /** Processes that still run connect directly from then on. */
   close(): void {
     this.#server.close();
     for (const launcher of this.#launchers) launcher.destroy();
-    for (const { listener } of this.#entrances.values()) listener.close();
+    for (const { server } of this.#listeners.values()) server.close();
   }
 
   /** A launcher sends one line, and waits for its answer. */
@@ -91,68 +81,68 @@ export class Tap {
     let line = '';
     launcher.setEncoding('utf8').on('data', (text: string) => {
       line += text;
-      if (!line.endsWith('\n') && line.length <= questionBytesMax) return;
-      const question = parseQuestion(line);
+      if (!line.endsWith('\n') && line.length <= requestBytesMax) return;
+      const request = parseRequest(line);
       line = '';
-      if (question === null) launcher.destroy();
-      else void this.#route(question).then((answer) => launcher.write(int32(answer)));
+      if (request === null) launcher.destroy();
+      else void this.#route(request).then((answer) => launcher.write(int32(answer)));
     });
   }
 
-  async #route(question: Question): Promise<number> {
-    const { caller, inode } = question;
-    const server = this.#serverAt(question);
+  async #route(request: Request): Promise<number> {
+    const { caller, inode } = request;
+    const server = await this.#serverAt(request);
     if (server === null || server === caller) return direct;
     const call = { caller, server };
-    if (this.#relay.refuses(call, true)) {
-      this.#relay.refused(call);
+    const rules = this.#proxy.rulesOf(call);
+    if (isRefused(rules, true)) {
+      this.#proxy.countRefusal(call);
       return refuse;
     }
     // Where nothing listens, the launcher finds out by itself what the kernel says.
-    return this.#relay.refuses(call, inode !== 0) ? direct : this.#portFor(call, question);
+    return isRefused(rules, inode !== 0) ? direct : this.#portFor(call, request);
   }
 
-  /** Returns the process that listens at the address. While none does, that is the one that did last. */
-  #serverAt({ host, port, inode }: Question): string | null {
+  /** Returns the process that listens at the address. If none does now, returns the last one that did. */
+  async #serverAt({ host, port, inode }: Request): Promise<string | null> {
     const key = `${host} ${port}`;
     const known = this.#owners.get(key);
     if (inode === 0) return known?.server ?? null;
-    const owner = known?.inode === inode ? known : { inode, server: ownerOfSocket(inode, this.#pids) };
+    const owner = known?.inode === inode ? known : { inode, server: this.#ownerOf(inode) };
     remember(this.#owners, key, owner);
     return owner.server;
   }
 
   async #portFor(call: Call, { host, port }: Address): Promise<number> {
     const key = `${call.caller} ${call.server} ${host} ${port}`;
-    const entrance = this.#entrances.get(key) ?? this.#newEntrance(call, { host, port });
-    remember(this.#entrances, key, entrance)?.listener.close();
-    const answer = await entrance.port;
-    if (answer === refuse) this.#entrances.delete(key);
+    const listener = this.#listeners.get(key) ?? this.#newListener(call, { host, port });
+    remember(this.#listeners, key, listener)?.server.close();
+    const answer = await listener.port;
+    if (answer === refuse) this.#listeners.delete(key);
     return answer;
   }
 
   /** A connection that cannot be relayed is refused, because it would escape all faults. */
-  #newEntrance(call: Call, address: Address): Entrance {
+  #newListener(call: Call, address: Address): Listener {
     const host = loopbackFor(address.host);
-    const options = { allowHalfOpen: true, noDelay: true };
-    const listener = createServer(options, (socket) => {
+    const server = createServer(socketOptions, (socket) => {
       // The server sees the address to which the caller has bound its socket, if that is a special one.
       const { remoteAddress: from = host } = socket;
       const source = from === host || from === '127.0.0.1' ? {} : { localAddress: from };
-      this.#relay.carry(call, socket, connect({ ...address, ...source, ...options }));
+      this.#proxy.carry(call, socket, connect({ ...address, ...source, ...socketOptions }));
     });
-    listener.on('error', (error) =>
+    server.on('error', (error) =>
       this.#onFailed(`warning: ${call.caller} cannot reach ${call.server} through the relay: ${messageOf(error)}`),
     );
-    const port = once(listener.listen(0, host), 'listening').then(
-      () => portOf(listener),
+    const port = once(server.listen(0, host), 'listening').then(
+      () => portOf(server),
       () => refuse,
     );
-    return { listener, port };
+    return { server, port };
   }
 }
 
-function parseQuestion(line: string): Question | null {
+function parseRequest(line: string): Request | null {
   const [, host = '', port, inode, caller] = /^(\S+) (\d{1,5}) (\d{1,10}) (.+)\n$/.exec(line) ?? [];
   if (caller === undefined || isIP(host) === 0 || Number(port) > 65_535) return null;
   return { host, port: Number(port), inode: Number(inode), caller };
@@ -164,8 +154,8 @@ function loopbackFor(host: string): string {
   return host.startsWith('127.') ? host : '127.0.0.1';
 }
 
-function portOf(listener: Server): number {
-  const address = listener.address();
+function portOf(server: Server): number {
+  const address = server.address();
   return typeof address === 'object' && address !== null ? address.port : refuse;
 }
 

@@ -3,7 +3,8 @@ import http from 'node:http';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { Fabric } from '../../../src/faults/fabric/fabric.ts';
+import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
+import { SocksServer } from '../../../src/faults/proxy/socks.ts';
 import { PlainPeerAgent, proxyFor } from '../../../src/server/peer/agent.ts';
 
 const closers: (() => Promise<void> | void)[] = [];
@@ -60,26 +61,27 @@ describe('a connection through a fabric', () => {
   it('reaches the member that the address stands for, as the member that dials', async () => {
     const server = http.createServer((request, response) => response.end(`answer to ${request.url}`));
     const port = await listening(server);
-    const fabric = await Fabric.listen('secret', seededRandom(1));
-    closers.push(() => fabric.close());
-    const member = (name: string, at: number, to: number) => {
-      return { name, cluster: 'c', host: `192.0.2.${at}`, port: to, tls: false };
-    };
-    fabric.addMembers([member('etcd1', 1, 1), member('etcd2', 2, port)]);
-    process.env['HTTP_PROXY'] = `socks5://etcd1:secret@127.0.0.1:${fabric.port}`;
+    const proxy = new LinkProxy(seededRandom(1), () => {});
+    const socks = new SocksServer(proxy, 'secret');
+    closers.push(
+      () => socks.close(),
+      () => proxy.close(),
+    );
+    const socksPort = await socks.addMembers([{ name: 'etcd2', host: '192.0.2.2', port }]);
+    process.env['HTTP_PROXY'] = `socks5://etcd1:secret@127.0.0.1:${socksPort}`;
     expect(await get(`http://192.0.2.2:${port}/version`)).toBe('answer to /version');
 
     const cut = { cut: true, mode: 'reset', delayMs: 0, jitterMs: 0, loss: 0 } as const;
-    fabric.setLinks([
+    proxy.setRules([
       { ...cut, from: 'etcd1', to: 'etcd2' },
       { ...cut, from: 'etcd2', to: 'etcd1' },
     ]);
     expect(await get(`http://192.0.2.2:${port}/version`)).toBe(
-      `ECONNREFUSED socks connect tcp 127.0.0.1:${fabric.port}->192.0.2.2:${port}: connection refused`,
+      `ECONNREFUSED socks connect tcp 127.0.0.1:${socksPort}->192.0.2.2:${port}: connection refused`,
     );
-    expect(fabric.observed().find((link) => link.from === 'etcd1')?.hit).toBe(1);
+    expect(proxy.observed().find((link) => link.from === 'etcd1')?.hit).toBe(1);
     expect(await get(`http://192.0.2.9:1/version`)).toMatch(/: reply 4$/);
-    process.env['HTTP_PROXY'] = `socks5://127.0.0.1:${fabric.port}`;
+    process.env['HTTP_PROXY'] = `socks5://127.0.0.1:${socksPort}`;
     expect(await get(`http://192.0.2.2:${port}/version`)).toMatch(/no acceptable authentication methods$/);
   });
 

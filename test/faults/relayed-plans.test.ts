@@ -1,11 +1,11 @@
 /** Which links of the relay the words of a fault mean, and what the relay refuses. */
 import { expect, it } from 'vitest';
-import { onLinks } from '../../../src/faults/on-links.ts';
-import { parseFault } from '../../../src/faults/parse.ts';
-import { planFault } from '../../../src/faults/plan.ts';
-import { isInjection } from '../../../src/faults/table.ts';
-import type { FaultTools } from '../../../src/faults/tools.ts';
-import type { ProcessView } from '../../../src/faults/view.ts';
+import { onLinks } from '../../src/faults/on-links.ts';
+import { parseFault } from '../../src/faults/parse.ts';
+import { planFault } from '../../src/faults/plan.ts';
+import { isInjection } from '../../src/faults/table.ts';
+import type { FaultTools } from '../../src/faults/tools.ts';
+import type { ProcessView } from '../../src/faults/view.ts';
 
 const members = ['etcd1', 'etcd2'];
 const view = (name: string, servers: string[], more: Partial<ProcessView> = {}): ProcessView => ({
@@ -20,7 +20,7 @@ const views = [
   view('client', members, { isClient: true }),
 ];
 // Admission asks for nothing else.
-const tools = { links: { tellsMessages: true, supports: () => ({ ok: true }) } } as unknown as FaultTools;
+const tools = { links: { supports: () => ({ ok: true }) } } as unknown as FaultTools;
 
 function planned(words: string): string {
   const command = parseFault(words.split(' '));

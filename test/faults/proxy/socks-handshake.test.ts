@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { SocksHandshake } from '../../../src/faults/fabric/socks-handshake.ts';
+import { SocksHandshake } from '../../../src/faults/proxy/socks-handshake.ts';
 import { cutAt, places } from './chunkings.ts';
 
 /** Returns everything that a client sends in the handshake, without waiting for the answers. */

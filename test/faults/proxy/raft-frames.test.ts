@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { type Entry, entryType, type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
-import { frameBytesMax, RaftFrames, type StreamType } from '../../../src/faults/fabric/raft-frames.ts';
-import { StreamResponse } from '../../../src/faults/fabric/stream-response.ts';
+import { frameBytesMax, RaftFrames, type StreamType } from '../../../src/faults/proxy/rafthttp/raft-frames.ts';
+import { StreamResponse } from '../../../src/faults/proxy/rafthttp/stream-response.ts';
 import { ChunkBuffer } from '../../../src/server/peer/chunk-buffer.ts';
 import { newStreamDecoder, newStreamEncoder } from '../../../src/server/peer/stream-codec.ts';
 import { sweep } from '../../support/sweep.ts';

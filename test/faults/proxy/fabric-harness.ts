@@ -2,7 +2,9 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { Fabric, type FabricLimits, type FabricMember } from '../../../src/faults/fabric/fabric.ts';
+import type { LinkRule } from '../../../src/faults/link-backend.ts';
+import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
+import { type FabricMember, SocksServer } from '../../../src/faults/proxy/socks.ts';
 
 export const password = 'secret';
 
@@ -55,20 +57,15 @@ export class End {
 }
 
 export class FakeCluster {
-  readonly fabric: Fabric;
-  readonly members: readonly FabricMember[];
+  readonly proxy = new LinkProxy(seededRandom(7), () => {});
+  readonly members: FabricMember[] = [];
+  readonly #socks = new SocksServer(this.proxy, password);
+  #port = 0;
   readonly #accepted = new Map<string, ((end: End) => void)[]>();
   readonly #closers: (() => void)[] = [];
 
-  private constructor(fabric: Fabric, members: readonly FabricMember[]) {
-    this.fabric = fabric;
-    this.members = members;
-  }
-
-  static async start(count: number, tls = false, limits?: FabricLimits): Promise<FakeCluster> {
-    const fabric = await Fabric.listen(password, seededRandom(7), limits);
-    const members: FabricMember[] = [];
-    const cluster = new FakeCluster(fabric, members);
+  static async start(count: number): Promise<FakeCluster> {
+    const cluster = new FakeCluster();
     for (let at = 1; at <= count; at++) {
       const name = `m${at}`;
       const server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => {
@@ -80,10 +77,15 @@ export class FakeCluster {
       cluster.#closers.push(() => server.close());
       const address = server.address();
       const port = typeof address === 'object' && address !== null ? address.port : 0;
-      members.push({ name, cluster: 'etcd', host: `192.0.2.${at}`, port, tls });
+      cluster.members.push({ name, host: `192.0.2.${at}`, port });
     }
-    fabric.addMembers(members);
+    cluster.#port = await cluster.#socks.addMembers(cluster.members);
     return cluster;
+  }
+
+  setRules(rules: readonly LinkRule[]): void {
+    this.proxy.setRules(rules);
+    this.#socks.applyRules();
   }
 
   member(name: string): FabricMember {
@@ -99,7 +101,7 @@ export class FakeCluster {
 
   /** Connects to the fabric and sends the dialer's handshake, without waiting for the answer. Returns the dialer's end. */
   async greet(from: string, host: string, port: number, secret = password): Promise<End> {
-    const socket = connect({ host: '127.0.0.1', port: this.fabric.port, noDelay: true });
+    const socket = connect({ host: '127.0.0.1', port: this.#port, noDelay: true });
     this.#closers.push(() => socket.destroy());
     const end = new End(socket);
     await once(socket, 'connect');
@@ -137,9 +139,10 @@ export class FakeCluster {
     return { dialer, server };
   }
 
-  async close(): Promise<void> {
+  close(): void {
     for (const close of this.#closers) close();
-    await this.fabric.close();
+    this.#socks.close();
+    this.proxy.close();
   }
 }
 

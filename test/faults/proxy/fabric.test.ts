@@ -1,8 +1,8 @@
 import { createServer } from 'node:net';
-import { afterEach, describe, expect, it } from 'vitest';
-import { laneBytesMax } from '../../../src/faults/fabric/lane.ts';
-import { wholeLink } from '../../../src/faults/fabric/link-policy.ts';
+import { afterEach, describe, expect, it, vi } from 'vitest';
 import type { LinkRule } from '../../../src/faults/link-backend.ts';
+import { laneBytesMax } from '../../../src/faults/proxy/lane.ts';
+import { wholeLink } from '../../../src/faults/proxy/link-policy.ts';
 import { settled, until } from '../../support/until.ts';
 import { chunkOf, type End, FakeCluster, handshakeBytes, post } from './fabric-harness.ts';
 
@@ -18,17 +18,16 @@ function cutBoth(a: string, b: string, mode: LinkRule['mode'] = 'hold'): LinkRul
 }
 
 function set(rules: readonly LinkRule[]): void {
-  expect(cluster.fabric.setLinks(rules)).toEqual({ ok: true, value: undefined });
+  cluster.setRules(rules);
 }
 
 function counters(from: string, to: string) {
-  const link = cluster.fabric.observed().find((one) => one.from === from && one.to === to);
-  if (link === undefined) throw new Error(`no link ${from} ${to}`);
-  return link;
+  const link = cluster.proxy.observed().find((one) => one.from === from && one.to === to);
+  return link ?? { passed: 0, hit: 0 };
 }
 
 function hitsOfOthers(from: string, to: string): number {
-  const others = cluster.fabric.observed().filter((one) => one.from !== from || one.to !== to);
+  const others = cluster.proxy.observed().filter((one) => one.from !== from || one.to !== to);
   return others.reduce((sum, one) => sum + one.hit, 0);
 }
 
@@ -140,18 +139,8 @@ describe('a fabric between members', () => {
     await cluster.connect('m1', 'm2');
   });
 
-  it('refuses to drop what it can only hold: bytes of a stream', async () => {
+  it('treats TLS as packets: each direction alone', async () => {
     cluster = await FakeCluster.start(2);
-    expect(cluster.fabric.setLinks([cut('m1', 'm2', 'drop')])).toMatchObject({
-      ok: false,
-      error: expect.stringMatching(
-        /^no cut that drops on the link from m1 to m2: .*leave out --mode drop, or lose 100%$/,
-      ),
-    });
-  });
-
-  it('treats TLS as packets: each direction alone, no loss', async () => {
-    cluster = await FakeCluster.start(2, true);
     const { dialer, server } = await cluster.connect('m1', 'm2');
     const hello = Buffer.from([0x16, 3, 1, 0, 1, 9]);
     dialer.socket.write(hello);
@@ -167,13 +156,6 @@ describe('a fabric between members', () => {
     server.socket.write('later');
     await until(() => counters('m2', 'm1').hit > 0);
     expect(dialer.text).not.toContain('later');
-    expect(cluster.fabric.setLinks([{ ...wholeLink('m1', 'm2'), loss: 0.5 }])).toEqual({
-      ok: false,
-      error:
-        'no loss on the link from m1 to m2: it would have to be of whole Raft messages, which TLS hides; delay or cut the link, or use bundled members (--etcd bundled), which can, or peers without TLS',
-    });
-    // The failed call has changed nothing.
-    expect(dialer.text).not.toContain('later');
     set([]);
     await dialer.until('later');
   });
@@ -186,9 +168,8 @@ describe('a fabric between members', () => {
     set([cut('m2', 'm1')]);
     const sent = Buffer.alloc(16 * laneBytesMax, 'etcd 3.6.5 ');
     server.socket.write(sent);
-    const hitBytes = await settled(() => counters('m2', 'm1').hitBytes);
-    expect(hitBytes).toBeGreaterThanOrEqual(laneBytesMax);
-    expect(hitBytes).toBeLessThan(2 * laneBytesMax);
+    await until(() => counters('m2', 'm1').hit > 0);
+    await settled(() => counters('m2', 'm1').hit);
     expect(server.socket.writableLength).toBeGreaterThan(0);
     set([]);
     await dialer.until(handshakeBytes + sent.length);
@@ -217,19 +198,29 @@ describe('a fabric between members', () => {
     expect(performance.now() - healMs).toBeLessThan(100);
   });
 
+  it('delays bytes that are no Raft messages as well', async () => {
+    cluster = await FakeCluster.start(2);
+    const { dialer, server } = await cluster.connect('m1', 'm2');
+    set([{ ...wholeLink('m1', 'm2'), delayMs: 60_000 }]);
+    dialer.socket.write('GET /version HTTP/1.1\r\n\r\n');
+    expect(await settled(() => server.text)).toBe('');
+    set([]);
+    await server.until('/version');
+  });
+
   it('probes a link on which nothing is said, and the probe meets the rules', async () => {
     cluster = await FakeCluster.start(2);
     for (const type of ['message', 'msgapp'] as const) {
       const { dialer } = await cluster.stream('m1', 'm2', type);
       const before = counters('m1', 'm2');
       set([cut('m1', 'm2')]);
-      cluster.fabric.probe([{ from: 'm2', to: 'm1' }]);
+      cluster.proxy.probe([{ from: 'm2', to: 'm1' }]);
       expect(counters('m1', 'm2')).toEqual(before);
-      cluster.fabric.probe([{ from: 'm1', to: 'm2' }]);
+      cluster.proxy.probe([{ from: 'm1', to: 'm2' }]);
       expect(counters('m1', 'm2').hit).toBe(before.hit + 1);
       expect(counters('m1', 'm2').passed).toBe(before.passed);
       set([{ ...wholeLink('m1', 'm2'), loss: 1 }]);
-      cluster.fabric.probe([{ from: 'm1', to: 'm2' }]);
+      cluster.proxy.probe([{ from: 'm1', to: 'm2' }]);
       expect(counters('m1', 'm2').hit).toBe(before.hit + 2);
       set([]);
       const frame = type === 'msgapp' ? '\0' : `${'\0'.repeat(7)}\x06\x08\x08\x10\0\x18\0`;
@@ -265,33 +256,28 @@ describe('a fabric between members', () => {
     await new Promise((resolve) => (server.over === null ? server.socket.once('end', resolve) : resolve(null)));
   });
 
-  it('keeps so many connections of the dead, and lets the oldest go', async () => {
-    cluster = await FakeCluster.start(2, false, { connectionsMax: 10, orphansMax: 2 });
+  it.each(['dialer', 'server'] as const)('forgets a connection whose %s gives up on held messages', async (side) => {
+    cluster = await FakeCluster.start(2);
+    const carry = vi.spyOn(cluster.proxy, 'carry');
+    const ends = await (side === 'dialer' ? cluster.stream('m1', 'm2') : cluster.connect('m1', 'm2'));
+    const [, ...sockets] = carry.mock.calls[0] ?? expect.fail('nothing is carried');
     set([cut('m1', 'm2')]);
-    const servers: End[] = [];
-    for (let at = 1; at <= 3; at++) {
-      const { dialer, server } = await cluster.connect('m1', 'm2');
-      dialer.socket.end(post(`message ${at}`));
-      await until(() => counters('m1', 'm2').hit >= at);
-      servers.push(server);
-    }
-    await servers[0]?.ended;
-    expect(servers.map((one) => one.over !== null)).toEqual([true, false, false]);
-    set([]);
-    await Promise.all([servers[1]?.until('message 2'), servers[2]?.until('message 3')]);
-    expect(servers[0]?.text).toBe('');
+    if (side === 'dialer') ends.server.socket.write(chunkOf('held'));
+    else ends.dialer.socket.write(post('held'));
+    await until(() => counters('m1', 'm2').hit > 0);
+    ends[side].socket.end();
+    await until(() => sockets.every(({ closed }) => closed));
   });
 
-  it('refuses more connections than it is meant for', async () => {
-    cluster = await FakeCluster.start(2, false, { connectionsMax: 2, orphansMax: 2 });
-    const { dialer } = await cluster.connect('m1', 'm2');
-    await cluster.connect('m1', 'm2');
-    const refused = await cluster.greet('m1', '192.0.2.2', cluster.member('m2').port);
-    await refused.ended;
-    expect(refused.received[5]).toBe(5);
-    dialer.socket.end();
+  it('tells nothing of a crashed member until a cut of both directions is healed', async () => {
+    cluster = await FakeCluster.start(2);
+    const { dialer, server } = await cluster.stream('m1', 'm2');
+    set(cutBoth('m1', 'm2'));
+    server.socket.resetAndDestroy();
+    expect(await settled(() => dialer.over)).toBeNull();
+    set([]);
     await dialer.ended;
-    await cluster.connect('m1', 'm2');
+    expect(dialer.over).toBe('reset');
   });
 
   it('passes the end of either side on', async () => {
@@ -310,11 +296,6 @@ describe('a fabric between members', () => {
     const nowhere = await cluster.greet('m1', '192.0.2.9', 2380);
     await nowhere.ended;
     expect([stranger.received[5], nowhere.received[5]]).toEqual([5, 4]);
-    expect(cluster.fabric.setLinks([cut('m1', 'm9')])).toEqual({
-      ok: false,
-      error: 'the fabric knows no member m9',
-    });
-    expect(cluster.fabric.setLinks([cut('m1', 'm1')])).toMatchObject({ ok: false });
   });
 
   it('relays members to everybody else', async () => {

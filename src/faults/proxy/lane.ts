@@ -1,10 +1,18 @@
 /**
  * One direction of a connection. Bytes leave in the order in which they came. They can be late or held back, but are never lost. Hot path:
- * every message between members passes here, nearly always without waiting.
+ * every chunk of every link passes here, nearly always without waiting.
  */
 import type { Socket } from 'node:net';
 import type { Random } from '../../base/ports.ts';
-import type { LaneOrder } from './link-policy.ts';
+
+export interface LaneSettings {
+  /** True if bytes wait until the settings change. */
+  readonly hold: boolean;
+  readonly delayMs: number;
+  readonly jitterMs: number;
+  /** There is no limit if this is absent. */
+  readonly bytesPerSecond?: number | undefined;
+}
 
 /** The most bytes that wait here. Beyond that, nothing is read from the source until half of them are gone. */
 export const laneBytesMax = 1024 * 1024;
@@ -26,11 +34,12 @@ export class Lane {
   readonly #random: Random;
   /** Called when everything has been passed on and nothing more will come. */
   readonly #finished: () => void;
-  #order: LaneOrder = { hold: false, delayMs: 0, jitterMs: 0 };
+  #settings: LaneSettings = { hold: false, delayMs: 0, jitterMs: 0 };
   #waiting: Waiting[] = [];
   #waitingBytes = 0;
   #timer: NodeJS.Timeout | null = null;
   #ended = false;
+  #isClosed = false;
   /** The time up to which the rate limit has been used up. */
   #spentUntilMs = 0;
 
@@ -44,16 +53,20 @@ export class Lane {
 
   /** True if bytes that arrive now are delayed or held back. */
   get isHit(): boolean {
-    const { hold, delayMs, jitterMs, bytesPerSecond } = this.#order;
+    const { hold, delayMs, jitterMs, bytesPerSecond } = this.#settings;
     return hold || delayMs > 0 || jitterMs > 0 || bytesPerSecond !== undefined;
   }
 
   get isHeld(): boolean {
-    return this.#order.hold;
+    return this.#settings.hold;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
   }
 
   push(bytes: readonly Buffer[]): void {
-    if (bytes.length === 0) return;
+    if (bytes.length === 0 || this.#isClosed) return;
     if (this.#waiting.length === 0 && !this.isHit) {
       this.#send(bytes);
       this.#pace();
@@ -68,22 +81,23 @@ export class Lane {
     this.#drain(nowMs);
   }
 
-  /** Call this when the source has nothing more to say. */
+  /** Call this when the source has ended. */
   end(): void {
     this.#ended = true;
     this.#drain(performance.now());
   }
 
-  apply(order: LaneOrder): void {
-    this.#order = order;
+  apply(settings: LaneSettings): void {
+    this.#settings = settings;
     const nowMs = performance.now();
-    const latestMs = nowMs + order.delayMs + order.jitterMs;
+    const latestMs = nowMs + settings.delayMs + settings.jitterMs;
     this.#waiting = this.#waiting.map(({ bytes, dueMs }) => ({ bytes, dueMs: Math.min(dueMs, latestMs) }));
     this.#drain(nowMs);
   }
 
   /** Stops passing anything on. */
   close(): void {
+    this.#isClosed = true;
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
     this.#waiting = [];
@@ -92,7 +106,7 @@ export class Lane {
 
   /** Returns by how many milliseconds a chunk that arrives now is delayed. */
   #lateness(): number {
-    const { delayMs, jitterMs } = this.#order;
+    const { delayMs, jitterMs } = this.#settings;
     if (jitterMs === 0) return delayMs;
     return Math.max(0, delayMs + (this.#random.below(2_001) / 1_000 - 1) * jitterMs);
   }
@@ -100,13 +114,13 @@ export class Lane {
   #drain(nowMs: number): void {
     if (this.#timer !== null) clearTimeout(this.#timer);
     this.#timer = null;
-    if (!this.#order.hold && this.#waiting.length > 0) this.#write(nowMs);
-    if (!this.#order.hold && this.#waiting.length === 0 && this.#ended) this.#finished();
+    if (!this.#settings.hold && this.#waiting.length > 0) this.#write(nowMs);
+    if (!this.#settings.hold && this.#waiting.length === 0 && this.#ended) this.#finished();
     else this.#pace();
   }
 
   #write(nowMs: number): void {
-    const { bytesPerSecond } = this.#order;
+    const { bytesPerSecond } = this.#settings;
     const due =
       bytesPerSecond === undefined ? this.#take(nowMs, Infinity) : this.#takeAtRate(nowMs, bytesPerSecond / 1_000);
     for (const { bytes } of due) this.#waitingBytes -= bytes.length;

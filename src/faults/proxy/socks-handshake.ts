@@ -13,7 +13,7 @@ export interface SocksRequest {
 export type SocksStep =
   | { readonly type: 'more' }
   /** Send this, and go on. */
-  | { readonly type: 'say'; readonly bytes: Buffer }
+  | { readonly type: 'reply'; readonly bytes: Buffer }
   /** Send this, and hang up. */
   | { readonly type: 'refuse'; readonly bytes: Buffer }
   | { readonly type: 'request'; readonly request: SocksRequest };
@@ -69,7 +69,7 @@ export class SocksHandshake {
     const methods = this.#take(2 + count).subarray(2);
     if (!methods.includes(passwordMethod)) return { type: 'refuse', bytes: Buffer.from([version, 0xff]) };
     this.#expects = 'password';
-    return { type: 'say', bytes: Buffer.from([version, passwordMethod]) };
+    return { type: 'reply', bytes: Buffer.from([version, passwordMethod]) };
   }
 
   #credentials(): SocksStep {
@@ -82,7 +82,7 @@ export class SocksHandshake {
     this.#username = bytes.toString('utf8', 2, 2 + nameLength);
     this.#password = bytes.toString('utf8', 3 + nameLength);
     this.#expects = 'request';
-    return { type: 'say', bytes: Buffer.from([1, 0]) };
+    return { type: 'reply', bytes: Buffer.from([1, 0]) };
   }
 
   #request(): SocksStep {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { headBytesMax, RequestSniffer } from '../../../src/faults/fabric/request-sniffer.ts';
+import { headBytesMax, RequestSniffer } from '../../../src/faults/proxy/rafthttp/request-sniffer.ts';
 import { cutAt, places } from './chunkings.ts';
 
 interface Request {

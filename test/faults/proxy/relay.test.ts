@@ -2,11 +2,12 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { laneBytesMax } from '../../../src/faults/fabric/lane.ts';
-import { wholeLink } from '../../../src/faults/fabric/link-policy.ts';
 import type { LinkRule } from '../../../src/faults/link-backend.ts';
-import { Relay } from '../../../src/faults/relay/relay.ts';
-import { RelayPorts } from '../../../src/faults/relay/relay-ports.ts';
+import { laneBytesMax } from '../../../src/faults/proxy/lane.ts';
+import { wholeLink } from '../../../src/faults/proxy/link-policy.ts';
+import { OwnPorts } from '../../../src/faults/proxy/own-ports.ts';
+import { LinkProxy } from '../../../src/faults/proxy/proxy.ts';
+import type { CallFacts } from '../../../src/supervisor/observe/model.ts';
 import { watchListeners } from '../../support/tap.ts';
 import { settled, until } from '../../support/until.ts';
 
@@ -15,13 +16,17 @@ const call = { caller: 'web', server: 'db' };
 const up = (rule: Partial<LinkRule>): LinkRule => ({ ...wholeLink('web', 'db'), ...rule });
 const down = (rule: Partial<LinkRule>): LinkRule => ({ ...wholeLink('db', 'web'), ...rule });
 
-let ports: RelayPorts;
+let proxy: LinkProxy;
+let ports: OwnPorts;
+let lastCall: CallFacts | null;
 let server: Server;
 let port: number;
 const sockets: Socket[] = [];
 
 beforeEach(async () => {
-  ports = new RelayPorts((message) => expect.fail(message));
+  lastCall = null;
+  proxy = new LinkProxy({ below: () => 0 }, (facts) => (lastCall = facts));
+  ports = new OwnPorts(proxy, (message) => expect.fail(message));
   server = createServer({ allowHalfOpen: true }, (socket) => sockets.push(socket.on('error', () => {}))).listen(
     0,
     host,
@@ -35,7 +40,13 @@ afterEach(async () => {
   for (const socket of sockets.splice(0)) socket.destroy();
   server.close();
   await ports.close();
+  proxy.close();
 });
+
+function setRules(rules: readonly LinkRule[]): Promise<void> {
+  proxy.setRules(rules);
+  return ports.applyRules();
+}
 
 function addressOf(listener: Server) {
   return { host, port: (listener.address() as AddressInfo).port };
@@ -67,41 +78,41 @@ async function fateOf(end: { readonly fate: string }): Promise<string> {
 }
 
 function hits(from: string): number {
-  return ports.relay.observed().find((link) => link.from === from)?.hit ?? 0;
+  return proxy.observed().find((link) => link.from === from)?.hit ?? 0;
 }
 
 it('carries an answer to a caller that has closed its sending side, and then forgets the connection', async () => {
   const { web, db } = await pair();
   web.socket.end('question');
   expect([await fateOf(db), db.text]).toEqual(['ended', 'question']);
-  expect(ports.relay.usedBy('web')).toEqual(['db']);
+  expect([proxy.openCalls(), lastCall]).toEqual([[call], { ...call, connections: 1 }]);
   db.socket.end('answer');
   expect([await fateOf(web), web.text]).toEqual(['ended', 'answer']);
-  await until(() => ports.relay.usedBy('web').length === 0);
-  expect(ports.relay.calls()).toEqual([{ ...call, connections: 0 }]);
+  await until(() => proxy.openCalls().length === 0);
+  expect(lastCall).toEqual({ ...call, connections: 0 });
 });
 
 it('holds one direction of one caller, and delivers its bytes and its end after the heal', async () => {
   const { web, db } = await pair();
   const other = await pair(await ports.portFor({ caller: 'worker', server: 'db' }, addressOf(server)));
-  await ports.setRules([up({ cut: true })]);
+  await setRules([up({ cut: true })]);
   web.socket.end('held');
   await until(() => hits('web') > 0);
   db.socket.write('back');
   other.web.socket.write('free');
   await until(() => web.text === 'back' && other.db.text === 'free');
   expect([db.text, db.fate]).toEqual(['', 'open']);
-  await ports.setRules([]);
+  await setRules([]);
   expect([await fateOf(db), db.text]).toEqual(['ended', 'held']);
 });
 
 it('delays bytes, and sends them at once when the delay is healed', async () => {
   const { web, db } = await pair();
-  await ports.setRules([down({ delayMs: 60_000 })]);
+  await setRules([down({ delayMs: 60_000 })]);
   db.socket.write('late');
   await until(() => hits('db') === 1);
   expect(await settled(() => web.text)).toBe('');
-  await ports.setRules([]);
+  await setRules([]);
   await until(() => web.text === 'late');
 });
 
@@ -109,7 +120,7 @@ it('lets a request arrive, and cuts its answer short after the bytes that may pa
   const { web, db } = await pair();
   db.socket.write('hello ');
   await until(() => web.text === 'hello ');
-  await ports.setRules([down({ cutAfterBytes: 3 })]);
+  await setRules([down({ cutAfterBytes: 3 })]);
   web.socket.write('question');
   await until(() => db.text === 'question');
   db.socket.write('ans');
@@ -123,12 +134,12 @@ it('lets a request arrive, and cuts its answer short after the bytes that may pa
 it('never carries more than the rate allows, and delivers the rest after the heal', async () => {
   const { web, db } = await pair();
   const startMs = performance.now();
-  await ports.setRules([up({ bytesPerSecond: 1_000 })]);
+  await setRules([up({ bytesPerSecond: 1_000 })]);
   const text = '0123456789'.repeat(10_000);
   web.socket.end(text);
   await until(() => db.text.length >= 100);
   expect(db.text.length).toBeLessThanOrEqual(performance.now() - startMs + 51);
-  await ports.setRules([]);
+  await setRules([]);
   expect([await fateOf(db), db.text === text]).toEqual(['ended', true]);
 });
 
@@ -136,14 +147,14 @@ it('resets open connections and new ones', async () => {
   const { web, db } = await pair();
   web.socket.write('hello');
   await until(() => db.text === 'hello');
-  await ports.setRules([up({ cut: true, mode: 'reset' })]);
+  await setRules([up({ cut: true, mode: 'reset' })]);
   expect(await Promise.all([web, db, dial()].map(fateOf))).toEqual(['ECONNRESET', 'ECONNRESET', 'ECONNRESET']);
 });
 
 it('refuses connections until the heal, and then accepts them at the same port', async () => {
-  await ports.setRules([up({ cut: true, mode: 'reset', refuses: true })]);
+  await setRules([up({ cut: true, mode: 'reset', refuses: true })]);
   expect(await fateOf(dial())).toBe('ECONNREFUSED');
-  await ports.setRules([]);
+  await setRules([]);
   await pair();
 });
 
@@ -154,23 +165,23 @@ it.each([
   server.close();
   await ports.setRunning('db', false);
   expect(await fateOf(dial())).toBe('ECONNREFUSED');
-  await ports.setRules(rules);
+  await setRules(rules);
   const web = dial();
   await until(() => hits('web') > 0);
   expect(await settled(() => web.fate)).toBe('open');
-  await ports.setRules([]);
+  await setRules([]);
   expect(await fateOf(web)).toBe('ECONNRESET');
 });
 
 it('stops reading when a held direction is full, and loses nothing', async () => {
   const { web, db } = await pair();
-  await ports.setRules([up({ cut: true })]);
+  await setRules([up({ cut: true })]);
   const size = 24 * laneBytesMax;
   web.socket.end(Buffer.alloc(size, 'x'));
   await until(() => hits('web') > 0);
   await settled(() => hits('web'));
   expect(web.socket.writableLength).toBeGreaterThan(0);
-  await ports.setRules([]);
+  await setRules([]);
   expect([await fateOf(db), db.text.length]).toEqual(['ended', size]);
 });
 
@@ -180,11 +191,11 @@ it.each([
   ['under a rate limit', [up({ bytesPerSecond: 1 })]],
   ['for a server that does not read', []],
 ])('keeps little more than a MiB of a flood %s', async (_, rules) => {
-  const carry = vi.spyOn(ports.relay, 'carry');
+  const carry = vi.spyOn(proxy, 'carry');
   const { web, db } = await pair();
   const [, source, target] = carry.mock.calls[0] ?? expect.fail('nothing is carried');
   db.socket.pause();
-  await ports.setRules(rules);
+  await setRules(rules);
   web.socket.write(Buffer.alloc(64 * laneBytesMax));
   await until(() => source.isPaused());
   const kept = await settled(() => source.bytesRead - target.bytesWritten + target.writableLength);
@@ -198,7 +209,7 @@ it('listens only on loopback', async () => {
 });
 
 it('resets a connection beyond the limit, unless an abandoned one can make room', async () => {
-  const relay = new Relay({ below: () => 0 }, 1);
+  const relay = new LinkProxy({ below: () => 0 }, () => {}, 1);
   const front = createServer({ allowHalfOpen: true }, (socket) =>
     relay.carry(call, socket, connect({ ...addressOf(server), allowHalfOpen: true })),
   ).listen(0, host);

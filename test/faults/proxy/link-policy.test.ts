@@ -1,17 +1,24 @@
 import { describe, expect, it } from 'vitest';
 import type { CutMode } from '../../../src/etcd/admin-protocol.ts';
-import { type ConnectionKind, connectOrder, orderFor, wholeLink } from '../../../src/faults/fabric/link-policy.ts';
 import type { LinkRule } from '../../../src/faults/link-backend.ts';
+import {
+  admissionOfPeer,
+  type ConnectionKind,
+  directions,
+  isCut,
+  isReset,
+  wholeLink,
+} from '../../../src/faults/proxy/link-policy.ts';
 
-function rule(cut: CutMode | null, rest: Partial<LinkRule> = {}): LinkRule {
-  return { ...wholeLink('a', 'b'), ...(cut !== null && { cut: true, mode: cut }), ...rest };
+function rule(cut: CutMode | null): LinkRule {
+  return { ...wholeLink('a', 'b'), ...(cut !== null && { cut: true, mode: cut }) };
 }
 
 /** Returns which lanes of a connection from a to b are held, or `reset`. */
 function effect(kind: ConnectionKind, up: CutMode | null, down: CutMode | null): string {
-  const order = orderFor(kind, { up: rule(up), down: rule(down) });
-  if (order.type === 'reset') return 'reset';
-  const held = (['up', 'down'] as const).filter((direction) => order[direction].hold);
+  const rules = { up: rule(up), down: rule(down) };
+  if (isReset(kind, rules)) return 'reset';
+  const held = directions.filter((direction) => isCut(kind, direction, rules));
   return held.length === 0 ? 'whole' : held.join('+');
 }
 
@@ -43,25 +50,13 @@ describe('the rules of a link', () => {
     expect(effect(kind, 'hold', 'reset')).toBe('reset');
   });
 
-  it('delay every byte that goes that way, whatever it is for', () => {
-    const late = { delayMs: 50, jitterMs: 20 };
-    for (const kind of ['stream', 'post', 'other', 'unknown', 'opaque'] as const) {
-      const order = orderFor(kind, { up: rule(null, late), down: rule(null) });
-      expect(order).toEqual({
-        type: 'carry',
-        up: { hold: false, ...late },
-        down: { hold: false, delayMs: 0, jitterMs: 0 },
-      });
-    }
-  });
-
   it('stop new connections only when nothing at all may pass', () => {
-    const orders = (['hold', 'reset', null] as const).flatMap((up) =>
+    const admissions = (['hold', 'reset', null] as const).flatMap((up) =>
       (['hold', 'reset', null] as const).map(
-        (down) => `${up} ${down} ${connectOrder({ up: rule(up), down: rule(down) })}`,
+        (down) => `${up} ${down} ${admissionOfPeer({ up: rule(up), down: rule(down) })}`,
       ),
     );
-    expect(orders.filter((order) => !order.endsWith('connect'))).toEqual([
+    expect(admissions.filter((one) => !one.endsWith('connect'))).toEqual([
       'hold hold wait',
       'hold reset refuse',
       'reset hold refuse',

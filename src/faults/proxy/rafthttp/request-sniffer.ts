@@ -1,8 +1,8 @@
 /**
- * Finds out what a dialer wants, one request at a time, because rafthttp sends requests of different kinds on the same connection. The
+ * Finds out what a caller wants, one request at a time, because rafthttp sends requests of different kinds on the same connection. The
  * bytes come out as they went in. Pure.
  */
-import type { ConnectionKind } from './link-policy.ts';
+import type { ConnectionKind } from '../link-policy.ts';
 import type { StreamType } from './raft-frames.ts';
 
 /** Bytes to pass on. The head of a request also says what the connection is used for from there on. */

@@ -1,0 +1,110 @@
+/** The fault fabric of one run. It decides whether there is one and which members use it, and which faults their links can have. */
+import { err, ok, type Result } from '../base/result.ts';
+import { type GeneratedCluster, type PeerLinks, peerHost, proxyEnv } from '../supervisor/etcd/members.ts';
+import type { LinkRule } from './link-backend.ts';
+import type { FabricMember } from './proxy/socks.ts';
+import type { ProxyThread } from './proxy/thread.ts';
+
+/** Whether members of new clusters reach each other through the fault fabric. `auto`: if they are not bundled. */
+export type FabricChoice = 'auto' | 'off' | 'socks';
+
+interface Joined {
+  /** Only members of the same cluster have links. */
+  readonly cluster: string;
+  /** True if its peers speak TLS to it. */
+  readonly tls: boolean;
+}
+
+export class ClusterFabric {
+  readonly #choice: FabricChoice;
+  readonly #hasRealMembers: boolean;
+  readonly #proxy: ProxyThread;
+  readonly #members = new Map<string, Joined>();
+  /** Members of generated clusters that do not use the fabric. */
+  readonly #direct = new Set<string>();
+  /** Null until the first cluster needs the SOCKS server. */
+  #socks: { readonly port: number; readonly password: string } | null = null;
+
+  constructor(choice: FabricChoice, hasRealMembers: boolean, proxy: ProxyThread) {
+    this.#choice = choice;
+    this.#hasRealMembers = hasRealMembers;
+    this.#proxy = proxy;
+  }
+
+  /** The route for clusters that are created now. */
+  get route(): PeerLinks['route'] {
+    if (this.#choice === 'off') return 'direct';
+    // Bundled members put faults on their own messages, and need no fabric.
+    return this.#choice === 'socks' || this.#hasRealMembers ? 'fabric' : 'direct';
+  }
+
+  /** Adds the members of the clusters that use the fabric. The error says why one of the clusters cannot run like this. */
+  async join(clusters: ReadonlyMap<string, GeneratedCluster>): Promise<Result<void, string>> {
+    const members: FabricMember[] = [];
+    for (const [name, cluster] of clusters) {
+      const checked = this.#checkCluster(name, cluster);
+      if (!checked.ok) return checked;
+      for (const member of cluster.members) {
+        if (cluster.peers.route === 'fabric') {
+          this.#members.set(member.name, { cluster: name, tls: cluster.peers.scheme === 'https' });
+          members.push({ name: member.name, host: peerHost(cluster, member), port: member.peerPort });
+        } else this.#direct.add(member.name);
+      }
+    }
+    if (members.length === 0) return ok(undefined);
+    const socks = await this.#proxy.ask('addMembers', members);
+    if (!socks.ok) return socks;
+    this.#socks = socks.value;
+    return ok(undefined);
+  }
+
+  /** Returns the variables that make a member dial its peers through the fabric. Empty if it does not use the fabric. */
+  envOf(memberName: string): Record<string, string> {
+    if (this.#socks === null || !this.#members.has(memberName)) return {};
+    const { password, port } = this.#socks;
+    return proxyEnv(`socks5://${encodeURIComponent(memberName)}:${password}@127.0.0.1:${port}`);
+  }
+
+  supports(name: string): Result<void, string> {
+    if (this.#members.has(name)) return ok(undefined);
+    return err(
+      this.#direct.has(name)
+        ? `${name} belongs to a cluster without a fault fabric, and its members remember each other's addresses: start a new one of real etcd with --etcd system --fabric socks and another --state-dir`
+        : `the command line of ${name} says where its peers are, so only the tap can stand between them: start the run with --links on Linux, or let the cluster be generated from an entry without addresses, with -m etcd=3 --etcd system`,
+    );
+  }
+
+  /** Fails if the fabric cannot apply this rule. The error says what to do instead. */
+  checkRule({ from, to, cut, mode, loss }: LinkRule): Result<void, string> {
+    // Without a fabric, only a rule whose bundled members have left the run gets here, and it has nothing to apply to.
+    if (this.#socks === null) return ok(undefined);
+    const [source, target] = [this.#members.get(from), this.#members.get(to)];
+    if (source === undefined || target === undefined) {
+      return err(`the fabric knows no member ${source === undefined ? from : to}`);
+    }
+    if (from === to || source.cluster !== target.cluster) return err(`there is no link from ${from} to ${to}`);
+    if (cut && mode === 'drop') {
+      return err(
+        `no cut that drops on the link from ${from} to ${to}: a fabric carries streams, whose bytes it can only hold or reset; leave out --mode drop, or lose 100%`,
+      );
+    }
+    if (loss > 0 && (source.tls || target.tls)) {
+      return err(
+        `no loss on the link from ${from} to ${to}: it would have to be of whole Raft messages, which TLS hides; delay or cut the link, or use bundled members (--etcd bundled), which can, or peers without TLS`,
+      );
+    }
+    return ok(undefined);
+  }
+
+  #checkCluster(name: string, { peers, members }: GeneratedCluster): Result<void, string> {
+    const isFabric = peers.route === 'fabric';
+    const other = 'choose another --state-dir';
+    if (isFabric && this.#choice === 'off') {
+      return err(
+        `--fabric off: the members of ${name} reach each other through the fabric since their first start: leave it on, or ${other}`,
+      );
+    }
+    if (this.#choice !== 'socks' || isFabric || members.length === 1) return ok(undefined);
+    return err(`--fabric socks: the members of ${name} reach each other directly since their first start: ${other}`);
+  }
+}

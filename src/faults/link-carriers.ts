@@ -1,0 +1,54 @@
+/** Hands each link of a run to its carrier: the admin socket of a bundled member, or the proxy, as the fabric or as the relay. */
+import { err } from '../base/result.ts';
+import type { ClusterFabric } from './cluster-fabric.ts';
+import type { Link, LinkBackend, LinkObservation, LinkRule } from './link-backend.ts';
+import type { ProxyThread } from './proxy/thread.ts';
+import { firstFailure, type Outcome, success } from './tools.ts';
+
+export interface Carriers {
+  /** Supports exactly the bundled members. */
+  readonly admin: LinkBackend;
+  readonly fabric: Pick<ClusterFabric, 'supports' | 'checkRule'>;
+  readonly proxy: Pick<ProxyThread, 'isStarted' | 'ask'>;
+  whyUnused(links: readonly Link[]): string | null;
+}
+
+export function linksOf({ admin, fabric, proxy, whyUnused }: Carriers): LinkBackend {
+  /** The admin socket comes before the fabric, because it needs only one end of a link, and sees the types of messages. */
+  const carrierOf = ({ from, to, isRelayed }: Link): 'relay' | 'admin' | 'fabric' => {
+    if (isRelayed) return 'relay';
+    return admin.supports(from).ok || admin.supports(to).ok ? 'admin' : 'fabric';
+  };
+  const onAdmin = (link: Link) => carrierOf(link) === 'admin';
+  const onFabric = (link: Link) => carrierOf(link) === 'fabric';
+  const onProxy = (link: Link) => !onAdmin(link);
+
+  return {
+    supports: (name) => (admin.supports(name).ok ? success : fabric.supports(name)),
+    whyUnused,
+
+    async setLinks(rules: readonly LinkRule[]): Promise<Outcome> {
+      if (rules.filter(onFabric).some(({ messages }) => messages !== undefined))
+        return err(
+          'only bundled members tell types of Raft messages apart: leave out --messages, or use --etcd bundled',
+        );
+      const checked = firstFailure(rules.filter(onFabric).map((rule) => fabric.checkRule(rule)));
+      if (!checked.ok) return checked;
+      const inProxy = proxy.isStarted ? proxy.ask('setRules', rules.filter(onProxy)) : success;
+      return firstFailure(await Promise.all([admin.setLinks(rules.filter(onAdmin)), inProxy]));
+    },
+
+    async observed(among?: ReadonlySet<string>): Promise<readonly LinkObservation[]> {
+      const [own, inProxy] = await Promise.all([admin.observed(among), proxy.isStarted ? proxy.ask('observed') : null]);
+      // Bundled members may connect through the fabric too, but they count their messages themselves.
+      return [...own, ...(inProxy?.ok ? inProxy.value.filter(onProxy) : [])];
+    },
+
+    async probe(links: readonly Link[]): Promise<void> {
+      await Promise.all([
+        admin.probe?.(links.filter(onAdmin)),
+        proxy.isStarted && proxy.ask('probe', links.filter(onFabric)),
+      ]);
+    },
+  };
+}

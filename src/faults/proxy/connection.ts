@@ -1,0 +1,209 @@
+/** One connection through the proxy. It carries bytes as the rules of its link say, and passes on how each side ends. */
+import type { Socket } from 'node:net';
+import { errnoCode } from '../../base/go/errno.ts';
+import type { Random } from '../../base/ports.ts';
+import { Lane } from './lane.ts';
+import {
+  type ConnectionKind,
+  type ConnectionRules,
+  carriesMessages,
+  type Direction,
+  directions,
+  isCut,
+  isReset,
+} from './link-policy.ts';
+import { RequestSniffer } from './rafthttp/request-sniffer.ts';
+import { StreamResponse } from './rafthttp/stream-response.ts';
+
+export interface ConnectionOptions {
+  /** True if the connection is between two members. The rules then apply to the Raft messages on it, not to all its bytes. */
+  readonly readsRaftHttp: boolean;
+  readonly random: Random;
+  /** Returns the current rules. */
+  rules(): ConnectionRules;
+  /** Counts what went through untouched, or was hit by a rule: Raft messages if they are visible, otherwise chunks. */
+  count(direction: Direction, fate: 'passed' | 'hit', amount: number): void;
+  /** Called when both sockets have closed. */
+  onClosed(): void;
+}
+
+/** The share of lost messages is decided in steps of a millionth. */
+const lossSteps = 1_000_000;
+
+export class Connection {
+  readonly #sockets: readonly Socket[];
+  readonly #options: ConnectionOptions;
+  readonly #lanes: Readonly<Record<Direction, Lane>>;
+  /** Null unless the connection reads rafthttp. */
+  readonly #requests: RequestSniffer | null;
+  /** Null unless the server is sending a stream of Raft messages. */
+  #response: StreamResponse | null = null;
+  #kind: ConnectionKind;
+  /** How many bytes each direction has carried under a rule with `cutAfterBytes`. */
+  readonly #counted = { up: 0, down: 0 };
+  #bytes = 0;
+  #hasCallerEnded = false;
+  /** The server has refused the connection. The caller learns that only when its attempt could have arrived. */
+  #isRefused = false;
+
+  /** Both sockets must allow half-open connections. `server` may still be connecting. Call `apply` next. */
+  constructor(caller: Socket, server: Socket, options: ConnectionOptions) {
+    this.#sockets = [caller, server];
+    this.#options = options;
+    this.#requests = options.readsRaftHttp ? new RequestSniffer() : null;
+    this.#kind = options.readsRaftHttp ? 'unknown' : 'opaque';
+    this.#lanes = { up: this.#newLane('up', caller, server), down: this.#newLane('down', server, caller) };
+    for (const socket of this.#sockets) {
+      socket.once('close', () => {
+        if (!this.#sockets.every(({ closed }) => closed)) return;
+        this.#closeLanes();
+        options.onClosed();
+      });
+    }
+    if (isCut(this.#kind, 'up', options.rules())) options.count('up', 'hit', 1);
+  }
+
+  /** How many bytes have arrived from both sides. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Whether the caller has ended its side behind a cut, so that the server does not know it yet. */
+  get isAbandoned(): boolean {
+    return this.#hasCallerEnded && this.#lanes.up.isHeld;
+  }
+
+  /** Applies the current rules. A delay applies to all bytes of its direction, as in a cable. */
+  apply(): void {
+    if (this.#lanes.up.isClosed) return;
+    const rules = this.#options.rules();
+    if (isReset(this.#kind, rules)) {
+      for (const direction of directions) if (rules[direction].cut) this.#options.count(direction, 'hit', 1);
+      this.reset();
+      return;
+    }
+    for (const direction of directions) {
+      const { delayMs, jitterMs, bytesPerSecond, cutAfterBytes } = rules[direction];
+      if (cutAfterBytes === undefined) this.#counted[direction] = 0;
+      this.#lanes[direction].apply({ hold: isCut(this.#kind, direction, rules), delayMs, jitterMs, bytesPerSecond });
+    }
+    this.#passRefusal();
+  }
+
+  /** Sends an empty message to the caller, if this is a stream. It shows the effect of the rules while the members are silent. */
+  probe(): void {
+    const bytes = this.#response?.linkHeartbeat() ?? null;
+    if (bytes === null) return;
+    if (this.#losesMessage()) this.#options.count('down', 'hit', 1);
+    else this.#pass('down', bytes, 1);
+  }
+
+  /** Ends both sides at once. Bytes that wait are lost. */
+  reset(): void {
+    this.#closeLanes();
+    for (const socket of this.#sockets) resetSocket(socket);
+  }
+
+  /** The end of `source` reaches `target` after its bytes, as an end or as a reset. A cut holds it back like them. */
+  #newLane(direction: Direction, source: Socket, target: Socket): Lane {
+    let isBroken = false;
+    const lane = new Lane(source, target, this.#options.random, () =>
+      isBroken ? this.reset() : this.#passEnd(direction, source, target),
+    );
+    const end = () => {
+      const incomplete = (direction === 'up' ? this.#requests : this.#response)?.end();
+      if (direction === 'up') this.#hasCallerEnded = true;
+      else this.#response = null;
+      if (incomplete !== undefined && incomplete.length > 0) lane.push([incomplete]);
+      lane.end();
+    };
+    source.on('data', (chunk: Buffer) => {
+      if (isBroken) return;
+      this.#bytes += chunk.length;
+      const allowed = this.#allowed(direction, chunk);
+      if (allowed.length < chunk.length) {
+        this.#options.count(direction, 'hit', 1);
+        if (allowed.length > 0) lane.push([allowed]);
+        isBroken = true;
+        lane.end();
+      } else if (direction === 'up') this.#fromCaller(chunk);
+      else this.#fromServer(chunk);
+    });
+    source.on('end', end);
+    source.on('error', (error) => {
+      isBroken = true;
+      if (errnoCode(error) !== 'ECONNREFUSED') return end();
+      this.#isRefused = true;
+      this.#passRefusal();
+    });
+    return lane;
+  }
+
+  /** Returns the part of a chunk that may pass before the connection is cut. */
+  #allowed(direction: Direction, chunk: Buffer): Buffer {
+    const { cutAfterBytes } = this.#options.rules()[direction];
+    if (cutAfterBytes === undefined) return chunk;
+    const room = Math.max(0, cutAfterBytes - this.#counted[direction]);
+    this.#counted[direction] += chunk.length;
+    return chunk.subarray(0, room);
+  }
+
+  #fromCaller(chunk: Buffer): void {
+    for (const { bytes, request } of this.#requests?.push(chunk) ?? [{ bytes: chunk, request: null }]) {
+      if (request !== null) {
+        this.#kind = request.kind;
+        this.#response = request.stream === null ? null : new StreamResponse(request.stream);
+        this.apply();
+      }
+      this.#pass('up', [bytes], request !== null || this.#kind === 'opaque' ? 1 : 0);
+    }
+  }
+
+  #fromServer(chunk: Buffer): void {
+    if (this.#response === null) {
+      this.#pass('down', [chunk], 1);
+      return;
+    }
+    const { bytes, passed, lost, broken } = this.#response.push(chunk, () => this.#losesMessage());
+    this.#options.count('down', 'hit', lost);
+    if (broken) this.reset();
+    else this.#pass('down', bytes, passed);
+  }
+
+  #losesMessage(): boolean {
+    const { loss } = this.#options.rules().down;
+    return loss > 0 && this.#options.random.below(lossSteps) < loss * lossSteps;
+  }
+
+  #pass(direction: Direction, bytes: readonly Buffer[], messages: number): void {
+    const lane = this.#lanes[direction];
+    if (lane.isClosed) return;
+    if (carriesMessages(this.#kind, direction) || lane.isHeld)
+      this.#options.count(direction, lane.isHit ? 'hit' : 'passed', messages);
+    lane.push(bytes);
+  }
+
+  #passEnd(direction: Direction, source: Socket, target: Socket): void {
+    target.end();
+    // Members do not half-close. One that gives up on held messages tries again, so its old connections must not pile up.
+    const awaitsAnswer = direction === 'up' && !isCut(this.#kind, 'down', this.#options.rules());
+    if (this.#requests === null || awaitsAnswer) return;
+    this.#closeLanes();
+    target.destroySoon();
+    source.destroy();
+  }
+
+  #passRefusal(): void {
+    if (this.#isRefused && !this.#lanes.up.isHeld) this.#lanes.down.end();
+  }
+
+  #closeLanes(): void {
+    for (const direction of directions) this.#lanes[direction].close();
+  }
+}
+
+function resetSocket(socket: Socket): void {
+  // Node can reset a socket only while it is connected and its sending side is open.
+  if (socket.connecting || socket.writableEnded || socket.destroyed) socket.destroy();
+  else socket.resetAndDestroy();
+}

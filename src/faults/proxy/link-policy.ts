@@ -1,0 +1,71 @@
+/**
+ * Decides what the rules of a link do to a connection on it. Pure.
+ *
+ * Raft messages do not always flow the way connections are opened (etcd server/etcdserver/api/rafthttp). A stream is a GET whose response
+ * never ends: there the server sends them to the caller. A POST to /raft or /raft/snapshot brings them from the caller to the server. The
+ * other lane of each only carries handshakes or acknowledgements. A connection that is opaque, as under TLS or in the relay, has no
+ * such lanes, so each rule applies to all bytes of its direction.
+ */
+import { unreachable } from '../../base/assert.ts';
+import type { LinkRule } from '../link-backend.ts';
+
+/** What a connection is used for right now. `other` stands for probes and for questions about versions and members. */
+export type ConnectionKind = 'unknown' | 'stream' | 'post' | 'other' | 'opaque';
+
+/** `up` is from the caller to the server, `down` is back. */
+export const directions = ['up', 'down'] as const;
+export type Direction = (typeof directions)[number];
+
+/** The rules of the two directions of the link that a connection is on. */
+export interface ConnectionRules {
+  /** The rule for messages from the caller to the server. */
+  readonly up: LinkRule;
+  readonly down: LinkRule;
+}
+
+/** Whether Raft messages travel this way on such a connection. */
+export function carriesMessages(kind: ConnectionKind, direction: Direction): boolean {
+  switch (kind) {
+    case 'stream':
+      return direction === 'down';
+    case 'post':
+      return direction === 'up';
+    case 'opaque':
+      return true;
+    case 'unknown':
+    case 'other':
+      return false;
+    default:
+      return unreachable(kind);
+  }
+}
+
+/** Whether a cut stops the bytes that go this way. */
+export function isCut(kind: ConnectionKind, direction: Direction, rules: ConnectionRules): boolean {
+  return rules[direction].cut && (isSevered(rules) || carriesMessages(kind, direction));
+}
+
+export function isReset(kind: ConnectionKind, rules: ConnectionRules): boolean {
+  return directions.some((direction) => isCut(kind, direction, rules) && rules[direction].mode === 'reset');
+}
+
+/** Decides what happens to a new connection between members, whose purpose is not known yet. */
+export function admissionOfPeer(rules: ConnectionRules): 'connect' | 'wait' | 'refuse' {
+  if (!isSevered(rules)) return 'connect';
+  return isReset('unknown', rules) ? 'refuse' : 'wait';
+}
+
+/** Whether a new connection through the relay is refused. A caller cannot learn across a cut that the server is down. */
+export function isRefused({ up, down }: ConnectionRules, isServerUp: boolean): boolean {
+  return up.refuses === true || down.refuses === true || (!isServerUp && !up.cut && !down.cut);
+}
+
+/** Whether nothing at all moves between the two. */
+function isSevered({ up, down }: ConnectionRules): boolean {
+  return up.cut && down.cut;
+}
+
+/** Returns the rule of a link without faults. */
+export function wholeLink(from: string, to: string): LinkRule {
+  return { from, to, cut: false, mode: 'hold', delayMs: 0, jitterMs: 0, loss: 0 };
+}

@@ -1,0 +1,111 @@
+/**
+ * The way into the proxy that needs nothing but Node: each caller gets a loopback port of its own for each address of a server, so the port
+ * tells who calls. A port is closed while its connections are to be refused.
+ */
+import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import { connect, createServer, type Server } from 'node:net';
+import { messageOf } from '../../base/thrown.ts';
+import { Turns } from '../../base/turns.ts';
+import { claimPort, releasePort } from '../../supervisor/ports/claims.ts';
+import { isRefused } from './link-policy.ts';
+import { type Address, type Call, type LinkProxy, socketOptions } from './proxy.ts';
+
+interface Listener {
+  readonly call: Call;
+  readonly port: number;
+  readonly server: Server;
+}
+
+const relayHost = '127.0.0.1';
+/** The ports are apart from those of generated clusters, and below the kernel's range for outgoing connections, which could take a closed one. */
+const portMin = 28_000;
+const portMax = 32_000;
+const attemptsMax = 100;
+
+export class OwnPorts {
+  readonly #proxy: LinkProxy;
+  readonly #onFailed: (message: string) => void;
+  readonly #listeners = new Map<string, Listener>();
+  /** The servers that run. */
+  readonly #up = new Set<string>();
+  /** Ports are opened and closed one change at a time. */
+  readonly #turns = new Turns();
+  #isClosed = false;
+
+  /** `onFailed` is called when a port cannot be opened again, or cannot accept a connection. */
+  constructor(proxy: LinkProxy, onFailed: (message: string) => void) {
+    this.#proxy = proxy;
+    this.#onFailed = onFailed;
+  }
+
+  /** Resolves to the port at which the caller reaches this address of the server. It stays the same. Rejects if no port is free. */
+  portFor(call: Call, address: Address): Promise<number> {
+    return this.#turns.take(async () => {
+      if (this.#isClosed) throw new Error('the relay is closed');
+      const key = JSON.stringify([call.caller, call.server, address.host, address.port]);
+      const listener = this.#listeners.get(key) ?? (await this.#newListener(call, address));
+      this.#listeners.set(key, listener);
+      await this.#reconcile(listener);
+      return listener.port;
+    });
+  }
+
+  /** Call this when a process has started or exited. */
+  setRunning(name: string, isRunning: boolean): Promise<void> {
+    if (isRunning) this.#up.add(name);
+    else this.#up.delete(name);
+    return this.applyRules();
+  }
+
+  /** Call this when the proxy has new rules. Resolves when exactly those ports are open whose connections are not refused. */
+  applyRules(): Promise<void> {
+    return this.#turns.take(async () => {
+      await Promise.all([...this.#listeners.values()].map((listener) => this.#reconcile(listener)));
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.applyRules();
+    await Promise.all([...this.#listeners.values()].map(({ port }) => releasePort(port)));
+  }
+
+  async #newListener(call: Call, address: Address): Promise<Listener> {
+    const server = createServer(socketOptions, (socket) =>
+      this.#proxy.carry(call, socket, connect({ ...address, ...socketOptions, autoSelectFamily: true })),
+    );
+    const port = await listenOnFreePort(server);
+    server.on('error', (error) =>
+      this.#onFailed(
+        `warning: ${call.caller} cannot reach ${call.server} at the relay's port ${port}: ${messageOf(error)}`,
+      ),
+    );
+    return { call, port, server };
+  }
+
+  async #reconcile({ call, port, server }: Listener): Promise<void> {
+    const isWanted = !this.#isClosed && !isRefused(this.#proxy.rulesOf(call), this.#up.has(call.server));
+    if (isWanted === server.listening) return;
+    if (isWanted) await listen(server, port);
+    else server.close();
+  }
+}
+
+async function listenOnFreePort(server: Server): Promise<number> {
+  for (let attempt = 0; attempt < attemptsMax; attempt++) {
+    const port = randomInt(portMin, portMax);
+    if (!(await claimPort(port))) continue;
+    if (await listen(server, port)) return port;
+    await releasePort(port);
+  }
+  throw new Error(`the relay finds no free port from ${portMin} to ${portMax}: run fewer processes with --links`);
+}
+
+/** Resolves to whether it listens. */
+function listen(server: Server, port: number): Promise<boolean> {
+  return once(server.listen(port, relayHost), 'listening').then(
+    () => true,
+    () => false,
+  );
+}

@@ -1,0 +1,69 @@
+/** The supervisor's handle on the thread of the proxy. The first command starts the thread, so a run that needs no proxy has none. */
+import type { Worker } from 'node:worker_threads';
+import { startThread } from '../../base/own-files.ts';
+import type { CallFacts } from '../../supervisor/observe/model.ts';
+import { ownerOfSocket } from '../tap/socket-owner.ts';
+import { type Answer, Channel } from './channel.ts';
+import type { ProxyCommands, SupervisorCommands } from './commands.ts';
+
+interface Started {
+  readonly worker: Worker;
+  readonly channel: Channel<SupervisorCommands, ProxyCommands>;
+}
+
+export class ProxyThread {
+  /** The running processes by name, among which the tap looks for servers. */
+  readonly pids = new Map<string, number>();
+  readonly #script: string;
+  readonly #report: (message: string) => void;
+  readonly #calls = new Map<string, CallFacts>();
+  #started: Started | null = null;
+
+  /** `script` is the bundle of `worker.ts`. `report` gets the proxy's warnings, and one message if the thread fails. */
+  constructor(script: string, report: (message: string) => void) {
+    this.#script = script;
+    this.#report = report;
+  }
+
+  get isStarted(): boolean {
+    return this.#started !== null;
+  }
+
+  /** Who has ever connected to whom through the relay, in the order of their first connections. */
+  get calls(): readonly CallFacts[] {
+    return [...this.#calls.values()];
+  }
+
+  ask<Name extends keyof ProxyCommands>(
+    name: Name,
+    ...args: Parameters<ProxyCommands[Name]>
+  ): Promise<Answer<ProxyCommands[Name]>> {
+    this.#started ??= this.#start();
+    return this.#started.channel.ask(name, ...args);
+  }
+
+  /** Ends the thread and every connection in it. */
+  async close(): Promise<void> {
+    if (this.#started === null) return;
+    const { worker, channel } = this.#started;
+    await channel.ask('close');
+    channel.close('the proxy for links is closed');
+    await worker.terminate();
+  }
+
+  #start(): Started {
+    const worker = startThread(this.#script, { name: 'link-proxy' });
+    const channel = new Channel<SupervisorCommands, ProxyCommands>(worker, {
+      report: this.#report,
+      updateCall: (call) => void this.#calls.set(`${call.caller}>${call.server}`, call),
+      ownerOfSocket: (inode) => ownerOfSocket(inode, this.pids),
+    });
+    worker.on('error', (error) => {
+      const message = `the proxy for links failed: ${error.message}`;
+      channel.close(message);
+      this.#report(message);
+    });
+    worker.on('exit', () => channel.close('the proxy for links has ended'));
+    return { worker, channel };
+  }
+}

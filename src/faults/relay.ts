@@ -1,0 +1,63 @@
+/** The relay of a run (`--links`), as the supervisor sees it: how processes get into the proxy, and whom they call through it. */
+import type { Link } from './link-backend.ts';
+import { endsOf, namesOf, othersThan } from './links.ts';
+import type { Address, Call } from './proxy/proxy.ts';
+import type { ProxyThread } from './proxy/thread.ts';
+import type { ProcessView } from './view.ts';
+
+export class Relay {
+  /** The launcher and its socket. Null if processes get addresses of their own instead. */
+  readonly tap: readonly string[] | null;
+  /** The servers for which each caller has an address of its own. */
+  readonly ownServers = new Map<string, Set<string>>();
+  readonly #proxy: ProxyThread;
+
+  constructor(proxy: ProxyThread, tap: readonly string[] | null) {
+    this.#proxy = proxy;
+    this.tap = tap;
+  }
+
+  /** Resolves to the port at which the caller reaches this address of the server. It stays the same. Rejects if no port is free. */
+  async portFor(call: Call, address: Address): Promise<number> {
+    const port = await this.#proxy.ask('portFor', call, address);
+    if (!port.ok) throw new Error(port.error);
+    this.ownServers.set(call.caller, (this.ownServers.get(call.caller) ?? new Set<string>()).add(call.server));
+    return port.value;
+  }
+
+  /** Call this when a process has started, under the tap or not. */
+  started(name: string, pid: number): void {
+    this.#proxy.pids.set(name, pid);
+    void this.#proxy.ask('setRunning', name, true);
+  }
+
+  exited(name: string): void {
+    this.#proxy.pids.delete(name);
+    void this.#proxy.ask('setRunning', name, false);
+  }
+
+  /** See `LinkBackend.whyUnused`. `tapped` has the names of the processes that run under the tap. */
+  whyUnused(links: readonly Link[], tapped: readonly string[]): string | null {
+    const isUsed = ({ from, to }: Link) =>
+      this.#proxy.calls.some(({ caller, server }) => [from, to].includes(caller) && [from, to].includes(server));
+    if (links.some(isUsed)) return null;
+    const why = tapped.some((name) => endsOf(links).includes(name))
+      ? 'these processes have not connected to each other over TCP'
+      : 'a process goes past it unless it takes its addresses from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME';
+    return `no connection on these links has passed the relay: ${why}`;
+  }
+
+  /** Adds whom each process can call and whom it uses, and a view for each caller that is no process of the run. */
+  async withCalls(processes: readonly ProcessView[], tapped: readonly string[]): Promise<readonly ProcessView[]> {
+    const open = await this.#proxy.ask('openCalls');
+    const clients = othersThan(namesOf(processes), [...this.ownServers.keys()]).map(
+      (name): ProcessView => ({ name, state: 'running', paused: false, member: null, isClient: true }),
+    );
+    return [...processes, ...clients].map((view) => {
+      const used = open.ok ? open.value.flatMap(({ caller, server }) => (caller === view.name ? [server] : [])) : [];
+      if (tapped.includes(view.name))
+        return { ...view, relay: { servers: othersThan([view.name], namesOf(processes)), used, isTapped: true } };
+      return { ...view, relay: { servers: [...(this.ownServers.get(view.name) ?? [])], used } };
+    });
+  }
+}
