@@ -1,6 +1,8 @@
 /**
  * Spreads calls over the servers of a cluster. Connects when a call needs it, to all servers at once, and gives each call to the next one
  * that is ready. A server that cannot be reached is tried again after a growing delay, and only while calls wait or others are made.
+ *
+ * Servers limit the calls on one connection, and watches or locks may last for ever. So a server whose connections are full gets another.
  */
 import type { Random } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -19,9 +21,13 @@ export interface ChannelOptions extends ConnectionOptions {
   readonly reconnectDelayMs: (failures: number, random: Random) => number;
 }
 
+/** With this many full connections to a server, further calls wait until others have ended. */
+export const connectionsMax = 64;
+
 interface Server {
   readonly target: DialTarget;
-  connection: GrpcConnection | null;
+  /** The connections that take calls, or will when they are ready. */
+  connections: readonly GrpcConnection[];
   /** The failed attempts to connect since the last success. */
   failures: number;
   retryMs: number;
@@ -62,7 +68,7 @@ export class Channel {
     const wanted = new Map(targets.map((target) => [JSON.stringify(target), target]));
     const left = [...old].filter(([name]) => !wanted.has(name));
     this.#servers = [...wanted].map(([name, target]) => old.get(name) ?? newServer(target));
-    for (const [, { connection }] of left) connection?.drain();
+    for (const connection of left.flatMap(([, server]) => server.connections)) connection.drain();
     this.#wake();
     return left.length > 0 || wanted.size !== old.size;
   }
@@ -76,26 +82,18 @@ export class Channel {
     limit: CallLimit,
     handler: CallHandler,
   ): Promise<Result<GrpcCall, CallFailure>> {
-    for (;;) {
-      const connection = await this.#ready(limit);
-      if (!connection.ok) return connection;
-      const { remainingMs } = limit;
-      const timeout = remainingMs === null ? {} : { 'grpc-timeout': timeoutHeader(remainingMs) };
-      let stop = () => {};
-      const call = connection.value.call(
-        path,
-        { ...headers, ...timeout },
-        {
-          message: (bytes) => handler.message(bytes),
-          end(failure) {
-            stop();
-            handler.end(failure);
-          },
-        },
-      );
-      if ('code' in call) continue; // the connection has just broken
-      stop = limit.onEnd((failure) => call.cancel(failure));
-      return ok(call);
+    for (let attempt = 0; ; attempt++) {
+      if (this.#isClosed) return err(closing);
+      if (limit.ended !== null) return err(this.#waitedInVain(limit.ended));
+      const mayRetry = () => this.#options.waitsForReady || this.#servers.some(isConnected);
+      if (attempt === 0 || mayRetry()) this.#connect();
+      const connection = this.#next();
+      if (connection !== null) {
+        const call = startCall(connection, path, headers, limit, handler);
+        return call === null ? this.call(path, headers, limit, handler) : ok(call);
+      }
+      if (!mayRetry() && this.#lastFailure !== null) return err(this.#lastFailure);
+      await this.#change(limit);
     }
   }
 
@@ -106,24 +104,11 @@ export class Channel {
     this.#wake();
   }
 
-  async #ready(limit: CallLimit): Promise<Result<GrpcConnection, CallFailure>> {
-    for (let attempt = 0; ; attempt++) {
-      if (this.#isClosed) return err(closing);
-      if (limit.ended !== null) return err(this.#waitedInVain(limit.ended));
-      if (attempt === 0 || this.#options.waitsForReady) this.#connect();
-      const connection = this.#next();
-      if (connection !== null) return ok(connection);
-      const isHopeless = this.#servers.every((server) => server.connection === null);
-      if (isHopeless && !this.#options.waitsForReady && this.#lastFailure !== null) return err(this.#lastFailure);
-      await this.#change(limit);
-    }
-  }
-
   /** Connects to all servers that are due. */
   #connect(): void {
     const nowMs = this.#options.clock.monotonicMs();
     for (const server of this.#servers) {
-      if (server.connection === null && server.retryMs <= nowMs) this.#connectTo(server, nowMs);
+      if (needsConnection(server) && server.retryMs <= nowMs) this.#connectTo(server, nowMs);
     }
   }
 
@@ -137,21 +122,22 @@ export class Channel {
       gone: (failure) => {
         const { random, reconnectDelayMs } = this.#options;
         this.#lastFailure = failure;
-        server.connection = null;
+        server.connections = server.connections.filter((one) => one !== connection);
         server.failures = wasReady ? 0 : server.failures + 1;
         server.retryMs = wasReady ? 0 : nowMs + reconnectDelayMs(server.failures, random);
         this.#wake();
       },
       closed: () => this.#open.delete(connection),
     });
-    server.connection = connection;
+    server.connections = [...server.connections, connection];
     this.#open.add(connection);
   }
 
   /** Returns a ready connection to the next server in turn, or null. */
   #next(): GrpcConnection | null {
     for (let i = 0; i < this.#servers.length; i++) {
-      const connection = this.#servers[this.#turn++ % this.#servers.length]?.connection;
+      const connections = this.#servers[this.#turn++ % this.#servers.length]?.connections ?? [];
+      const connection = connections.find((one) => !one.isFull) ?? connections[connectionsMax - 1];
       if (connection?.isReady === true) return connection;
     }
     return null;
@@ -159,7 +145,7 @@ export class Channel {
 
   /** Resolves when a connection is ready or gone, when a server is due to be tried again, or when the limit has ended. */
   async #change(limit: CallLimit): Promise<void> {
-    const retries = this.#servers.filter((server) => server.connection === null).map((server) => server.retryMs);
+    const retries = this.#servers.filter(needsConnection).map((server) => server.retryMs);
     const { clock } = this.#options;
     await new Promise<void>((resolve) => {
       const go = () => {
@@ -191,8 +177,37 @@ export class Channel {
 
 const closing = clientFailure(statusCode.canceled, 'grpc: the client connection is closing');
 
+/** Returns null if the connection has just broken. */
+function startCall(
+  connection: GrpcConnection,
+  path: string,
+  headers: Readonly<Record<string, string>>,
+  limit: CallLimit,
+  handler: CallHandler,
+): GrpcCall | null {
+  const { remainingMs } = limit;
+  const timeout = remainingMs === null ? {} : { 'grpc-timeout': timeoutHeader(remainingMs) };
+  let stop = () => {};
+  const end = (failure: CallFailure | null) => {
+    stop();
+    handler.end(failure);
+  };
+  const call = connection.call(path, { ...headers, ...timeout }, { message: (bytes) => handler.message(bytes), end });
+  if ('code' in call) return null;
+  stop = limit.onEnd((failure) => call.cancel(failure));
+  return call;
+}
+
 function newServer(target: DialTarget): Server {
-  return { target, connection: null, failures: 0, retryMs: 0 };
+  return { target, connections: [], failures: 0, retryMs: 0 };
+}
+
+function isConnected({ connections }: Server): boolean {
+  return connections.length > 0;
+}
+
+function needsConnection({ connections }: Server): boolean {
+  return connections.length < connectionsMax && connections.every((one) => one.isFull);
 }
 
 /** Returns the header with which the server learns the deadline: at most eight digits and a unit. */

@@ -52,6 +52,7 @@ export class GrpcConnection {
   #lost: { readonly text: string; readonly error: unknown } | null = null;
   #isGone = false;
   #calls = 0;
+  #callsMax = Number.POSITIVE_INFINITY;
   #heardMs = 0;
   #timer: Timer | null = null;
 
@@ -72,6 +73,11 @@ export class GrpcConnection {
 
   get isReady(): boolean {
     return this.#isReady && !this.#isGone;
+  }
+
+  /** Whether the server allows no further call at the same time. */
+  get isFull(): boolean {
+    return this.#calls >= this.#callsMax;
   }
 
   /** Starts a call. The connection must be ready. `headers` are the fields that this call has besides those of every call. */
@@ -124,8 +130,9 @@ export class GrpcConnection {
     this.#session = session;
     const { clock, connectTimeoutMs } = this.#options;
     this.#timer = clock.after(connectTimeoutMs, () => this.#lose('transport: the server does not answer', null));
-    session.once('remoteSettings', () => {
+    session.once('remoteSettings', ({ maxConcurrentStreams }) => {
       if (this.#isGone) return;
+      this.#callsMax = maxConcurrentStreams || Number.POSITIVE_INFINITY;
       this.#timer?.cancel();
       this.#timer = null;
       session.setLocalWindowSize(connectionWindowBytes);
