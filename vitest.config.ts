@@ -58,6 +58,7 @@ const slow = [
   'process-links',
   'process-terminal',
   'proxies',
+  'proxy-golden',
   'remote-faults',
   'remote-watching',
   'reset',

@@ -49,7 +49,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   // Both ends of a call share gRPC's framing and codes.
   'src/etcd/grpc': ['src/base'],
   'src/server/raft': ['src/etcd/proto', 'src/base'],
-  'src/server/log': ['src/base'],
+  'src/server/log': ['src/etcd/proto/json-syntax.ts', 'src/base'],
   'src/server/metrics': ['src/etcd/grpc', 'src/base'],
   'src/server/config': ['src/server/log', 'src/base/files', 'src/base'],
   'src/server/http2': ['src/base', 'src/etcd/grpc'],
@@ -321,9 +321,17 @@ const pureFolders = [
   'src/server/auth',
   'src/server/concurrency',
   'src/server/discovery/roster.ts',
-  ...['balancer', 'credentials', 'forward', 'namespace', 'ordering', 'read-cache', 'watch-call', 'watch-feeds'].map(
-    (file) => `src/server/proxy/${file}.ts`,
-  ),
+  ...[
+    'balancer',
+    'credentials',
+    'forward',
+    'namespace',
+    'ordering',
+    'read-cache',
+    'watch-call',
+    'watch-feeds',
+    'watch-streams',
+  ].map((file) => `src/server/proxy/${file}.ts`),
   ...['call-failure', 'endpoint', 'key-range', 'lease-schedule', 'retry', 'watch-cursor'].map(
     (file) => `src/etcd/client/${file}.ts`,
   ),

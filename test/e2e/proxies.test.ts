@@ -13,6 +13,7 @@ import { startWritten } from '../support/procfile.ts';
 import { startProxy, type TestProxy } from '../support/proxy.ts';
 import { run } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';
+import { TestWatch } from '../support/watch.ts';
 
 const key = Buffer.from('k');
 
@@ -125,6 +126,48 @@ describe('a gRPC proxy', () => {
     expect(await ctl(endpoint, 'del k m --range --prev-kv')).toBe('2\nk\n1\nl\n2\n');
     await expect.poll(() => told).toEqual(['created', 'k@5', 'k@7']);
     expect((await clientOf(proxy).snapshot()).length).toBeGreaterThan(4096);
+  });
+
+  it('is not blocked by watches and locks when the member allows few streams', async () => {
+    const proxy = await startProxy('grpc-proxy', (await cluster(1, { 'max-concurrent-streams': 3 })).endpoints);
+    const client = clientOf(proxy);
+    const watches = [];
+    for (const name of 'abcde') watches.push(await TestWatch.open(proxy, name));
+    expect(await page(proxy, '/metrics')).toContain('etcd_debugging_mvcc_watch_stream_total 1\n');
+    const lock = () => client.call('v3lockpb.Lock/Lock', { name: Buffer.from('Lock') });
+    await lock();
+    for (let i = 0; i < 5; i++) void lock();
+    const locks = { key: Buffer.from('Lock/'), range_end: Buffer.from('Lock0'), count_only: true };
+    await expect.poll(() => client.call('etcdserverpb.KV/Range', locks)).toMatchObject({ answer: { count: '6' } });
+    await client.put('z', 'v');
+    for (const watch of watches) {
+      await watch.until(() => watch.keys.includes('z'));
+      watch.close();
+    }
+  });
+
+  it('ends only the stream of the client whose watch is too large for the member', async () => {
+    const proxy = await startProxy('grpc-proxy', (await cluster(1, { 'max-request-bytes': 1000 })).endpoints);
+    const told = await watching(proxy);
+    const large = await TestWatch.open(proxy, 'x'.repeat(600_000));
+    large.close();
+    expect(large.failure).toContain('larger than max');
+    await clientOf(proxy).put('k', 'v');
+    await expect.poll(() => told).toEqual(['created', 'k@2']);
+  });
+
+  it('keeps streamed reads in order while a member is cut off', async () => {
+    const members = await cluster(3, { 'etcd-version': '3.7' });
+    const [lagging, current] = [memberOf(members, 0), memberOf(members, 1)];
+    const flags = ['--experimental-serializable-ordering'];
+    const { endpoint } = await startProxy('grpc-proxy', members.endpoints, { flags });
+    await clientOf(current).put('k', 'old');
+    await members.caughtUp();
+    await members.partition({ isolate: lagging.name });
+    await until(async () => (await clientOf(current).put('k', 'new', 1_000)).ok);
+    const read = () => ctl(endpoint, '--etcd-version=3.7 --command-timeout=1s get k --stream --consistency=s');
+    await until(async () => (await read()) === 'k\nnew\n');
+    for (const _ of members.members) expect(await read()).not.toContain('old');
   });
 
   it('follows the members, so that it outlives the only one that it was given', async () => {

@@ -156,12 +156,12 @@ class Caller {
   }
 
   /**
-   * Opens a watch, sends its requests and makes the calls in between, in order. Returns the answers of these calls and the first `count`
-   * responses of the watch, with any that came too much.
+   * Opens a watch, sends its requests and makes the calls in between, in order. Returns the answers of these calls and as many
+   * responses of the watch as were `recorded`, with any that came too much.
    */
   async watch(
     steps: readonly (Plain | GoldenWrite)[],
-    count: number,
+    recorded: readonly Plain[],
     metadata: Readonly<Record<string, string>>,
   ): Promise<Plain> {
     const { client, rpcMethod, headers } = this.#prepare('etcdserverpb.Watch/Watch', metadata);
@@ -188,12 +188,14 @@ class Caller {
     for (const step of steps) {
       if ('rpc' in step) calls.push(await this.call(String(step.rpc), withBytes(step['req']), {}));
       else {
+        // A cancellation may overtake events that are on their way.
+        if ('cancel_request' in step) await hasAnswers(recorded.findIndex((one) => one['canceled'] && !one['created']));
         call.write(withBytes(step));
         if ('create_request' in step) await hasAnswers(out.length + 1);
         await isRead();
       }
     }
-    await hasAnswers(count);
+    await hasAnswers(recorded.length);
     await isRead();
     call.cancel();
     await ended;
@@ -239,7 +241,7 @@ export async function replayGoldens(target: ReplayTarget): Promise<Difference[]>
       if (caller === undefined) continue;
       const metadata = translate(golden.metadata ?? {}) as Readonly<Record<string, string>>;
       const ask = (): Promise<Plain> => {
-        if (golden.steps !== undefined) return caller.watch(golden.steps, golden.out?.length ?? 0, metadata);
+        if (golden.steps !== undefined) return caller.watch(golden.steps, golden.out ?? [], metadata);
         if (golden.reqs !== undefined) return caller.exchange(golden.rpc, golden.reqs.map(translate), metadata);
         const request = withBytes(translate(golden.req));
         if (golden.out !== undefined) return caller.listen(golden.rpc, request, metadata, golden.out.length);

@@ -1,10 +1,11 @@
-/** Sends one request and waits for its one answer. */
+/** Sends one request and waits for its answer, or for its stream of answers. */
 
 import { err, ok, type Result } from '../../base/result.ts';
 import { statusCode } from '../grpc/status.ts';
 import { type CallFailure, clientFailure } from './call-failure.ts';
 import type { CallLimit } from './call-limit.ts';
 import type { Channel } from './channel.ts';
+import type { GrpcCall } from './grpc-call.ts';
 
 /** Resolves to the bytes of the answer, or to the reason why there is none. Never rejects. */
 export async function callOnce(
@@ -14,21 +15,30 @@ export async function callOnce(
   request: Uint8Array,
   limit: CallLimit,
 ): Promise<Result<Buffer, CallFailure>> {
-  return new Promise((resolve) => {
-    let answer: Buffer | null = null;
-    const handler = {
-      message: (bytes: Buffer) => {
-        answer ??= bytes;
-      },
-      end: (failure: CallFailure | null) => {
-        if (failure !== null) resolve(err(failure));
-        else resolve(answer === null ? err(noAnswer) : ok(answer));
-      },
-    };
-    void channel.call(path, headers, limit, handler).then((call) => {
-      if (!call.ok) return resolve(err(call.error));
-      call.value.send(request);
-      call.value.finish();
+  const answers: Buffer[] = [];
+  const failure = await streamOnce(channel, path, headers, request, limit, (answer) => {
+    answers[0] ??= answer;
+  });
+  if (failure !== null) return err(failure);
+  return answers[0] === undefined ? err(noAnswer) : ok(answers[0]);
+}
+
+/** Resolves after the last answer: to the reason why the call has failed, or to null. Never rejects. */
+export function streamOnce(
+  channel: Channel,
+  path: string,
+  headers: Readonly<Record<string, string>>,
+  request: Uint8Array,
+  limit: CallLimit,
+  onAnswer: (answer: Buffer, call: GrpcCall) => void,
+): Promise<CallFailure | null> {
+  return new Promise((end) => {
+    let call: GrpcCall;
+    void channel.call(path, headers, limit, { message: (answer) => onAnswer(answer, call), end }).then((started) => {
+      if (!started.ok) return end(started.error);
+      call = started.value;
+      call.send(request);
+      call.finish();
     });
   });
 }

@@ -18,10 +18,6 @@ export interface WatchOptions {
   readonly signal?: AbortSignal;
   /** Whether the watch ends when its server loses the leader, rather than wait on a server that may be cut off. */
   readonly requiresLeader?: boolean;
-  /** Whether to try the next server if one refuses because it is a learner. etcd's client gives up. */
-  readonly avoidsLearners?: boolean;
-  /** Further headers. */
-  readonly metadata?: Readonly<Record<string, string>>;
 }
 
 export interface WatchUpdate {
@@ -95,7 +91,7 @@ export class Watch implements AsyncIterable<WatchUpdate> {
     let delayMs = pauseMs.first;
     while (this.#limit.ended === null && this.#failure === null) {
       const failure = await this.#watchOnce();
-      if (failure !== null && isFinal(failure) && !this.#isAvoided(failure)) this.#failure ??= failure;
+      if (failure !== null && isFinal(failure)) this.#failure ??= failure;
       delayMs = Math.min(delayMs * 1.25, pauseMs.last);
       if (this.#failure === null) await this.#limit.sleep(delayMs);
     }
@@ -105,22 +101,17 @@ export class Watch implements AsyncIterable<WatchUpdate> {
     this.#inbox.end();
   }
 
-  #isAvoided({ message }: CallFailure): boolean {
-    const hasOthers = this.#client.caller.channel.serverCount > 1;
-    return this.#options.avoidsLearners === true && hasOthers && message === rpcErrors.learnerNotSupported.message;
-  }
-
   /** Watches on one server. Resolves when that has ended, to the reason, or to null if the server has ended it without an error. */
   async #watchOnce(): Promise<CallFailure | null> {
     let ended = (_: CallFailure | null) => {};
     const end = new Promise<CallFailure | null>((resolve) => {
       ended = resolve;
     });
-    const { requiresLeader = false, metadata = {} } = this.#options;
+    const { requiresLeader = false } = this.#options;
     const stream = await this.#client.stream(
       '/etcdserverpb.Watch/Watch',
       { message: (response) => this.#take(response), end: ended },
-      { signal: this.#stopped.signal, requiresLeader, metadata },
+      { signal: this.#stopped.signal, requiresLeader },
     );
     if (!stream.ok) return stream.error;
     this.#stream = stream.value;

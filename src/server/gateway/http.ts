@@ -45,7 +45,7 @@ export interface HttpOptions extends MonitoringOptions {
 }
 
 /** The content type of etcd's /metrics. */
-const metricsType = 'text/plain; version=0.0.4; charset=utf-8; escaping=underscores';
+export const metricsType = 'text/plain; version=0.0.4; charset=utf-8; escaping=underscores';
 
 /** Answers a request to a client URL. `profiles` returns whether it has taken the request. */
 export function answerClient(
@@ -94,7 +94,7 @@ const malformed: HttpAnswer = {
 /** The longest path with its query. Splitting a megabyte of them would take a quarter of a second. */
 export const targetCharsMax = 64 * 1024;
 
-function questionOf({ method, target }: Exchange): Result<HttpQuestion, HttpAnswer> {
+export function questionOf({ method, target }: Exchange): Result<HttpQuestion, HttpAnswer> {
   if (target.length > targetCharsMax) return err(errorAnswer(414, 'Request URI Too Long'));
   const mark = target.indexOf('?');
   try {
@@ -107,7 +107,7 @@ function questionOf({ method, target }: Exchange): Result<HttpQuestion, HttpAnsw
 }
 
 /** Returns the path that Go's server would serve: without empty segments and dots, and with the last slash of a folder. */
-function cleanPath(path: string): string {
+export function cleanPath(path: string): string {
   if (!/\/(?:\/|\.{1,2}(?:\/|$))|^[^/]/.test(path)) return path;
   const segments: string[] = [];
   for (const segment of path.split('/')) {
@@ -117,7 +117,7 @@ function cleanPath(path: string): string {
   return `/${segments.join('/')}${path.endsWith('/') && segments.length > 0 ? '/' : ''}`;
 }
 
-function redirectTo(path: string, query: URLSearchParams): HttpAnswer {
+export function redirectTo(path: string, query: URLSearchParams): HttpAnswer {
   const location = query.size === 0 ? encodeURI(path) : `${encodeURI(path)}?${query}`;
   return { status: 307, headers: { Location: location }, body: '' };
 }

@@ -1,4 +1,4 @@
-/** The proxy's client of the cluster: its settings, its watches, and how it follows the members. */
+/** The proxy's client of the cluster: its settings, and how it follows the members. */
 import { X509Certificate } from 'node:crypto';
 import { readBytes } from '../../base/files/text-file.ts';
 import { pause } from '../../base/pause.ts';
@@ -7,11 +7,8 @@ import { errorText } from '../../etcd/client/call-failure.ts';
 import { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { reconnectDelayMs } from '../../etcd/client/retry.ts';
 import { tlsSettingsOf } from '../../etcd/client/tls-flags.ts';
-import { Watch } from '../../etcd/client/watch.ts';
 import type { Logger } from '../log/logger.ts';
 import type { GrpcProxyFlags } from './commands.ts';
-import type { Namespace } from './namespace.ts';
-import type { OpenWatch } from './watch-feeds.ts';
 
 /** A member that is back is used again after this time at the latest. */
 const reconnectMsMax = 1_000;
@@ -50,30 +47,6 @@ export function openCluster(
         logger.debug('a call to a member has failed', { method: path, attempt, error: errorText(failure) }),
     }),
   );
-}
-
-/** Returns how to watch the keys of a namespace. */
-export function watchesOf(client: EtcdClient, namespace: Namespace): OpenWatch {
-  return (request, { metadata }, listener) => {
-    const watch = new Watch(client, { ...request, ...namespace.watched(request) }, { metadata, avoidsLearners: true });
-    let isClosed = false;
-    void (async () => {
-      for await (const { type, response } of watch)
-        if (!isClosed) listener.update({ type, response: { ...response, events: namespace.events(response.events) } });
-      const { cancellation, failure } = watch;
-      if (isClosed || failure === null) return;
-      listener.ended(
-        cancellation === null ? { type: 'failed', failure } : { type: 'cancelled', response: cancellation },
-      );
-    })();
-    return {
-      requestProgress: () => watch.requestProgress(),
-      close: () => {
-        isClosed = true;
-        watch.close();
-      },
-    };
-  };
 }
 
 /** Replaces the client's endpoints with those of the voting members, again and again until the client is closed. */

@@ -1,7 +1,8 @@
-/** How calls with one answer travel through a proxy: each step is a `Forward` that wraps the next one, and the last asks a member. Pure. */
+/** How calls travel through a proxy. For a call with one answer, each step is a `Forward` that wraps the next, and the last asks a member. Pure. */
 import type { Result } from '../../base/result.ts';
 import type { CallFailure } from '../../etcd/client/call-failure.ts';
 import type { LimitOptions } from '../../etcd/client/call-limit.ts';
+import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { codeNames, type RpcError, statusCode } from '../../etcd/grpc/status.ts';
 import { headerField } from '../../etcd/proto/etcdserverpb-header.ts';
 import { message } from '../../etcd/proto/table.ts';
@@ -17,6 +18,12 @@ export interface ProxiedCall {
 
 /** Resolves to the encoded answer. Rejects with ProtoError if the request cannot be decoded. */
 export type Forward = (call: ProxiedCall) => Promise<Result<Uint8Array, CallFailure>>;
+
+/** What the streams that clients share need of the proxy's client. */
+export type Cluster = Pick<EtcdClient, 'stream' | 'clock'>;
+
+/** The pause before a shared stream that has broken is opened again. */
+export const reopenMs = 25;
 
 const anyResponse = message('Response', { header: headerField });
 

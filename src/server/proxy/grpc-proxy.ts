@@ -18,17 +18,18 @@ import { createMetrics } from '../metrics/scrape.ts';
 import { profilePages } from '../pprof/on-demand.ts';
 import { servePages } from '../serve-pages.ts';
 import { proxyAddresses } from './addresses.ts';
-import { followMembers, openCluster, watchesOf } from './cluster.ts';
+import { followMembers, openCluster } from './cluster.ts';
 import type { GrpcProxyFlags } from './commands.ts';
 import type { Forward } from './forward.ts';
 import { Namespace } from './namespace.ts';
-import { inOrder } from './ordering.ts';
+import { Ordering } from './ordering.ts';
 import { proxyPages } from './pages.ts';
 import { ProxyList } from './proxy-list.ts';
 import { ReadCache } from './read-cache.ts';
 import { registerProxyServices } from './services.ts';
 import { openProxyTls } from './tls.ts';
 import { WatchFeeds } from './watch-feeds.ts';
+import { sharedWatchStreams } from './watch-streams.ts';
 
 /** The largest request that is read, unless --max-send-bytes allows more. This is gRPC's default. */
 const requestBytesMax = 4 * 1024 * 1024;
@@ -122,7 +123,9 @@ function openServices(
   });
   const namespace = new Namespace(bytesOfText(flags.namespace));
   const cache = new ReadCache(client.clock);
-  const feeds = new WatchFeeds(watchesOf(client, namespace));
+  const hasSeveralMembers = () => client.caller.channel.serverCount > 1;
+  const feeds = new WatchFeeds(namespace.aroundWatches(sharedWatchStreams(client, hasSeveralMembers)));
+  const ordering = flags['experimental-serializable-ordering'] ? new Ordering() : null;
   const toMember: Forward = ({ path, request, credentials, limit }) =>
     client.callEncoded(path, request, { ...limit, metadata: credentials.metadata });
   const cached = cache.around(namespace.around(withProxyList(toMember, client, flags, logger)));
@@ -130,7 +133,8 @@ function openServices(
     client,
     namespace,
     feeds,
-    forward: flags['experimental-serializable-ordering'] ? inOrder(cached) : cached,
+    ordering,
+    forward: ordering?.around(cached) ?? cached,
     called: flags['experimental-enable-grpc-logging']
       ? ({ method }) => logger.info('server request', { method })
       : () => {},

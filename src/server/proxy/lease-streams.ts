@@ -6,7 +6,7 @@
  * a client that is told a time to live has all of it, and a lease ends when its client does.
  */
 import { type CallFailure, cancelledFailure } from '../../etcd/client/call-failure.ts';
-import type { ClientStream, EtcdClient } from '../../etcd/client/etcd-client.ts';
+import type { ClientStream } from '../../etcd/client/etcd-client.ts';
 import { isTransient } from '../../etcd/client/retry.ts';
 import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
 import {
@@ -18,14 +18,10 @@ import {
 import { streamDecodeError } from '../grpc/services/unary.ts';
 import type { StreamCall } from '../grpc/stream-call.ts';
 import type { Credentials } from './credentials.ts';
-import { rpcErrorOf } from './forward.ts';
+import { type Cluster, reopenMs, rpcErrorOf } from './forward.ts';
 
 /** A client's stream is not read while this many of its renewals have no answer. */
 const unansweredMax = 256;
-/** The pause before a broken stream is opened again. */
-export const reopenMs = 25;
-
-type Cluster = Pick<EtcdClient, 'stream' | 'clock'>;
 
 interface LeaseClient {
   readonly call: StreamCall;

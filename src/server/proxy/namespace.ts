@@ -6,6 +6,7 @@ import type { WatchResponse } from '../../etcd/proto/etcdserverpb-watch.ts';
 import { type MethodPath, messagesOf, type RequestOf, type ResponseOf } from '../../etcd/proto/methods.ts';
 import type { KeyValue } from '../../etcd/proto/mvccpb.ts';
 import type { Forward } from './forward.ts';
+import type { OpenWatch } from './watch-feeds.ts';
 
 /** Rewrites the encoded messages of one method. */
 export interface Translation {
@@ -53,15 +54,17 @@ export class Namespace {
     };
   }
 
-  /** Returns the cluster's keys for those of a watch. There, an empty key is the first one. */
-  watched({ key, rangeEnd }: KeyRange): KeyRange {
-    return { key: Buffer.concat([this.#prefix, key]), rangeEnd: this.#end(rangeEnd) };
-  }
-
-  /** Returns the events with the keys that clients know. */
-  events(events: WatchResponse['events']): WatchResponse['events'] {
-    if (this.#prefix.length === 0) return events;
-    return events.map(({ type, kv, prevKv }) => ({ type, kv: kv && this.#kv(kv), prevKv: prevKv && this.#kv(prevKv) }));
+  /** In a watch, an empty key is the first one. */
+  aroundWatches(open: OpenWatch): OpenWatch {
+    if (this.#prefix.length === 0) return open;
+    return (request, credentials, listener) => {
+      const key = Buffer.concat([this.#prefix, request.key]);
+      return open({ ...request, key, rangeEnd: this.#end(request.rangeEnd) }, credentials, {
+        update: ({ type, response }) =>
+          listener.update({ type, response: { ...response, events: response.events.map(this.#event) } }),
+        ended: (end) => listener.ended(end),
+      });
+    };
   }
 
   /** An empty key stays empty, so that the member refuses it. */
@@ -92,6 +95,12 @@ export class Namespace {
   };
 
   readonly #kv = (kv: KeyValue): KeyValue => ({ ...kv, key: kv.key.subarray(this.#prefix.length) });
+
+  readonly #event = ({ type, kv, prevKv }: WatchResponse['events'][number]) => ({
+    type,
+    kv: kv && this.#kv(kv),
+    prevKv: prevKv && this.#kv(prevKv),
+  });
 
   readonly #ranged = (response: ResponseOf<'/etcdserverpb.KV/Range'>) => ({
     ...response,

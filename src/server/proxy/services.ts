@@ -1,6 +1,10 @@
 /** The gRPC methods of a proxy. Whatever needs no special treatment goes to a member as the bytes in which it came. */
+import { Attempts } from '../../etcd/client/attempts.ts';
+import { type CallFailure, cancelledFailure } from '../../etcd/client/call-failure.ts';
 import { CallLimit } from '../../etcd/client/call-limit.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
+import { isTokenRefused } from '../../etcd/client/retry.ts';
+import { streamOnce } from '../../etcd/client/unary.ts';
 import { methods } from '../../etcd/proto/methods.ts';
 import type { CallContext, GrpcServer, StreamCall, UnaryCall } from '../grpc/server.ts';
 import { decodeError, noRequest, streamDecodeError } from '../grpc/services/unary.ts';
@@ -8,15 +12,18 @@ import { type Credentials, credentialsOf } from './credentials.ts';
 import { type Forward, rpcErrorOf } from './forward.ts';
 import { LeaseStreams } from './lease-streams.ts';
 import type { Namespace } from './namespace.ts';
+import type { Ordering } from './ordering.ts';
 import { WatchCall } from './watch-call.ts';
 import type { WatchFeeds } from './watch-feeds.ts';
 
 export interface ProxyParts {
   readonly client: EtcdClient;
   readonly namespace: Namespace;
+  /** Null unless reads are kept in order. */
+  readonly ordering: Ordering | null;
   readonly forward: Forward;
   readonly feeds: WatchFeeds;
-  /** Hears of each call as it begins. */
+  /** Is called when a call begins. */
   called(call: CallContext): void;
 }
 
@@ -41,7 +48,7 @@ export function registerProxyServices(server: GrpcServer, parts: ProxyParts): vo
     ['/etcdserverpb.Watch/Watch', (call, credentials) => new WatchCall(call, credentials, parts.feeds)],
     ['/etcdserverpb.Lease/LeaseKeepAlive', (call, credentials) => leases.serve(call, credentials)],
   ]);
-  for (const path of serverStreams) streams.set(path, (call, credentials) => relay(parts, call, credentials));
+  for (const path of serverStreams) streams.set(path, (call, credentials) => serveStream(parts, call, credentials));
   for (const [path, serve] of streams)
     server.addStream(path, (call) => admit(call, (credentials) => serve(call, credentials)));
   for (const path of Object.keys(methods).filter((one) => !streams.has(one) && !one.startsWith('/grpc.health.'))) {
@@ -61,39 +68,52 @@ async function answer(forward: Forward, request: Buffer, call: UnaryCall, creden
   }
 }
 
-/** Passes on one request, and then its answers as fast as the client reads them. A stream that breaks is not repeated. */
-function relay({ client, namespace }: ProxyParts, call: StreamCall, { metadata }: Credentials): void {
-  const translation = namespace.translationOf(call.method);
-  const ask = async (request: Uint8Array): Promise<void> => {
-    const limit = new CallLimit(client.clock, limitOf(call));
-    const started = await client.caller.channel.call(call.method, metadata, limit, {
-      message: (bytes) => {
-        if (!call.write(translation.response(bytes)) && started.ok) started.value.pause();
-      },
-      end: (failure) => {
-        limit.release();
-        if (failure === null) call.end();
-        else call.fail(rpcErrorOf(failure));
-      },
-    });
-    if (!started.ok) {
-      limit.release();
-      return call.fail(rpcErrorOf(started.error));
-    }
-    call.onDrain(() => started.value.resume());
-    started.value.send(request);
-    started.value.finish();
-  };
+/** Serves a method that answers one request with a stream. */
+function serveStream(parts: ProxyParts, call: StreamCall, credentials: Credentials): void {
   call.onHalfClose(() => call.fail(noRequest));
   call.onMessage((message) => {
     call.onMessage(() => {});
     call.onHalfClose(() => {});
-    try {
-      void ask(translation.request(Buffer.from(message)));
-    } catch (error) {
-      call.fail(streamDecodeError(error));
-    }
+    const limit = new CallLimit(parts.client.clock, limitOf(call));
+    relay(parts, call, Buffer.from(message), credentials, limit)
+      .then((failure) => (failure === null ? call.end() : call.fail(rpcErrorOf(failure))))
+      .catch((error) => call.fail(streamDecodeError(error)))
+      .finally(() => limit.release());
   });
+}
+
+/**
+ * Passes on the request, and then its answers as fast as the client reads them. Until the first answer, the call is repeated like any other.
+ * Resolves to how it has ended. Rejects with ProtoError if the request cannot be decoded.
+ */
+async function relay(
+  { client, namespace, ordering }: ProxyParts,
+  call: StreamCall,
+  message: Buffer,
+  { metadata }: Credentials,
+  limit: CallLimit,
+): Promise<CallFailure | null> {
+  const path = call.method;
+  const translation = namespace.translationOf(path);
+  const attempts = new Attempts(client.caller, path, limit);
+  let request = translation.request(message);
+  for (;;) {
+    const sent = request;
+    const check = ordering?.begin(path, sent);
+    let isAnswered = false;
+    const failure = await streamOnce(client.caller.channel, path, metadata, sent, limit, (answer, stream) => {
+      if (!isAnswered) request = check?.(answer) ?? sent;
+      if (request !== sent) return stream.cancel(cancelledFailure());
+      if (!isAnswered) call.onDrain(() => stream.resume());
+      isAnswered = true;
+      ordering?.note(path, answer);
+      if (!call.write(translation.response(answer))) stream.pause();
+    });
+    if (request !== sent) continue;
+    if (failure === null || isAnswered || isTokenRefused(failure)) return failure;
+    const final = await attempts.after(failure, '');
+    if (final !== null) return final;
+  }
 }
 
 /** Returns the limit of the call to the member, which ends with the client's call. A write that nobody waits for is then withdrawn. */

@@ -40,7 +40,7 @@ export interface SourceListener {
   ended(end: WatchEnd): void;
 }
 
-/** Starts a watch on the cluster. The listener hears of it later, never during this call. */
+/** Starts a watch on the cluster. The listener is called later, never during this call. */
 export type OpenWatch = (
   request: WatchCreateRequest,
   credentials: Credentials,
@@ -100,7 +100,8 @@ export class WatchFeeds {
     // Notices of progress let a quiet feed continue on another member after a compaction.
     const wanted = { ...request, startRevision: 0, watchId: 0n, fragment: false, progressNotify: true };
     const feed: Feed = {
-      name: credentials.name + watchCreateRequest.encode(wanted).toString('latin1'),
+      // A member may report a negative start as compacted, so such a watcher must not slip into another's feed.
+      name: `${Math.min(0, request.startRevision)}${credentials.name}${watchCreateRequest.encode(wanted).toString('latin1')}`,
       source: this.#open({ ...wanted, startRevision: nextRevision }, credentials, {
         update: (update) => this.#take(feed, update),
         ended: (end) => this.#end(feed, end),
@@ -171,7 +172,8 @@ export class WatchFeeds {
       if (!feed.watchers.has(watcher)) continue;
       this.remove(watcher);
       // A watcher that has joined later needs nothing of what was compacted.
-      if (compactRevision > 0 && watcher.nextRevision >= compactRevision) this.add(watcher);
+      const isSpared = watcher.request.startRevision >= 0 && watcher.nextRevision >= compactRevision;
+      if (compactRevision > 0 && isSpared) this.add(watcher);
       else watcher.ended(end);
     }
   }

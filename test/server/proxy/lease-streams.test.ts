@@ -4,7 +4,8 @@ import { type CallFailure, connectionFailure, serverFailure } from '../../../src
 import type { CallOptions, EtcdClient, StreamHandler } from '../../../src/etcd/client/etcd-client.ts';
 import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import { leaseKeepAliveRequest, leaseKeepAliveResponse } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
-import { LeaseStreams, reopenMs } from '../../../src/server/proxy/lease-streams.ts';
+import { reopenMs } from '../../../src/server/proxy/forward.ts';
+import { LeaseStreams } from '../../../src/server/proxy/lease-streams.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { credentials, FakeCall } from './fake-call.ts';
 

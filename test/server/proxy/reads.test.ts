@@ -4,11 +4,13 @@ import { err, ok } from '../../../src/base/result.ts';
 import { deadlineFailure } from '../../../src/etcd/client/call-failure.ts';
 import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import { responseHeader } from '../../../src/etcd/proto/etcdserverpb-header.ts';
+import type { ResponseHeader } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import {
   deleteRangeRequest,
   putRequest,
   rangeRequest,
   rangeResponse,
+  rangeStreamResponse,
   txnRequest,
 } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { leaseTimeToLiveResponse } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
@@ -16,7 +18,7 @@ import { Metadata } from '../../../src/server/grpc/metadata.ts';
 import { credentialsOf, headerCharsMax } from '../../../src/server/proxy/credentials.ts';
 import { type Forward, type ProxiedCall, revisionOf } from '../../../src/server/proxy/forward.ts';
 import { Namespace } from '../../../src/server/proxy/namespace.ts';
-import { inOrder } from '../../../src/server/proxy/ordering.ts';
+import { Ordering } from '../../../src/server/proxy/ordering.ts';
 import { ageMsMax, entriesMax, entryBytesMax, ReadCache } from '../../../src/server/proxy/read-cache.ts';
 import { ManualClock } from '../../support/manual-clock.ts';
 import { credentials } from './fake-call.ts';
@@ -137,7 +139,7 @@ describe('the cache of a proxy', () => {
 
 it('ordered reads ask again, linearizably, if a member lags, and never repeat a write', async () => {
   const asked: string[] = [];
-  const ask = inOrder(async ({ path, request }) => {
+  const ask = new Ordering().around(async ({ path, request }) => {
     const range = path.endsWith('Txn')
       ? txnRequest.decode(request).failure[0]?.requestRange
       : rangeRequest.decode(request);
@@ -147,6 +149,19 @@ it('ordered reads ask again, linearizably, if a member lags, and never repeat a 
   expect([await revision(ask(read())), await revision(ask(txn({ requestRange: rangeOf('b') })))]).toEqual([9, 9]);
   await ask(txn({ requestPut: putOf('b') }));
   expect(asked).toEqual(['loose', 'strict', 'loose', 'strict', 'write']);
+});
+
+it('a streamed read is ordered with other reads', () => {
+  const ordering = new Ordering();
+  const path = '/etcdserverpb.KV/RangeStream';
+  const chunk = (header: ResponseHeader | null) =>
+    rangeStreamResponse.encode({ rangeResponse: rangeResponse.create({ header }) });
+  const lastChunk = (revision: number) => chunk(responseHeader.create({ revision }));
+  const strict = read(rangeOf('b', '', false)).request;
+  ordering.note(path, lastChunk(7));
+  const firstChunks = [lastChunk(7), lastChunk(6), chunk(null)];
+  expect(firstChunks.map(ordering.begin(path, read().request))).toEqual([null, strict, strict]);
+  expect(ordering.begin(read().path, read().request)(answerAt(6).value)).toEqual(strict);
 });
 
 describe('a namespace', () => {
