@@ -1,7 +1,19 @@
 /** A log file that is put aside when it is full, under the name that etcd gives it: etcd.log becomes etcd-2006-01-02T15-04-05.000.log. */
-import { createReadStream, createWriteStream, existsSync, fstatSync, mkdirSync, openSync, renameSync } from 'node:fs';
-import { readdir, rm } from 'node:fs/promises';
-import { join, parse } from 'node:path';
+import {
+  createReadStream,
+  createWriteStream,
+  existsSync,
+  fchownSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  renameSync,
+  type Stats,
+  statSync,
+} from 'node:fs';
+import { readdir, rm, stat } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { errnoCode } from '../../base/go/errno.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { RotationConfig } from './rotation-config.ts';
 import { DescriptorSink, type Sink } from './sink.ts';
@@ -22,7 +34,13 @@ export class RotatingSink implements Sink {
     this.#path = path;
     this.#config = config;
     this.#now = now;
-    this.#sink = this.#open();
+    try {
+      this.#sink = this.#open(undefined);
+    } catch (error) {
+      // Another user has left the file, and the folder may still be ours.
+      if (errnoCode(error) !== 'EACCES' || !existsSync(path)) throw error;
+      this.#sink = this.#open(this.#putAside());
+    }
   }
 
   write(line: string): void {
@@ -44,9 +62,10 @@ export class RotatingSink implements Sink {
     return this.#sink.takeDropped();
   }
 
-  #open(): Sink {
-    mkdirSync(parse(this.#path).dir || '.', { recursive: true });
-    const descriptor = openSync(this.#path, 'a', 0o600);
+  /** `old` is the file that this one replaces. */
+  #open(old: Stats | undefined): Sink {
+    mkdirSync(dirname(this.#path), { recursive: true, mode: 0o755 });
+    const descriptor = old === undefined ? openSync(this.#path, 'a', 0o600) : openLike(old, this.#path, 'a');
     this.#bytes = fstatSync(descriptor).size;
     this.tidied = this.tidied.then(() => this.#tidy()).catch(complain);
     return new DescriptorSink(descriptor, true);
@@ -56,10 +75,7 @@ export class RotatingSink implements Sink {
   #rotate(): void {
     const full = this.#sink;
     try {
-      let atMs = this.#now();
-      while (existsSync(this.#backupAt(atMs))) atMs++;
-      if (existsSync(this.#path)) renameSync(this.#path, this.#backupAt(atMs));
-      this.#sink = this.#open();
+      this.#sink = this.#open(this.#putAside());
       full.close();
     } catch (error) {
       this.#bytes = 0;
@@ -67,37 +83,71 @@ export class RotatingSink implements Sink {
     }
   }
 
-  #backupAt(atMs: number): string {
-    const { dir, name, ext } = parse(this.#path);
-    const offsetMs = this.#config.isLocalTime ? new Date(atMs).getTimezoneOffset() * 60_000 : 0;
-    return join(dir, `${name}-${new Date(atMs - offsetMs).toISOString().slice(0, -1).replaceAll(':', '-')}${ext}`);
+  /** Returns the file that was renamed, or undefined if somebody else has removed it. */
+  #putAside(): Stats | undefined {
+    const old = statSync(this.#path, { throwIfNoEntry: false });
+    const nowMs = this.#now();
+    let atMs = nowMs - (this.#config.isLocalTime ? new Date(nowMs).getTimezoneOffset() * 60_000 : 0);
+    while (existsSync(backupPath(this.#path, atMs))) atMs++;
+    if (old !== undefined) renameSync(this.#path, backupPath(this.#path, atMs));
+    return old;
   }
 
+  /** As in etcd, the age of a file is that of its name, read as UTC. */
   async #tidy(): Promise<void> {
     const { ageDaysMax, backupsMax, isCompressed } = this.#config;
-    const { dir, name, ext } = parse(this.#path);
-    const stampOf = (file: string) => file.slice(name.length + 1, name.length + 24);
-    const isBackup = (file: string) =>
-      /^\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}$/.test(stampOf(file)) &&
-      ['', '.gz'].some((end) => file === `${name}-${stampOf(file)}${ext}${end}`);
-    const files = (await readdir(dir || '.')).filter(isBackup);
+    const entries = await readdir(dirname(this.#path), { withFileTypes: true });
+    const backups = entries.flatMap((entry) => (entry.isDirectory() ? [] : (backupOf(this.#path, entry.name) ?? [])));
     // A file and its unfinished archive count as one.
-    const newestFirst = [...new Set(files.map(stampOf))].sort().reverse();
-    const oldest =
-      ageDaysMax === 0 ? '' : stampOf(parse(this.#backupAt(Math.max(0, this.#now() - ageDaysMax * dayMs))).base);
-    for (const [place, stamp] of newestFirst.entries()) {
-      const plain = `${name}-${stamp}${ext}`;
-      const path = join(dir, plain);
-      if (stamp < oldest || (backupsMax > 0 && place >= backupsMax))
-        await Promise.all([path, `${path}.gz`].map((one) => rm(one, { force: true })));
-      else if (isCompressed && files.includes(plain)) await compress(path);
+    const newestFirst = [...new Set(backups.map(({ atMs }) => atMs))].sort((a, b) => b - a);
+    for (const { path, atMs, isArchive } of backups) {
+      const isTooOld = ageDaysMax > 0 && atMs < this.#now() - ageDaysMax * dayMs;
+      if (isTooOld || (backupsMax > 0 && newestFirst.indexOf(atMs) >= backupsMax))
+        await rm(path, { force: true }).catch(complain);
+      else if (isCompressed && !isArchive) await compress(path).catch(complain);
     }
   }
 }
 
+/** The time goes before the last dot of the file's name. */
+function backupPath(logPath: string, atMs: number): string {
+  const stamp = new Date(atMs).toISOString().slice(0, -1).replaceAll(':', '-');
+  return join(
+    dirname(logPath),
+    basename(logPath).replace(/\.[^.]*$|$/, (extension) => `-${stamp}${extension}`),
+  );
+}
+
+/** Returns null unless the log could have given a file this name. */
+function backupOf(logPath: string, name: string): { path: string; atMs: number; isArchive: boolean } | null {
+  const [, day, hour, minute, second] = /.*(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d\.\d{3})/.exec(name) ?? [];
+  const atMs = Date.parse(`${day}T${hour}:${minute}:${second}Z`);
+  if (Number.isNaN(atMs)) return null;
+  const [path, plain] = [join(dirname(logPath), name), backupPath(logPath, atMs)];
+  return path === plain || path === `${plain}.gz` ? { path, atMs, isArchive: path !== plain } : null;
+}
+
+/** Opens a file with the owner of `model`. A new one also gets its mode, less the umask. */
+function openLike(model: Stats, path: string, flags: 'a' | 'w'): number {
+  const descriptor = openSync(path, flags, model.mode & 0o7777);
+  try {
+    fchownSync(descriptor, model.uid, model.gid);
+  } catch (error) {
+    process.stderr.write(`cannot give ${path} the owner of the old log: ${messageOf(error)}\n`);
+  }
+  return descriptor;
+}
+
 async function compress(path: string): Promise<void> {
   const [{ pipeline }, { createGzip }] = await Promise.all([import('node:stream/promises'), import('node:zlib')]);
-  await pipeline(createReadStream(path), createGzip(), createWriteStream(`${path}.gz`, { mode: 0o600 }));
+  const archive = `${path}.gz`;
+  const fd = openLike(await stat(path), archive, 'w');
+  try {
+    await pipeline(createReadStream(path), createGzip(), createWriteStream(archive, { fd }));
+  } catch (error) {
+    await rm(archive);
+    throw error;
+  }
   await rm(path);
 }
 

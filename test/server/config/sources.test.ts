@@ -236,7 +236,7 @@ describe('configuration', () => {
     ],
     [
       ['--enable-log-rotation', '--log-outputs=a.log', '--log-rotation-config-json={"MaxSize": "1"}'],
-      'invalid log rotation config: maxsize must be a whole number from 0 on',
+      'invalid log rotation config: json: cannot unmarshal string into Go struct field logRotationConfig.Logger.maxsize of type int',
     ],
   ])('refuses %j', async (args, error) => {
     expect(await finalError(args)).toBe(error);

@@ -1,4 +1,4 @@
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -8,15 +8,25 @@ import { parseRotation, type RotationConfig } from '../../../src/server/log/rota
 
 const plain = { bytesMax: 4, ageDaysMax: 0, backupsMax: 0, isLocalTime: false, isCompressed: false };
 
-/** Writes lines of two bytes, all at the same moment, and resolves to the files with their contents. */
-async function logged(lines: string, config: Partial<RotationConfig>, before: Readonly<Record<string, string>> = {}) {
+function scratchFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-rotation-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  for (const [name, text] of Object.entries(before)) writeFileSync(join(folder, name), text);
-  const sink = new RotatingSink(join(folder, 'e.log'), { ...plain, ...config }, () => Date.UTC(2030, 0, 10));
+  return folder;
+}
+
+/** Writes lines of two bytes, all at the same moment. */
+async function log(path: string, lines: string, config: Partial<RotationConfig>): Promise<void> {
+  const sink = new RotatingSink(path, { ...plain, ...config }, () => Date.UTC(2030, 0, 10));
   for (const line of lines) sink.write(`${line}\n`);
   sink.close();
   await sink.tidied;
+}
+
+/** Resolves to the files with their contents. */
+async function logged(lines: string, config: Partial<RotationConfig>, before: Readonly<Record<string, string>> = {}) {
+  const folder = scratchFolder();
+  for (const [name, text] of Object.entries(before)) writeFileSync(join(folder, name), text);
+  await log(join(folder, 'e.log'), lines, config);
   const read = (name: string) => (name.endsWith('.gz') ? gunzipSync : Buffer.from)(readFileSync(join(folder, name)));
   return Object.fromEntries(readdirSync(folder).map((name) => [name, read(name).toString().replaceAll('\n', '')]));
 }
@@ -45,9 +55,58 @@ describe('a rotated log', () => {
     });
   });
 
-  it('has its settings in JSON', () => {
-    const value = { ...plain, bytesMax: 100 * 1024 * 1024, backupsMax: 3, isCompressed: true };
-    expect(parseRotation('{"MaxBackups": 3, "compress": true, "other": 1}')).toEqual({ ok: true, value });
-    expect(['{', '[]', '{"maxage": 1.5}', '{"compress": 1}'].filter((json) => parseRotation(json).ok)).toEqual([]);
+  it('takes no folder and no impossible date for one of its files', async () => {
+    const folder = scratchFolder();
+    const files = ['2029-02-30', '2029-13-01', '2020-01-01'].map((day) => `e-${day}T00-00-00.000.log`);
+    for (const name of files) writeFileSync(join(folder, name), '');
+    mkdirSync(join(folder, 'e-2029-01-01T00-00-00.000.log'));
+    await log(join(folder, 'e.log'), '', { backupsMax: 1 });
+    expect(readdirSync(folder)).toHaveLength(5);
+  });
+
+  it.each([
+    ['e', 'e-2030-01-10T00-00-00.000'],
+    ['.e', '-2030-01-10T00-00-00.000.e'],
+    ['e.1.log', 'e.1-2030-01-10T00-00-00.000.log'],
+  ])('puts %s aside as %s', async (name, backup) => {
+    const folder = scratchFolder();
+    await log(join(folder, name), 'abc', { isCompressed: true });
+    expect(readdirSync(folder).sort()).toEqual([name, `${backup}.gz`].sort());
+  });
+
+  it('gives its mode and owner to the new file and the archive', async () => {
+    const folder = scratchFolder();
+    const path = join(folder, 'e.log');
+    writeFileSync(path, 'a\n', { mode: 0o740 });
+    if (process.getuid?.() === 0) chownSync(path, 12, 34);
+    const { mode, uid, gid } = statSync(path);
+    await log(path, 'bc', { isCompressed: true });
+    const like = { mode, uid, gid };
+    expect(readdirSync(folder).map((name) => statSync(join(folder, name)))).toMatchObject([like, like]);
+  });
+});
+
+describe('the settings of rotation', () => {
+  it.each([
+    ['{"MaxBackups": 3, "compress": true, "other": {"maxage": "x"}}', { backupsMax: 3, isCompressed: true }],
+    ['{"maxsize": -1, "maxage": -1, "maxbackups": -1}', {}],
+    ['{"maxage": 2, "maxage": null, "localtime": true}', { ageDaysMax: 2, isLocalTime: true }],
+    ['null', {}],
+  ])('may be %s', (json, fields) => {
+    expect(parseRotation(json)).toEqual({ ok: true, value: { ...plain, bytesMax: 100 * 1024 * 1024, ...fields } });
+  });
+
+  const field = 'into Go struct field logRotationConfig.Logger';
+  it.each([
+    ['', 'improperly formatted log rotation config: unexpected end of JSON input'],
+    ['{"a":1,}', "invalid character '}' looking for beginning of object key string"],
+    ['{"maxsize":1} x', "invalid character 'x' after top-level value"],
+    ['1', 'invalid log rotation config: json: cannot unmarshal number into Go value of type embed.logRotationConfig'],
+    ['{"maxsize":1.0}', `number 1.0 ${field}.maxsize of type int`],
+    ['{"maxsize":9223372036854775808}', `number 9223372036854775808 ${field}.maxsize of type int`],
+    ['{"maxage":[1],"maxage":1}', `array ${field}.maxage of type int`],
+    ['{"Compress":1}', `number ${field}.compress of type bool`],
+  ])('are refused as by etcd if they are %j', (json, text) => {
+    expect(parseRotation(json)).toEqual({ ok: false, error: expect.stringContaining(text) });
   });
 });
