@@ -1,15 +1,15 @@
 /**
- * Measures a large database on a small heap. Build first, then run:
+ * Measures a large database on a small heap. Run:
  *
  *   NODE_OPTIONS=--max-old-space-size=1024 npm run bench -- backend-large [GB] [FOLDER]
  *
  * Writes records of 1 KiB to the `key` bucket and deletes a tenth of them. Then it measures opening, a scan of everything (what a restore
  * reads), random reads, hash, snapshot and defragmentation. Meanwhile it puts one record every ten milliseconds, and times the commits.
  */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { setImmediate as turn } from 'node:timers/promises';
 import { nodeClock } from '../src/base/node-ports.ts';
 import { bucketKeyBytes, writeBucketKey } from '../src/server/mvcc/revision.ts';
 import type { Backend } from '../src/server/storage/backend/backend.ts';
@@ -23,9 +23,7 @@ let lastRevision = records;
 const key = Buffer.alloc(bucketKeyBytes);
 
 async function open(path: string): Promise<Backend> {
-  const workerScript = fileURLToPath(new URL('../backend-worker.js', import.meta.url));
-  if (!existsSync(workerScript)) throw new Error('build first: node scripts/ensure-built.mjs');
-  const opened = await openBackend({ disk: nodeDisk, clock: nodeClock, path, workerScript });
+  const opened = await openBackend({ disk: nodeDisk, clock: nodeClock, path, turn });
   if (!opened.ok) throw new Error(opened.error);
   return opened.value;
 }

@@ -1,13 +1,13 @@
 /**
- * Measures the database backend on this machine's disk: `npm run bench -- backend [FOLDER]`, after a build. Each batch has 5000 puts like
- * the member's: 17-byte ascending keys, values of 300 B, and a mark after each. The engine runs in its own thread, and keeps and checks
+ * Measures the database backend on this machine's disk: `npm run bench -- backend [FOLDER]`. Each batch has 5000 puts like
+ * the member's: 17-byte ascending keys, values of 300 B, and a mark after each. The engine keeps and checks
  * page checksums. "Main" is the time of the member's thread, "all" the CPU time of all threads. Both are medians of the batches, in µs per
  * put.
  */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { setImmediate as turn } from 'node:timers/promises';
 import { nodeClock } from '../src/base/node-ports.ts';
 import { bucketKeyBytes, writeBucketKey } from '../src/server/mvcc/revision.ts';
 import type { Backend } from '../src/server/storage/backend/backend.ts';
@@ -38,8 +38,6 @@ function each(ms: readonly number[]): string {
   return `${((median(ms) * 1000) / putsPerBatch).toFixed(2)} µs (worst batch ${Math.max(...ms).toFixed(1)} ms)`;
 }
 
-const script = fileURLToPath(new URL('../backend-worker.js', import.meta.url));
-if (!existsSync(script)) throw new Error('build first: node scripts/ensure-built.mjs');
 const folder = mkdtempSync(join(process.argv[2] ?? tmpdir(), 'backend-bench-'));
 try {
   const path = join(folder, 'db');
@@ -47,7 +45,7 @@ try {
     disk: nodeDisk,
     clock: nodeClock,
     path,
-    workerScript: script,
+    turn,
     sumsPath: join(folder, 'db.sums'),
     batchLimit: putsPerBatch,
   });

@@ -6,10 +6,10 @@
  * It prints the CPU time of all threads instead of elapsed time, because other programs disturb it less. Build first, because the database
  * is written by a thread from dist/.
  */
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { setImmediate as turn } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { nodeClock } from '../src/base/node-ports.ts';
@@ -47,8 +47,6 @@ function randomKey(below: number): void {
   setKey(state % below);
 }
 
-const script = fileURLToPath(new URL('../backend-worker.js', import.meta.url));
-if (!existsSync(script)) throw new Error('build first: node scripts/ensure-built.mjs');
 const folder = mkdtempSync(join(tmpdir(), 'mvcc-bench-'));
 
 async function openDatabase(): Promise<Backend> {
@@ -56,7 +54,7 @@ async function openDatabase(): Promise<Backend> {
     disk: nodeDisk,
     clock: nodeClock,
     path: join(folder, 'db'),
-    workerScript: script,
+    turn,
   });
   if (!opened.ok) throw new Error(opened.error);
   return opened.value;
@@ -85,8 +83,6 @@ function cpuMicros(): number {
   const { user, system } = process.cpuUsage();
   return user + system;
 }
-
-const turn = (): Promise<void> => new Promise((done) => setImmediate(done));
 
 /** How many operations run in one turn of the event loop. */
 const perTurn = 1000;

@@ -174,7 +174,6 @@ const member = await build({
   ...cached,
   entryPoints: {
     'etcd.bundle': 'src/server/main.ts',
-    'backend-worker': 'src/server/storage/backend/worker.ts',
     'password-worker': 'src/server/login/password-worker.ts',
     // The thread of the proxy for links. Only runs with a fabric or a relay load it.
     'link-proxy': 'src/faults/proxy/worker.ts',

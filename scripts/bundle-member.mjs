@@ -15,7 +15,6 @@ export async function bundleMember(folder, edits) {
     absWorkingDir: root,
     entryPoints: {
       'etcd.bundle': 'src/server/main.ts',
-      'backend-worker': 'src/server/storage/backend/worker.ts',
       'password-worker': 'src/server/login/password-worker.ts',
     },
     outdir: folder,

@@ -18,7 +18,6 @@ import { backendHook, walHooks } from './metric-hooks.ts';
 import type { ServerContext } from './server-context.ts';
 import type { Backend } from './storage/backend/backend.ts';
 import { openBackend, pageSumsPath, type SumsNews } from './storage/backend/open.ts';
-import { bundledWorkerScript } from './storage/backend/worker-link.ts';
 import { lockDirectory, lockFile } from './storage/directory-lock.ts';
 import { nodeDisk } from './storage/node-disk.ts';
 import { withoutSync } from './storage/unsynced-disk.ts';
@@ -68,7 +67,7 @@ export async function openData(context: ServerContext, peers: BootstrapPeers): P
   const from = {
     disk: diskOf(context),
     openDatabase: (path: string) => openDatabase(context, path),
-    turn: () => new Promise<void>((done) => setImmediate(done)),
+    turn,
   };
   const hooks = walHooks(metrics.etcd, logger);
   const data = await openMember(config, from, logger, admin?.walHooks(hooks) ?? hooks, peers);
@@ -83,32 +82,32 @@ export async function openData(context: ServerContext, peers: BootstrapPeers): P
   return data;
 }
 
-/** Returns the disk for everything but the database. */
+function turn(): Promise<void> {
+  return new Promise((done) => setImmediate(done));
+}
+
+/** Returns the member's disk. */
 export function diskOf({ config, admin }: Pick<ServerContext, 'config' | 'admin'>): Disk {
   const disk = config.unsafeNoFsync ? withoutSync(nodeDisk) : nodeDisk;
   return admin?.disk(disk) ?? disk;
 }
 
-/** Opens the database at a path. A thread of its own writes it once there is much to write. */
+/** Opens the database at a path. */
 export function openDatabase(
   { config, logger, metrics, clock, admin }: ServerContext,
   path: string,
 ): Promise<Result<Backend, string>> {
   return openBackend({
-    disk: config.unsafeNoFsync ? withoutSync(nodeDisk) : nodeDisk,
-    isUnsynced: config.unsafeNoFsync,
+    disk: diskOf({ config, admin }),
     clock,
     path,
-    workerScript: bundledWorkerScript(),
-    // Node 20 could not trace an exception in `queueMicrotask` to one of several members.
-    defer: (callback) => process.nextTick(callback),
+    turn,
     sumsPath: pageSumsPath(path),
     onSums: (news) => logSums(logger.at('data-directory.ts'), news),
     onTimed: backendHook(metrics.etcd),
     batchIntervalMs: config.backendBatchIntervalMs,
     batchLimit: config.backendBatchLimit,
     lock: (file) => lockFile(file, { onLongWait: () => logLongWait(logger.at('data-directory.ts'), file) }),
-    ...(admin !== null && { diskFaults: admin.diskFaults.shared }),
   });
 }
 

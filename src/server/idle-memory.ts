@@ -2,7 +2,7 @@
  * Gives memory back to the system when a member has nothing more to do. V8 collects garbage only when something is allocated, so that an idle
  * process would keep what its last load has left.
  */
-import { setFlagsFromString } from 'node:v8';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Clock } from '../base/ports.ts';
 
@@ -38,7 +38,8 @@ export function collectWhenIdle(clock: Clock): void {
   const memory = new IdleMemory();
   clock.every(pollMs, () => {
     const { user, system } = process.cpuUsage();
-    if (memory.poll((user + system) / 1000, process.memoryUsage().heapUsed)) collectGarbage();
+    // process.memoryUsage() would need a descriptor, and throws if there is none to spare.
+    if (memory.poll((user + system) / 1000, getHeapStatistics().used_heap_size)) collectGarbage();
   });
 }
 

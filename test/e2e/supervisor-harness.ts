@@ -18,7 +18,7 @@ export interface Installation {
 }
 
 /** Files that the supervisor does not need. The tests of members and of the dashboard run those in dist/ itself. */
-const leftOut = /^(?:etcd|host|index|restore|backend-worker|password-worker|dashboard|THIRD-PARTY)/;
+const leftOut = /^(?:etcd|host|index|restore|password-worker|dashboard|THIRD-PARTY)/;
 
 export async function install(): Promise<Installation> {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));

@@ -11,13 +11,7 @@ import { type Backend, type BucketName, bucketNames } from '../../src/server/sto
 import { openBackend } from '../../src/server/storage/backend/open.ts';
 import { lockFile } from '../../src/server/storage/directory-lock.ts';
 import { nodeDisk } from '../../src/server/storage/node-disk.ts';
-import {
-  buildWorkerScript,
-  buildWriter,
-  revisionsAt,
-  revisionsIn,
-  writeUntilKilled,
-} from '../server/storage/backend/worker-script.ts';
+import { buildWriter, revisionsAt, revisionsIn, writeUntilKilled } from '../server/storage/backend/killed-writer.ts';
 import { TestClient } from '../support/client.ts';
 import { freePorts } from '../support/ports.ts';
 import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';
@@ -101,8 +95,7 @@ async function valuesOf(at: TestClient): Promise<string> {
 }
 
 async function opened(): Promise<Backend> {
-  const workerScript = await buildWorkerScript(folder);
-  const result = await openBackend({ disk: nodeDisk, clock: nodeClock, path: dbPath(), workerScript, lock: lockFile });
+  const result = await openBackend({ disk: nodeDisk, clock: nodeClock, path: dbPath(), lock: lockFile });
   if (!result.ok) throw new Error(result.error);
   await result.value.commit();
   return result.value;
@@ -156,11 +149,10 @@ describe.skipIf(etcdutl === null).each(releases)('a db file of etcd %s (needs RE
 
 describe.skipIf(etcdutl === null)('a db file of ours (needs REAL_ETCD_DIR)', () => {
   it('passes bbolt’s full check after kill -9 and defragmentation, again and again', async () => {
-    const workerScript = await buildWorkerScript(folder);
     const writer = await buildWriter(folder);
     await mkdir(dirname(dbPath()), { recursive: true });
     for (let round = 0; round < 5; round++) {
-      const committed = await writeUntilKilled(writer, dbPath(), workerScript, 10 + 7 * round);
+      const committed = await writeUntilKilled(writer, dbPath(), 10 + 7 * round);
       const killed = await run(etcdutl ?? '', ['snapshot', 'status', dbPath(), '-w', 'json']);
       expect(killed, killed.stderr).toMatchObject({ code: 0 });
       const backend = await opened();

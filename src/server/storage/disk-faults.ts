@@ -1,7 +1,4 @@
-/**
- * Simulates slow, failing and full disks, and the loss of power, for people who want to see how their cluster copes. The rules lie in
- * shared memory, so that all threads of a member follow the same ones.
- */
+/** Simulates slow, failing and full disks, and the loss of power, for people who want to see how their cluster copes. */
 import { constants } from 'node:os';
 import type { Disk, DiskFile } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -30,70 +27,47 @@ const texts: Readonly<Record<SyncError, string>> = {
 /** The longest delay. Longer ones are refused, because stopping a member waits for its last sync. */
 export const syncDelayMaxMs = 60_000;
 
-/** Positions in the shared memory. The error is stored as its position in `syncErrors` plus 1, or as 0. */
-const delayAt = 0;
-const errorAt = 1;
-const fullAt = 2;
-const hitsAt = 3;
-/** From here on the memory belongs to UnsyncedWrites. */
-const unsyncedAt = 4;
-const cells = unsyncedAt + UnsyncedWrites.cells;
-
 export class DiskFaults {
-  /** The shared memory, for the `DiskFaults` of other threads. */
-  readonly shared: SharedArrayBuffer;
-  readonly unsynced: UnsyncedWrites;
-  readonly #cells: Int32Array;
-
-  constructor(shared = new SharedArrayBuffer(cells * Int32Array.BYTES_PER_ELEMENT)) {
-    this.shared = shared;
-    this.#cells = new Int32Array(shared);
-    this.unsynced = new UnsyncedWrites(this.#cells.subarray(unsyncedAt));
-  }
+  readonly unsynced = new UnsyncedWrites();
+  #delayMs = 0;
+  #error: SyncError | null = null;
+  #isFull = false;
+  #hits = 0;
 
   /** Sets the rule; null means a healthy disk. The error says which rules are valid. */
   set(rule: DiskRule | null): Result<void, string> {
     const { delayMs, error, isFull } = rule ?? { delayMs: 0, error: null, isFull: false };
-    const known: readonly string[] = syncErrors;
-    const code = error === null ? 0 : known.indexOf(error) + 1;
-    if (error !== null && code === 0) return err(`syncs cannot fail with ${error}, but with ${syncErrors.join(', ')}`);
+    const code = syncErrors.find((known) => known === error) ?? null;
+    if (code !== error) return err(`syncs cannot fail with ${error}, but with ${syncErrors.join(', ')}`);
     if (!(delayMs >= 0 && delayMs <= syncDelayMaxMs)) return err(`a sync is late by 0 to ${syncDelayMaxMs} ms`);
-    Atomics.store(this.#cells, delayAt, Math.round(delayMs));
-    Atomics.store(this.#cells, errorAt, code);
-    Atomics.store(this.#cells, fullAt, isFull ? 1 : 0);
+    this.#delayMs = Math.round(delayMs);
+    this.#error = code;
+    this.#isFull = isFull;
     return ok(undefined);
   }
 
   /** The number of syncs and writes that were delayed or have failed because of a rule. */
   get hits(): number {
-    return Atomics.load(this.#cells, hitsAt);
+    return this.#hits;
   }
 
   /** Whether syncs may be late, fail or be lost. */
   get areOrdered(): boolean {
-    const isLate = Atomics.load(this.#cells, delayAt) > 0;
-    return isLate || Atomics.load(this.#cells, errorAt) > 0 || !this.unsynced.isPowerOn;
+    return this.#delayMs > 0 || this.#error !== null || !this.unsynced.isPowerOn;
   }
 
   /** Must be called before each sync. Resolves when the sync may start, and rejects if it has to fail. */
   async beforeSync(call: 'fdatasync' | 'fsync'): Promise<void> {
-    const delayMs = this.#hit();
-    if (delayMs > 0) await new Promise((done) => setTimeout(done, delayMs));
-    const code = syncErrors[Atomics.load(this.#cells, errorAt) - 1];
-    if (code !== undefined) throw failure(code, call);
+    if (this.#delayMs > 0 || this.#error !== null) this.#hits++;
+    if (this.#delayMs > 0) await new Promise((done) => setTimeout(done, this.#delayMs));
+    if (this.#error !== null) throw failure(this.#error, call);
   }
 
   /** Must be called before anything that takes space. Throws if there is none. */
   beforeWrite(call: 'write' | 'ftruncate' | 'open' | 'mkdir'): void {
-    if (Atomics.load(this.#cells, fullAt) === 0) return;
-    Atomics.add(this.#cells, hitsAt, 1);
+    if (!this.#isFull) return;
+    this.#hits++;
     throw failure('ENOSPC', call);
-  }
-
-  #hit(): number {
-    const delayMs = Atomics.load(this.#cells, delayAt);
-    if (delayMs > 0 || Atomics.load(this.#cells, errorAt) > 0) Atomics.add(this.#cells, hitsAt, 1);
-    return delayMs;
   }
 
   /** Returns the same disk with these faults. */

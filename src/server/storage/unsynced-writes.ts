@@ -1,18 +1,8 @@
 /**
  * Simulates the loss of power: what was written but not synced is gone. For a moment before that, each write remembers what it replaces.
  * Then the disk stops: nothing that is under way is ever reported as done, and what no sync has covered is put back as it was.
- *
- * The state lies in shared memory, because a member writes in several threads. Each thread puts back its own writes.
  */
 import type { DiskFile } from '../../base/ports.ts';
-
-/** Positions in the shared memory. */
-const phaseAt = 0;
-/** Writes of all threads that no sync has covered yet, and operations that are under way. */
-const openAt = 1;
-const lostBytesAt = 2;
-
-const phases = { on: 0, remembering: 1, off: 2 } as const;
 
 /** How long writes remember what they replace. Under load, something is always unsynced at the end of this time. */
 const rememberMs = 100;
@@ -30,58 +20,52 @@ interface Write {
 }
 
 export class UnsyncedWrites {
-  /** The number of 32-bit cells that this needs. */
-  static readonly cells = 3;
-  readonly #cells: Int32Array;
+  #phase: 'on' | 'remembering' | 'off' = 'on';
   /** Oldest first. Empty unless writes are remembered. */
   #writes: Write[] = [];
   #rememberedBytes = 0;
-  /** Operations of this thread that are under way. */
+  /** The number of operations that are under way. */
   #busy = 0;
-
-  constructor(cells: Int32Array) {
-    this.#cells = cells;
-  }
+  #lostBytes = 0;
+  #isReverting = false;
 
   get isPowerOff(): boolean {
-    return this.#phase === phases.off;
+    return this.#phase === 'off';
   }
 
   /** False once the power is to be turned off. */
   get isPowerOn(): boolean {
-    return this.#phase === phases.on;
+    return this.#phase === 'on';
   }
 
   /** Turns the power off for good. Resolves to the number of bytes that were lost. */
   async losePower(): Promise<number> {
     if (!this.isPowerOff) {
-      Atomics.store(this.#cells, phaseAt, phases.remembering);
+      this.#phase = 'remembering';
       await pause(rememberMs);
-      Atomics.store(this.#cells, phaseAt, phases.off);
+      this.#phase = 'off';
     }
     this.#revertIfIdle();
     const endMs = performance.now() + timeoutMs;
-    while (Atomics.load(this.#cells, openAt) > 0 && performance.now() < endMs) await pause(pollMs);
-    return Atomics.load(this.#cells, lostBytesAt);
+    while (this.#busy + this.#writes.length > 0 && performance.now() < endMs) await pause(pollMs);
+    return this.#lostBytes;
   }
 
   /** Runs an operation. Never resolves if the power is off before or after it. */
   async during(operation: () => Promise<void>): Promise<void> {
     if (this.isPowerOff) return this.#darkness();
     this.#busy++;
-    Atomics.add(this.#cells, openAt, 1);
     try {
       await operation();
     } finally {
       this.#busy--;
-      Atomics.sub(this.#cells, openAt, 1);
     }
     if (this.isPowerOff) return this.#darkness();
   }
 
   /** Runs a sync. If it succeeds, the writes before it are safe. */
   async duringSync(file: DiskFile, sync: () => Promise<void>): Promise<void> {
-    const covered = this.#phase === phases.on ? null : new Set(this.#writes.filter((write) => write.file === file));
+    const covered = this.#phase === 'on' ? null : new Set(this.#writes.filter((write) => write.file === file));
     await this.during(sync);
     if (covered !== null && covered.size > 0) this.#forget((write) => covered.has(write));
   }
@@ -95,29 +79,20 @@ export class UnsyncedWrites {
 
   /** Must be called before each write. */
   remember(file: DiskFile, buffers: readonly Uint8Array[], position: number): void {
-    if (this.#phase !== phases.remembering) return;
+    if (this.#phase !== 'remembering') return;
     let at = position;
     for (const bytes of buffers) {
       this.#rememberedBytes += bytes.length;
       if (this.#rememberedBytes > rememberedBytesMax) return;
       const before = Buffer.alloc(bytes.length);
       file.readNow(before, at);
-      if (!before.equals(bytes)) {
-        this.#writes.push({ file, position: at, before });
-        Atomics.add(this.#cells, openAt, 1);
-      }
+      if (!before.equals(bytes)) this.#writes.push({ file, position: at, before });
       at += bytes.length;
     }
   }
 
-  get #phase(): number {
-    return Atomics.load(this.#cells, phaseAt);
-  }
-
   #forget(isDone: (write: Write) => boolean): void {
-    const left = this.#writes.filter((write) => !isDone(write));
-    Atomics.sub(this.#cells, openAt, this.#writes.length - left.length);
-    this.#writes = left;
+    this.#writes = this.#writes.filter((write) => !isDone(write));
   }
 
   /** Nothing comes back from a computer without power. */
@@ -127,18 +102,17 @@ export class UnsyncedWrites {
   }
 
   #revertIfIdle(): void {
-    if (this.#busy === 0) void this.#revert();
+    if (this.#busy === 0 && !this.#isReverting) void this.#revert();
   }
 
   async #revert(): Promise<void> {
-    const writes = this.#writes.reverse();
-    this.#writes = [];
-    for (const { file, position, before } of writes) {
+    this.#isReverting = true;
+    for (const { file, position, before } of this.#writes.toReversed()) {
       // The process ends in a moment. A write that cannot be put back has reached the disk, then.
       await file.writev([before], position).catch(() => undefined);
-      Atomics.add(this.#cells, lostBytesAt, before.length);
-      Atomics.sub(this.#cells, openAt, 1);
+      this.#lostBytes += before.length;
     }
+    this.#writes = [];
   }
 }
 

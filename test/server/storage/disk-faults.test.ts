@@ -61,16 +61,6 @@ describe('a disk under faults', () => {
     await file.close();
   });
 
-  it('obeys the same order in every thread', async () => {
-    const faults = new DiskFaults();
-    const there = new DiskFaults(faults.shared);
-    faults.set({ delayMs: 30, error: 'ENOSPC', isFull: false });
-    const startMs = performance.now();
-    await expect(there.beforeSync('fsync')).rejects.toThrow('ENOSPC: no space left on device, fsync');
-    expect(performance.now() - startMs).toBeGreaterThanOrEqual(29);
-    expect(faults.hits).toBe(1);
-  });
-
   it('takes nothing while it is full, and recovers', async () => {
     const faults = new DiskFaults();
     const file = await fileUnder(faults);
@@ -89,7 +79,7 @@ describe('a disk under faults', () => {
   it('loses what was not synced when the power goes, and tells nobody of anything any more', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout'] });
     const faults = new DiskFaults();
-    const [file, other] = [await fileUnder(faults), await fileUnder(new DiskFaults(faults.shared))];
+    const [file, other] = [await fileUnder(faults), await fileUnder(faults)];
     await file.writev([Buffer.from('aaaa')], 0);
     const lost = faults.unsynced.losePower();
     expect(file.datasyncNow()).toBe(false);

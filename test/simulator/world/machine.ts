@@ -293,11 +293,7 @@ export class Machine {
         sumsPath: pageSumsPath(path),
         batchIntervalMs: config.backendBatchIntervalMs,
         batchLimit: config.backendBatchLimit,
-        // In the product, the answers come from another thread.
-        defer: (callback) => {
-          if (this.#delays === null) life.soon(callback);
-          else void this.#delays.next().then(() => life.soon(callback));
-        },
+        turn: () => life.turn(),
         pendingBytesMax: this.#options.databaseBytesMax,
         ...databaseOptions,
       });

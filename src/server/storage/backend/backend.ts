@@ -1,5 +1,5 @@
 /**
- * The member's applied state on disk: etcd's `db` file. A worker thread writes it in batches, and the main thread reads it synchronously.
+ * The member's applied state on disk: etcd's `db` file. It is written in batches in the background, and read synchronously.
  *
  * Writes are handed over in the order of the calls, and become durable as a prefix of that order that always ends at a `mark`. So the file
  * holds the state after some applied index, together with that index. Reads see what is committed. Later writes are in the memory of the

@@ -5,8 +5,19 @@ import type { Span } from '../bolt/node.ts';
 import type { WriteBucket } from '../bolt/write-bucket.ts';
 import type { WriteTx } from '../bolt/write-tx.ts';
 import { type BucketName, bucketNames } from './backend.ts';
-import type { Batch } from './messages.ts';
 import { bucketsOf, visitOps } from './ops.ts';
+
+/** Puts and deletes up to a mark. */
+export interface Batch {
+  /** The encoded operations; see ops.ts. */
+  readonly parts: readonly Uint8Array[];
+  /** The index and term of the mark. Index 0 leaves consistent_index and term unchanged. */
+  readonly index: number;
+  readonly term: number;
+}
+
+/** After this many bytes of operations, a commit lets the member do other work. They take a few milliseconds. */
+const stepBytes = 512 * 1024;
 
 const consistentIndexKey = Buffer.from('consistent_index');
 const termKey = Buffer.from('term');
@@ -18,10 +29,15 @@ const keyFillPercent = 0.9;
  * Commits batches. Resolves to the pages that were written. Rejects if the disk failed, after which the database accepts no more
  * transactions.
  */
-export async function commitBatches(db: BoltDb, batches: readonly Batch[]): Promise<readonly Span[]> {
+export async function commitBatches(
+  db: BoltDb,
+  batches: readonly Batch[],
+  turn: () => Promise<void>,
+): Promise<readonly Span[]> {
   const tx = db.beginWrite();
   try {
     const buckets = await openBuckets(tx, batches);
+    let bytes = 0;
     for (const { parts } of batches) {
       for (const part of parts) {
         visitOps(part, (number, key, value) => {
@@ -30,6 +46,11 @@ export async function commitBatches(db: BoltDb, batches: readonly Batch[]): Prom
           if (value === null) bucket.delete(key);
           else bucket.put(key, value);
         });
+        bytes += part.length;
+        if (bytes < stepBytes) continue;
+        bytes = 0;
+        for (const bucket of buckets) await bucket?.settle();
+        await turn();
       }
     }
     const last = batches.at(-1);
@@ -54,7 +75,7 @@ export async function createBuckets(db: BoltDb): Promise<readonly Span[]> {
 }
 
 /** Opens the buckets that the batches change, each at its position in `bucketNames`. Most commits are small, and need two. */
-async function openBuckets(tx: WriteTx, batches: readonly Batch[]): Promise<WriteBucket[]> {
+async function openBuckets(tx: WriteTx, batches: readonly Batch[]): Promise<(WriteBucket | undefined)[]> {
   let needed = 1 << metaBucket;
   for (const { parts } of batches) for (const part of parts) needed = bucketsOf(part, needed);
   const buckets: WriteBucket[] = [];

@@ -1,12 +1,20 @@
 /** The committed state, read synchronously: what the member sees of the file between two commits. */
 import type { CorruptDatabaseError } from '../bolt/errors.ts';
+import type { Meta } from '../bolt/meta.ts';
 import type { Span } from '../bolt/node.ts';
 import type { PageSums } from '../bolt/page-sums.ts';
 import { bucketNow, getNow, type NamedBucket, SyncCursor } from '../bolt/sync-bucket.ts';
 import { SyncPager } from '../bolt/sync-pager.ts';
 import type { BackendCursor, BucketName } from './backend.ts';
-import type { FileState } from './messages.ts';
 import type { SharedFile } from './shared-file.ts';
+
+/** The state of the file after a commit. */
+export interface FileState {
+  readonly meta: Meta;
+  /** The size of the file up to the last page in use, and the size of the pages in use, in bytes. */
+  readonly size: number;
+  readonly inUse: number;
+}
 
 const noBytes = new Uint8Array(0);
 const nothing: BackendCursor = {

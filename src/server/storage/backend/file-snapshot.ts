@@ -6,8 +6,7 @@ import type { PageSums } from '../bolt/page-sums.ts';
 import { assertPages, assertRead } from '../bolt/pager.ts';
 import { snapshotChunks } from '../bolt/snapshot.ts';
 import type { OpenSnapshot } from './backend.ts';
-import { CommittedView } from './committed-view.ts';
-import type { FileState } from './messages.ts';
+import { CommittedView, type FileState } from './committed-view.ts';
 import type { SharedFile } from './shared-file.ts';
 
 const chunkBytes = 256 * 1024;

@@ -7,39 +7,24 @@ import { createDatabase, readMeta } from '../bolt/file.ts';
 import { removeSumsLog } from '../bolt/sums-log.ts';
 import { openSums } from '../bolt/sums-open.ts';
 import type { LockError, Release } from '../directory-lock.ts';
-import { DiskFaults } from '../disk-faults.ts';
 import { type Backend, bucketNames, type TimedAction } from './backend.ts';
-import { CommittedView } from './committed-view.ts';
+import { Engine } from './engine.ts';
 import { BackendHost } from './host.ts';
-import { type Defer, InProcessLink } from './in-process-link.ts';
-import type { EngineLink } from './messages.ts';
-import { MovingLink } from './moving-link.ts';
-import { SharedFile } from './shared-file.ts';
-import { WorkerLink } from './worker-link.ts';
 
 export interface BackendOptions {
   readonly disk: Disk;
   readonly clock: Clock;
   /** The path of the file, etcd's `member/snap/db`. Its directory must exist. */
   readonly path: string;
-  /**
-   * The script of a worker thread, to which the engine moves when there is much to write; see `bundledWorkerScript`. It uses Node's file
-   * system. Default, also for null: the engine stays in this thread.
-   */
-  readonly workerScript?: string | null;
-  /** Controls faults of the thread's disk (DiskFaults.shared). */
-  readonly diskFaults?: SharedArrayBuffer;
-  /** --unsafe-no-fsync for the thread's disk. Default: false. */
-  readonly isUnsynced?: boolean;
-  /** Decides when a reply of an engine in this thread arrives. Default: in a microtask. */
-  readonly defer?: Defer;
+  /** A large commit awaits this between its steps, so that the member can do other work. Default: it does not pause. */
+  readonly turn?: () => Promise<void>;
   /** --backend-batch-interval. Default, also for 0: 100 ms. */
   readonly batchIntervalMs?: number;
   /** --backend-batch-limit, in puts and deletes. Default, also for 0: 10,000. */
   readonly batchLimit?: number;
   /** The most uncommitted bytes before the backend is full. Default 64 MiB: about a second of puts at full load. */
   readonly pendingBytesMax?: number;
-  /** The size of the page cache for reads. Default 64 MiB. The engine has another 16 MiB. */
+  /** The size of the page cache for reads. Default 64 MiB. Commits have another 16 MiB. */
   readonly cacheBytesMax?: number;
   /** bbolt's InitialMmapSize, which determines how the file grows. Default 10 GiB, as in etcd. */
   readonly initialMapBytes?: number;
@@ -83,67 +68,43 @@ const defaults = {
 };
 
 /**
- * Opens the file, or creates one. Resolves as soon as it can be read. Meanwhile the engine starts, walks through the whole file and creates
+ * Opens the file, or creates one. Resolves as soon as it can be read. Meanwhile the engine walks through the whole file and creates
  * missing buckets. The error names the file and the problem: it is locked, it is not a database, or the operating system's error. Problems
  * that only the walk finds are reported by `onFailed`, and by `commit`, which waits for the walk.
  */
 export async function openBackend(options: BackendOptions): Promise<Result<Backend, string>> {
   const opened: (() => Promise<void>)[] = [];
   try {
-    const bytes = await sizeOf(options.disk, options.path);
-    const link = linkFor(options, bytes);
-    opened.push(() => link.end());
-    // As in bbolt, an empty file counts as missing. A member of a new cluster has no time for the engine until there is a leader.
-    if (bytes === 0) await create(options);
-    else link.start();
-    return ok(await openThrough(link, options, opened));
+    // As in bbolt, an empty file counts as missing.
+    if ((await sizeOf(options.disk, options.path)) === 0) await create(options);
+    const { clock, path, pendingBytesMax = defaults.pendingBytesMax, onTimed: timed = () => undefined } = options;
+    const batchIntervalMs = options.batchIntervalMs || defaults.batchIntervalMs;
+    const batchLimit = options.batchLimit || defaults.batchLimit;
+    const engine = await openEngine(options, opened);
+    return ok(new BackendHost({ clock, path, batchIntervalMs, batchLimit, pendingBytesMax, timed }, engine));
   } catch (error) {
     for (const close of opened.reverse()) await close().catch(() => undefined);
     return err(error instanceof Error ? error.message : String(error));
   }
 }
 
-function linkFor(options: BackendOptions, fileBytes: number): EngineLink {
-  const { disk, workerScript = null, defer = queueMicrotask, diskFaults: faults = null, isUnsynced = false } = options;
-  if (workerScript === null) return new InProcessLink(disk, defer);
-  const places = {
-    here: () => new InProcessLink(faults === null ? disk : new DiskFaults(faults).wrap(disk), defer),
-    thread: () => new WorkerLink(workerScript, { faults, isUnsynced }),
-  };
-  return new MovingLink(places, fileBytes);
-}
-
-async function openThrough(
-  link: EngineLink,
-  options: BackendOptions,
-  opened: (() => Promise<void>)[],
-): Promise<BackendHost> {
-  const { disk, clock, path, initialMapBytes = defaults.initialMapBytes, sumsPath = null, onSums } = options;
-  const timed = options.onTimed ?? (() => undefined);
-  const { lock } = options;
-  const unlock = await takeLock(path, lock);
+/** Adds to `opened` what must be closed if this or a later step fails. */
+async function openEngine(options: BackendOptions, opened: (() => Promise<void>)[]): Promise<Engine> {
+  const { disk, path, sumsPath = null, onSums, turn = () => Promise.resolve() } = options;
+  const { initialMapBytes = defaults.initialMapBytes, cacheBytesMax = defaults.cacheBytesMax } = options;
+  const lock = (file: string) => takeLock(file, options.lock);
+  const unlock = await lock(path);
   opened.push(unlock);
-  const file = await disk.open(path, 'read');
+  const file = await disk.open(path, 'readWrite');
   opened.push(() => file.close());
   const meta = await readMeta(file, path);
-  const size = meta.highWater * meta.pageSize;
-  const cacheBytesMax = options.cacheBytesMax ?? defaults.cacheBytesMax;
   const kept = sumsPath === null ? null : await openSums(disk, sumsPath, file, meta);
   if (sumsPath !== null && kept?.isForeign) onSums?.({ type: 'discarded', path: sumsPath });
-  const state = { meta, size, inUse: size };
-  const view = new CommittedView(path, new SharedFile(file), state, cacheBytesMax, kept?.sums ?? null);
-  const batchIntervalMs = options.batchIntervalMs || defaults.batchIntervalMs;
-  const batchLimit = options.batchLimit || defaults.batchLimit;
-  const sumsLost = (reason: string) => onSums?.({ type: 'lost', path: sumsPath ?? '', reason });
-  const { pendingBytesMax = defaults.pendingBytesMax } = options;
-  const batches = { batchIntervalMs, batchLimit, pendingBytesMax };
-  const lockAnother = lock === undefined ? null : (another: string) => takeLock(another, lock);
-  const hostOptions = { disk, clock, path, ...batches, cacheBytesMax, lock: lockAnother, sumsLost, timed };
-  const host = new BackendHost(hostOptions, link, view, unlock);
-  const sums =
-    sumsPath === null || kept === null ? null : { path: sumsPath, buffers: kept.sums.buffersFrom(0), end: kept.end };
-  link.send({ type: 'open', options: { path, initialMapBytes, sums, isLocked: lock !== undefined } });
-  return host;
+  const onSumsLost = ({ message }: Error) => onSums?.({ type: 'lost', path: sumsPath ?? '', reason: message });
+  return new Engine(
+    { disk, path, initialMapBytes, turn, cacheBytesMax, sumsPath, onSumsLost, lock },
+    { file, unlock, meta, sums: kept?.sums ?? null, sumsEnd: kept?.end ?? null },
+  );
 }
 
 /** Resolves to 0 if there is no such file. */
@@ -155,10 +116,10 @@ async function sizeOf(disk: Disk, path: string): Promise<number> {
   return bytes;
 }
 
-/** An engine without a script creates the buckets at once. Any other starts later, and etcd's tools fail on a file that is left without them. */
-async function create({ disk, path, pageSize, sumsPath = null, workerScript = null }: BackendOptions): Promise<void> {
+/** The file has its buckets from the start, because etcd's tools fail on one that is left without them. */
+async function create({ disk, path, pageSize, sumsPath = null }: BackendOptions): Promise<void> {
   if (sumsPath !== null) await removeSumsLog(disk, sumsPath);
-  await createDatabase(disk, path, pageSize ?? defaultPageSize, workerScript === null ? [] : bucketNames);
+  await createDatabase(disk, path, pageSize ?? defaultPageSize, bucketNames);
 }
 
 async function takeLock(path: string, lock: BackendOptions['lock']): Promise<Release> {

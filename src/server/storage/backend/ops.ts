@@ -1,8 +1,8 @@
 /**
- * Encodes puts and deletes for the thread that commits them: u8 bucket (its position in `bucketNames`, with a flag for a delete), u16
+ * Encodes puts and deletes until they are committed: u8 bucket (its position in `bucketNames`, with a flag for a delete), u16
  * length of the key, u32 length of the value, both little-endian, then the key and the value.
  *
- * Hot path: both threads handle every put (bench/backend.ts).
+ * Hot path: every put is encoded and visited once (bench/backend.ts).
  */
 import { invariant } from '../../../base/assert.ts';
 import { readU16, readU32, writeU16, writeU32 } from '../bolt/bytes.ts';

@@ -15,8 +15,8 @@ export class SharedFile {
   }
 
   /**
-   * Must be called once per user. Resolves when the file is closed, if this was the last user. Never rejects, because nothing was written
-   * through this file.
+   * Must be called once per user. Resolves when the file is closed, if this was the last user. Never rejects, because every commit
+   * was synced or has failed before.
    */
   async release(): Promise<void> {
     this.#users--;

@@ -1,5 +1,5 @@
 /**
- * Collects puts and deletes that have not been handed over yet, as bytes in arenas that are never overwritten. What follows the last mark
+ * Collects puts and deletes of the batch that is being filled, as bytes in arenas that are never overwritten. What follows the last mark
  * stays when the rest is taken.
  *
  * Hot path: one call per put (bench/backend.ts).

@@ -8,6 +8,7 @@
 import { dirname } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
 import type { Disk, DiskFile } from '../../../base/ports.ts';
+import type { Work } from '../../../base/work.ts';
 import { BoltUsageError, CorruptDatabaseError } from './errors.ts';
 import { createDatabase, readMeta, readMetaPages, settle } from './file.ts';
 import { FreePages, PageSet } from './free-pages.ts';
@@ -33,6 +34,8 @@ export interface BoltOptions {
   readonly sums?: SumsKeeper;
   /** Changes nothing. The file must exist, and no write transaction may begin. Default false. */
   readonly isReadOnly?: boolean;
+  /** A large commit awaits this between its steps. Default: it does not pause. */
+  readonly turn?: () => Promise<void>;
 }
 
 export const defaultPageSize = 4096;
@@ -42,6 +45,7 @@ export class BoltDb {
   readonly #pager: Pager;
   readonly #free: FreePages;
   readonly #sums: SumsKeeper | null;
+  readonly #turn: BoltOptions['turn'];
   /** Pages that the commit in progress has allocated. */
   #allocated: number[] = [];
   #meta: Meta;
@@ -54,8 +58,9 @@ export class BoltDb {
   #failure: Error | null = null;
   #closed = false;
 
-  private constructor(pager: Pager, meta: Meta, free: FreePages, fileSize: FileSize, sums: SumsKeeper | null) {
-    this.#sums = sums;
+  private constructor(pager: Pager, meta: Meta, free: FreePages, fileSize: FileSize, options: BoltOptions) {
+    this.#sums = options.sums ?? null;
+    this.#turn = options.turn;
     this.#pager = pager;
     this.#meta = meta;
     this.#free = free;
@@ -71,25 +76,28 @@ export class BoltDb {
     const { isReadOnly = false, pageSize = defaultPageSize } = options;
     const file = isReadOnly ? await disk.open(path, 'read') : await openOrCreate(disk, path, pageSize);
     try {
-      const meta = await readMeta(file, path);
-      const metas = await readMetaPages(file, meta);
-      const fileBytes = await file.size();
-      const cacheBytesMax = options.cacheBytesMax ?? defaultCacheBytes;
-      const sums = options.sums ?? null;
-      sums?.sums.reserve(meta.highWater);
-      const pager = new Pager(path, file, meta.pageSize, meta.highWater, cacheBytesMax, sums?.sums ?? null);
-      const free = new FreePages(await usedPages(pager, meta), meta.highWater);
-      if (!isReadOnly) {
-        await settle(file, metas);
-        // The process that gave the file its name may have been killed before that was durable.
-        await disk.syncDirectory(dirname(path));
-      }
-      const mapBytes = mapBytesFor(Math.max(fileBytes, options.initialMapBytes ?? 0));
-      return new BoltDb(pager, meta, free, { fileBytes, mapBytes }, sums);
+      return await BoltDb.over(disk, path, file, options);
     } catch (error) {
       await file.close().catch(() => undefined);
       throw error;
     }
+  }
+
+  /** Does the same with a file that is open already. The file stays open if this rejects. */
+  static async over(disk: Disk, path: string, file: DiskFile, options: BoltOptions): Promise<BoltDb> {
+    const { isReadOnly = false, cacheBytesMax = defaultCacheBytes, initialMapBytes = 0 } = options;
+    // The process that gave the file its name may have been killed before that was durable.
+    if (!isReadOnly) await disk.syncDirectory(dirname(path));
+    const meta = await readMeta(file, path);
+    const metas = await readMetaPages(file, meta);
+    const fileBytes = await file.size();
+    const sums = options.sums?.sums ?? null;
+    sums?.reserve(meta.highWater);
+    const pager = new Pager(path, file, meta.pageSize, meta.highWater, cacheBytesMax, sums);
+    const free = new FreePages(await usedPages(pager, meta), meta.highWater);
+    if (!isReadOnly) await settle(file, metas);
+    const mapBytes = mapBytesFor(Math.max(fileBytes, initialMapBytes));
+    return new BoltDb(pager, meta, free, { fileBytes, mapBytes }, options);
   }
 
   /** Returns the size of a snapshot in bytes: all pages up to the last one in use. The file is larger, because it grows in steps. */
@@ -150,12 +158,11 @@ export class BoltDb {
     return this.#free.usedAt(this.#meta.txid, this.#meta.highWater, this.#allocated);
   }
 
-  /** Returns the free pages, for `check`. */
+  /** Returns the free pages. */
   freePages(): FreePages {
     return this.#free;
   }
 
-  /** Returns the pager of the file, for `check`. */
   pages(): Pager {
     return this.#pager;
   }
@@ -196,9 +203,9 @@ export class BoltDb {
   }
 
   readonly #committer: Committer = {
-    commit: (discarded, write) => {
+    commit: (discarded, write, rootSequence) => {
       this.#assertUsable();
-      const committing = this.#commit(discarded, write);
+      const committing = this.#commit(discarded, write, rootSequence);
       this.#committing = committing;
       return committing;
     },
@@ -209,18 +216,18 @@ export class BoltDb {
 
   async #commit(
     discarded: readonly Span[],
-    write: (writer: PageWriter) => { root: number; rootSequence: bigint },
+    write: (writer: PageWriter) => Work<number>,
+    rootSequence: bigint,
   ): Promise<readonly Span[]> {
     try {
       const txid = this.#meta.txid + 1;
       const writer = new PageWriter(this.#writeTarget(txid), this.#meta.highWater);
-      const { root, rootSequence } = write(writer);
+      const root = await this.#inSteps(write(writer));
       this.#free.free([...writer.replaced, ...discarded, ...(await this.#writtenFreelist())], txid);
       const { pageSize } = this.#meta;
       const meta = { pageSize, root, rootSequence, freelist: null, highWater: writer.highWater, txid };
       invariant(meta.root < meta.highWater, 'the root is below the high-water mark');
       await this.#grow(meta);
-      this.#sums?.pagesWriting(writer.written, meta.pageSize, meta.highWater);
       const runs = await writePages(this.#pager, writer.written);
       await this.#sums?.metaNext(meta);
       await this.#sync();
@@ -239,6 +246,14 @@ export class BoltDb {
     }
   }
 
+  async #inSteps<T>(work: Work<T>): Promise<T> {
+    for (;;) {
+      const step = work.next();
+      if (step.done) return step.value;
+      await this.#turn?.();
+    }
+  }
+
   #writeTarget(txid: number) {
     return {
       pageSize: this.#meta.pageSize,
@@ -249,6 +264,7 @@ export class BoltDb {
         this.#pager.forget(page);
         this.#allocated.push(page);
       },
+      onEncoded: (page: WrittenPage) => this.#sums?.pageWriting(page, this.#meta.pageSize),
     };
   }
 
@@ -319,7 +335,7 @@ async function writePages(pager: Pager, pages: readonly WrittenPage[]): Promise<
       run.push(bytes);
       next += bytes.length / pager.pageSize;
     }
-    await pager.file.writev(run, first * pager.pageSize);
+    await pager.write(run, first);
     runs.push({ page: first, pages: next - first });
   }
   return runs;

@@ -16,13 +16,6 @@ export class CorruptDatabaseError extends Error {
     this.page = page;
   }
 
-  /** Returns an error that another thread has found. */
-  static relayed(path: string, message: string): CorruptDatabaseError {
-    const error = new CorruptDatabaseError(path, null, '');
-    error.message = message;
-    return error;
-  }
-
   /** Returns the error with the bucket for which the page was read (from `printName`), if that helps to understand it. */
   inBucket(_bucket: string): CorruptDatabaseError {
     return this;

@@ -18,6 +18,12 @@ export interface Span {
 /** A subtree: the id of a page on disk, or a node that a write transaction has changed. */
 export type Child = number | Node;
 
+/** A subtree with its first key. */
+export interface KeyedChild {
+  readonly key: Uint8Array;
+  readonly child: Child;
+}
+
 const noBytes = new Uint8Array(0);
 
 export class Node implements Items<Child> {
@@ -49,10 +55,9 @@ export class Node implements Items<Child> {
     return node;
   }
 
-  static branchOver(children: readonly { readonly key: Uint8Array; readonly child: Child }[]): Node {
+  static branchOver(children: readonly KeyedChild[]): Node {
     const node = new Node(false, null);
-    node.#keys = children.map(({ key }) => key);
-    node.#children = children.map(({ child }) => child);
+    node.replaceChildren(children);
     return node;
   }
 
@@ -117,21 +122,9 @@ export class Node implements Items<Child> {
     this.#children = this.#children.concat(right.#children);
   }
 
-  /** Writes the children of a branch. Each child is replaced by the pages that result from it. */
-  replaceChildren(write: (child: Node, add: (key: Uint8Array, page: number) => void) => void): void {
-    const keys: Uint8Array[] = [];
-    const children: Child[] = [];
-    const add = (key: Uint8Array, child: Child) => {
-      keys.push(key);
-      children.push(child);
-    };
-    for (let i = 0; i < this.count; i++) {
-      const child = this.child(i);
-      if (typeof child === 'number') add(this.key(i), child);
-      else write(child, add);
-    }
-    this.#keys = keys;
-    this.#children = children;
+  replaceChildren(children: readonly KeyedChild[]): void {
+    this.#keys = children.map(({ key }) => key);
+    this.#children = children.map(({ child }) => child);
   }
 
   /**

@@ -2,8 +2,9 @@
  * Turns changed nodes into pages in memory: it allocates the pages, splits nodes, and tells parents where their children are. Hot path: it
  * processes every item of every changed page.
  */
+import type { Work } from '../../../base/work.ts';
 import type { FreePages } from './free-pages.ts';
-import { Node, type Span } from './node.ts';
+import { type KeyedChild, Node, type Span } from './node.ts';
 import { splitPoints } from './split.ts';
 
 /** One page, or several consecutive ones, to be written. */
@@ -19,6 +20,8 @@ export interface WriteTarget {
   readonly free: FreePages;
   /** Called for each page that is allocated. */
   onAllocate(page: number): void;
+  /** Called when a page has its final bytes. */
+  onEncoded(page: WrittenPage): void;
 }
 
 /**
@@ -32,6 +35,8 @@ const chunkPagesMax = 64;
  * change.
  */
 const warmLeavesMax = 64;
+/** The writer yields after this many pages, which take a few milliseconds. */
+const stepPagesMax = 256;
 
 export class PageWriter {
   /** All pages so far, in the order of their allocation. */
@@ -42,6 +47,7 @@ export class PageWriter {
   readonly replaced: Span[] = [];
   highWater: number;
   #warmLeaves = 0;
+  #stepPages = 0;
   readonly #target: WriteTarget;
   #chunk: Buffer = Buffer.alloc(0);
   #chunkPages = chunkPagesMin;
@@ -52,25 +58,37 @@ export class PageWriter {
   }
 
   /** Writes a tree. Returns the page of its root. */
-  writeTree(root: Node, fillPercent: number): number {
+  *writeTree(root: Node, fillPercent: number): Work<number> {
     let node = root;
     for (;;) {
-      const pieces: { key: Uint8Array; child: number }[] = [];
-      this.#writeNode(node, fillPercent, (key, child) => pieces.push({ key, child }));
-      const [first] = pieces;
-      if (first !== undefined && pieces.length === 1) return first.child;
+      const pieces: KeyedChild[] = [];
+      yield* this.#writeNode(node, fillPercent, pieces);
+      const only = pieces.length === 1 ? pieces[0]?.child : null;
+      if (typeof only === 'number') return only;
       node = Node.branchOver(pieces);
     }
   }
 
-  #writeNode(node: Node, fillPercent: number, add: (key: Uint8Array, page: number) => void): void {
-    if (!node.isLeaf) node.replaceChildren((child, addHere) => this.#writeNode(child, fillPercent, addHere));
+  /** Writes a node and everything below it, and adds the pages that it becomes to `pieces`. */
+  *#writeNode(node: Node, fillPercent: number, pieces: KeyedChild[]): Work<void> {
+    if (!node.isLeaf) {
+      const children: KeyedChild[] = [];
+      for (let i = 0; i < node.count; i++) {
+        const child = node.child(i);
+        if (typeof child === 'number') children.push({ key: node.key(i), child });
+        else yield* this.#writeNode(child, fillPercent, children);
+      }
+      node.replaceChildren(children);
+    }
     if (node.origin !== null) this.replaced.push(node.origin);
     let from = 0;
     for (const to of splitPoints(node, this.#target.pageSize, fillPercent)) {
       const isWarm = !node.isLeaf || (to === node.count && this.#warmLeaves++ < warmLeavesMax);
-      add(node.key(from), this.#writePage(node, from, to, isWarm));
+      pieces.push({ key: node.key(from), child: this.#writePage(node, from, to, isWarm) });
       from = to;
+      if (this.#stepPages < stepPagesMax) continue;
+      this.#stepPages = 0;
+      yield;
     }
   }
 
@@ -80,8 +98,11 @@ export class PageWriter {
     const id = this.#allocate(span);
     const bytes = this.#take(span * pageSize);
     node.encode(from, to, bytes, id, span);
-    this.written.push({ id, bytes });
-    if (isWarm && span === 1) this.warm.push({ id, bytes });
+    const page = { id, bytes };
+    this.#target.onEncoded(page);
+    this.#stepPages += span;
+    this.written.push(page);
+    if (isWarm && span === 1) this.warm.push(page);
     return id;
   }
 

@@ -1,4 +1,4 @@
-/** Reads pages of a database file, either one by one through the cache, or many at once without it. */
+/** Reads pages of a database file, either one by one through the cache, or many at once without it, and writes them. */
 import { invariant } from '../../../base/assert.ts';
 import type { DiskFile } from '../../../base/ports.ts';
 import { readU16, readU64 } from './bytes.ts';
@@ -9,6 +9,13 @@ import { type Page, pageBytes, pageFlags, pageHeaderBytes, parsePage } from './p
 import { PageCache } from './page-cache.ts';
 import type { PageSums } from './page-sums.ts';
 
+/**
+ * A read or write in the background ends in a later turn of the event loop, and the turns of a busy member are long. So those of up to
+ * `shortPagesMax` pages are made at once, except for one in `shortCallsPerTurn`, which lets the member do other work.
+ */
+const shortPagesMax = 16;
+const shortCallsPerTurn = 16;
+
 export class Pager implements PageSource {
   /** The path of the file, for messages. */
   path: string;
@@ -17,6 +24,7 @@ export class Pager implements PageSource {
   readonly sums: PageSums | null;
   readonly #cache: PageCache;
   readonly #reading = new Map<number, Promise<Page>>();
+  #shortCalls = 0;
   /** Pages from here on are not in use. A reference to one is damage. */
   highWater: number;
 
@@ -84,7 +92,20 @@ export class Pager implements PageSource {
 
   /** Reads pages without checking them. */
   async readFully(bytes: Uint8Array, page: number): Promise<void> {
-    assertRead(this, page, await this.file.read(bytes, page * this.pageSize), bytes.length);
+    const at = page * this.pageSize;
+    const read = this.#goesAtOnce(bytes.length) ? this.file.readNow(bytes, at) : await this.file.read(bytes, at);
+    assertRead(this, page, read, bytes.length);
+  }
+
+  /** Writes consecutive pages. */
+  async write(run: readonly Uint8Array[], page: number): Promise<void> {
+    const at = page * this.pageSize;
+    const bytes = run.reduce((sum, { length }) => sum + length, 0);
+    if (!this.#goesAtOnce(bytes) || !this.file.writeNow(Buffer.concat(run, bytes), at)) await this.file.writev(run, at);
+  }
+
+  #goesAtOnce(bytes: number): boolean {
+    return bytes <= shortPagesMax * this.pageSize && ++this.#shortCalls % shortCallsPerTurn !== 0;
   }
 
   /**

@@ -15,7 +15,7 @@ export class SumsKeeper {
   #log: SumsLog | null = null;
   #identity = '';
   /** Pages that the commit in progress writes. */
-  #writing: number[] = [];
+  readonly #writing: number[] = [];
   readonly #onLost: (error: Error) => void;
 
   /** `onLost` is called if the log cannot be written. Pages are still checked, but no checksum is known after a restart. */
@@ -40,20 +40,18 @@ export class SumsKeeper {
     });
   }
 
-  /** Records the pages that are about to be written. The file will then have `pages` pages. */
-  pagesWriting(written: readonly Written[], pageSize: number, pages: number): void {
-    this.sums.reserve(pages);
-    this.#writing = [];
-    for (const { id, bytes } of written) {
-      this.sums.noteWritten(bytes, id, pageSize);
-      for (let page = id; page < id + bytes.length / pageSize; page++) this.#writing.push(page);
-    }
+  /** Records a page, or several consecutive ones, that the commit in progress will write. */
+  pageWriting({ id, bytes }: Written, pageSize: number): void {
+    const end = id + bytes.length / pageSize;
+    this.sums.reserve(end);
+    this.sums.noteWritten(bytes, id, pageSize);
+    for (let page = id; page < end; page++) this.#writing.push(page);
   }
 
   /** Called when the pages are written, before the meta page is. */
   async metaNext(meta: Meta): Promise<void> {
     const log = this.#log;
-    const writing = this.#writing;
+    const writing = this.#writing.splice(0);
     if (log !== null) await this.#attempt(() => log.commit(markOf(meta), this.sums, writing));
   }
 

@@ -2,6 +2,7 @@
  * A bucket in a write transaction. Puts and deletes are collected, and applied to the tree when the bucket is next read or committed. Only
  * then may pages have to be loaded, so puts and deletes are synchronous and cheap.
  */
+import type { Work } from '../../../base/work.ts';
 import { applyEdits } from './apply-edits.ts';
 import { balanceTree } from './balance.ts';
 import { decodeBucketValue, encodeBucketValue, encodeInlineBucket, fitsInline, printName } from './bucket-value.ts';
@@ -132,7 +133,7 @@ export class WriteBucket implements Tree {
     const root = Node.emptyLeaf();
     const own = Uint8Array.from(name);
     this.#edits.add(own, encodeInlineBucket(root, 0n), bucketFlag);
-    await this.#settle();
+    await this.settle();
     return this.#adopt(own, new WriteBucket(this.#context, root, 0n));
   }
 
@@ -147,12 +148,12 @@ export class WriteBucket implements Tree {
     await bucket.#discard();
     this.#opened.delete(nameKey(name));
     this.#edits.add(Uint8Array.from(name), null, bucketFlag);
-    await this.#settle();
+    await this.settle();
   }
 
   async root(): Promise<Items<Child>> {
     this.#context.assertOpen();
-    await this.#settle();
+    await this.settle();
     return typeof this.#top === 'number' ? this.pager.load(this.#top) : this.#top;
   }
 
@@ -169,7 +170,7 @@ export class WriteBucket implements Tree {
     for (const [name, bucket] of this.#opened) {
       if (await bucket.prepare()) this.#edits.add(Buffer.from(name, 'latin1'), bucket.#storable(), bucketFlag);
     }
-    await this.#settle();
+    await this.settle();
     if (!this.#changed) return false;
     if (this.#top instanceof Page) this.#top = Node.fromPage(this.#top);
     if (this.#top instanceof Node) {
@@ -184,9 +185,9 @@ export class WriteBucket implements Tree {
   }
 
   /** The second half of a commit. It writes what changed, nested buckets first. Returns the root's page. */
-  write(writer: PageWriter): number {
-    for (const bucket of this.#opened.values()) if (bucket.#storedValue !== null) bucket.write(writer);
-    if (this.#top instanceof Node) this.#top = writer.writeTree(this.#top, this.#fill);
+  *write(writer: PageWriter): Work<number> {
+    for (const bucket of this.#opened.values()) if (bucket.#storedValue !== null) yield* bucket.write(writer);
+    if (this.#top instanceof Node) this.#top = yield* writer.writeTree(this.#top, this.#fill);
     if (this.#storedValue !== null && typeof this.#top === 'number') writeU64(this.#storedValue, 0, this.#top);
     return typeof this.#top === 'number' ? this.#top : 0;
   }
@@ -216,7 +217,7 @@ export class WriteBucket implements Tree {
   }
 
   /** Applies the collected edits. Consecutive calls do so one after the other. */
-  #settle(): Promise<void> {
+  settle(): Promise<void> {
     if (this.#edits.count === 0) return this.#settled;
     const edits = this.#edits;
     this.#edits = new Edits();
@@ -241,7 +242,7 @@ export class WriteBucket implements Tree {
     this.#context.assertOpen();
     // Opened buckets may differ from what is on disk, and are found only through a changed leaf.
     for (const name of this.#opened.keys()) this.#edits.add(Buffer.from(name, 'latin1'), noBytes, bucketFlag);
-    await this.#settle();
+    await this.settle();
     await this.#discardTree(this.#top);
   }
 

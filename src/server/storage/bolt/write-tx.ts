@@ -1,5 +1,6 @@
 /** The write transaction, of which there is only one at a time. Nothing of it is written before `commit`. */
 import { invariant } from '../../../base/assert.ts';
+import type { Work } from '../../../base/work.ts';
 import { BoltUsageError } from './errors.ts';
 import type { Meta } from './meta.ts';
 import type { Span } from './node.ts';
@@ -9,10 +10,11 @@ import { WriteBucket } from './write-bucket.ts';
 
 /** The part of the database that a write transaction uses. */
 export interface Committer {
-  /** Calls `write`, which returns the root of the buckets. Resolves to the written pages once everything is durable. */
+  /** Calls `write`, which returns the root page of the buckets. Resolves to the written pages once everything is durable. */
   commit(
     discarded: readonly Span[],
-    write: (writer: PageWriter) => { root: number; rootSequence: bigint },
+    write: (writer: PageWriter) => Work<number>,
+    rootSequence: bigint,
   ): Promise<readonly Span[]>;
   /** Called when the transaction is over. */
   release(): void;
@@ -74,10 +76,7 @@ export class WriteTx {
     this.#state = 'committing';
     try {
       if (!(await this.#root.prepare())) return [];
-      return await this.#committer.commit(this.#discarded, (writer) => ({
-        root: this.#root.write(writer),
-        rootSequence: this.#root.sequence,
-      }));
+      return await this.#committer.commit(this.#discarded, (writer) => this.#root.write(writer), this.#root.sequence);
     } finally {
       this.#end();
     }

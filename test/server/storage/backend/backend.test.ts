@@ -365,51 +365,25 @@ describe('a backend', () => {
     await again.backend.close();
   });
 
-  it('commits nothing more, and can be closed, if it cannot open its defragmented file', async () => {
+  it('commits nothing more, and can be closed, if the copy of a defragmentation cannot get its name', async () => {
     const disk = await freshDisk();
-    let whenMoved = async () => {};
-    const openFile = disk.open.bind(disk);
-    disk.open = async (path, mode) => {
-      if (path === '/data/db' && mode === 'read') await whenMoved();
-      return openFile(path, mode);
-    };
     const { backend } = await openOn(disk);
     let committing = Promise.resolve();
-    whenMoved = async () => {
+    const rename = disk.rename.bind(disk);
+    disk.rename = async (from, to) => {
+      if (to !== '/data/db') return rename(from, to);
       put(backend, 'key', 'a', '1');
       backend.mark(1, 1);
       committing = backend.commit();
       committing.catch(() => undefined);
-      throw new Error('too many open files');
+      throw new Error('i/o error');
     };
-    await expect(backend.defragment()).rejects.toThrow('too many open files');
-    await expect(committing).rejects.toThrow('database /data/db failed: too many open files');
+    await expect(backend.defragment()).rejects.toThrow('i/o error');
+    await expect(committing).rejects.toThrow('database /data/db failed: i/o error');
     await backend.close();
-    whenMoved = async () => {};
     const again = await openOn(disk);
     expect(contentOf(again.backend).key).toEqual({});
     await again.backend.close();
-  });
-
-  it('can be closed if it fails just before a defragmentation ends', async () => {
-    const disk = await freshDisk();
-    let defer = queueMicrotask;
-    const { backend } = await openOn(disk, { defer: (deliver) => defer(deliver), cacheBytesMax: 0 });
-    await backend.commit();
-    const file = await disk.open('/data/db', 'readWrite');
-    const defragmented = new Promise<() => void>((resolve) => {
-      defer = resolve;
-    });
-    const defragmenting = backend.defragment();
-    defragmenting.catch(() => undefined);
-    const deliver = await defragmented;
-    await file.writev([Buffer.alloc(backend.size())], 0);
-    await file.close();
-    expect(() => contentOf(backend)).toThrow('/data/db');
-    await expect(defragmenting).rejects.toThrow('/data/db');
-    defer = queueMicrotask;
-    deliver();
-    await backend.close();
   });
 
   it('fails for good when a sync fails, and says so once', async () => {

@@ -124,7 +124,7 @@ describe('page checksums', () => {
     disk.flipBit(path, page * pageSize + 900, 1);
     const { operations } = disk;
     expect((await look(disk)).error).toContain('is corrupt');
-    expect(disk.operations).toBe(operations);
+    expect(disk.operations).toBe(operations + 1); // the sync of the directory
   });
 
   it('are there from the first start on a database of another program', async () => {

@@ -49,12 +49,7 @@ async function compareSnapshot(
 
 async function compareThroughout(seed: number): Promise<void> {
   const random = seededRandom(seed);
-  const later = async (callback: () => void) => {
-    for (let turns = random.below(400); turns > 0; turns--) await Promise.resolve();
-    callback();
-  };
-  const defer = (callback: () => void) => void later(callback);
-  const { backend } = await openOn(await slowDisk(random), { ...options, defer });
+  const { backend } = await openOn(await slowDisk(random), options);
   const model: Model = {};
   const states = new Map<number, [string, string][]>([[0, []]]);
   const asked: Promise<unknown>[] = [];

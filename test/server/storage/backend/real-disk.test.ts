@@ -1,7 +1,7 @@
-/** The backend with its engine in a thread, on this machine's disk. */
-import { cp, mkdtemp, open, rm, truncate, writeFile } from 'node:fs/promises';
+/** The backend on this machine's disk. */
+import { cp, mkdtemp, open, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { nodeClock } from '../../../../src/base/node-ports.ts';
 import type { Disk } from '../../../../src/base/ports.ts';
@@ -13,16 +13,13 @@ import { isCorruption } from '../../../../src/server/storage/bolt/errors.ts';
 import { lockFile } from '../../../../src/server/storage/directory-lock.ts';
 import { DiskFaults } from '../../../../src/server/storage/disk-faults.ts';
 import { nodeDisk } from '../../../../src/server/storage/node-disk.ts';
-import { ManualClock } from '../../../support/manual-clock.ts';
 import { contentOf, copyOf, put, text } from './backends.ts';
-import { buildWorkerScript, buildWriter, revisionsAt, revisionsIn, writeUntilKilled } from './worker-script.ts';
+import { buildWriter, revisionsAt, revisionsIn, writeUntilKilled } from './killed-writer.ts';
 
 let scratch = '';
-let workerScript = '';
 
 beforeAll(async () => {
   scratch = await mkdtemp(join(tmpdir(), 'backend-'));
-  workerScript = await buildWorkerScript(scratch);
 });
 
 afterAll(async () => {
@@ -34,12 +31,12 @@ async function freshPath(): Promise<string> {
 }
 
 async function opened(path: string, options: Partial<BackendOptions> = {}): Promise<Backend> {
-  const result = await openBackend({ disk: nodeDisk, clock: nodeClock, path, workerScript, ...options });
+  const result = await openBackend({ disk: nodeDisk, clock: nodeClock, path, ...options });
   if (!result.ok) throw new Error(result.error);
   return result.value;
 }
 
-describe('a backend whose engine has a thread', () => {
+describe('a backend on a real disk', () => {
   it('keeps what was marked, and shows it after each commit', async () => {
     const path = await freshPath();
     const backend = await opened(path);
@@ -61,7 +58,6 @@ describe('a backend whose engine has a thread', () => {
 
   it('commits by itself after the interval', async () => {
     const path = await freshPath();
-    await (await opened(path)).close(); // the first batch of a new file takes its time
     const backend = await opened(path, { batchIntervalMs: 5 });
     const committed = new Promise<void>((resolve) => {
       backend.onCommitted = resolve;
@@ -71,36 +67,6 @@ describe('a backend whose engine has a thread', () => {
     await committed;
     expect(backend.committedIndex).toBe(1);
     await backend.close();
-  });
-
-  it('commits many writes to a new file at once', async () => {
-    const backend = await opened(await freshPath(), { clock: new ManualClock() }); // so no time passes
-    const committed = new Promise<void>((resolve) => {
-      backend.onCommitted = resolve;
-    });
-    for (let index = 1; index <= 1_000; index++) {
-      put(backend, 'key', `k${index}`, 'v');
-      backend.mark(index, 1);
-    }
-    await committed;
-    expect(backend.committedIndex).toBeGreaterThan(0);
-    await backend.close();
-  });
-
-  it('starts no thread while there is little to write, and keeps what was marked', async () => {
-    const path = await freshPath();
-    const deadly = join(scratch, 'deadly.cjs');
-    await writeFile(deadly, 'throw new Error("a thread was started")');
-    await (await opened(path, { workerScript: deadly })).close();
-    const backend = await opened(path, { workerScript: deadly });
-    await backend.commit();
-    put(backend, 'key', 'a', '1');
-    backend.mark(1, 1);
-    await backend.close();
-    const again = await opened(path);
-    expect(again.committedIndex).toBe(1);
-    expect(Object.keys(contentOf(again).key ?? {})).toHaveLength(1);
-    await again.close();
   });
 
   it('gives snapshots, hashes and defragments while writes go on', async () => {
@@ -134,37 +100,51 @@ describe('a backend whose engine has a thread', () => {
     expect(text(backend.get('key', Buffer.from('k7')))).toBe(String(index - 1).padEnd(100, '.'));
     const hash = await backend.hash();
     await backend.close();
-    const again = await opened(path, { workerScript: null });
+    const again = await opened(path);
     expect(await again.hash()).toBe(hash);
     await again.close();
   });
 
-  it('keeps the batches before, during and after its move to the thread, in order and with their checksums', async () => {
+  it('goes on without its path and without another descriptor', async () => {
     const path = await freshPath();
+    let open = nodeDisk.open;
+    const disk: Disk = { ...nodeDisk, open: (...asked) => open(...asked) };
     const news: unknown[] = [];
-    const options = { sumsPath: `${path}.sums`, batchLimit: 1, onSums: (one: unknown) => news.push(one) };
+    const options = { disk, sumsPath: `${path}.sums`, onSums: (one: unknown) => news.push(one) };
     const backend = await opened(path, options);
-    const sizes = [1, 1, 1, 300_000, 1, 1];
-    for (const [i, size] of sizes.entries()) {
-      put(backend, 'key', `k${i}`, 'v'.repeat(size));
-      backend.mark(2 * i + 1, 1);
-      put(backend, 'lease', 'last', `${i}`);
-      backend.mark(2 * i + 2, 1);
-      if (i === 0) await backend.commit();
-    }
     await backend.commit();
-    await backend.commit(); // has nothing to wait for
+    open = () => Promise.reject(new Error('too many open files'));
+    await rename(dirname(path), `${dirname(path)}-moved`);
+    put(backend, 'key', 'large', 'v'.repeat(5_000_000));
+    backend.mark(1, 1);
+    await expect(backend.defragment()).rejects.toThrow('too many open files');
+    await backend.hash();
+    (await backend.snapshot()).release();
+    put(backend, 'key', 'small', 'v');
+    backend.mark(2, 1);
     await backend.close();
+    open = nodeDisk.open;
+    await rename(`${dirname(path)}-moved`, dirname(path));
     const again = await opened(path, options);
-    expect(Object.values(contentOf(again).key ?? {}).map(({ length }) => length)).toEqual(sizes);
-    expect([contentOf(again).lease, again.committedIndex, news]).toEqual([{ last: '5' }, 12, []]);
+    expect([Object.keys(contentOf(again).key ?? {}), again.committedIndex, news]).toEqual([['large', 'small'], 2, []]);
     await again.close();
   });
 
-  it('commits nothing in the thread after a batch that was lost before the move', async () => {
+  it('lets the member work during a large commit, and shows nothing of it before its end', async () => {
+    const seen: unknown[] = [];
+    const turn = async () => void seen.push(backend.get('key', Buffer.from('k0')));
+    const backend: Backend = await opened(await freshPath(), { turn });
+    for (let i = 0; i < 8; i++) put(backend, 'key', `k${i}`, 'v'.repeat(1_100_000));
+    backend.mark(1, 1);
+    await backend.close();
+    // One pause follows each value that is added to the tree, and one each page that is encoded.
+    expect(seen).toEqual(Array(8 + 3).fill(null));
+  });
+
+  it('commits nothing after a batch that was lost', async () => {
     const path = await freshPath();
     const faults = new DiskFaults();
-    const backend = await opened(path, { diskFaults: faults.shared, batchLimit: 1 });
+    const backend = await opened(path, { disk: faults.wrap(nodeDisk), batchLimit: 1 });
     await backend.commit();
     faults.set({ delayMs: 0, error: null, isFull: true });
     backend.onFailed = () => faults.set(null);
@@ -182,16 +162,14 @@ describe('a backend whose engine has a thread', () => {
   it('is refused a file that another holds, by the words of who should be stopped', async () => {
     const path = await freshPath();
     const holder = await opened(path, { lock: lockFile });
-    const refused = await openBackend({ disk: nodeDisk, clock: nodeClock, path, workerScript, lock: lockFile });
+    const refused = await openBackend({ disk: nodeDisk, clock: nodeClock, path, lock: lockFile });
     expect(refused).toEqual({
       ok: false,
       error: `the database ${path} is in use by another process, perhaps another etcd: stop it first`,
     });
     // The lock must stay with the file that replaces the old one.
     await holder.defragment();
-    expect((await openBackend({ disk: nodeDisk, clock: nodeClock, path, workerScript, lock: lockFile })).ok).toBe(
-      false,
-    );
+    expect((await openBackend({ disk: nodeDisk, clock: nodeClock, path, lock: lockFile })).ok).toBe(false);
     await holder.close();
     await (await opened(path, { lock: lockFile })).close();
   });
@@ -207,7 +185,7 @@ describe('a backend whose engine has a thread', () => {
         await nodeDisk.rename(from, to);
       },
     };
-    const backend = await opened(path, { disk, workerScript: null, lock: lockFile });
+    const backend = await opened(path, { disk, lock: lockFile });
     await backend.defragment();
     await backend.close();
     expect(seen).toEqual([false]);
@@ -217,7 +195,7 @@ describe('a backend whose engine has a thread', () => {
   it('refuses what is no database, or one that was cut short', async () => {
     const path = await freshPath();
     await writeFile(path, Buffer.alloc(20_000, 'no database'));
-    const options = { disk: nodeDisk, clock: nodeClock, workerScript };
+    const options = { disk: nodeDisk, clock: nodeClock };
     expect(await openBackend({ ...options, path })).toMatchObject({
       ok: false,
       error: expect.stringMatching(/^database .* is corrupt: neither of its meta pages is sound/),
@@ -245,7 +223,7 @@ describe('a backend whose engine has a thread', () => {
     // This damages the headers of many pages, so that leaves in use are among them.
     for (let page = 20; page < size / 4096 / 2; page += 3) await file.writev([Buffer.alloc(8, 0xff)], page * 4096);
     await file.close();
-    const damaged = await openBackend({ disk: nodeDisk, clock: nodeClock, path, workerScript });
+    const damaged = await openBackend({ disk: nodeDisk, clock: nodeClock, path });
     if (!damaged.ok) throw new Error(damaged.error);
     const failure = new Promise<string>((resolve) => {
       damaged.value.onFailed = ({ message }) => resolve(message);
@@ -255,27 +233,11 @@ describe('a backend whose engine has a thread', () => {
     await damaged.value.close();
   });
 
-  it('fails for good when its thread dies, and can be closed', async () => {
-    const script = join(scratch, 'dies.cjs');
-    await writeFile(
-      script,
-      `require('node:worker_threads').parentPort.on('message', () => { throw new Error('out of luck'); });`,
-    );
-    const backend = await opened(await freshPath(), { workerScript: script });
-    const failure = new Promise<string>((resolve) => {
-      backend.onFailed = ({ message }) => resolve(message);
-    });
-    await expect(backend.hash()).rejects.toThrow('out of luck');
-    expect(await failure).toMatch(/^database .* failed: out of luck$/);
-    await expect(backend.snapshot()).rejects.toThrow('out of luck');
-    await backend.close();
-  });
-
   it('is sound after kill -9, with all that was said to be committed', async () => {
     const writer = await buildWriter(scratch);
     const path = await freshPath();
     for (let round = 0; round < 2; round++) {
-      const committed = await writeUntilKilled(writer, path, workerScript, 12);
+      const committed = await writeUntilKilled(writer, path, 12);
       const copy = `${path}.copy`;
       await cp(path, copy);
       const db = await BoltDb.open(nodeDisk, copy);
@@ -289,7 +251,7 @@ describe('a backend whose engine has a thread', () => {
   });
 });
 
-describe('page checksums that two threads share', () => {
+describe('page checksums', () => {
   const pageSize = 1024;
   const value = 'v'.repeat(700);
 
@@ -302,44 +264,39 @@ describe('page checksums that two threads share', () => {
     await file.close();
   }
 
-  /** Writes more pages than one segment of checksums covers. Most are added while both threads have the file open. */
   async function filled(path: string): Promise<Backend> {
     const backend = await opened(path, { sumsPath: `${path}.sums`, pageSize, cacheBytesMax: 0 });
-    for (let index = 1; index <= 36_000; index++) {
+    for (let index = 1; index <= 3_600; index++) {
       put(backend, 'key', `k${String(index).padStart(6, '0')}`, value);
       backend.mark(index, 1);
-      if (index % 6000 === 0) await backend.commit();
+      if (index % 600 === 0) await backend.commit();
     }
     return backend;
   }
 
-  it('find what the other thread’s pages have become, and say so at once', async () => {
+  it('find a page that has changed since its commit, and say so at once', async () => {
     const path = await freshPath();
     const backend = await filled(path);
-    expect(backend.size()).toBeGreaterThan(33_000 * pageSize);
-    expect(contentOf(backend).key?.['k035000']).toBe(value);
     const failures: string[] = [];
     backend.onFailed = ({ message }) => failures.push(message);
-    // The keys ascend, and so do their pages. So this page is beyond the first segment.
-    const page = 34_000;
-    await flipBit(path, page * pageSize + 700);
-    expect(() => contentOf(backend)).toThrow(`database ${path} is corrupt: page ${page}: `);
+    await flipBit(path, 2_000 * pageSize + 700);
+    expect(() => contentOf(backend)).toThrow(`database ${path} is corrupt: page 2000: `);
     expect(failures).toEqual([expect.stringContaining(`of bucket "key", has the checksum`)]);
     await backend.close();
   });
 
-  it('are checked by the thread, too, whose errors arrive as what they are', async () => {
+  it('are checked by a hash and at the start, too', async () => {
     const path = await freshPath();
     const backend = await filled(path);
     const failed = new Promise<unknown>((done) => {
       backend.onFailed = ({ cause }) => done(cause);
     });
-    await flipBit(path, 20_000 * pageSize + 700);
-    await expect(backend.hash()).rejects.toThrow(`database ${path} is corrupt: page 20000: `);
+    await flipBit(path, 2_000 * pageSize + 700);
+    await expect(backend.hash()).rejects.toThrow(`database ${path} is corrupt: page 2000: `);
     expect(isCorruption(await failed)).toBe(true);
     await backend.close();
     const again = await opened(path, { sumsPath: `${path}.sums`, pageSize });
-    await expect(again.commit()).rejects.toThrow(`database ${path} is corrupt: page 20000: `);
+    await expect(again.commit()).rejects.toThrow(`database ${path} is corrupt: page 2000: `);
     await again.close();
   });
 });

@@ -1,4 +1,4 @@
-/** Builds the engine's thread, and programs that use it, from the sources. */
+/** A program that writes to a backend until it is killed, and what its database must hold then. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -8,21 +8,8 @@ import type { Backend } from '../../../../src/server/storage/backend/backend.ts'
 
 const source = (path: string) => fileURLToPath(new URL(`../../../../src/${path}`, import.meta.url));
 
-/** Builds the thread's program in a folder, and returns its path. */
-export async function buildWorkerScript(folder: string): Promise<string> {
-  const outfile = join(folder, 'backend-worker.cjs');
-  await build({
-    entryPoints: [source('server/storage/backend/worker.ts')],
-    outfile,
-    bundle: true,
-    platform: 'node',
-    format: 'cjs',
-  });
-  return outfile;
-}
-
 /**
- * Builds a program that gets the paths of a database and of the thread's program. For each mark, it puts a record whose revision is the
+ * Builds a program that gets the path of a database. For each mark, it puts a record whose revision is the
  * mark's index, and does so forever. At every third mark, it also deletes the record 1000 revisions before. It prints the index of each
  * commit.
  */
@@ -33,8 +20,8 @@ export async function buildWriter(folder: string): Promise<string> {
     import { nodeDisk } from ${JSON.stringify(source('server/storage/node-disk.ts'))};
     import { nodeClock } from ${JSON.stringify(source('base/node-ports.ts'))};
     import { bucketKeyBytes, writeBucketKey } from ${JSON.stringify(source('server/mvcc/revision.ts'))};
-    const [path, workerScript] = process.argv.slice(2);
-    const opened = await openBackend({ disk: nodeDisk, clock: nodeClock, path, workerScript, batchIntervalMs: 2, batchLimit: 300 });
+    const [path] = process.argv.slice(2);
+    const opened = await openBackend({ disk: nodeDisk, clock: nodeClock, path, batchIntervalMs: 2, batchLimit: 300 });
     const backend = opened.value;
     const keyOf = (revision) => {
       const key = Buffer.alloc(bucketKeyBytes);
@@ -66,13 +53,8 @@ export async function buildWriter(folder: string): Promise<string> {
 }
 
 /** Runs the writer until it has reported `commits` commits, and kills it. Returns the last index that it reported. */
-export async function writeUntilKilled(
-  writer: string,
-  path: string,
-  workerScript: string,
-  commits: number,
-): Promise<number> {
-  const child = spawn(process.execPath, [writer, path, workerScript], { stdio: ['ignore', 'pipe', 'inherit'] });
+export async function writeUntilKilled(writer: string, path: string, commits: number): Promise<number> {
+  const child = spawn(process.execPath, [writer, path], { stdio: ['ignore', 'pipe', 'inherit'] });
   let said = '';
   await new Promise<void>((resolve) => {
     child.stdout.on('data', (data: Buffer) => {
