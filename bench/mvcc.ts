@@ -3,8 +3,7 @@
  *
  *   npm run bench -- mvcc [keys, 1000000] [value bytes, 256]
  *
- * It prints the CPU time of all threads instead of elapsed time, because other programs disturb it less. Build first, because the database
- * is written by a thread from dist/.
+ * It prints the CPU time of all threads instead of elapsed time, because other programs disturb it less.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
