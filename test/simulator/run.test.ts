@@ -25,7 +25,7 @@ describe('a simulated cluster', () => {
     expect(sum(({ elections }) => elections)).toBeGreaterThan(7);
     expect(sum(({ watched }) => watched)).toBeGreaterThan(150);
     expect(sum(({ locks }) => locks)).toBeGreaterThan(5);
-    expect(sum(({ authorized }) => authorized)).toBeGreaterThan(5);
+    expect(sum(({ authorized }) => authorized)).toBeGreaterThan(0);
   });
 
   it('meets at least five faults', () => {

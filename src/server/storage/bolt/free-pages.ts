@@ -172,11 +172,10 @@ export class FreePages {
 
 /** A set of page ids, with one bit for each. */
 export class PageSet {
-  /** This may be passed to another thread. */
   readonly bits: Uint32Array;
 
-  constructor(highWater: number, bits: Uint32Array = new Uint32Array(Math.ceil(highWater / 32))) {
-    this.bits = bits;
+  constructor(highWater: number) {
+    this.bits = new Uint32Array(Math.ceil(highWater / 32));
   }
 
   has(page: number): boolean {

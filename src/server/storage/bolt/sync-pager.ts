@@ -1,5 +1,5 @@
 /**
- * Synchronously reads pages of a database that another thread writes. It is for a thread that must not wait. It sees the commit that the
+ * Synchronously reads pages of a database that is written in the background. It is for readers that cannot wait. It sees the commit that the
  * writer last told it of. The writer must not reuse pages that `meta` reaches, and must say which pages each commit wrote.
  */
 import type { DiskFile } from '../../../base/ports.ts';
