@@ -3,15 +3,10 @@
  * calls this surrogateescape (PEP 383). Keys and values of etcd are such bytes, and people type and read them.
  */
 
-const strict = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
-
-/** Decodes any bytes. Never throws. */
+/** Decodes any bytes. Never throws. It uses no TextDecoder, because the library also runs in jsdom, which has none. */
 export function textOfBytes(bytes: Uint8Array): string {
-  try {
-    return strict.decode(bytes);
-  } catch {
-    return escaped(bytes);
-  }
+  const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
+  return text.includes('\ufffd') ? escaped(bytes) : text;
 }
 
 /** Returns the bytes that `textOfBytes` has decoded. */

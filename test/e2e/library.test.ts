@@ -1,13 +1,15 @@
 /** The built library, as programs import it: it starts clusters that end with the program. */
 import { spawn } from 'node:child_process';
 import { chownSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { createConnection } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { compileFunction, createContext, runInContext } from 'node:vm';
 import { type Cluster, ClusterError, startCluster } from 'clusterctl';
 import { execaSync } from 'execa';
-import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Outcome, TestClient } from '../support/client.ts';
 import { freePorts } from '../support/ports.ts';
 
@@ -193,15 +195,24 @@ describe('a cluster of a program', () => {
     await expect(cluster.load()).rejects.toMatchObject(closed);
   });
 
-  it('can be closed where timers are numbers, as in jsdom', async () => {
-    const cluster = await started(startCluster({ members: 1 }));
-    const { setTimeout } = globalThis;
-    vi.stubGlobal('setTimeout', (run: () => void, ms: number) => Number(setTimeout(run, ms)));
-    try {
-      await expect(cluster.close()).resolves.toBeUndefined();
-    } finally {
-      vi.unstubAllGlobals();
-    }
+  it('works in a sandbox that has only the globals of jsdom', async () => {
+    const sandbox = createContext({ process, Buffer, AbortController, URL, performance });
+    const load = (file: string): unknown => {
+      const module = { exports: {} };
+      const require = (name: string) =>
+        name.startsWith('.') ? load(join(dirname(file), name)) : createRequire(file)(name);
+      const parameters = ['module', 'exports', 'require', '__dirname'];
+      const run = compileFunction(readFileSync(file, 'utf8'), parameters, { parsingContext: sandbox });
+      run(module, module.exports, require, dirname(file));
+      return module.exports;
+    };
+    const library = load(join(root, 'dist/index.js')) as { startCluster: typeof startCluster };
+    const cluster = await started(library.startCluster({ members: 1 }));
+    await cluster.load({ puts: 10 });
+    await cluster.check();
+    await cluster.reset();
+    expect(runInContext('Symbol.asyncDispose', sandbox)).toBeOneOf(Reflect.ownKeys(Object.getPrototypeOf(cluster)));
+    await cluster.close();
   });
 
   it('says that somebody else has ended it', async () => {
