@@ -257,6 +257,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/supervisor',
     'src/etcd/client',
     'src/etcd/grpc/status.ts',
+    'src/etcd/proto/etcdserverpb-maintenance.ts',
     'src/etcd/proto/methods.ts',
     'src/base/files',
     'src/base',

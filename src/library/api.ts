@@ -324,9 +324,10 @@ export interface Cluster extends AsyncDisposable {
   check(options?: CheckOptions): Promise<readonly PassedCheck[]>;
 
   /**
-   * Makes the cluster empty and whole for the next test. It ends the load without a check, heals all faults, starts members that are down,
-   * turns authentication off, and removes all users, roles, alarms, leases, keys and their history. The revision does not go back, and
-   * clients stay connected: their watches see the keys being deleted.
+   * Makes the cluster empty and whole for the next test. It ends the load without a check, heals all faults, including those that are still
+   * being injected, starts members that are down, turns authentication off, and removes all users, roles, alarms, leases, keys and their
+   * history. It takes back a downgrade, changed peer URLs and scaling. The revision does not go back, and clients stay connected: their
+   * watches see the keys being deleted.
    */
   reset(options?: ResetOptions): Promise<void>;
 

@@ -114,6 +114,8 @@ async function host(request: ClusterRequest, inProcess: StartInProcess | null): 
 /** Says that the cluster is ready, and resets it whenever the program asks. Resolves when it is to be closed. */
 async function serve(run: Run, ready: HostReady): Promise<HostEnd> {
   const ended = run.ended.then(() => 'gone' as const);
+  const specs = () => run.supervisor.processes.map(({ spec }) => spec);
+  const first = specs();
   let resets: Resets | null = null;
   try {
     for (let reply: HostReply = ready; ; ) {
@@ -122,12 +124,12 @@ async function serve(run: Run, ready: HostReady): Promise<HostEnd> {
       const request = await next;
       if (request === 'gone') return { type: 'over' };
       if (request.type !== 'reset') return { type: 'closed' };
-      resets ??= new (await import('../run/reset.ts')).Resets(run);
+      resets ??= new (await import('../run/reset.ts')).Resets(run, first);
       // The program may close the cluster instead of waiting for the answer.
       const done = await unlessInterrupted(resets.reset(request));
       if (done === 'gone') return { type: 'over' };
       if ('type' in done) return { type: 'closed' };
-      reply = { type: 'reset', problem: done.ok ? null : done.error };
+      reply = { type: 'reset', problem: done.ok ? null : done.error, members: await membersOf(specs()) };
     }
   } finally {
     resets?.close();

@@ -44,7 +44,7 @@ export interface WantedCluster {
 export type HostReply =
   | HostReady
   | { readonly type: 'failed'; readonly code: ClusterErrorCode }
-  | { readonly type: 'reset'; readonly problem: ResetProblem | null }
+  | { readonly type: 'reset'; readonly problem: ResetProblem | null; readonly members: readonly Member[] }
   /** Nothing of the cluster is left. */
   | { readonly type: 'closed' };
 

@@ -1,6 +1,7 @@
 /** A running cluster as programs see it. Each method sends requests to the cluster's supervisor. */
 
 import { randomInt } from 'node:crypto';
+import { Activity } from '../base/activity.ts';
 import { err, ok } from '../base/result.ts';
 import { Turns } from '../base/turns.ts';
 import type { FaultCommand } from '../faults/table.ts';
@@ -76,6 +77,9 @@ const followMs = 1_000;
 /** The time between two polls of the cluster. */
 const pollMs = 20;
 
+// Node 20 does not give this symbol to a sandbox such as Jest's jsdom, where `await using` would then fail.
+if (Symbol.asyncDispose === undefined) Object.assign(Symbol, { asyncDispose: Symbol.for('nodejs.asyncDispose') });
+
 export class RunningCluster implements Cluster {
   readonly tls: Certificates | null;
   readonly #supervisor: SupervisorProcess;
@@ -88,6 +92,8 @@ export class RunningCluster implements Cluster {
   /** The ids of the faults that `all` has injected together, by the first of them. */
   readonly #companions = new Map<string, readonly string[]>();
   readonly #resets = new Turns();
+  /** The calls that change the cluster, until they settle. The supervisor may not know of one yet, or of its next step. */
+  readonly #changes = new Activity();
 
   constructor(supervisor: SupervisorProcess) {
     this.#supervisor = supervisor;
@@ -150,11 +156,13 @@ export class RunningCluster implements Cluster {
 
   async restart(target: Target, { etcd, etcdVersion }: RestartOptions = {}): Promise<void> {
     const release = etcdVersion === undefined ? {} : { etcdVersion: releaseName(etcdVersion) };
-    const name = etcd === undefined ? target : await this.#nameOf(target);
-    if (etcd !== undefined)
+    if (etcd === undefined) return void (await this.#execute({ type: 'restart', target, ...release }));
+    await this.#changes.track(async () => {
+      const name = await this.#nameOf(target);
       await this.#supervisor.ask({ command: 'choose-etcd', name, etcd: etcdProgram(etcd, 'etcd') });
-    await this.#execute({ type: 'restart', target: name, ...release });
-    if (etcd !== undefined) await this.#becomeReady(name);
+      await this.#execute({ type: 'restart', target: name, ...release });
+      await this.#becomeReady(name);
+    });
   }
 
   async moveLeader(to?: Target): Promise<void> {
@@ -210,12 +218,8 @@ export class RunningCluster implements Cluster {
   async change(change: ClusterChange, options: FaultOptions = {}): Promise<Fault> {
     const command = changeFault(change, options);
     if (command.type === 'replace' && command.hasNewAddress)
-      return this.#inject(command).finally(() => this.#followMove());
-    const load = command.type === 'restore' ? await this.#load : null;
-    if (load === null) return this.#inject(command);
-    if (this.#isChecking) throw stillChecking();
-    const { faults } = await this.#execute({ type: 'list' });
-    return load.restoring(faults.length === 0 ? 'whole' : 'broken', () => this.#inject(command));
+      return this.#changes.track(() => this.#inject(command).finally(() => this.#followMove()));
+    return command.type === 'restore' ? this.#changes.track(() => this.#restore(command)) : this.#inject(command);
   }
 
   async heal(): Promise<void> {
@@ -245,7 +249,7 @@ export class RunningCluster implements Cluster {
     const running = this.#execute({ type: 'list' });
     const { load, stateDir } = this.#supervisor.ready;
     const target = { ...load, endpoints: this.#endpointsOfLoad() };
-    this.#load = running.then(() => CheckedLoad.start(target, stateDir, options));
+    this.#load = this.#changes.track(() => running.then(() => CheckedLoad.start(target, stateDir, options)));
     try {
       return await this.#load;
     } catch (error) {
@@ -280,10 +284,16 @@ export class RunningCluster implements Cluster {
     const withinMs = milliseconds(within, 'within');
     if (this.members.length === 0) throw noEtcd();
     await this.#resets.take(async () => {
-      if (this.#isChecking) throw stillChecking();
-      await (await this.#load?.catch(() => null))?.discard();
-      this.#load = null;
-      await this.#supervisor.reset({ rootPassword, withinMs });
+      const startMs = monotonicMs();
+      // A test that has timed out goes on, and may ask for more faults during the reset.
+      for (let isDone = false; !isDone; ) {
+        const { changed, isIdle } = this.#changes;
+        if (this.#isChecking) throw stillChecking();
+        await (await this.#load?.catch(() => null))?.discard();
+        this.#load = null;
+        this.#members = await this.#supervisor.reset({ rootPassword, withinMs, spentMs: monotonicMs() - startMs });
+        isDone = isIdle && !changed.aborted;
+      }
     });
   }
 
@@ -317,6 +327,14 @@ export class RunningCluster implements Cluster {
     return { id: fault.id, targets, heal, [Symbol.asyncDispose]: heal };
   }
 
+  async #restore(command: FaultCommand): Promise<Fault> {
+    const load = await this.#load;
+    if (load === null) return this.#inject(command);
+    if (this.#isChecking) throw stillChecking();
+    const { faults } = await this.#execute({ type: 'list' });
+    return load.restoring(faults.length === 0 ? 'whole' : 'broken', () => this.#inject(command));
+  }
+
   /** Takes over the new address of a member, also if its replacement has failed halfway. */
   async #followMove(): Promise<void> {
     const { observation } = await this.#supervisor.ask({ command: 'observation' });
@@ -329,9 +347,10 @@ export class RunningCluster implements Cluster {
 
   #endpointsOfLoad(): readonly string[] {
     const { members, load } = this.#supervisor.ready;
-    return load.endpoints.map(
-      (first) => this.#members[members.findIndex(({ endpoint }) => endpoint === first)]?.endpoint ?? first,
-    );
+    return load.endpoints.map((first) => {
+      const name = members.find(({ endpoint }) => endpoint === first)?.name;
+      return this.#members.find((member) => member.name === name)?.endpoint ?? first;
+    });
   }
 
   /** Tells whether a fault has shown its effect, also if it is over. */
@@ -376,7 +395,8 @@ export class RunningCluster implements Cluster {
   }
 
   async #execute(command: FaultCommand): Promise<FaultReply> {
-    const { fault } = await this.#supervisor.ask({ command: 'fault', fault: command });
+    const ask = () => this.#supervisor.ask({ command: 'fault', fault: command });
+    const { fault } = await (command.type === 'list' ? ask() : this.#changes.track(ask));
     return fault ?? { text: '', faults: [] };
   }
 

@@ -2,7 +2,7 @@
 import type { ResetRequest } from '../run/reset.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { AnyRequest, ControlReply } from '../supervisor/control/protocol.ts';
-import { ClusterError } from './api.ts';
+import { ClusterError, type Member } from './api.ts';
 import { type HostProcess, type HostProgram, takeHost } from './host-process.ts';
 import type { ClusterRequest, HostReady } from './host-protocol.ts';
 
@@ -43,12 +43,13 @@ export class SupervisorProcess {
     return reply;
   }
 
-  /** Empties the cluster. There can be one reset at a time. */
-  async reset(request: ResetRequest): Promise<void> {
+  /** Empties the cluster, and resolves to its members. There can be one reset at a time. */
+  async reset(request: ResetRequest): Promise<readonly Member[]> {
     if (this.#closing !== null) throw closed();
     const reply = await this.#host.reset(request);
     if (reply?.type !== 'reset') throw this.#closing === null ? this.#ended() : closed();
     if (reply.problem !== null) throw new ClusterError(reply.problem.code, reply.problem.message);
+    return reply.members;
   }
 
   /** Ends the run, and resolves when nothing of it is left. */

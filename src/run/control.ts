@@ -1,6 +1,7 @@
 /** Opens the remote control of a run on a private socket, and on a loopback port if that is asked for. */
 
 import { resolve } from 'node:path';
+import type { Activity } from '../base/activity.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { checkFaultCommand } from '../faults/check-command.ts';
@@ -28,6 +29,7 @@ export interface ControlledRun {
   readonly supervisor: Supervisor;
   readonly observer: Observer;
   readonly faults: FaultController;
+  readonly requests: Activity;
   /** The folder of the logs, or null if none is kept. */
   readonly history: string | null;
   /** The members that run elsewhere, and the processes. */
@@ -75,7 +77,7 @@ export async function openControl(
 }
 
 function handlerOf(run: ControlledRun, mux: LogMux): Handler {
-  const { supervisor, observer, faults } = run;
+  const { supervisor, observer, faults, requests } = run;
   const startedAt = new Date();
   const source = sourceText(run.source);
   const status = (): RunStatus => ({
@@ -92,7 +94,9 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     if (!command.ok) return command;
     const specs = supervisor.processes.map(({ spec }) => spec);
     const possible = checkHasProcesses(command.value, specs);
-    const done = possible.ok ? await faults.execute(command.value) : possible;
+    if (!possible.ok) return possible;
+    const execute = () => faults.execute(command.value);
+    const done = await (command.value.type === 'list' ? execute() : requests.track(execute));
     return done.ok ? { ok: true, status: status(), fault: done.value } : { ok: false, error: done.error };
   };
   const called = (name: string) => supervisor.processes.filter(({ spec }) => spec.name === name || spec.entry === name);
@@ -107,6 +111,15 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       : err(`${name} has no terminal: clusterctl run restart --tty ${name} gives it one`);
   };
   const replyTo = (done: Result<unknown, string>): ControlReply => (done.ok ? { ok: true, status: status() } : done);
+  const control = async (request: ControlRequest): Promise<ControlReply> => {
+    const specs = run.everybody.map(({ spec }) => spec);
+    if (request.tty === true && specs.some(({ inProcess }) => inProcess !== undefined))
+      return { ok: false, error: needsProcess('a terminal') };
+    const names = await ownNames(request, specs, faults);
+    if (!names.ok) return names;
+    const reply = replyTo(await run.execute({ ...request, names: names.value }));
+    return reply.ok && names.value.length > 0 ? { ...reply, names: names.value } : reply;
+  };
   return {
     answer: async (request) => {
       if (request.command === 'terminal') return replyTo(checkTerminal(request.name));
@@ -117,19 +130,14 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         return { ok: true, status: status(), observation };
       }
       if (request.command === 'fault') return executeFault(request);
-      if (request.command === 'scale') return replyTo(await run.scale(request.counts));
-      if (request.command === 'choose-etcd') return replyTo(await run.chooseEtcd(request.name, request.etcd));
+      if (request.command === 'scale') return replyTo(await requests.track(() => run.scale(request.counts)));
+      if (request.command === 'choose-etcd')
+        return replyTo(await requests.track(() => run.chooseEtcd(request.name, request.etcd)));
       if (request.command === 'endpoints-of') {
         const endpoints = await run.endpointsOf(request.name);
         return endpoints.ok ? { ok: true, status: status(), endpoints: endpoints.value } : endpoints;
       }
-      const specs = run.everybody.map(({ spec }) => spec);
-      if (request.tty === true && specs.some(({ inProcess }) => inProcess !== undefined))
-        return { ok: false, error: needsProcess('a terminal') };
-      const names = await ownNames(request, specs, faults);
-      if (!names.ok) return names;
-      const reply = replyTo(await run.execute({ ...request, names: names.value }));
-      return reply.ok && names.value.length > 0 ? { ...reply, names: names.value } : reply;
+      return request.command === 'status' ? control(request) : requests.track(() => control(request));
     },
     follow: (sinceMs, hear) => {
       const past = sinceMs === null ? [] : observer.observation().events.filter((event) => event.atMs >= sinceMs);

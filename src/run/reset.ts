@@ -16,13 +16,18 @@ import { messagesOf } from '../etcd/proto/methods.ts';
 import { snapshotFolder } from '../supervisor/etcd/fault-notes.ts';
 import { followedLeaders } from '../supervisor/observe/cluster-progress.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
-import { type CallMember, emptyCluster } from './empty-cluster.ts';
+import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import { cancelDowngrade, type IdentifiedMember, identify, restoreMembership } from './cluster-settings.ts';
+import { type CallMember, emptyCluster, flush } from './empty-cluster.ts';
+import { etcdOptionOf } from './process-endpoint.ts';
 import type { Run } from './run.ts';
 
 export interface ResetRequest {
   /** Needed only if authentication is on. Null leaves it to ETCDCTL_USER. */
   readonly rootPassword: string | null;
   readonly withinMs: number;
+  /** How much of that time earlier tries have used. */
+  readonly spentMs: number;
 }
 
 export interface ResetProblem {
@@ -32,31 +37,40 @@ export interface ResetProblem {
 
 /** The time between two tries of a call, or of a connection. */
 const retryMs = 20;
+/** The time between two checks of the cluster's version. Each failed one puts a warning into the leader's log. */
+const versionPollMs = 500;
 /** A call that takes longer is taken to be lost with a leader, and is repeated. */
 const callTimeoutMs = 5_000;
+const unhealed = 'the faults are not healed';
+
+type ResetRun = Pick<Run, 'supervisor' | 'faults' | 'observer' | 'requests' | 'scale'>;
 
 /** Resets the clusters of one run, one call at a time. It keeps its connections for the next call, and must be closed. */
 export class Resets {
-  readonly #run: Pick<Run, 'supervisor' | 'faults' | 'observer'>;
+  readonly #run: ResetRun;
+  /** How many members each generated cluster had at the start. */
+  readonly #sizes: ReadonlyMap<string, number>;
   /** The client of each etcd, and which of its instances it is for. */
   readonly #clients = new Map<SupervisedProcess, { readonly starts: number; readonly client: EtcdClient }>();
   /** Ends the newest reset. */
   #over = new AbortController();
 
-  constructor(run: Pick<Run, 'supervisor' | 'faults' | 'observer'>) {
+  /** `first` are the processes that the run had when it became ready. */
+  constructor(run: ResetRun, first: readonly ProcessSpec[]) {
     this.#run = run;
+    this.#sizes = clusterSizes(first);
   }
 
   /** Nothing more is sent to a cluster once this has resolved. After a failure, the cluster may be partly emptied. */
-  async reset({ rootPassword, withinMs }: ResetRequest): Promise<Result<void, ResetProblem>> {
+  async reset({ rootPassword, withinMs, spentMs }: ResetRequest): Promise<Result<void, ResetProblem>> {
     const over = new AbortController();
     this.#over = over;
     const root = rootPassword === null ? environmentUser() : { name: 'root', password: rootPassword };
-    const attempt: Attempt = { root, over: over.signal, starts: new Map(), waitsFor: 'the faults are not healed' };
-    const late = pause(withinMs, over.signal).then(() =>
-      err<ResetProblem>({ code: 'timed-out', message: `not reset after ${withinMs} ms: ${attempt.waitsFor}` }),
+    const progress = { waitsFor: unhealed };
+    const late = pause(withinMs - spentMs, over.signal).then(() =>
+      err<ResetProblem>({ code: 'timed-out', message: `not reset after ${withinMs} ms: ${progress.waitsFor}` }),
     );
-    const done = this.#reset(attempt).then(ok, (error: unknown) =>
+    const done = this.#resetUndisturbed(root, progress, over.signal).then(ok, (error: unknown) =>
       err<ResetProblem>({ code: 'refused', message: `cannot reset the cluster: ${messageOf(error)}` }),
     );
     return Promise.race([done, late]).finally(() => over.abort());
@@ -68,10 +82,36 @@ export class Resets {
     this.#clients.clear();
   }
 
+  /** Makes attempts until no request for a fault or another change was under way during one of them. */
+  async #resetUndisturbed(root: User | null, progress: Attempt['progress'], over: AbortSignal): Promise<void> {
+    const { requests } = this.#run;
+    for (; !over.aborted; await pause(retryMs, over)) {
+      const { changed, isIdle } = requests;
+      if (!isIdle) {
+        progress.waitsFor = 'a fault or another change is still under way';
+        // That request may be waiting for a quorum that a fault has taken away.
+        await this.#heal();
+        continue;
+      }
+      try {
+        await this.#reset({ root, progress, over: AbortSignal.any([over, changed]), starts: new Map() });
+      } catch (error) {
+        if (!changed.aborted) throw error;
+      }
+      if (changed.aborted || over.aborted) continue;
+      const sizes = clusterSizes(this.#run.supervisor.processes.map(({ spec }) => spec));
+      const scaled = [...this.#sizes].filter(([entry, size]) => sizes.get(entry) !== size);
+      if (scaled.length === 0) return;
+      progress.waitsFor = 'the cluster is not scaled back to its first size yet';
+      orThrow(await requests.track(() => this.#run.scale(Object.fromEntries(scaled))));
+    }
+  }
+
   async #reset(attempt: Attempt): Promise<void> {
     const { supervisor, faults } = this.#run;
-    const heal = () => faults.execute({ type: 'heal', ids: 'all' });
-    const healed = await heal();
+    const { progress } = attempt;
+    progress.waitsFor = unhealed;
+    const healed = await this.#heal();
     const etcds = supervisor.processes.filter(({ spec, dormant }) => spec.endpoint !== null && !dormant);
     const outside = etcds.find(({ spec }) => !faults.checkRunsHere(spec.name).ok);
     if (outside !== undefined)
@@ -80,34 +120,34 @@ export class Resets {
       // Some faults can be healed only by root, or while authentication is off.
       const [first] = etcds.filter(({ state }) => state.type === 'running');
       if (first !== undefined) await this.#caller(first, attempt)('/etcdserverpb.Auth/UserList', {});
-      orThrow(await heal());
+      orThrow(await this.#heal());
     }
-    attempt.waitsFor = 'not all members answer';
-    for (const members of await this.#clusters(etcds, attempt)) await emptyCluster(members);
+    progress.waitsFor = 'not all members answer';
+    const members = await Promise.all(
+      this.#leadersFirst(etcds).map(async (process) => ({
+        call: this.#caller(process, attempt),
+        peerUrls: await peerUrlsOf(process.spec),
+      })),
+    );
+    for (const cluster of await identify(members)) {
+      const calls = cluster.map(({ call }) => call);
+      // A changed membership may keep the flush from ever ending, and the flush may commit another change.
+      await Promise.all([restoreMembership(cluster), followLeader(calls).then(() => flush(calls))]);
+      await Promise.all([restoreMembership(cluster), restoreVersion(cluster, attempt)]);
+      await emptyCluster(calls);
+    }
     const dataDirs = etcds.flatMap(({ spec }) => spec.generated?.dataDir ?? []);
     for (const folder of new Set(dataDirs.map(snapshotFolder))) rmSync(folder, { recursive: true, force: true });
   }
 
-  /** Resolves to the members of each cluster when all of them follow a leader, which comes first. Rejects if one has members outside the run. */
-  async #clusters(etcds: readonly SupervisedProcess[], attempt: Attempt): Promise<readonly (readonly CallMember[])[]> {
+  #heal(): Promise<Result<unknown, string>> {
+    return this.#run.faults.execute({ type: 'heal', ids: 'all' });
+  }
+
+  #leadersFirst(etcds: readonly SupervisedProcess[]): readonly SupervisedProcess[] {
     const leaders = followedLeaders(this.#run.observer.observation()).map(({ name }) => name);
     const leads = ({ spec }: SupervisedProcess) => Number(leaders.includes(spec.name));
-    const answers = await Promise.all(
-      etcds
-        .toSorted((a, b) => leads(b) - leads(a))
-        .map(async (process) => {
-          const call = this.#caller(process, attempt);
-          return { call, ...(await call('/etcdserverpb.Cluster/MemberList', { linearizable: true })) };
-        }),
-    );
-    const own = answers.map(({ header }) => header?.memberId);
-    const stranger = answers.flatMap(({ members }) => members).find(({ id }) => !own.includes(id));
-    if (stranger !== undefined)
-      throw new Error(
-        `its member ${stranger.id.toString(16)} (${stranger.peerUrls.join(', ')}) does not run here: remove that member first`,
-      );
-    const ids = new Set(answers.map(({ header }) => header?.clusterId));
-    return [...ids].map((id) => answers.filter(({ header }) => header?.clusterId === id).map(({ call }) => call));
+    return etcds.toSorted((a, b) => leads(b) - leads(a));
   }
 
   /** Returns a function that repeats a call until it succeeds. It starts the member, and turns authentication off, if that is needed. */
@@ -121,8 +161,11 @@ export class Resets {
         const limits = { timeoutMs: options.timeoutMs ?? callTimeoutMs, signal: attempt.over };
         const answer = await this.#clientOf(process, endpoint).call(path, request, limits);
         if (answer.ok) return answer.value;
-        if (answer.error.message === options.unless?.message) return messagesOf(path).response.create({});
-        if (answer.error.origin !== 'caller') attempt.waitsFor = `${name}: ${answer.error.message}`;
+        if (options.unless?.some(({ message }) => message === answer.error.message))
+          return messagesOf(path).response.create({});
+        attempt.over.throwIfAborted();
+        attempt.progress.waitsFor =
+          answer.error.origin === 'caller' ? `${name} does not answer` : `${name}: ${answer.error.message}`;
         if (isAboutRights(answer.error)) {
           if (isOpened) throw new Error(`${name}: ${answer.error.message}`);
           isOpened = await disableAuth(endpoint, attempt);
@@ -150,15 +193,39 @@ export class Resets {
   }
 }
 
-/** What the steps of one reset share. */
+/** What the steps of one attempt share. */
 interface Attempt {
   readonly root: User | null;
-  /** Aborted when the time is up. */
+  /** Aborted when the time is up, or when a request changes the run. */
   readonly over: AbortSignal;
   /** The members that it has started. */
   readonly starts: Map<SupervisedProcess, Promise<Result<null, string>>>;
   /** What is missing at the moment, for the error when the time is up. */
-  waitsFor: string;
+  readonly progress: { waitsFor: string };
+}
+
+/** Resolves when all members follow the current leader. Until then, a request that one of them forwards can get lost. */
+function followLeader(members: readonly CallMember[]): Promise<unknown> {
+  return Promise.all(members.map((call) => call('/etcdserverpb.Cluster/MemberList', { linearizable: true })));
+}
+
+async function restoreVersion(cluster: readonly IdentifiedMember[], { progress, over }: Attempt): Promise<void> {
+  while (!(await cancelDowngrade(cluster))) {
+    progress.waitsFor = "the cluster's version is still below that of its members";
+    await pause(versionPollMs, over);
+  }
+}
+
+/** Returns the number of members of each generated cluster, by its entry. */
+function clusterSizes(specs: readonly ProcessSpec[]): ReadonlyMap<string, number> {
+  const entries = specs.flatMap(({ entry, generated }) => (generated === null ? [] : [entry]));
+  return new Map(entries.map((entry) => [entry, entries.filter((one) => one === entry).length]));
+}
+
+/** Resolves to null if they are not known, as for an etcd that a script starts, or if the shell works them out. */
+async function peerUrlsOf(spec: ProcessSpec): Promise<readonly string[] | null> {
+  const given = (await etcdOptionOf(spec))('initial-advertise-peer-urls');
+  return given === null || /[$`]/.test(given) ? null : given.split(',');
 }
 
 /** Resolves to false if it is worth another try. Rejects if the cluster does not accept the user. */

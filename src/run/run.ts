@@ -4,6 +4,7 @@
  */
 
 import { setMaxListeners } from 'node:events';
+import { Activity } from '../base/activity.ts';
 import { displayWidth } from '../base/display-width.ts';
 import { launch } from '../base/launch/handover.ts';
 import { plainText } from '../base/plain-text.ts';
@@ -104,6 +105,8 @@ export class Run {
   readonly faults: FaultController;
   /** Null unless the cluster runs elsewhere. */
   readonly remote: RemoteCluster | null;
+  /** The requests that change the run, while they are being carried out. */
+  readonly requests = new Activity();
   readonly #plan: RunPlan;
   readonly #say: Say;
   readonly #resources: OpenResources;

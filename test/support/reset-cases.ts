@@ -19,6 +19,10 @@ async function revisionAt(client: TestClient): Promise<number> {
   return Number((header as { readonly revision: string }).revision);
 }
 
+function statusAt(client: TestClient): Promise<Record<string, unknown>> {
+  return answerOf(client.call('etcdserverpb.Maintenance/Status', {}));
+}
+
 /** Defines the tests, which share one cluster. */
 export function resetCases(options: ClusterOptions): void {
   let cluster: Cluster;
@@ -28,6 +32,11 @@ export function resetCases(options: ClusterOptions): void {
   afterAll(() => cluster.close());
   const client = (at = 0) => clientOf(memberOf(cluster, at));
   const ask = (method: string, request: object = {}) => answerOf(client().call(`etcdserverpb.${method}`, request));
+
+  async function clusterVersion(at: number): Promise<unknown> {
+    const response = await fetch(`${memberOf(cluster, at).endpoint}/version`);
+    return ((await response.json()) as { readonly etcdcluster: string }).etcdcluster;
+  }
 
   /** Asks each member for what it has itself, without waiting for the others. */
   async function expectEmpty(): Promise<void> {
@@ -119,6 +128,60 @@ export function resetCases(options: ClusterOptions): void {
     const load = await cluster.load({ puts: 50, gets: 50, watchers: 1 });
     await expect.poll(() => load.tally.ok).toBeGreaterThan(10);
     await cluster.check();
+  });
+
+  it('removes what calls add that are not committed yet when it begins', async () => {
+    const { name } = await cluster.leader();
+    const leader = client(cluster.members.findIndex((member) => member.name === name));
+    // Healing does not shorten a sync that has begun, so the entries are still not committed when the reset looks.
+    for (const other of cluster.members.filter((member) => member.name !== name))
+      await (options.etcd === undefined ? cluster.disk(other.name, { slow: '500ms' }) : cluster.pause(other.name));
+    const calls = [
+      leader.call('etcdserverpb.Lease/LeaseGrant', { TTL: 3600 }),
+      leader.call('etcdserverpb.Auth/RoleAdd', { name: 'late' }),
+    ];
+    await statusAt(leader); // on the same connection, so the calls have arrived
+    await cluster.reset();
+    await Promise.all(calls);
+    await expectEmpty();
+  });
+
+  it('heals a fault that is still being injected, and the next one that a test goes on to', async () => {
+    const abandoned = cluster.partition({ isolate: 'leader' }).then(() => cluster.stop('etcd2'));
+    await cluster.reset();
+    await abandoned;
+    await expectEmpty();
+  });
+
+  it('waits for a change that takes several steps', async () => {
+    let isDone = false;
+    const abandoned = cluster.change('snapshot').then(async () => {
+      await cluster.restart('etcd1');
+      isDone = true;
+    });
+    await cluster.reset();
+    expect(isDone).toBe(true);
+    await abandoned;
+    await expect(cluster.change('restore')).rejects.toThrow('there is no snapshot yet');
+  });
+
+  it('takes back a changed peer URL, and a downgrade', async () => {
+    const { members } = await ask('Cluster/MemberList');
+    const [{ ID }] = members as [{ readonly ID: string }];
+    await ask('Cluster/MemberUpdate', { ID, peerURLs: [memberOf(cluster, 0).endpoint] });
+    await ask('Maintenance/Downgrade', { action: 'ENABLE', version: '3.5' });
+    await expect.poll(() => clusterVersion(0), { timeout: 30_000 }).toBe('3.5.0');
+    await cluster.reset();
+    expect(await ask('Cluster/MemberList')).toMatchObject({ members });
+    for (const at of [0, 1, 2]) expect(await clusterVersion(at)).toBe('3.6.0');
+    expect(await statusAt(client())).toMatchObject({ downgradeInfo: { enabled: false } });
+  });
+
+  it('scales the cluster back, and knows the address of the new member', async () => {
+    await clusterctlIn(cluster, 'run', 'scale', 'etcd=2');
+    await cluster.reset();
+    expect(await ask('Cluster/MemberList')).toMatchObject({ members: { length: 3 } });
+    await expectEmpty();
   });
 
   it('refuses a cluster with a member that does not run here, and deletes nothing', async () => {
