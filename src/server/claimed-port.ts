@@ -30,10 +30,7 @@ export interface ClaimOptions {
 
 export class ClaimedPort {
   readonly url: EtcdUrl;
-  /** Called for each new connection, before anything is read from it. */
-  onConnection: () => void = ignore;
   readonly #server: Server;
-  #connections = 0;
   #waiting: Socket[] = [];
   #handler: ((socket: Socket) => void) | null = null;
 
@@ -91,11 +88,6 @@ export class ClaimedPort {
     });
   }
 
-  /** Whether the port is served, and nobody is connected to it. */
-  get isIdle(): boolean {
-    return this.#handler !== null && this.#connections === 0;
-  }
-
   /** Passes all connections to the handler from now on, the waiting ones first. The handler owns them. */
   serve(handler: (socket: Socket) => void): void {
     this.#handler = handler;
@@ -113,9 +105,6 @@ export class ClaimedPort {
   }
 
   #accept(socket: Socket): void {
-    this.#connections++;
-    socket.once('close', () => this.#connections--);
-    this.onConnection();
     if (this.#handler !== null) {
       this.#hand(socket, this.#handler);
       return;

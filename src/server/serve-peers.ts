@@ -49,8 +49,6 @@ export class PeerTraffic {
   connect(context: ServerContext, member: LocalMember, tls: TlsSource | undefined, removed: () => void): PeerTransport {
     const { config, logger, metrics, clock, admin } = context;
     const serverVersion = config.release.version;
-    const { client, clientHttp, metrics: monitoring } = this.#listeners;
-    const clientPorts = [...client, ...clientHttp, ...monitoring].map(({ port }) => port);
     const transport = new PeerTransport({
       localId: member.memberId,
       clusterId: member.clusterId,
@@ -74,8 +72,6 @@ export class PeerTraffic {
       logger: logger.at('peer/transport.ts'),
       versionJson: () => versionJson(member, serverVersion),
       membersJson: () => member.membership.json(),
-      // Until its ports are served, the member itself waits to be published.
-      hasClients: () => clientPorts.some((port) => !port.isIdle),
       metrics: peerMetrics(metrics.etcd),
       tls,
       dialling: config.peerDialling,
@@ -84,7 +80,6 @@ export class PeerTraffic {
       snapshots: { save: (message, database) => member.receiveSnapshot(message, database) },
       ...(admin !== null && { faults: admin.linkFaults, onSent: admin.messages.sent }),
     });
-    for (const port of clientPorts) port.onConnection = () => transport.clientCame();
     admin?.attach(member, transport);
     this.#transport = transport;
     return transport;

@@ -3,7 +3,7 @@
  * saves processor time. In busy runs, several times as much happens. [pure]
  */
 import type { Random } from '../../src/base/ports.ts';
-import type { RaftLimits } from '../../src/server/member/consensus/raft-config.ts';
+import type { RaftLimits } from '../../src/server/raft/state.ts';
 
 export type Some<T> = readonly [T, ...T[]];
 

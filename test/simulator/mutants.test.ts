@@ -21,5 +21,5 @@ it('every planted bug matches the source, and has a seed that finds it', () => {
 });
 
 it('every small limit matches the source', () => {
-  expect(namesIn('limits')).toContain('log-chunk');
+  expect(namesIn('limits')).toContain('record-chunk');
 });

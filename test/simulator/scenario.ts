@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../src/base/ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
-import type { RaftLimits } from '../../src/server/member/consensus/raft-config.ts';
+import type { RaftLimits } from '../../src/server/raft/state.ts';
 import {
   burstsOf,
   type ClientHabits,

@@ -3,13 +3,14 @@ import { seededRandom } from '../../src/base/prng.ts';
 import {
   confChangeType,
   type Entry,
+  emptyConfState,
   type HardState,
   type Message,
   type Snapshot,
 } from '../../src/etcd/proto/raftpb.ts';
 import { confChange } from '../../src/etcd/proto/raftpb-tables.ts';
 import { type LeaderChange, RaftDriver } from '../../src/server/member/consensus/driver.ts';
-import { MemoryStorage } from '../../src/server/raft/log/storage.ts';
+import { etcdLimits } from '../../src/server/member/consensus/raft-config.ts';
 
 export interface Save {
   readonly hardState: HardState | null;
@@ -41,41 +42,18 @@ export class DriverBench {
   reachesOthers = true;
   /** An entry with this text takes several turns to apply. */
   takesLong: string | null = null;
+  onApply: (entry: Entry) => void = () => {};
   #turns: (() => void)[] = [];
 
   constructor(id: bigint, voters: readonly bigint[], preVote = false) {
-    const storage = new MemoryStorage();
     const entries = voters.map((nodeId, i): Entry => {
       const data = confChange.encode({ id: 0n, type: confChangeType.addNode, nodeId, context: null });
       return { type: 1, term: 1, index: i + 1, data };
     });
     const hardState: HardState = { term: 1, vote: 0n, commit: voters.length };
-    storage.append(entries);
-    storage.setHardState(hardState);
     this.driver = new RaftDriver(
-      {
-        id,
-        electionTick: 10,
-        heartbeatTick: 1,
-        storage,
-        applied: 0,
-        asyncStorageWrites: true,
-        maxSizePerMsg: 1024 * 1024,
-        maxCommittedSizePerReady: 0,
-        maxUncommittedEntriesSize: 0,
-        maxInflightMsgs: 512,
-        maxInflightBytes: 0,
-        checkQuorum: true,
-        preVote,
-        readOnlyOption: 'safe',
-        logger: { debugEnabled: false, debug() {}, info() {}, warning() {}, error() {} },
-        disableProposalForwarding: false,
-        disableConfChangeValidation: false,
-        stepDownOnRemoval: false,
-        random: seededRandom(1),
-      },
-      storage,
-      hardState,
+      { ...etcdLimits, id, electionTicks: 10, preVote, random: seededRandom(1), report() {} },
+      { hardState, start: { index: 0, term: 0 }, entries, applied: 0, confState: emptyConfState },
       {
         wal: {
           isCongested: () => this.isCongested,
@@ -93,17 +71,15 @@ export class DriverBench {
               return at;
             }
             this.applied.push(entry);
+            this.onApply(entry);
             if (entry.type !== 1) continue;
-            this.driver.node.applyConfChange({
-              version: 1,
-              change: confChange.decode(entry.data ?? Buffer.alloc(0)),
-            });
+            this.driver.raft.applyConfChange(confChange.decode(entry.data ?? Buffer.alloc(0)));
           }
           return committed.length;
         },
         install: (snapshot, state) =>
           new Promise((done, fail) => this.installs.push({ snapshot, hardState: state, done, fail })),
-        readStates() {},
+        readConfirmed() {},
         leaderChanged: (change) => this.leaders.push(change),
         diskFailed: (error) => this.failures.push(error),
       },
@@ -128,7 +104,7 @@ export class DriverBench {
 
 /** Makes the driver the leader. It must be the only voter. */
 export function lead(bench: DriverBench): void {
-  bench.driver.update((node) => node.campaign());
+  bench.driver.update((raft) => raft.campaign());
   bench.turn();
   while (bench.saves.length > 0) bench.disk();
 }

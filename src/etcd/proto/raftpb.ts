@@ -69,13 +69,13 @@ export interface Message {
   readonly index: number;
   readonly entries: readonly Entry[];
   readonly commit: number;
-  /** Used only in messages to the local storage. */
+  /** Real members use this only within themselves. */
   readonly vote: bigint;
   readonly snapshot: Snapshot | null;
   readonly reject: boolean;
   readonly rejectHint: number;
   readonly context: Uint8Array | null;
-  /** Used only in messages to the local storage, which never cross the network. */
+  /** Real members use this only within themselves. */
   readonly responses: readonly Message[];
 }
 
@@ -136,31 +136,5 @@ export function newMessage(type: MessageType, from: bigint, to: bigint, rest: Pa
     rejectHint: rest.rejectHint ?? 0,
     context: rest.context ?? null,
     responses: rest.responses ?? [],
-  };
-}
-
-/**
- * Returns a copy of a message with other values in some fields. A spread would say the same, but V8 gives each such copy a hidden class of
- * its own, which slows down all code that reads messages.
- */
-export function changedMessage(
-  message: Message,
-  changes: Partial<Pick<Message, 'to' | 'from' | 'term' | 'entries' | 'context' | 'responses'>>,
-): Message {
-  return {
-    type: message.type,
-    to: changes.to ?? message.to,
-    from: changes.from ?? message.from,
-    term: changes.term ?? message.term,
-    logTerm: message.logTerm,
-    index: message.index,
-    entries: changes.entries ?? message.entries,
-    commit: message.commit,
-    vote: message.vote,
-    snapshot: message.snapshot,
-    reject: message.reject,
-    rejectHint: message.rejectHint,
-    context: changes.context ?? message.context,
-    responses: changes.responses ?? message.responses,
   };
 }

@@ -30,7 +30,7 @@ import { loadNewestSnapshot } from '../storage/snapshot/snapshot-files.ts';
 import { validSnapshots } from '../storage/wal/read.ts';
 import { Wal, type WalOptions, walExists } from '../storage/wal/wal.ts';
 import type { OpenedLog } from './consensus/opened-log.ts';
-import { raftStorage } from './consensus/raft-config.ts';
+import { storedState } from './consensus/raft-config.ts';
 import { foundOrJoin } from './found-or-join.ts';
 import type { OpenedMember } from './opened-member.ts';
 import { databasePath, walFolder } from './paths.ts';
@@ -250,7 +250,7 @@ async function standAlone(
   logger: Logger,
 ): Promise<Result<OpenedMember, string>> {
   const { state, snapshot, entries, hardState } = opened;
-  const { confState } = raftStorage(opened, state).initialState();
+  const { confState } = storedState(opened, state);
   const before = { applied: state.applied.index, confState, membership: state.membership };
   const planned = standaloneLog(before, snapshot?.metadata.index ?? 0, entries, hardState);
   if (!planned.ok) {

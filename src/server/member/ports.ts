@@ -3,9 +3,9 @@ import type { Clock, Disk, Random } from '../../base/ports.ts';
 import type { Result } from '../../base/result.ts';
 import type { TokenProvider } from '../auth/token-provider.ts';
 import type { Logger } from '../log/logger.ts';
+import type { RaftLimits } from '../raft/state.ts';
 import type { Backend } from '../storage/backend/backend.ts';
 import type { BatchLimits } from '../watch/watcher-group.ts';
-import type { RaftLimits } from './consensus/raft-config.ts';
 import type { MemberMetrics } from './member-metrics.ts';
 import type { Peers } from './peers.ts';
 

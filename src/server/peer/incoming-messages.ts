@@ -1,11 +1,10 @@
 /** Decides which of the messages from other members Raft gets to see, and when. */
 import { type Message, type MessageType, messageType } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
-import type { Announcements } from './announcements.ts';
 import type { PeerContext, Reception } from './context.ts';
 import type { FaultEnforcer } from './fault-enforcer.ts';
 
-/** Messages between a node and itself or its storage. None of them may come from the network. */
+/** The types that etcd uses within a member. None of them may come from the network. */
 const localTypes: ReadonlySet<MessageType> = new Set([
   messageType.hup,
   messageType.beat,
@@ -22,11 +21,9 @@ const knownTypes: ReadonlySet<number> = new Set(Object.values(messageType));
 export class IncomingMessages {
   readonly #context: PeerContext;
   readonly #enforcer: FaultEnforcer;
-  readonly #announcements: Announcements;
   #closed = false;
 
-  constructor(context: PeerContext, enforcer: FaultEnforcer, announcements: Announcements) {
-    this.#announcements = announcements;
+  constructor(context: PeerContext, enforcer: FaultEnforcer) {
     this.#context = context;
     this.#enforcer = enforcer;
   }
@@ -62,7 +59,6 @@ export class IncomingMessages {
   /** Passes a message to Raft that was checked already. */
   process(message: Message): void {
     if (this.#context.faults.take(message)) return;
-    this.#announcements.received(message);
     this.#context.raft.process(message);
   }
 

@@ -3,15 +3,13 @@
  * be lost, late, repeated or out of order, and Raft can handle that. What the transport promises is to report lost ones.
  */
 import type { RequestListener } from 'node:http';
-import { microtask } from '../../base/node-ports.ts';
 import type { Clock } from '../../base/ports.ts';
 import type { HeldCounters } from '../../etcd/admin-protocol.ts';
-import { type Message, messageType } from '../../etcd/proto/raftpb.ts';
+import type { Message } from '../../etcd/proto/raftpb.ts';
 import { formatId } from '../cluster/ids.ts';
 import { parsePeerUrls } from '../cluster/peer-urls.ts';
 import type { OutgoingSnapshot, PeerLinks } from '../member/peers.ts';
 import type { TlsSource } from './agent.ts';
-import { Announcements } from './announcements.ts';
 import type { Identity, PeerContext, RaftPort } from './context.ts';
 import { FaultEnforcer } from './fault-enforcer.ts';
 import { type FaultVerdict, noFaults, type PeerFaults } from './faults.ts';
@@ -38,8 +36,6 @@ export interface PeerTransportOptions extends Identity {
   versionJson(): string;
   /** Returns the body of GET /members: a JSON array and a newline. */
   membersJson(): string;
-  /** See AnnouncementPorts. Without this, the member always has some. */
-  hasClients?(): boolean;
   /** Without this, nothing is counted. */
   readonly metrics?: PeerMetrics;
   /** Without this, snapshots are refused with status 500. */
@@ -67,7 +63,6 @@ export class PeerTransport implements PeerLinks {
   readonly #incoming: IncomingMessages;
   readonly #enforcer: FaultEnforcer;
   readonly #losses: LossReports;
-  readonly #announcements: Announcements;
   readonly #leaving = new Set<Promise<void>>();
   readonly #onSent: PeerTransportOptions['onSent'];
   #closed = false;
@@ -103,14 +98,7 @@ export class PeerTransport implements PeerLinks {
       transmit: (message) => this.#transmit(message),
       process: (message) => this.#incoming.process(message),
     });
-    this.#announcements = new Announcements({
-      clock: options.clock,
-      // The answers are sent in an immediate that the running code has yet to ask for.
-      afterAnswers: (callback) => microtask(() => setImmediate(callback)),
-      hasClients: options.hasClients ?? (() => true),
-      send: (message) => this.#sendNow(message),
-    });
-    this.#incoming = new IncomingMessages(context, this.#enforcer, this.#announcements);
+    this.#incoming = new IncomingMessages(context, this.#enforcer);
     this.handler = newPeerHandler({
       context,
       peer: (id) => this.#peers.get(id) ?? null,
@@ -144,7 +132,6 @@ export class PeerTransport implements PeerLinks {
       logger.warn('skipped removing already removed peer', fields);
       return;
     }
-    this.#announcements.release(id);
     this.#peers.delete(id);
     this.#enforcer.forget(id);
     const leaving = peer.close();
@@ -193,30 +180,16 @@ export class PeerTransport implements PeerLinks {
     return this.#peers.get(id)?.roundTripMs() ?? null;
   }
 
-  /**
-   * Sends the messages of one Ready. If there are several MsgAppResp to one member, only the last one is sent, because it includes the
-   * others. Messages to members that are removed or unknown are dropped. A MsgSnap must be sent with `sendSnapshot`, together with its
-   * database.
-   */
+  /** Sends messages. Those to members that are removed or unknown are dropped. A MsgSnap must be sent with `sendSnapshot`. */
   send(messages: readonly Message[]): void {
     if (this.#closed) return;
-    const superseded = supersededAppResps(messages);
     for (const message of messages) {
-      if (message.to === 0n || superseded.has(message) || this.#context.raft.isIdRemoved(message.to)) continue;
-      this.#announcements.send(message);
+      if (message.to === 0n || this.#context.raft.isIdRemoved(message.to)) continue;
+      const verdict = this.#context.faults.outgoing(message);
+      this.#onSent?.(message, verdict);
+      if (verdict === 'pass') this.#transmit(message);
+      else this.#enforcer.hinderOutgoing(message, verdict);
     }
-  }
-
-  /** Must be called when a client has connected to this member. */
-  clientCame(): void {
-    if (!this.#closed) this.#announcements.clientCame();
-  }
-
-  #sendNow(message: Message): void {
-    const verdict = this.#context.faults.outgoing(message);
-    this.#onSent?.(message, verdict);
-    if (verdict === 'pass') this.#transmit(message);
-    else this.#enforcer.hinderOutgoing(message, verdict);
   }
 
   #transmit(message: Message): void {
@@ -264,7 +237,6 @@ export class PeerTransport implements PeerLinks {
 
   /** Ends all streams in order and cancels all timers. Resolves when every connection of the transport is closed. */
   async close(): Promise<void> {
-    this.#announcements.releaseAll();
     this.#closed = true;
     this.#incoming.close();
     this.#losses.close();
@@ -276,21 +248,4 @@ export class PeerTransport implements PeerLinks {
     await Promise.all([...peers, ...this.#leaving]);
     this.#context.requester.close();
   }
-}
-
-const none: ReadonlySet<Message> = new Set();
-
-function supersededAppResps(messages: readonly Message[]): ReadonlySet<Message> {
-  let responses = 0;
-  for (const message of messages) if (message.type === messageType.appResp) responses++;
-  if (responses < 2) return none;
-  const superseded = new Set<Message>();
-  const last = new Map<bigint, Message>();
-  for (const message of messages) {
-    if (message.type !== messageType.appResp) continue;
-    const earlier = last.get(message.to);
-    if (earlier !== undefined) superseded.add(earlier);
-    last.set(message.to, message);
-  }
-  return superseded;
 }

@@ -1,224 +1,366 @@
 /**
- * The state of one Raft node and its elementary transitions. step.ts and tick.ts decide which input causes which transition.
+ * One node of a Raft cluster. Read it beside the paper, "In Search of an Understandable Consensus Algorithm" (cited as Raft), and Diego
+ * Ongaro's thesis, "Consensus: Bridging Theory and Practice". Its messages are etcd's, so it can be in one cluster with real members.
  *
- * Mutable, single-threaded and free of I/O: the same inputs in the same order always give the same outputs.
+ * The node has no clock, disk or network. Its owner tells it what happens: `receive`, `tick`, `propose`, `saved`. These calls only change
+ * its state. `flush` then says what to send and what to save, once for all that has happened, and `toApply` what is committed.
+ *
+ * This file has the rules for all roles: terms, votes, and the changes of role (Raft, figure 4). The roles are in `follower.ts`,
+ * `candidate.ts` and `leader.ts`.
  */
-import { invariant } from '../../base/assert.ts';
 import {
-  changedMessage,
+  type ConfChange,
   type Entry,
+  entryType,
   type HardState,
   type Message,
-  type MessageType,
   messageType,
+  newMessage,
 } from '../../etcd/proto/raftpb.ts';
-import type { Membership, NewMemberDefaults } from './confchange.ts';
-import { type Limits, limitsOf, type RaftConfig } from './config.ts';
-import { messageTypeName } from './describe.ts';
-import { RaftLog } from './log/log.ts';
-import { ReadIndexQueue } from './read-index-queue.ts';
-import { ProgressTracker } from './tracker/progress-tracker.ts';
-import { hex, none, type RaftLogger, type RaftState, type ReadState } from './types.ts';
+import { confChange } from '../../etcd/proto/raftpb-tables.ts';
+import { type Campaign, Candidate, isForTransfer } from './candidate.ts';
+import type { Configuration } from './configuration.ts';
+import type { ElectionTimer } from './election-timer.ts';
+import type { RoleName } from './events.ts';
+import { Follower } from './follower.ts';
+import { Leader } from './leader.ts';
+import type { Log } from './log.ts';
+import { flawOf } from './malformed.ts';
+import type { Save } from './outbox.ts';
+import { type ConfirmedRead, type RaftSettings, State, type Stored } from './state.ts';
 
-const noEntries: readonly Entry[] = [];
-const noResponses: readonly Message[] = [];
+/** What the owner must do after a flush. */
+export interface Output {
+  /** They may be sent at once, and may get lost. The fate of a MsgSnap must be reported with `reportSnapshot`. */
+  readonly messages: readonly Message[];
+  /** `saved` must be called when it is durable. */
+  readonly save: Save | null;
+  readonly reads: readonly ConfirmedRead[];
+}
+
+/** The log as the owner may use it. */
+export type LogView = Readonly<
+  Pick<Log, 'start' | 'lastIndex' | 'applied' | 'committed' | 'durable' | 'termAt' | 'slice' | 'compact'>
+>;
+
+type Role = Follower | Candidate | Leader;
 
 export class Raft {
-  readonly config: RaftConfig;
-  readonly limits: Limits;
-  readonly id: bigint;
-  readonly logger: RaftLogger;
-  readonly log: RaftLog;
-  readonly tracker = new ProgressTracker();
+  readonly log: LogView;
+  readonly #state: State;
+  #role: Role;
 
-  term = 0;
-  vote = none;
-  lead = none;
-  state: RaftState = 'StateFollower';
-
-  /** Ticks since this node last heard from a leader or, on a leader, since the last check of its quorum. */
-  electionElapsed = 0;
-  /** Ticks since a leader's last heartbeat. */
-  heartbeatElapsed = 0;
-  /** Ticks after which this node campaigns. Drawn from [electionTick, 2 × electionTick) at each change of state. */
-  randomizedElectionTimeout = 0;
-
-  /** The node to which the leader is transferring leadership. Meanwhile no proposals are taken. */
-  leadTransferee = none;
-  /** No membership change is accepted until this index is applied, so that only one is under way at a time (thesis 4.1). */
-  pendingConfIndex = 0;
-  /** An estimate, never too high, of the data bytes that the leader appended beyond what is applied. */
-  uncommittedBytes = 0;
-
-  readonly reads = new ReadIndexQueue();
-  /** Read requests that arrived before the leader's first commit in its term. At most `pendingReadsMax`. */
-  postponedReads: Message[] = [];
-
-  /** Outputs that the next Ready will take. */
-  readStates: ReadState[] = [];
-  messages: Message[] = [];
-  /** Messages that promise what is not on disk yet. They may leave only after the writes of the next Ready. */
-  messagesAfterAppend: Message[] = [];
-
-  constructor(config: RaftConfig) {
-    this.config = config;
-    this.limits = limitsOf(config);
-    this.id = config.id;
-    this.logger = config.logger;
-    this.log = new RaftLog(config.storage, this.limits.applyingBytesMax, config.logger);
+  constructor(settings: RaftSettings, stored: Stored) {
+    const state = new State(settings, stored);
+    const { log, configuration } = state;
+    this.log = log;
+    this.#state = state;
+    state.report({ type: 'configured', configuration });
+    this.#role = this.#become(new Follower(state));
+    state.report({ type: 'started', configuration, committed: log.committed, applied: log.applied, last: log.last });
   }
 
-  hardState(): HardState {
-    return { term: this.term, vote: this.vote, commit: this.log.committed };
+  get role(): RoleName {
+    return this.#role.name;
   }
 
-  /** Restores the hard state that storage kept from an earlier run. */
-  loadHardState(state: HardState): void {
-    const first = this.log.committed;
-    const last = this.log.lastIndex();
-    invariant(
-      state.commit >= first && state.commit <= last,
-      `${hex(this.id)} state.commit ${state.commit} is out of range [${first}, ${last}]`,
-    );
-    this.log.committed = state.commit;
-    this.term = state.term;
-    this.vote = state.vote;
+  get term(): number {
+    return this.#state.term;
   }
 
-  becomeFollower(term: number, lead: bigint): void {
-    this.#reset(term);
-    this.lead = lead;
-    this.state = 'StateFollower';
-    this.logger.info(`${hex(this.id)} became follower at term ${term}`);
+  /** The candidate that this node has voted for in this term, or 0n. */
+  get vote(): bigint {
+    return this.#state.vote;
   }
 
-  /** Starts a new term and votes for itself. */
-  becomeCandidate(): void {
-    invariant(this.state !== 'StateLeader', 'invalid transition [leader -> candidate]');
-    this.#reset(this.term + 1);
-    this.vote = this.id;
-    this.state = 'StateCandidate';
-    this.logger.info(`${hex(this.id)} became candidate at term ${this.term}`);
+  /** The leader of this term, or 0n while it is not known. */
+  get leader(): bigint {
+    const role = this.#role;
+    if (role.name === 'follower') return role.leader;
+    return role.name === 'leader' ? this.#state.id : 0n;
   }
 
-  /** Asks for votes without starting a term: neither term nor vote change. */
-  becomePreCandidate(): void {
-    invariant(this.state !== 'StateLeader', 'invalid transition [leader -> pre-candidate]');
-    this.tracker.resetVotes();
-    this.lead = none;
-    this.state = 'StatePreCandidate';
-    this.logger.info(`${hex(this.id)} became pre-candidate at term ${this.term}`);
+  get configuration(): Configuration {
+    return this.#state.configuration;
   }
 
-  /** Becomes leader of the current term. The caller appends the empty entry that Raft §8 asks for. */
-  becomeLeader(): void {
-    invariant(this.state !== 'StateFollower', 'invalid transition [follower -> leader]');
-    this.#reset(this.term);
-    this.lead = this.id;
-    this.state = 'StateLeader';
-    const self = this.tracker.get(this.id);
-    invariant(self !== undefined, 'only a member can win an election');
-    self.becomeReplicate();
-    self.recentActive = true;
-    // There may be an unapplied membership change anywhere in the log. Scanning for it could take long, so the last index is used.
-    this.pendingConfIndex = this.log.lastIndex();
+  /** What this node knows as the leader, or null if it does not lead. */
+  get leadership(): Pick<Leader, 'successor' | 'matchOf'> | null {
+    return this.#role.name === 'leader' ? this.#role : null;
   }
 
-  /** Forgets the leader without leaving the term, so that the next vote request may be granted. */
-  forgetLeader(): void {
-    this.lead = none;
+  /** Null for a node that will not campaign, because it leads or is no voter. */
+  get electionTimer(): Readonly<ElectionTimer> | null {
+    return this.#role.name === 'leader' || !this.configuration.isVoter(this.#state.id) ? null : this.#role.timer;
   }
 
-  /** Resets the state for a term. The vote is kept if the term stays the same. */
-  #reset(term: number): void {
-    if (this.term !== term) {
-      this.term = term;
-      this.vote = none;
+  /** Handles a message from another node. Throws if it shows that this node has lost entries. */
+  receive(message: Message): void {
+    const state = this.#state;
+    const flaw = flawOf(message, state.id);
+    if (flaw !== null) state.report({ type: 'malformed', message, flaw });
+    else if (message.type === messageType.prop) this.#propose(message.from, message.entries);
+    else if (message.type === messageType.readIndex) this.#read(message.from, message.entries);
+    else if (message.term < state.term) this.#refuseOutdated(message);
+    else if (message.term === state.term) this.#handle(message);
+    else if (!this.#protectsLeader(message)) {
+      // The term of a pre-vote, and of its grant, is one that nobody has begun yet.
+      const { type, reject } = message;
+      if (type !== messageType.preVote && (type !== messageType.preVoteResp || reject)) this.#enterTerm(message);
+      this.#handle(message);
     }
-    this.lead = none;
-    this.electionElapsed = 0;
-    this.heartbeatElapsed = 0;
-    const { electionTick, random } = this.config;
-    this.randomizedElectionTimeout = electionTick + random.below(electionTick);
-    this.leadTransferee = none;
-    this.tracker.resetVotes();
-    const last = this.log.lastIndex();
-    for (const progress of this.tracker.all) {
-      progress.reset(last + 1);
-      if (progress.id === this.id) progress.match = last;
-    }
-    this.pendingConfIndex = 0;
-    this.uncommittedBytes = 0;
-    this.reads.clear();
-    this.postponedReads = [];
-  }
-
-  /** Returns whether this node may campaign: it is a voter, and has no snapshot to install first. */
-  promotable(): boolean {
-    const self = this.tracker.get(this.id);
-    return self !== undefined && !self.isLearner && this.log.unstable.snapshot === null;
-  }
-
-  /** Advances the commit index to what a quorum has stored, and returns whether it moved. For leaders only. */
-  maybeCommit(): boolean {
-    return this.log.commitInTerm(this.tracker.committed(), this.term);
-  }
-
-  /** Returns whether the leader knows which entries are committed. It does once it has committed an entry of its own term (Raft §8). */
-  committedInTerm(): boolean {
-    return this.log.termOrZero(this.log.committed) === this.term;
-  }
-
-  membership(): Membership {
-    return { configuration: this.tracker.configuration, progress: this.tracker.progress };
-  }
-
-  newMemberDefaults(): NewMemberDefaults {
-    const { inflightsMax, inflightBytesMax } = this.limits;
-    return { lastIndex: this.log.lastIndex(), inflightsMax, inflightBytesMax };
   }
 
   /**
-   * Queues a message from this node. It carries the current term unless `rest` names another, as votes do, or `type` never has one.
-   * Responses that promise durability are held back until this node's own writes are done.
+   * Tells a node of an earlier term about this one, where it could otherwise be stuck. With pre-votes, nothing else would depose a leader
+   * that this node has left behind, or end a pre-candidate's tries.
    */
-  send(type: MessageType, to: bigint, rest: Partial<Message> = {}): void {
-    this.#queue({
-      type,
-      to,
-      from: this.id,
-      term: rest.term ?? this.#termFor(type),
-      logTerm: rest.logTerm ?? 0,
-      index: rest.index ?? 0,
-      entries: rest.entries ?? noEntries,
-      commit: rest.commit ?? 0,
-      vote: none,
-      snapshot: rest.snapshot ?? null,
-      reject: rest.reject ?? false,
-      rejectHint: rest.rejectHint ?? 0,
-      context: rest.context ?? null,
-      responses: noResponses,
-    });
+  #refuseOutdated(message: Message): void {
+    const state = this.#state;
+    const { type, from } = message;
+    if (type === messageType.app || type === messageType.heartbeat)
+      state.outbox.promise(newMessage(messageType.appResp, state.id, from, { term: state.term }));
+    else if (type === messageType.preVote) this.#answerVote(message, false);
+    else state.report({ type: 'lowerTerm', message });
   }
 
-  /** Forwards a message to the leader. It keeps its original sender, if it has one. */
-  forwardToLeader(message: Message): void {
-    const from = message.from === none ? this.id : message.from;
-    this.#queue(changedMessage(message, { to: this.lead, from, term: this.#termFor(message.type) }));
+  /** Returns whether a message asks for a vote although this node has heard its leader lately. It is then ignored (thesis §4.2.3). */
+  #protectsLeader(request: Message): boolean {
+    const state = this.#state;
+    if (request.type !== messageType.vote && request.type !== messageType.preVote) return false;
+    const ticksLeft = state.settings.electionTicks - (this.#role.name === 'leader' ? 0 : this.#role.timer.elapsed);
+    if (this.leader === 0n || ticksLeft <= 0 || isForTransfer(request)) return false;
+    state.report({ type: 'voteIgnored', request, last: state.log.last, vote: state.vote, ticksLeft });
+    return true;
   }
 
-  #termFor(type: MessageType): number {
-    return type === messageType.prop || type === messageType.readIndex ? 0 : this.term;
+  /** Whoever sees a later term follows in it (Raft §5.1). */
+  #enterTerm(message: Message): void {
+    const state = this.#state;
+    state.report({ type: 'higherTerm', message });
+    state.term = message.term;
+    state.vote = 0n;
+    this.#become(new Follower(state));
   }
 
-  #queue(message: Message): void {
-    const { type } = message;
-    if (type === messageType.appResp || type === messageType.voteResp || type === messageType.preVoteResp) {
-      this.messagesAfterAppend.push(message);
-      return;
+  /** Passes a message that is not outdated to the role. What a role has no use for is ignored. */
+  #handle(message: Message): void {
+    const role = this.#role;
+    switch (message.type) {
+      case messageType.app:
+      case messageType.heartbeat:
+      case messageType.snap:
+        if (role.name === 'follower') role.follow(message);
+        else if (role.name !== 'leader') this.#become(new Follower(this.#state)).follow(message);
+        return;
+      case messageType.appResp:
+      case messageType.heartbeatResp:
+        if (role.name === 'leader') role.answered(message);
+        return;
+      case messageType.vote:
+      case messageType.preVote:
+        this.#answerVote(message, this.#mayVoteFor(message));
+        return;
+      case messageType.voteResp:
+      case messageType.preVoteResp:
+        if (role instanceof Candidate) role.count(message);
+        this.#decideElection();
+        return;
+      case messageType.readIndexResp:
+        this.#state.reads.push({ context: message.entries[0]?.data ?? null, index: message.index });
+        return;
+      case messageType.transferLeader:
+        this.transferLeader(message.from);
+        return;
+      case messageType.timeoutNow:
+        if (role.name !== 'follower') return;
+        this.#state.report({ type: 'transferReceived', leader: message.from });
+        this.#campaignIfAble('transfer');
+        return;
+      default:
     }
-    if (message.to === this.id)
-      invariant(false, `message should not be self-addressed when sending ${messageTypeName(type)}`);
-    this.messages.push(message);
   }
+
+  /**
+   * A node has one vote in a term, for a candidate whose log is as up to date as its own (Raft §5.2 and §5.4.1). It votes even as a learner,
+   * and for a stranger: the candidate may know of a change of the members that this node does not.
+   */
+  #mayVoteFor({ from, term, index, logTerm }: Message): boolean {
+    const state = this.#state;
+    const isFree = term > state.term || (state.vote === 0n && this.leader === 0n);
+    return (isFree || state.vote === from) && state.log.isCoveredBy({ index, term: logTerm });
+  }
+
+  #answerVote(request: Message, isGranted: boolean): void {
+    const state = this.#state;
+    const isReal = request.type === messageType.vote;
+    const type = isReal ? messageType.voteResp : messageType.preVoteResp;
+    const term = isGranted ? request.term : state.term;
+    state.report({ type: isGranted ? 'voteGranted' : 'voteRefused', request, last: state.log.last, vote: state.vote });
+    state.outbox.promise(newMessage(type, state.id, request.from, { term, reject: !isGranted }));
+    if (!isReal || !isGranted) return;
+    state.vote = request.from;
+    if (this.#role.name === 'follower') this.#role.timer.elapsed = 0;
+  }
+
+  /** Advances the time by one heartbeat interval. */
+  tick(): void {
+    const role = this.#role;
+    if (role.name === 'leader') {
+      if (role.tick()) return;
+      this.#state.report({ type: 'quorumLost' });
+      this.#become(new Follower(this.#state));
+    } else if (role.name === 'follower' || !role.isSaving) {
+      // A candidate's time begins with its requests. On a slow disk, it would otherwise give up every term before it has asked.
+      role.timer.elapsed++;
+      if (role.timer.left === 0 && this.#obstacle() === null) this.campaign();
+    }
+  }
+
+  /** Begins an election now, if this node may. */
+  campaign(): void {
+    this.#campaignIfAble(this.#state.settings.preVote ? 'pre-vote' : 'election');
+  }
+
+  #campaignIfAble(campaign: Campaign): void {
+    const reason = this.#obstacle();
+    this.#state.report(reason === null ? { type: 'campaigns' } : { type: 'cannotCampaign', reason });
+    if (reason === null) this.#campaign(campaign);
+  }
+
+  /** Returns why this node must not campaign, or null. It could not count the votes if its configuration were behind the committed one. */
+  #obstacle(): string | null {
+    const { id, log, configuration } = this.#state;
+    if (this.#role.name === 'leader') return 'it is the leader';
+    if (!configuration.isVoter(id)) return 'it is not a voter';
+    if (log.isInstalling) return 'it is installing a snapshot';
+    const isBehind = log.slice(log.applied + 1, log.committed).some(({ type }) => type !== entryType.normal);
+    return isBehind ? 'there are still pending configuration changes to apply' : null;
+  }
+
+  #campaign(campaign: Campaign): void {
+    const state = this.#state;
+    if (campaign !== 'pre-vote') {
+      state.term++;
+      state.vote = state.id;
+    }
+    this.#become(new Candidate(state, campaign)).requestVotes();
+    this.#decideElection();
+  }
+
+  #decideElection(): void {
+    const role = this.#role;
+    if (!(role instanceof Candidate)) return;
+    const { outcome } = role;
+    if (outcome === 'lost') this.#become(new Follower(this.#state));
+    else if (outcome === 'won' && role.name === 'pre-candidate') this.#campaign('election');
+    else if (outcome === 'won') this.#become(new Leader(this.#state));
+  }
+
+  /** A role has all its own state, so nothing of the last one is left. */
+  #become<Next extends Role>(role: Next): Next {
+    this.#role = role;
+    this.#state.report({ type: 'became', role: role.name });
+    return role;
+  }
+
+  /** Stops protecting the leader, because it is known to be gone. This node can then vote at once. */
+  forgetLeader(): void {
+    const role = this.#role;
+    if (role.name !== 'follower' || role.leader === 0n) return;
+    this.#state.report({ type: 'leaderForgotten', leader: role.leader });
+    role.leader = 0n;
+  }
+
+  /** Hands over to another voter, if this node leads. It gives up after an election timeout. */
+  transferLeader(to: bigint): void {
+    if (this.#role.name === 'leader') this.#role.transferTo(to);
+  }
+
+  /** Proposes an entry for each of `data`. Returns false if no leader can take them now. Even after true, they may get lost. */
+  propose(data: readonly Uint8Array[]): boolean {
+    return this.#propose(this.#state.id, data.map(unplacedEntry));
+  }
+
+  /** Proposes a change of the members in the same way. While another change is not applied, the leader makes an empty entry of it. */
+  proposeConfChange(change: ConfChange): boolean {
+    return this.#propose(this.#state.id, [{ ...unplacedEntry(confChange.encode(change)), type: entryType.confChange }]);
+  }
+
+  #propose(from: bigint, entries: readonly Entry[]): boolean {
+    const role = this.#role;
+    if (role.name === 'leader') return role.propose(entries);
+    return role.name === 'follower' && role.forward(messageType.prop, from, entries);
+  }
+
+  /** Asks how far the log must be applied for a linearizable read. A later flush has the answer with this context, unless it gets lost. */
+  readIndex(context: Uint8Array): void {
+    this.#read(this.#state.id, [unplacedEntry(context)]);
+  }
+
+  #read(from: bigint, entries: readonly Entry[]): void {
+    const role = this.#role;
+    if (role.name === 'leader') for (const entry of entries) role.read({ from, entry });
+    else if (role.name === 'follower') role.forward(messageType.readIndex, from, entries);
+  }
+
+  /** Reports that a message to a node was lost. */
+  reportUnreachable(id: bigint): void {
+    if (this.#role.name === 'leader') this.#role.followers.get(id)?.unreachable();
+  }
+
+  /** Reports whether a snapshot has reached a node. The leader sends it no entries before this call, or its answer. */
+  reportSnapshot(id: bigint, hasArrived: boolean): void {
+    if (this.#role.name === 'leader') this.#role.followers.get(id)?.snapshotEnded(hasArrived);
+  }
+
+  /** Returns what follows from all calls since the last flush. */
+  flush(): Output {
+    const { outbox, term, vote, reads } = this.#state;
+    if (this.#role.name === 'leader') this.#role.flush();
+    const save = outbox.takeSave(term, vote);
+    return { messages: outbox.takeMessages(), save, reads: reads.splice(0) };
+  }
+
+  /** Reports that the oldest save is durable, and that its snapshot has replaced the state machine. */
+  saved(): void {
+    this.#state.outbox.saved();
+    if (this.#role.name === 'leader') this.#role.commit();
+    else this.#decideElection();
+  }
+
+  /** See Outbox. */
+  takeCommit(): HardState | null {
+    return this.#state.outbox.takeCommit();
+  }
+
+  /** Whether there are entries to apply. They must be on this node's own disk, so that the state machine is never ahead of the log there. */
+  get canApply(): boolean {
+    const { log } = this.#state;
+    return log.applied < log.committed && log.applied < log.durable && !log.isInstalling;
+  }
+
+  /** Returns the next batch of entries to apply. Call this after a flush, so that followers learn of a commit before any client does. */
+  toApply(): Entry[] {
+    const { log, settings } = this.#state;
+    if (!this.canApply) return [];
+    return log.slice(log.applied + 1, Math.min(log.committed, log.durable), settings.maxSizePerMsg);
+  }
+
+  /** Must be called when an entry that changes the members is applied. */
+  applyConfChange(change: ConfChange): void {
+    const state = this.#state;
+    state.configure(state.configuration.after(change));
+    if (this.#role.name === 'leader') this.#role.reconfigured();
+  }
+
+  /** Reports that the entries up to `index` are applied. */
+  applied(index: number): void {
+    this.#state.log.applied = index;
+  }
+}
+
+/** Returns an entry that has no place in a log yet. */
+function unplacedEntry(data: Uint8Array): Entry {
+  return { type: entryType.normal, term: 0, index: 0, data };
 }

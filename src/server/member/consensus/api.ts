@@ -2,7 +2,7 @@
 
 import type { RpcError } from '../../../etcd/grpc/status.ts';
 import type { ConfChange, ConfState, Entry, HardState, Message, Snapshot } from '../../../etcd/proto/raftpb.ts';
-import type { MemoryStorage } from '../../raft/log/storage.ts';
+import type { LogView } from '../../raft/raft.ts';
 import type { Connections } from './connections.ts';
 import type { RaftDriver } from './driver.ts';
 import type { Elections } from './elections.ts';
@@ -50,7 +50,7 @@ export interface ConsensusApi {
   readonly timeouts: Pick<RequestTimeouts, 'requestMs' | 'error'>;
   readonly connections: Connections;
   /** The log in memory. */
-  readonly storage: MemoryStorage;
+  readonly log: LogView;
   /** The queue through which entries get into the log. */
   readonly driver: ProposalQueue & Pick<RaftDriver, 'saveCommit' | 'resumeApplying'>;
   /** Waits for changes of the membership that were proposed here. */

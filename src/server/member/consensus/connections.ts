@@ -1,6 +1,7 @@
 /** The members to which this one is connected, and since when. */
 import type { MemberRecord } from '../../cluster/member.ts';
 import type { Membership } from '../../cluster/membership.ts';
+import { quorumOf } from '../../raft/configuration.ts';
 import type { PeerLinks } from '../peers.ts';
 
 export class Connections {
@@ -90,8 +91,4 @@ export class Connections {
   #activeSince(id: bigint): number | null {
     return id === this.#localId ? null : (this.transport?.activeSince(id) ?? null);
   }
-}
-
-export function quorumOf(voters: number): number {
-  return Math.floor(voters / 2) + 1;
 }

@@ -9,7 +9,7 @@ import { formatId } from '../../cluster/ids.ts';
 import type { Membership } from '../../cluster/membership.ts';
 import { shortVersion } from '../../cluster/versions.ts';
 import type { EtcdConfig } from '../../config/config.ts';
-import type { MemoryStorage } from '../../raft/log/storage.ts';
+import type { LogView } from '../../raft/raft.ts';
 import type { PeerLinks } from '../peers.ts';
 import { at, type MemberPorts } from '../ports.ts';
 import type { ConsensusApi, ReplicatedState } from './api.ts';
@@ -20,7 +20,7 @@ import { LateHeartbeats } from './late-heartbeats.ts';
 import { LeadershipTransfer } from './leadership-transfer.ts';
 import type { OpenedLog } from './opened-log.ts';
 import { Promotions } from './promotions.ts';
-import { type AppliedBefore, electionTicks, raftConfig, raftStorage } from './raft-config.ts';
+import { type AppliedBefore, electionTicks, etcdLimits, storedState } from './raft-config.ts';
 import { logLeaderChange, raftLogger } from './raft-logger.ts';
 import { type ElectionTimer, type RaftView, raftView } from './raft-view.ts';
 import { ReadBarrier } from './read-barrier.ts';
@@ -38,7 +38,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   readonly memberId: bigint;
   readonly clusterId: bigint;
   readonly state: State;
-  readonly storage: MemoryStorage;
+  readonly log: LogView;
   readonly driver: RaftDriver;
   readonly requestIds: RequestIds;
   readonly connections: Connections;
@@ -47,7 +47,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   readonly transfers: LeadershipTransfer;
   readonly reconfiguration: Reconfiguration;
   readonly promotions: Promotions;
-  readonly #log: OpenedLog;
+  readonly #opened: OpenedLog;
   readonly #membership: Membership;
   readonly #ports: MemberPorts;
   readonly #heartbeatIntervalMs: number;
@@ -75,10 +75,16 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     const localId = log.memberId;
     const { membership, applied } = restored;
     const { electionTimeoutMs } = config;
-    const storage = raftStorage(log, restored);
-    const { logger, random, raftLimits } = ports;
-    const raft = raftConfig(localId, config, storage, applied.index, raftLogger(logger), random, raftLimits);
-    const driver = new RaftDriver(raft, storage, log.hardState, this.#driverPorts(log, ports));
+    const { logger, random, raftLimits = etcdLimits } = ports;
+    const settings = {
+      ...raftLimits,
+      id: localId,
+      electionTicks: electionTicks(config),
+      preVote: config.preVote,
+      random,
+      report: raftLogger(logger, localId),
+    };
+    const driver = new RaftDriver(settings, storedState(log, restored), this.#driverPorts(log, ports));
     const requestIds = new RequestIds(localId, random);
     const connections = new Connections(localId, membership, log.joining);
     const timeouts = new RequestTimeouts(ports, electionTimeoutMs, { localId, connections, driver });
@@ -89,7 +95,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     this.#serverVersion = config.release.version;
     this.memberId = localId;
     this.clusterId = log.clusterId;
-    this.storage = storage;
+    this.log = driver.raft.log;
     this.driver = driver;
     this.requestIds = requestIds;
     this.connections = connections;
@@ -105,15 +111,14 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     this.promotions = new Promotions(ports, { ...parts, reconfiguration, peers: ports.peers });
     this.#barrier = new ReadBarrier(ports, timeouts.requestMs, {
       requestIds,
-      requestReadIndex: (context) => driver.update((node) => node.readIndex(context)),
+      requestReadIndex: (context) => driver.update((raft) => raft.readIndex(context)),
       appliedIndex: () => this.state.appliedIndex(),
     });
     const beating = at(ports, 'member/consensus/late-heartbeats.ts');
     this.#lateHeartbeats = new LateHeartbeats(beating, config.heartbeatIntervalMs);
     this.#stalledLog = new StalledLog(electionTicks(config));
-    const appliedTerm = storage.term(applied.index);
-    this.#appliedTerm = appliedTerm.ok ? appliedTerm.value : 0;
-    this.#log = log;
+    this.#appliedTerm = this.log.termAt(applied.index) ?? 0;
+    this.#opened = log;
     this.#membership = membership;
     this.#ports = ports;
     this.#heartbeatIntervalMs = config.heartbeatIntervalMs;
@@ -136,9 +141,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
         this.#barrier.applied(snapshot.metadata.index);
         this.#appliedIn(snapshot.metadata.term);
       },
-      readStates: (states) => {
-        for (const { requestContext, index } of states) this.#barrier.confirmed(requestContext, index);
-      },
+      readConfirmed: ({ context, index }) => this.#barrier.confirmed(context, index),
       leaderChanged: (change) => this.#leaderChanged(change),
       raftChanged: () => ports.raftChanged?.(),
       diskFailed: (error) => ports.failed(error),
@@ -167,7 +170,6 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     const term = this.raftTerm();
     if (this.#firstCommitTerm < term && last.term === term && this.isLeader()) {
       this.#firstCommitTerm = term;
-      this.#barrier.retryNow();
       this.state.committedInTerm();
     }
     return count;
@@ -198,7 +200,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   /** Applies all entries that the log is known to have committed. */
   async replay(): Promise<void> {
     this.driver.runNow();
-    while (!this.#stopped && this.state.appliedIndex() < this.#log.hardState.commit) {
+    while (!this.#stopped && this.state.appliedIndex() < this.#opened.hardState.commit) {
       await this.state.persist();
       this.driver.runNow();
     }
@@ -221,11 +223,11 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
       this.reconfiguration.retry();
       this.state.ticked();
     });
-    this.elections.start(this.#log.restarted);
+    this.elections.start(this.#opened.restarted);
   }
 
   #leaveIfStalled(): void {
-    const position = { isLeader: this.isLeader(), committed: this.committedIndex(), saved: this.storage.lastIndex() };
+    const position = { isLeader: this.isLeader(), committed: this.committedIndex(), saved: this.log.durable };
     if (!this.#stalledLog.ticked(position)) return;
     this.#ports.logger.warn('the disk does not store the log; handing over leadership', {
       'local-member-id': formatId(this.memberId),
@@ -272,25 +274,25 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   }
 
   committedIndex(): number {
-    return this.driver.node.basicStatus().commit;
+    return this.log.committed;
   }
 
   entriesFrom(index: number): readonly Entry[] {
-    return this.driver.node.entriesFrom(index);
+    return this.log.slice(Math.max(index, this.log.start.index + 1));
   }
 
   /** Returns the voters as Raft counts them. */
   voters(): readonly bigint[] {
-    return this.driver.node.voters();
+    return this.driver.raft.configuration.voters;
   }
 
   view(): RaftView {
-    return raftView(this.driver.node);
+    return raftView(this.driver.raft);
   }
 
   /** Returns how long ago a leader was heard of, and how soon this member campaigns. Null if it will not. */
   electionTimer(): ElectionTimer | null {
-    const ticks = this.driver.node.electionTimer();
+    const ticks = this.driver.raft.electionTimer;
     const tickMs = this.#heartbeatIntervalMs;
     return ticks === null ? null : { heardMs: ticks.elapsed * tickMs, campaignInMs: ticks.left * tickMs };
   }
@@ -300,15 +302,18 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   }
 
   applyConfChange(change: ConfChange): ConfState {
-    return this.driver.node.applyConfChange({ version: 1, change });
+    const { raft } = this.driver;
+    raft.applyConfChange(change);
+    this.driver.wake();
+    return raft.configuration.confState;
   }
 
   reportUnreachable(id: bigint): void {
-    this.driver.update((node) => node.reportUnreachable(id));
+    this.driver.update((raft) => raft.reportUnreachable(id));
   }
 
   reportSnapshot(id: bigint, success: boolean): void {
-    this.driver.update((node) => node.reportSnapshot(id, success));
+    this.driver.update((raft) => raft.reportSnapshot(id, success));
   }
 }
 

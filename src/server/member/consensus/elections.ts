@@ -7,8 +7,9 @@ import type { Timer } from '../../../base/ports.ts';
 import { type Message, messageType } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Membership } from '../../cluster/membership.ts';
+import { quorumOf } from '../../raft/configuration.ts';
 import type { Environment } from '../ports.ts';
-import { type Connections, quorumOf } from './connections.ts';
+import type { Connections } from './connections.ts';
 import type { RaftDriver } from './driver.ts';
 import { type ElectionConfig, electionTicks } from './raft-config.ts';
 
@@ -29,7 +30,7 @@ const foundingTimeoutMs = 150;
 const slackTicks = 2;
 
 /** After a leader has died, each other member campaigns at a random moment within this time, so that votes rarely split. */
-const hurrySpreadMs = 60;
+const campaignJitterMs = 60;
 /**
  * How often they try. Votes may split, and on a busy machine other members may learn of the death late and refuse. Each try waits up to
  * twice as long as the one before.
@@ -90,7 +91,7 @@ export class Elections {
     const { localId, driver, membership, connections } = this.#ports;
     const voters = membership.votingMembers();
     if (voters.length === 1 && voters[0]?.id === localId) {
-      driver.update((node) => node.campaign());
+      driver.update((raft) => raft.campaign());
       return;
     }
     logger.info('starting initial election tick advance', { 'election-ticks': electionTicks(this.#config) });
@@ -108,7 +109,7 @@ export class Elections {
       if (!connected && !late && driver.leaderId === 0n) return;
       timer.cancel();
       if (driver.leaderId !== 0n || !connected) return;
-      if (founder) driver.update((node) => node.campaign());
+      if (founder) driver.update((raft) => raft.campaign());
       else if (this.#config.initialElectionTickAdvance) this.#fastForward(active);
     });
     this.#starter = timer;
@@ -137,7 +138,7 @@ export class Elections {
   peerProcessGone(id: bigint): void {
     const { driver } = this.#ports;
     if (!this.#config.preVote || id === 0n || id !== driver.leaderId) return;
-    driver.update((node) => node.forgetLeader());
+    driver.update((raft) => raft.forgetLeader());
     this.#campaignSoon(1);
   }
 
@@ -172,8 +173,8 @@ export class Elections {
   }
 
   #campaignSoon(attempt: number): void {
-    const backOffMs = attempt === 1 ? 0 : hurrySpreadMs * 2 ** (attempt - 2);
-    this.#campaignAfter(backOffMs + this.#environment.random.below(hurrySpreadMs), attempt);
+    const backOffMs = attempt === 1 ? 0 : campaignJitterMs * 2 ** (attempt - 2);
+    this.#campaignAfter(backOffMs + this.#environment.random.below(campaignJitterMs), attempt);
   }
 
   /**
@@ -188,11 +189,8 @@ export class Elections {
     const timer = this.#environment.clock.after(waitMs, () => {
       this.#hurry = null;
       if (driver.leaderId !== 0n) return;
-      driver.update((node) => {
-        const { term: now, vote } = node.basicStatus();
-        const hasVoted = now > term && vote !== 0n;
-        if (!hasVoted) node.campaign();
-      });
+      const hasVoted = driver.raft.term > term && driver.raft.vote !== 0n;
+      if (!hasVoted) driver.update((raft) => raft.campaign());
       if (attempt < hurryTriesMax) this.#campaignSoon(attempt + 1);
     });
     this.#hurry = { attempt, timer };

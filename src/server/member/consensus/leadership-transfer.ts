@@ -76,11 +76,11 @@ export class LeadershipTransfer {
   /** Transfers leadership to the connected voter that has most of the log, if there is one. Only for a leader. */
   async toReadiest(): Promise<void> {
     const { localId, driver, connections } = this.#ports;
-    const voters = [...driver.node.status().progress.values()].filter(
-      ({ id, isLearner }) => id !== localId && !isLearner && connections.isConnected(id),
-    );
-    const [readiest] = voters.sort((a, b) => b.match - a.match);
-    if (readiest !== undefined) await this.#transfer(readiest.id, { isWanted: (leader) => leader !== localId });
+    const { configuration, leadership } = driver.raft;
+    if (leadership === null) return;
+    const voters = configuration.voters.filter((id) => id !== localId && connections.isConnected(id));
+    const [readiest] = voters.sort((a, b) => leadership.matchOf(b) - leadership.matchOf(a));
+    if (readiest !== undefined) await this.#transfer(readiest, { isWanted: (leader) => leader !== localId });
   }
 
   /**
@@ -151,7 +151,7 @@ export class LeadershipTransfer {
       this.#waiting.add(finish);
       caller?.tellOfCancel({ callCancelled: () => finish(false) });
       // The caller may have given up already.
-      if (this.#waiting.has(finish)) driver.update((node) => node.transferLeader(transferee));
+      if (this.#waiting.has(finish)) driver.update((raft) => raft.transferLeader(transferee));
     });
   }
 }

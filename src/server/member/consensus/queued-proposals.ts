@@ -1,5 +1,5 @@
 /** The data of entries that Raft does not have yet. It waits for the driver's next pass, or for a leader that can take it. */
-import type { RawNode } from '../../raft/raw-node.ts';
+import type { Raft } from '../../raft/raft.ts';
 
 export class QueuedProposals {
   #queued: Uint8Array[] = [];
@@ -42,7 +42,7 @@ export class QueuedProposals {
   }
 
   /** Hands the queue to Raft, in order, as far as Raft takes it. */
-  handTo(node: RawNode): void {
+  handTo(raft: Raft): void {
     let from = 0;
     while (from < this.#queued.length) {
       let bytes = 0;
@@ -53,7 +53,7 @@ export class QueuedProposals {
       }
       const isWhole = from === 0 && to === this.#queued.length;
       // During a transfer, as without a leader, proposals wait here. A later pass tries again, until their clients time out.
-      if (!node.proposeEntries(isWhole ? this.#queued : this.#queued.slice(from, to)).ok) break;
+      if (!raft.propose(isWhole ? this.#queued : this.#queued.slice(from, to))) break;
       from = to;
     }
     if (from > 0) this.#queued = from === this.#queued.length ? [] : this.#queued.slice(from);

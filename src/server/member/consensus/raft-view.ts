@@ -1,8 +1,9 @@
 /** A member's Raft state as observers see it: metrics, the simulation, and faults. */
-import type { RawNode } from '../../raft/raw-node.ts';
+import type { RoleName } from '../../raft/events.ts';
+import type { Raft } from '../../raft/raft.ts';
 
 export interface RaftView {
-  readonly role: 'follower' | 'pre-candidate' | 'candidate' | 'leader';
+  readonly role: RoleName;
   readonly term: number;
   /** The leader's id, or 0n while none is known. */
   readonly leader: bigint;
@@ -27,24 +28,16 @@ export interface ElectionTimer {
   readonly campaignInMs: number;
 }
 
-const roles = {
-  StateFollower: 'follower',
-  StatePreCandidate: 'pre-candidate',
-  StateCandidate: 'candidate',
-  StateLeader: 'leader',
-} as const;
-
-export function raftView(node: RawNode): RaftView {
-  const { raftState, term, lead: leader, commit: committed, leadTransferee: successor } = node.basicStatus();
+export function raftView({ role, term, leader, log, configuration, leadership }: Raft): RaftView {
   return {
-    role: roles[raftState],
+    role,
     term,
     leader,
-    firstIndex: node.firstIndex(),
-    lastIndex: node.lastIndex(),
-    committed,
-    voters: node.voters(),
-    successor,
-    matchOf: node.matchOf,
+    firstIndex: log.start.index + 1,
+    lastIndex: log.lastIndex,
+    committed: log.committed,
+    voters: configuration.voters,
+    successor: leadership?.successor ?? 0n,
+    matchOf: leadership?.matchOf ?? (() => 0),
   };
 }

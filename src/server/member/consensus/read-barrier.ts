@@ -93,14 +93,6 @@ export class ReadBarrier {
     this.#failRound(rpcErrors.leaderChanged);
   }
 
-  /**
-   * Repeats the current question immediately. The leader has now committed an entry in its term, so it can answer a request that it could
-   * not answer before.
-   */
-  retryNow(): void {
-    if (this.#round !== null) this.#ask(this.#round);
-  }
-
   stop(): void {
     this.#stopped = true;
     const round = this.#round;

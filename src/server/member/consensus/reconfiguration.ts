@@ -13,8 +13,9 @@ import { formatId, memberId } from '../../cluster/ids.ts';
 import { type MemberRecord, memberJson, promotionJson } from '../../cluster/member.ts';
 import { type Membership, type MembershipError, membershipErrorText } from '../../cluster/membership.ts';
 import type { EtcdConfig } from '../../config/config.ts';
+import { quorumOf } from '../../raft/configuration.ts';
 import type { Environment } from '../ports.ts';
-import { type Connections, quorumOf } from './connections.ts';
+import type { Connections } from './connections.ts';
 import type { RaftDriver } from './driver.ts';
 import type { RequestIds } from './request-id.ts';
 
@@ -24,7 +25,7 @@ export interface ReconfigurationPorts {
   readonly localId: bigint;
   readonly membership: Membership;
   readonly connections: Connections;
-  readonly driver: Pick<RaftDriver, 'update'>;
+  readonly driver: Pick<RaftDriver, 'update' | 'raft'>;
   readonly requestIds: Pick<RequestIds, 'nextId'>;
   /** Returns whether this member has applied an entry of the current term. */
   hasAppliedInTerm(): boolean;
@@ -193,16 +194,12 @@ export class Reconfiguration {
 
   #refusalToPromote(id: bigint): RpcError | null {
     const { membership, driver, localId } = this.#ports;
-    let matches: ReadonlyMap<bigint, { readonly match: number }> = new Map();
-    driver.update((node) => {
-      matches = node.status().progress;
-    });
-    const own = matches.get(localId);
+    const { leadership, configuration } = driver.raft;
     // Until then, a new leader may not know of every learner.
-    if (own === undefined || !this.#ports.hasAppliedInTerm()) return rpcErrors.notLeader;
-    const learner = matches.get(id);
-    if (learner === undefined) return rpcErrors.memberNotFound;
-    if (learner.match < own.match * readyShare) return rpcErrors.learnerNotReady;
+    if (leadership === null || !configuration.isVoter(localId) || !this.#ports.hasAppliedInTerm())
+      return rpcErrors.notLeader;
+    if (!configuration.isMember(id)) return rpcErrors.memberNotFound;
+    if (leadership.matchOf(id) < leadership.matchOf(localId) * readyShare) return rpcErrors.learnerNotReady;
     if (!this.#isStrict || membership.isReadyToPromote()) return null;
     const error = rpcErrors.notEnoughStartedMembers;
     this.#environment.logger.warn('rejecting member promote request; not enough healthy members', {
@@ -243,8 +240,8 @@ export class Reconfiguration {
           this.#settle(id, err(refusal));
           return;
         }
-        driver.update((node) => {
-          if (node.proposeConfChange({ version: 1, change }).ok) this.#unproposed.delete(id);
+        driver.update((raft) => {
+          if (raft.proposeConfChange(change)) this.#unproposed.delete(id);
         });
       };
       this.#unproposed.set(id, propose);

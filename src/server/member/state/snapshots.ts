@@ -34,13 +34,10 @@ type SnapshotEnvironment = Pick<Environment, 'clock' | 'disk' | 'logger' | 'metr
 
 export interface SnapshotPorts extends ArrivalPorts {
   readonly wal: Wal;
-  readonly consensus: Pick<ConsensusApi, 'storage'> & { readonly driver: Pick<RaftDriver, 'saveCommit'> };
+  readonly consensus: Pick<ConsensusApi, 'log'> & { readonly driver: Pick<RaftDriver, 'saveCommit'> };
 }
 
-/**
- * The log in memory is compacted in steps of this many entries, and at each snapshot on disk. Each compaction has to move the remaining
- * entries.
- */
+/** The log in memory is compacted in steps of this many entries, and at each snapshot on disk. */
 const compactionStep = 100;
 /** The interval between two searches for old files: etcd's purgeFileInterval. */
 const purgeIntervalMs = 30_000;
@@ -105,15 +102,13 @@ export class Snapshots {
   }
 
   #compactMemory(applied: number, entriesMin: number): void {
-    const { storage } = this.#ports.consensus;
+    const { log } = this.#ports.consensus;
     const { snapshotCatchupEntries: catchupEntries } = this.#settings;
     if (this.#sending > 0) return;
-    if (applied - storage.firstIndex() < catchupEntries + entriesMin) return;
+    if (applied - log.start.index <= catchupEntries + entriesMin) return;
     const compactTo = applied - catchupEntries;
-    // From now on, followers below this index need a database. The snapshot that Raft sends them must not be older than the log.
-    storage.createSnapshot(applied, this.#ports.states.current.confState, null);
-    if (storage.compact(compactTo).ok)
-      this.#environment.logger.debug('compacted Raft logs', { 'compact-index': compactTo });
+    log.compact(compactTo);
+    this.#environment.logger.debug('compacted Raft logs', { 'compact-index': compactTo });
   }
 
   #begin(): void {

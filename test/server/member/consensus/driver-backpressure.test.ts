@@ -35,7 +35,7 @@ it('an entry that takes long is given again when it is done, and nothing after i
   bench.driver.resumeApplying();
   expect(texts()).toEqual(['a']);
   // Raft must count only what is applied. Otherwise a snapshot could remove entries that Raft still needs.
-  bench.driver.update((node) => expect(node.basicStatus().applied).toBe(bench.applied.at(-1)?.index));
+  expect(bench.driver.raft.log.applied).toBe(bench.applied.at(-1)?.index);
   bench.takesLong = null;
   bench.mayApply = true;
   bench.driver.resumeApplying();
@@ -56,10 +56,10 @@ it('what was held back is not applied to the database of a snapshot', () => {
   expect(bench.applied).toHaveLength(before);
   const metadata = { index: 20, term: 2, confState: { ...emptyConfState, voters: [1n, 2n] } };
   bench.driver.step(newMessage(messageType.snap, 2n, 1n, { term: 2, snapshot: { data: null, metadata } }));
-  expect(bench.installs).toHaveLength(1);
   bench.mayApply = true;
   bench.driver.resumeApplying();
   bench.turn();
+  expect(bench.installs).toHaveLength(1);
   expect(bench.applied).toHaveLength(before);
 });
 

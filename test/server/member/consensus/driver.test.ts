@@ -44,7 +44,7 @@ describe('the driver', () => {
 
   it('asks for votes only once its own term and vote are durable', () => {
     const bench = new DriverBench(1n, [1n, 2n, 3n]);
-    bench.driver.update((node) => node.campaign());
+    bench.driver.update((raft) => raft.campaign());
     bench.turn();
     expect(bench.saves.map((save) => [save.mustSync, save.hardState?.term, save.hardState?.vote])).toEqual([
       [true, 2, 1n],
@@ -56,7 +56,7 @@ describe('the driver', () => {
 
   it('acknowledges entries only once they are durable, and sends its own on while they are not', () => {
     const bench = new DriverBench(1n, [1n, 2n, 3n]);
-    bench.driver.update((node) => node.campaign());
+    bench.driver.update((raft) => raft.campaign());
     bench.turn();
     bench.disk();
     bench.driver.step(newMessage(messageType.voteResp, 2n, 1n, { term: 2 }));
@@ -92,6 +92,7 @@ describe('the driver', () => {
     expect(bench.sentOf(messageType.appResp)).toEqual([]);
     bench.installs[0]?.done();
     await Promise.resolve();
+    bench.turn();
     expect(bench.sentOf(messageType.appResp).map((message) => message.index)).toEqual([10]);
     expect(bench.saves.map((save) => save.entries.map(({ index }) => index))).toEqual([[11]]);
     bench.disk();
@@ -99,6 +100,50 @@ describe('the driver', () => {
     bench.turn();
     expect(bench.applied.map(({ index }) => index)).toEqual([1, 2, 3, 11]);
   });
+
+  it('writes the known commit index before it installs a snapshot, because a snapshot of its own may rely on it', () => {
+    const bench = new DriverBench(3n, [1n, 2n, 3n]);
+    const entries = [{ index: 4, term: 2, type: entryType.normal, data: null }];
+    bench.driver.step(newMessage(messageType.app, 1n, 3n, { term: 2, index: 3, logTerm: 1, entries, commit: 3 }));
+    bench.turn();
+    bench.disk();
+    bench.driver.step(newMessage(messageType.heartbeat, 1n, 3n, { term: 2, commit: 4 }));
+    bench.turn();
+    expect(bench.saves).toEqual([]);
+    const snapshot = { data: null, metadata: { index: 10, term: 2, confState: confStateOf([1n, 2n, 3n]) } };
+    bench.driver.step(newMessage(messageType.snap, 1n, 3n, { term: 2, snapshot }));
+    bench.driver.tick();
+    expect([bench.saves.map((save) => save.hardState?.commit), bench.installs]).toEqual([[4], []]);
+    bench.turn();
+    expect(bench.installs.map((install) => install.hardState?.commit)).toEqual([10]);
+  });
+
+  it.each(['at once', 'when the database has room again'])(
+    'tells followers of a commit before it applies it %s',
+    (when) => {
+      const bench = new DriverBench(1n, [1n, 2n, 3n]);
+      bench.driver.update((raft) => raft.campaign());
+      bench.turn();
+      bench.disk();
+      bench.driver.step(newMessage(messageType.voteResp, 2n, 1n, { term: 2 }));
+      bench.turn();
+      bench.disk();
+      bench.mayApply = when === 'at once';
+      for (const id of [2n, 3n]) bench.driver.step(newMessage(messageType.appResp, id, 1n, { term: 2, index: 4 }));
+      bench.driver.propose(Buffer.from('a'));
+      bench.turn();
+      bench.disk();
+      const told: bigint[] = [];
+      bench.onApply = ({ index }) => {
+        if (index === 5) told.push(...bench.sent.filter(({ commit }) => commit === 5).map(({ to }) => to));
+      };
+      bench.driver.step(newMessage(messageType.appResp, 2n, 1n, { term: 2, index: 5 }));
+      bench.mayApply = true;
+      bench.driver.resumeApplying();
+      bench.turn();
+      expect(told).toEqual([2n, 3n]);
+    },
+  );
 
   it('ends when a snapshot cannot be put in place', async () => {
     const bench = new DriverBench(3n, [1n, 2n, 3n]);

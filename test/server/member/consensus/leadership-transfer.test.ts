@@ -48,10 +48,10 @@ function bench() {
     listeners,
     transferee: () => {
       settle();
-      return raft.driver.node.basicStatus().leadTransferee;
+      return raft.driver.raft.leadership?.successor ?? 0n;
     },
     lead() {
-      raft.driver.update((node) => node.campaign());
+      raft.driver.update((core) => core.campaign());
       settle();
       raft.driver.step(newMessage(messageType.voteResp, follower, 1n, { term: 2 }));
       settle();

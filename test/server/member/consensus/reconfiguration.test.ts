@@ -7,7 +7,8 @@ import { confChange } from '../../../../src/etcd/proto/raftpb-tables.ts';
 import { defaultRelease, releases } from '../../../../src/etcd/releases.ts';
 import { Membership, type MembershipError } from '../../../../src/server/cluster/membership.ts';
 import { Connections } from '../../../../src/server/member/consensus/connections.ts';
-import { Reconfiguration } from '../../../../src/server/member/consensus/reconfiguration.ts';
+import { Reconfiguration, type ReconfigurationPorts } from '../../../../src/server/member/consensus/reconfiguration.ts';
+import { Configuration } from '../../../../src/server/raft/configuration.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
@@ -61,6 +62,20 @@ function membershipOf(voters: readonly string[], learners: readonly string[]): M
   return new Membership({ clusterId: 9n, localId: 1n, members, removed: [], version: '3.6.0' });
 }
 
+/** Returns a driver whose Raft leads, and has members, as `matches` says. */
+function driverThat(proposeConfChange: (change: ConfChange) => boolean): ReconfigurationPorts['driver'] {
+  const raft = {
+    proposeConfChange,
+    get leadership() {
+      return matches.has(1n) ? { matchOf: (id: bigint) => matches.get(id)?.match ?? 0 } : null;
+    },
+    get configuration() {
+      return new Configuration({ voters: [...matches.keys()], learners: [] });
+    },
+  } as never; // only the parts that are needed here
+  return { raft, update: (change) => change(raft) };
+}
+
 function reconfiguration(isStrict = true, release = defaultRelease): Reconfiguration {
   const connections = new Connections(1n, membership);
   const transport = { activeSince: (id: bigint) => connected.get(id) ?? null };
@@ -73,18 +88,12 @@ function reconfiguration(isStrict = true, release = defaultRelease): Reconfigura
       localId: 1n,
       membership,
       connections,
-      driver: {
-        update: (change) =>
-          change({
-            status: () => ({ progress: matches }),
-            proposeConfChange: ({ change: { id, context } }: { change: ConfChange }) => {
-              proposals++;
-              proposed = Buffer.from(context ?? []).toString();
-              queueMicrotask(() => made.applied(id, applied));
-              return ok(undefined);
-            },
-          } as never), // only the parts of the Raft core that are needed here
-      },
+      driver: driverThat(({ id, context }) => {
+        proposals++;
+        proposed = Buffer.from(context ?? []).toString();
+        queueMicrotask(() => made.applied(id, applied));
+        return true;
+      }),
       requestIds: { nextId: () => nextId++ },
       hasAppliedInTerm: () => hasAppliedInTerm,
       whenCaughtUp: (timeoutMs, done) => {
@@ -231,17 +240,10 @@ describe('a change that is not applied', () => {
         localId: 1n,
         membership,
         connections: new Connections(1n, membership),
-        driver: {
-          update: (change) =>
-            change({
-              status: () => ({ progress: matches }),
-              proposeConfChange: (one: { change: ConfChange }) => {
-                if (!hasLeader) return err('dropped');
-                proposed.push(one.change);
-                return ok(undefined);
-              },
-            } as never), // as above
-        },
+        driver: driverThat((change) => {
+          if (hasLeader) proposed.push(change);
+          return hasLeader;
+        }),
         requestIds: { nextId: () => nextId++ },
         hasAppliedInTerm: () => hasAppliedInTerm,
         whenCaughtUp: (_timeoutMs, done) => done(true),

@@ -17,7 +17,7 @@ import {
   Snapshots,
 } from '../../../../src/server/member/state/snapshots.ts';
 import type { MemberState } from '../../../../src/server/member/state/state.ts';
-import { MemoryStorage } from '../../../../src/server/raft/log/storage.ts';
+import { Log } from '../../../../src/server/raft/log.ts';
 import { loadNewestSnapshot } from '../../../../src/server/storage/snapshot/snapshot-files.ts';
 import { validSnapshots } from '../../../../src/server/storage/wal/read.ts';
 import { Wal } from '../../../../src/server/storage/wal/wal.ts';
@@ -42,7 +42,7 @@ afterEach(async () => {
 class Bench {
   readonly disk = new SimDisk(seededRandom(1));
   readonly clock = new ManualClock();
-  readonly storage = new MemoryStorage();
+  readonly log = new Log({ index: 0, term: 0 }, [], 0);
   readonly snapshots: Snapshots;
   readonly failures: Error[] = [];
   readonly notes: string[] = [];
@@ -68,7 +68,7 @@ class Bench {
         wal,
         directory,
         consensus: {
-          storage: this.storage,
+          log: this.log,
           driver: {
             saveCommit: () => wal.save({ term, vote: 0n, commit: applied.appliedIndex }, [], false, () => undefined),
           },
@@ -106,7 +106,7 @@ class Bench {
         this.#wal.save({ term, vote: 0n, commit: first - 1 }, entries, true, done),
       );
       if (error !== null) throw error;
-      this.storage.append(entries);
+      for (const entry of entries) this.log.append(entry);
       for (const entry of entries) this.#applied.apply(entry);
       this.snapshots.applied();
       // The member takes no new snapshot while one is in progress, so this waits for it.
@@ -197,17 +197,14 @@ describe('the log in memory', () => {
   it('is cut in steps of a hundred entries, but for --snapshot-catchup-entries', async () => {
     const bench = await Bench.open({ snapshotCount: 1000, snapshotCatchupEntries: 5 });
     await bench.applyTo(105, 35);
-    expect(bench.storage.firstIndex()).toBe(1);
+    expect(bench.log.start.index + 1).toBe(1);
     await bench.applyTo(106);
-    expect(bench.storage.firstIndex()).toBe(102);
-    expect(bench.storage.lastIndex()).toBe(106);
-    // A follower that needs purged entries gets a database from which the log continues.
-    const snapshot = bench.storage.snapshot();
-    expect(snapshot.ok && snapshot.value.metadata.index).toBe(106);
+    expect(bench.log.start.index + 1).toBe(102);
+    expect(bench.log.lastIndex).toBe(106);
     await bench.applyTo(206, 10);
-    expect(bench.storage.firstIndex()).toBe(102);
+    expect(bench.log.start.index + 1).toBe(102);
     await bench.applyTo(207);
-    expect(bench.storage.firstIndex()).toBe(203);
+    expect(bench.log.start.index + 1).toBe(203);
     expect(await bench.indexes()).toEqual([]);
   });
 });
@@ -225,14 +222,14 @@ describe('a database for a follower', () => {
     await first.sent(true);
     await bench.clock.advance(30_000);
     await bench.applyTo(175, 25);
-    expect(bench.storage.firstIndex()).toBe(1);
+    expect(bench.log.start.index + 1).toBe(1);
     await second.sent(true);
     await bench.clock.advance(29_999);
     await bench.applyTo(200, 25);
-    expect(bench.storage.firstIndex()).toBe(1);
+    expect(bench.log.start.index + 1).toBe(1);
     await bench.clock.advance(1);
     await bench.applyTo(201);
-    expect(bench.storage.firstIndex()).toBe(197);
+    expect(bench.log.start.index + 1).toBe(197);
   });
 
   it('that did not arrive no longer keeps the log whole', async () => {
@@ -241,7 +238,7 @@ describe('a database for a follower', () => {
     const outgoing = await bench.snapshots.outgoing(message);
     await outgoing.sent(false);
     await bench.applyTo(106, 25);
-    expect(bench.storage.firstIndex()).toBe(102);
+    expect(bench.log.start.index + 1).toBe(102);
   });
 
   it('goes with the index, the voters and the members that it holds, whatever is written meanwhile', async () => {
