@@ -7,15 +7,10 @@ import { join } from 'node:path';
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { bundledEtcd, TestMember } from './member.ts';
 
-/**
- * Runs in each member. At each SIGUSR2 it writes down the calls since the one before. It also stretches the 10 ms for which an announcement
- * waits, because a put can take longer than that on a busy machine.
- */
+/** Runs in each member. At each SIGUSR2 it writes down the calls since the one before. */
 const counter = `
 if (require('node:worker_threads').isMainThread) {
   const session = new (require('node:inspector').Session)();
-  const { setTimeout } = globalThis;
-  globalThis.setTimeout = (callback, ms) => setTimeout(callback, ms === 10 ? 5000 : ms);
   session.connect();
   session.post('Profiler.enable');
   session.post('Profiler.startPreciseCoverage', { callCount: true });
@@ -31,10 +26,7 @@ if (require('node:worker_threads').isMainThread) {
 const flags = ['--heartbeat-interval=5000', '--election-timeout=50000', '--backend-batch-interval=1m'];
 
 /** Resolves to the calls for one put at the leader, by the name of the function. Functions of the same name are counted together. */
-export async function callsOfPut(
-  puts: number,
-  { binary = bundledEtcd, followersHaveClients = false } = {},
-): Promise<Map<string, number>> {
+export async function callsOfPut(puts: number, { binary = bundledEtcd } = {}): Promise<Map<string, number>> {
   const env = { NODE_OPTIONS: '--require ./counter.cjs' };
   const members = await Promise.all(
     [1, 2, 3].map((at) => TestMember.create({ name: `infra${at}`, binary, flags, env })),
@@ -45,10 +37,7 @@ export async function callsOfPut(
     const all = members.map(({ options }) => `${options.name}=${options.peerUrl}`);
     await Promise.all(members.map((member) => member.start([`--initial-cluster=${all}`]).ready));
     const leader = await leaderAmong(clients);
-    for (const client of clients) {
-      if (followersHaveClients) await put(client, 1);
-      else if (client !== leader) client.close();
-    }
+    for (const client of clients) if (client !== leader) client.close();
     await put(leader, 20);
     await Promise.all(members.map(count));
     // Something else may happen during a round, such as a probe or the first commit of a database. The one with the fewest calls counts.
@@ -69,7 +58,7 @@ export async function callsOfPut(
 }
 
 /** Resolves to the client whose only endpoint is the leader. */
-async function leaderAmong(clients: readonly EtcdClient[]): Promise<EtcdClient> {
+export async function leaderAmong(clients: readonly EtcdClient[]): Promise<EtcdClient> {
   for (const client of clients) {
     const status = await client.call('/etcdserverpb.Maintenance/Status', {});
     if (status.ok && status.value.header?.memberId === status.value.leader) return client;

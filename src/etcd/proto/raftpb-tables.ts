@@ -66,7 +66,7 @@ export const confChangeTypeNames = [
   'ConfChangeUpdateNode',
   'ConfChangeAddLearnerNode',
 ] as const;
-export const confChangeTransitionNames = [
+const confChangeTransitionNames = [
   'ConfChangeTransitionAuto',
   'ConfChangeTransitionJointImplicit',
   'ConfChangeTransitionJointExplicit',

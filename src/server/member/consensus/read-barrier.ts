@@ -124,7 +124,7 @@ export class ReadBarrier {
   }
 
   /**
-   * Asks for a read index, with a new context each time. With the old context, a leader would take late answers to the heartbeats of an
+   * Asks for a read index, with a new context each time. With the old context, a real leader would take late answers to the heartbeats of an
    * earlier question for answers to this one, and to all questions before it, including those of other members (etcd-io/raft#392).
    */
   #ask({ contexts }: Round): void {

@@ -7,7 +7,7 @@ import type { Caller } from '../../../base/caller.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import { type ConfChange, type ConfChangeType, confChangeType } from '../../../etcd/proto/raftpb.ts';
-import { confChange } from '../../../etcd/proto/raftpb-tables.ts';
+import { confChange, confChangeTypeNames } from '../../../etcd/proto/raftpb-tables.ts';
 import type { Release } from '../../../etcd/releases.ts';
 import { formatId, memberId } from '../../cluster/ids.ts';
 import { type MemberRecord, memberJson, promotionJson } from '../../cluster/member.ts';
@@ -249,7 +249,7 @@ export class Reconfiguration {
         if (outcome.ok) {
           logger.info('applied a configuration change through raft', {
             ...this.#local,
-            'raft-conf-change': changeNames[type],
+            'raft-conf-change': confChangeTypeNames[type],
             'raft-conf-change-node-id': formatId(nodeId),
           });
         }
@@ -294,10 +294,3 @@ export class Reconfiguration {
     done?.(outcome);
   }
 }
-
-const changeNames: Readonly<Record<ConfChangeType, string>> = {
-  [confChangeType.addNode]: 'ConfChangeAddNode',
-  [confChangeType.removeNode]: 'ConfChangeRemoveNode',
-  [confChangeType.updateNode]: 'ConfChangeUpdateNode',
-  [confChangeType.addLearnerNode]: 'ConfChangeAddLearnerNode',
-};
