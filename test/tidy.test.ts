@@ -431,10 +431,14 @@ const impureParts = [
   'files',
   'launch',
   'system',
+  'deadline.ts',
   'display-width.ts',
+  'http-get.ts',
   'node-ports.ts',
   'own-files.ts',
   'pause.ts',
+  'poll-until.ts',
+  'shell.ts',
   'within.ts',
 ]
   .map((part) => `src/base/${part}`)

@@ -8,6 +8,8 @@ interface SystemError extends NodeJS.ErrnoException {
 
 /** Returns the message of anything that was thrown. An error of the system reads as in a shell: `/srv/data: permission denied`. */
 export function messageOf(error: unknown): string {
+  // If both addresses of localhost refuse, the error has no message of its own.
+  if (error instanceof AggregateError && error.message === '') return messageOf(error.errors[0]);
   if (!isSystemError(error)) return reasonOf(error);
   const { path, address, port = 0 } = error;
   const place = path ?? (address !== undefined && port > 0 ? `${address}:${port}` : address);

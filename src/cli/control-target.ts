@@ -2,6 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, isAbsolute, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pollUntil } from '../base/poll-until.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { defaultOptions, defaultProcfile, procfileOf, sourceOf, stateDirOf } from '../run/options.ts';
@@ -11,7 +12,6 @@ import { type Origin, startedFrom } from '../supervisor/control/origin.ts';
 import { controlFolder, type Source, socketPath, socketsIn, sourceText } from '../supervisor/control/path.ts';
 import type { ProcessStatus, RunStatus } from '../supervisor/control/protocol.ts';
 import { readToken, tokenFileOf } from '../supervisor/control/token.ts';
-import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
 import { complain } from './complain.ts';
 import { type Values, valuesOf } from './flags.ts';

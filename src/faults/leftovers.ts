@@ -1,7 +1,8 @@
 /** Finishes what a run could not undo because it was killed in the middle of a fault: members that were removed, and alarms. */
+import { pollUntil } from '../base/poll-until.ts';
 import { hasToBeReplaced, readAlarmNote, removeAlarmNote } from '../supervisor/etcd/fault-notes.ts';
 import { disarmAll } from './kinds/alarm.ts';
-import { type FaultTools, until } from './tools.ts';
+import type { FaultTools } from './tools.ts';
 
 const timeoutMs = 60_000;
 
@@ -25,13 +26,13 @@ export async function settleLeftovers(
         () => true,
         () => false,
       );
-    if (await until(isDisarmed, over, timeoutMs)) removeAlarmNote(dataDir);
+    if (await pollUntil(isDisarmed, { timeoutMs, signal: over })) removeAlarmNote(dataDir);
     else processes.note(name, 'the alarm cannot be disarmed: use etcdctl alarm disarm');
   }
   for (const { name, dataDir } of members) {
     if (!hasToBeReplaced(dataDir)) continue;
     const hasOther = () => processes.all().some((one) => one.isEtcd && one.ready && one.name !== name);
-    if (!(await until(hasOther, over, timeoutMs))) return;
+    if (!(await pollUntil(hasOther, { timeoutMs, signal: over }))) return;
     processes.note(name, 'the last run has ended while this member was removed: replacing it');
     const replaced = await replace(name);
     if (!replaced.ok) processes.note(name, `it has not been replaced: use clusterctl fault replace ${name}`);

@@ -6,8 +6,7 @@
 import { writeFile } from 'node:fs/promises';
 import { err, ok } from '../base/result.ts';
 import { environmentUser } from '../etcd/client/environment-user.ts';
-import { httpGet } from '../etcd/client/http-get.ts';
-import { targetOf } from '../etcd/client/member-socket.ts';
+import { getPage, targetOf } from '../etcd/client/member-socket.ts';
 import { httpEndpoint, type MemberEndpoint } from '../etcd/member-endpoint.ts';
 import type { FaultTools } from './tools.ts';
 
@@ -18,7 +17,7 @@ const snapshotTimeoutMs = 5 * 60_000;
 
 /** Whether anything answers at the address of an etcd, even if it is with an error. */
 export async function answers(endpoint: MemberEndpoint): Promise<boolean> {
-  return (await httpGet(httpEndpoint(endpoint), '/version', answerTimeoutMs)).ok;
+  return (await getPage(httpEndpoint(endpoint), '/version', answerTimeoutMs)).ok;
 }
 
 export const memberClients: Pick<FaultTools, 'connect' | 'metricsOf' | 'saveSnapshot' | 'restoreMember'> = {
@@ -29,7 +28,7 @@ export const memberClients: Pick<FaultTools, 'connect' | 'metricsOf' | 'saveSnap
     return new EtcdClient({ endpoints: endpoints.map(({ url }) => url), tls, user: environmentUser() });
   },
   async metricsOf(endpoint) {
-    const page = await httpGet(endpoint, '/metrics', metricsTimeoutMs);
+    const page = await getPage(endpoint, '/metrics', metricsTimeoutMs);
     return page.ok ? page.value.body : '';
   },
   async saveSnapshot(client, path, signal) {

@@ -1,8 +1,10 @@
 /** What `restart` and `rolling-restart` share for --etcd-version: members come back as another release of the bundled etcd. */
+
 import { oneOf, orElse } from '../base/json-check.ts';
+import { pollUntil } from '../base/poll-until.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { parseReleaseName, type ReleaseName, releaseNames } from '../etcd/releases.ts';
-import { type FaultTools, type Outcome, processCalled, success, until } from './tools.ts';
+import { type FaultTools, type Outcome, processCalled, success } from './tools.ts';
 import { type Flags, flagValue, flagWords, type Words } from './words.ts';
 
 export interface ReleaseChange {
@@ -58,7 +60,7 @@ export async function restartAs(
     if (!restarted.ok) return restarted;
     for (const name of names) {
       const now = () => processCalled(name, tools);
-      await until(() => now().ready || now().state === 'stopped', over, startTimeoutMs);
+      await pollUntil(() => now().ready || now().state === 'stopped', { timeoutMs: startTimeoutMs, signal: over });
       if (!now().ready) return err(`${name} is not ready as etcd ${etcdVersion}: clusterctl logs ${name} says why`);
     }
     return success;

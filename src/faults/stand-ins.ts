@@ -4,11 +4,11 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { pollUntil } from '../base/poll-until.ts';
 import { err } from '../base/result.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
-import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { type Outcome, success } from './tools.ts';

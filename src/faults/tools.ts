@@ -1,6 +1,5 @@
 /** What a fault can use while it is carried out. Names are those of processes. */
 
-import { pause } from '../base/pause.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { AdminClockRule, AdminStatus } from '../etcd/admin-protocol.ts';
 import type { EtcdClient } from '../etcd/client/etcd-client.ts';
@@ -106,22 +105,6 @@ export interface Closing {
   readonly begun: AbortSignal;
   /** Aborted some seconds later. What is not undone by then is left to the next run. */
   readonly over: AbortSignal;
-}
-
-const pollMs = 20;
-
-/** Resolves to true as soon as the condition holds, or to false when the time is up or the fault is over. */
-export async function until(
-  condition: () => boolean | Promise<boolean>,
-  over: AbortSignal,
-  timeoutMs: number,
-): Promise<boolean> {
-  const endMs = performance.now() + timeoutMs;
-  while (!(await condition())) {
-    if (over.aborted || performance.now() > endMs) return false;
-    await pause(pollMs, over);
-  }
-  return true;
 }
 
 /** Returns undefined if a reload has taken the process out of the run. */

@@ -2,6 +2,7 @@
 
 import { randomInt } from 'node:crypto';
 import { Activity } from '../base/activity.ts';
+import { pollUntil } from '../base/poll-until.ts';
 import { err, ok } from '../base/result.ts';
 import { Turns } from '../base/turns.ts';
 import type { FaultCommand } from '../faults/table.ts';
@@ -19,7 +20,6 @@ import {
   withClusters,
 } from '../supervisor/observe/cluster-progress.ts';
 import type { Observation, RunEvent } from '../supervisor/observe/model.ts';
-import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import {
   type Certificates,
   type CheckOptions,

@@ -1,11 +1,11 @@
 /** Finds the etcd cluster that a load uses. Its clients take all their endpoints for members of one cluster, but a Procfile may run several. */
 
+import { pollUntil } from '../base/poll-until.ts';
 import { err, ok } from '../base/result.ts';
 import { targetOf } from '../etcd/client/member-socket.ts';
 import type { TlsSettings } from '../etcd/client/socket.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import { clustersOf } from '../supervisor/observe/cluster-progress.ts';
-import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { etcdOptionOf } from './process-endpoint.ts';
 import type { Run } from './run.ts';

@@ -1,7 +1,7 @@
 /** Waits until all processes of a run are ready, and says why if they cannot be. */
 import { setMaxListeners } from 'node:events';
+import { pollUntil } from '../base/poll-until.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { pollUntil } from '../supervisor/observe/poll-until.ts';
 import { lastLines } from '../supervisor/output/last-lines.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { type Standing, standingOf } from '../supervisor/ready/standing.ts';

@@ -1,6 +1,8 @@
 /** Finds out whether the cluster and the application answer as expected, by asking them. */
 
 import { invariant } from '../../base/assert.ts';
+import { withDeadline } from '../../base/deadline.ts';
+import { httpGet } from '../../base/http-get.ts';
 import { pause } from '../../base/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { environmentUser } from '../../etcd/client/environment-user.ts';
@@ -186,13 +188,15 @@ async function write(
 
 async function checkHttp(url: string, expected: number, context: Asked, endMs: number): Promise<CheckResult> {
   const signal = context.interrupted;
-  // Who expects a redirect asks for the address itself. Any other status is that of the page where a browser would end up.
-  const redirect = expected >= 300 && expected < 400 ? 'manual' : 'follow';
+  // A redirect is expected of the address itself. Any other status is that of the page where a browser would end up.
+  const followsRedirects = expected < 300 || expected >= 400;
   const ask = async (leftMs: number) => {
-    const answer = await statusOf(context.expand(url), signal, { timeoutMs: Math.min(httpMs, leftMs), redirect });
-    if (answer === expected) return ok(answer);
-    const said = typeof answer === 'number' ? `answers with ${answer}` : `does not answer: ${answer}`;
-    return err(`${said}, expected ${expected}`);
+    const answer = await withDeadline(Math.min(httpMs, leftMs), signal, async (limit) =>
+      ok(await httpGet(context.expand(url), { signal: limit, followsRedirects })),
+    );
+    if (answer.ok && answer.value.status === expected) return answer;
+    const seen = answer.ok ? `answers with ${answer.value.status}` : `does not answer: ${answer.error}`;
+    return err(`${seen}, expected ${expected}`);
   };
   const failures = new Failures();
   const problem = await untilMet(ask, { endMs, signal, failures });
@@ -201,37 +205,6 @@ async function checkHttp(url: string, expected: number, context: Asked, endMs: n
     problem?.outcome ?? 'passed',
     problem?.text ?? `answers with ${expected}${failures.note}`,
   );
-}
-
-interface Question {
-  readonly timeoutMs?: number;
-  /** `manual`: the status is that of the address itself, even if it refers to another one. */
-  readonly redirect?: 'follow' | 'manual';
-}
-
-/** Resolves to the status, or to the reason why there is none. */
-export async function statusOf(
-  url: string,
-  signal: AbortSignal,
-  { timeoutMs = httpMs, redirect = 'follow' }: Question = {},
-): Promise<number | string> {
-  // Node 20 can lose the signals that AbortSignal.any and AbortSignal.timeout return when it collects garbage.
-  const limit = new AbortController();
-  const abort = () => limit.abort(new Error('called off'));
-  const timer = setTimeout(() => limit.abort(new Error(`no answer within ${Math.round(timeoutMs)} ms`)), timeoutMs);
-  signal.addEventListener('abort', abort);
-  if (signal.aborted) abort();
-  try {
-    const response = await fetch(url, { signal: limit.signal, redirect });
-    await response.body?.cancel();
-    return response.status;
-  } catch (error) {
-    const { message, cause } = error instanceof Error ? error : { message: String(error), cause: null };
-    return cause instanceof Error && cause.message !== '' ? cause.message : message;
-  } finally {
-    clearTimeout(timer);
-    signal.removeEventListener('abort', abort);
-  }
 }
 
 async function checkCommand(command: string, context: Asked, endMs: number, lastMs: number): Promise<CheckResult> {

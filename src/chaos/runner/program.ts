@@ -1,10 +1,10 @@
 /** A command of the user beside the cluster: a step, a check, or a load of their own. */
 
-import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync } from 'node:fs';
+import { withDeadline } from '../../base/deadline.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { pause } from '../../base/pause.ts';
-import { trySignal } from '../../supervisor/process/alive.ts';
+import { ok } from '../../base/result.ts';
+import { runShell, type Shell } from '../../base/shell.ts';
 import { endStrays } from '../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../supervisor/process/group.ts';
 import type { Exit } from '../../supervisor/process/machine.ts';
@@ -30,7 +30,7 @@ export class Program {
   /** Resolves when the program has exited. */
   readonly ended: Promise<Exit>;
   readonly #tag: string;
-  readonly #pid: number | null;
+  readonly #shell: Shell;
   #exit: Exit | null = null;
 
   /** Starts the program in a process group of its own, so that a Ctrl-C in the terminal leaves it to `end`. */
@@ -40,21 +40,11 @@ export class Program {
     this.#tag = tag;
     const output = openSync(log, 'a');
     this.logStart = fstatSync(output).size;
-    const child = spawn('/bin/sh', ['-c', command], {
-      cwd,
-      env: taggedEnvironment(env, tag),
-      detached: true,
-      stdio: ['ignore', output, output],
-    });
+    this.#shell = runShell(command, { cwd, env: taggedEnvironment(env, tag), stdio: ['ignore', output, output] });
     closeSync(output);
-    this.#pid = child.pid ?? null;
-    this.ended = new Promise((resolve) => {
-      const end = (exit: Exit) => {
-        this.#exit = exit;
-        resolve(exit);
-      };
-      child.once('error', () => end({ code: 127, signal: null }));
-      child.once('exit', (code, signal) => end({ code, signal }));
+    this.ended = this.#shell.exited.then((exit) => {
+      this.#exit = exit;
+      return exit;
     });
   }
 
@@ -65,23 +55,16 @@ export class Program {
 
   /** Resolves to how the program has ended, or to null if it still runs after this time or when `signal` aborts. */
   async endedWithin(ms: number, signal: AbortSignal): Promise<Exit | null> {
-    const over = new AbortController();
-    // AbortSignal.any would leave something behind on `signal`, which outlives many programs.
-    const stop = () => over.abort();
-    signal.addEventListener('abort', stop);
-    if (signal.aborted) stop();
-    await Promise.race([this.ended, pause(ms, over.signal)]);
-    signal.removeEventListener('abort', stop);
-    stop();
+    await withDeadline(ms, signal, async () => ok(await this.ended));
     return this.#exit;
   }
 
   /** Asks the program to end. Resolves when nothing of it is alive: to false if that took the whole grace period, and SIGKILL. */
   async end(graceMs: number): Promise<boolean> {
-    if (this.#exit === null && this.#pid !== null) trySignal(-this.#pid, 'SIGTERM');
+    if (this.#exit === null) this.#shell.kill('SIGTERM');
     const hurry = new AbortController();
     const timer = setTimeout(() => {
-      if (this.#pid !== null && this.#exit === null) trySignal(-this.#pid, 'SIGKILL');
+      if (this.#exit === null) this.#shell.kill('SIGKILL');
       hurry.abort();
     }, graceMs);
     await this.ended;

@@ -3,12 +3,12 @@
 import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Run } from '../../run/run.ts';
 import { besideRunEnv, withVariables } from '../../run/variables.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
-import { pollUntil } from '../../supervisor/observe/poll-until.ts';
 import { etcdHealth } from '../../supervisor/ready/probes.ts';
 import { FaultWatch } from './fault-watch.ts';
 import { Program } from './program.ts';

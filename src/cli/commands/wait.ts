@@ -5,6 +5,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { unreachable } from '../../base/assert.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { askSupervisor, supervisorGone } from '../../supervisor/control/client.ts';
@@ -16,7 +17,6 @@ import {
   withClusters,
 } from '../../supervisor/observe/cluster-progress.ts';
 import { isEtcd, isMember, type Observation } from '../../supervisor/observe/model.ts';
-import { pollUntil } from '../../supervisor/observe/poll-until.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import { etcdHealth } from '../../supervisor/ready/probes.ts';
 import { defineCommand } from '../command.ts';

@@ -5,9 +5,9 @@ import { httpEndpoint, type MemberEndpoint } from '../member-endpoint.ts';
 import type { MemberStatus } from '../member-status.ts';
 import { memberListResponse } from '../proto/etcdserverpb-cluster.ts';
 import { statusResponse } from '../proto/etcdserverpb-maintenance.ts';
-import { httpGet } from './http-get.ts';
 import type { User } from './login.ts';
 import { MemberCalls } from './member-calls.ts';
+import { getPage } from './member-socket.ts';
 
 const noBytes = new Uint8Array(0);
 /** A RangeRequest for the key `health`, as `etcdctl endpoint health` sends it. It is linearizable, so it needs a leader and a quorum. */
@@ -91,7 +91,7 @@ export class MemberProbe {
 
   /** Resolves to the page at `path` if the etcd answers with status 200, else to the reason why not. */
   async page(endpoint: MemberEndpoint, path: string, timeoutMs: number): Promise<Result<string, string>> {
-    const answer = await httpGet(httpEndpoint(endpoint), path, timeoutMs);
+    const answer = await getPage(httpEndpoint(endpoint), path, timeoutMs);
     if (!answer.ok) return answer;
     return answer.value.status === 200 ? ok(answer.value.body) : err(`${path} answers ${answer.value.status}`);
   }

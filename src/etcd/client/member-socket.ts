@@ -1,8 +1,31 @@
 /** Reaches the etcds that the supervisor knows. If that fails, says why, and how to mend it in clusterctl.yaml. */
 
 import { RefusedCertificate } from '../../base/certificates/handshake.ts';
+import { withDeadline } from '../../base/deadline.ts';
+import { type HttpAnswer, httpGet } from '../../base/http-get.ts';
+import { err, ok, type Result } from '../../base/result.ts';
 import { isSecure, type MemberEndpoint } from '../member-endpoint.ts';
-import { type DialTarget, type SocketAddress, textOf } from './socket.ts';
+import { authorityOf, type DialTarget, openSocket, type SocketAddress, textOf } from './socket.ts';
+
+/** The longest page. The metrics of an etcd take 150 KB, so anything longer than this is something else. */
+export const pageBytesMax = 4 * 1024 * 1024;
+
+/** Resolves to a page of an etcd, or to the reason why there is none. Never rejects. */
+export function getPage(
+  endpoint: MemberEndpoint,
+  path: string,
+  timeoutMs: number,
+): Promise<Result<HttpAnswer, string>> {
+  return withDeadline(timeoutMs, null, (limit) =>
+    getPageAt(targetOf(endpoint), path, limit).then(ok, (error) => err(failureText(error, endpoint))),
+  );
+}
+
+/** Rejects as `httpGet` does. */
+export function getPageAt(target: DialTarget, path: string, signal: AbortSignal): Promise<HttpAnswer> {
+  const connect = () => openSocket(target, 'http/1.1');
+  return httpGet(`http://${authorityOf(target.address)}${path}`, { signal, connect, bodyBytesMax: pageBytesMax });
+}
 
 /** Returns what to connect to for an endpoint. */
 export function targetOf(endpoint: MemberEndpoint): DialTarget {

@@ -2,12 +2,14 @@
  * Starts a member with damaged data. etcd refuses to run on most kinds of damage. So the fault has taken effect when the member has exited
  * by itself, or when it runs in spite of the damage. Undoing the fault puts the old data back, unless the member has written more since.
  */
+
 import { flag, oneOf } from '../../base/json-check.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { dropFaultNote, readFaultNote, undoDamage } from '../../supervisor/etcd/fault-notes.ts';
 import { alike, type CommandOn, type FaultKind, planOn } from '../kind.ts';
 import { type Damage, damage as damageFiles, damages } from '../member-files.ts';
-import { type FaultTools, ownMember, processCalled, type Steps, success, until } from '../tools.ts';
+import { type FaultTools, ownMember, processCalled, type Steps, success } from '../tools.ts';
 import { flagWords, oneFlagOf, only, targetField } from '../words.ts';
 import { admitUnlessRemoved } from './remove.ts';
 import { forceFlag } from './replace.ts';
@@ -87,7 +89,7 @@ function damaging({ target, what }: DamageCommand, tools: FaultTools): Steps {
         const { ready, state, starts: now } = process();
         return now > starts && (ready || state === 'stopped' || now > starts + 1);
       };
-      const isSeen = await until(isDecided, over, timeoutMs);
+      const isSeen = await pollUntil(isDecided, { timeoutMs, signal: over });
       hasRun = process().ready;
       if (hasRun) processes.note(target, 'it runs in spite of the damage');
       return isSeen || over.aborted ? success : err(`${target} neither runs nor ends within ${timeoutMs / 1000} s`);

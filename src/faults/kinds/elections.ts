@@ -1,10 +1,12 @@
 /** An election storm: leadership moves to another member after each interval. Observed when it has moved for the first time. */
+
 import { numberFrom } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { type FaultKind, planOnCluster } from '../kind.ts';
 import { namesOf } from '../links.ts';
-import { type FaultTools, type Steps, success, until } from '../tools.ts';
+import { type FaultTools, type Steps, success } from '../tools.ts';
 import { isAwake } from '../view.ts';
 import { delayMaxMs, flagValue, formatMs, milliseconds } from '../words.ts';
 
@@ -64,7 +66,7 @@ function storming(names: readonly string[], everyMs: number, tools: FaultTools):
   let storm = Promise.resolve(success);
   return {
     async begin(over) {
-      const hasMoved = await until(() => move(over), over, timeoutMs);
+      const hasMoved = await pollUntil(() => move(over), { timeoutMs, signal: over });
       storm = goOn(over);
       return hasMoved || over.aborted
         ? success

@@ -2,16 +2,18 @@
  * Replaces a member as an operator does who has lost its machine: the others remove it, add a new one at the same address or at another,
  * and that starts with an empty folder. Observed when the new member runs, and votes.
  */
+
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { flag, orElse } from '../../base/json-check.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { dropFaultNote, hasToBeReplaced, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
 import { callOptions, clientWithout, endpointsWithout, insist, requireRoot } from '../cluster-calls.ts';
 import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
-import { type FaultTools, mayChangeData, type Outcome, ownMember, processCalled, success, until } from '../tools.ts';
+import { type FaultTools, mayChangeData, type Outcome, ownMember, processCalled, success } from '../tools.ts';
 import { type Flag, flagWords, targetField, whichMember, withTarget } from '../words.ts';
 
 interface ReplaceCommand extends CommandOn<'replace'> {
@@ -133,7 +135,7 @@ async function startNewMember(name: string, tools: FaultTools, over: AbortSignal
         const found = await memberAt(client, peerUrl, false);
         return found.ok && found.value?.name === '';
       };
-      await until(isKnown, over, newsTimeoutMs);
+      await pollUntil(isKnown, { timeoutMs: newsTimeoutMs, signal: over });
       client.close();
     }),
   );
@@ -141,7 +143,7 @@ async function startNewMember(name: string, tools: FaultTools, over: AbortSignal
 }
 
 async function becomesReady(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
-  const isReady = await until(() => processCalled(name, tools).ready, over, startTimeoutMs);
+  const isReady = await pollUntil(() => processCalled(name, tools).ready, { timeoutMs: startTimeoutMs, signal: over });
   if (!isReady) return err(`the new ${name} is not ready after ${startTimeoutMs / 1000} s`);
   dropFaultNote(ownMember(name, tools).dataDir);
   return success;

@@ -2,10 +2,12 @@
  * Saves a snapshot of the cluster, and later restores all members from it, as an operator does after a disaster. The restore takes back
  * everything that was written in between, and the cluster hands out the same revisions again.
  */
+
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { flag, integerFrom } from '../../base/json-check.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import {
   readFaultNote,
@@ -25,7 +27,6 @@ import {
   ownMember,
   processCalled,
   success,
-  until,
 } from '../tools.ts';
 import { isAwake } from '../view.ts';
 import { flagValue, flagWords } from '../words.ts';
@@ -214,7 +215,7 @@ async function restartWithNewData(members: readonly Member[], tools: FaultTools,
   }
   // A fault on links may keep the others from becoming ready.
   const isBack = () => running.filter((name) => processCalled(name, tools).ready).length > members.length / 2;
-  return (await until(isBack, over, startTimeoutMs))
+  return (await pollUntil(isBack, { timeoutMs: startTimeoutMs, signal: over }))
     ? success
     : err(`the data are restored, but no quorum is ready after ${startTimeoutMs / 1000} s`);
 }

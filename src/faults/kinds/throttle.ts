@@ -1,9 +1,11 @@
 /** Starves a process of CPU time: it is suspended and resumed many times a second. Observed when the kernel reports it as suspended. */
+
 import { where } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
-import { type FaultTools, findProcess, processCalled, type Steps, success, until } from '../tools.ts';
+import { type FaultTools, findProcess, processCalled, type Steps, success } from '../tools.ts';
 import { formatShare, shareField, shareOf, targetField } from '../words.ts';
 
 interface ThrottleCommand extends CommandOn<'throttle'> {
@@ -70,7 +72,7 @@ function throttling({ target, share }: ThrottleCommand, tools: FaultTools): Step
       const process = processCalled(target, tools);
       process.signal('SIGSTOP');
       // On a busy machine, a thread may have to wait for its turn before it takes the signal.
-      const isSuspended = await until(() => process.isSuspended() !== false, over, timeoutMs);
+      const isSuspended = await pollUntil(() => process.isSuspended() !== false, { timeoutMs, signal: over });
       process.signal('SIGCONT');
       if (!isSuspended) return err(`${target} was not suspended within ${timeoutMs / 1000} s`);
       cycle = goOn(over);

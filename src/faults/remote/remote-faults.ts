@@ -5,10 +5,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pause } from '../../base/pause.ts';
+import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { MemberStatus } from '../../etcd/member-status.ts';
-import { pollUntil } from '../../supervisor/observe/poll-until.ts';
 import type { RemoteMember } from '../../supervisor/observe/remote-member.ts';
 import type { Plan } from '../kind.ts';
 import { type FaultPlan, withTimes } from '../plan.ts';

@@ -1,7 +1,10 @@
 /** The HTTP pages of a gRPC proxy: health, its own metrics, and those of a member. */
+
+import { withDeadline } from '../../base/deadline.ts';
+import { ok } from '../../base/result.ts';
 import { errorText, isAboutRights } from '../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
-import { httpGetFrom } from '../../etcd/client/http-get.ts';
+import { getPageAt } from '../../etcd/client/member-socket.ts';
 import { errorAnswer, type HttpAnswer, notFound, onlyGet } from '../gateway/answer.ts';
 import { type Exchange, respond } from '../gateway/exchange.ts';
 import { cleanPath, metricsType, questionOf, redirectTo } from '../gateway/http.ts';
@@ -35,7 +38,9 @@ async function health(client: EtcdClient): Promise<HttpAnswer> {
 /** Resolves to the metrics of the first member that answers. */
 async function memberMetrics(client: EtcdClient): Promise<HttpAnswer> {
   for (const target of client.caller.channel.targets) {
-    const answer = await httpGetFrom(target, '/metrics', metricsTimeoutMs);
+    const answer = await withDeadline(metricsTimeoutMs, null, async (limit) =>
+      ok(await getPageAt(target, '/metrics', limit)),
+    );
     if (answer.ok && answer.value.status === 200) return page('text/plain; version=0.0.4', answer.value.body);
   }
   return errorAnswer(500, 'Internal server error');

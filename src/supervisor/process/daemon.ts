@@ -2,8 +2,9 @@
  * Follows an instance that has a pid file or a stop command. Its command may be only a launcher, which exits with 0 and leaves a daemon. The
  * instance then lasts until the process in the pid file has ended, or without such a file until the stop command has.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+
 import { statSync } from 'node:fs';
+import { type Shell, standBy } from '../../base/shell.ts';
 import { within } from '../../base/within.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import { readIfThere } from '../small-files.ts';
@@ -18,8 +19,6 @@ const pollMs = { steady: 200, changing: 20 };
 const pidFileMs = 10_000;
 /** How long the end of an instance that was killed waits for its stop command, which goes on afterwards. */
 const lastStopMs = 1_000;
-/** Runs its argument unless it reads a line. So the command also runs if the supervisor is killed. */
-const standbyScript = 'read -r line || eval "$1"';
 
 export interface DaemonInstance {
   readonly spec: ProcessSpec;
@@ -44,7 +43,8 @@ export class Daemon {
   readonly #settings: DaemonSettings;
   readonly #instance: DaemonInstance;
   readonly #events: DaemonEvents;
-  readonly #standby: ChildProcess | null;
+  /** Runs the stop command if the supervisor is killed. It has no tag, or the guard would kill it together with the run. */
+  readonly #standby: Shell | null;
   /** How the launcher has ended, and when, on the clock of `performance.now`. */
   #launcher: { readonly exit: Exit; readonly atMs: number } | null = null;
   #pid: number | null = null;
@@ -71,7 +71,7 @@ export class Daemon {
     this.#settings = settings;
     this.#instance = instance;
     this.#events = events;
-    this.#standby = settings.stop === null ? null : standBy(settings.stop, instance.spec);
+    this.#standby = settings.stop === null ? null : standBy(settings.stop, 'clusterctl-stop', instance.spec);
     instance.group.leader.once('exit', (code, signal) => {
       this.#launcher = { exit: { code, signal }, atMs: performance.now() };
       this.#look();
@@ -104,9 +104,8 @@ export class Daemon {
     clearTimeout(this.#timer);
     const standby = this.#standby;
     const isNeeded = this.#pid === null && this.#stop === 'unused' && (this.#told === 'SIGKILL' || this.#isLost);
-    if (standby !== null && isNeeded)
-      this.closed = within(new Promise((resolve) => standby.once('exit', resolve)), lastStopMs);
-    standby?.stdin?.end(isNeeded ? '' : '\n');
+    if (standby !== null && isNeeded) this.closed = within(standby.exited, lastStopMs);
+    standby?.child.stdin?.end(isNeeded ? '' : '\n');
     const { group } = this.#instance;
     group.follow(null);
     if (this.#pid !== null && this.#pid !== group.id) this.#events.onGone(this.#pid);
@@ -182,18 +181,4 @@ export class Daemon {
     } else return this.#stop === 'done' ? exit : null;
     return { code: 1, signal: null };
   }
-}
-
-/** The shell has no tag, or the guard would kill it together with the run. */
-function standBy(command: string, { cwd, env }: ProcessSpec): ChildProcess {
-  const child = spawn('/bin/sh', ['-c', standbyScript, 'clusterctl-stop', command], {
-    cwd,
-    env,
-    stdio: ['pipe', 'ignore', 'ignore'],
-    detached: true,
-  });
-  child.on('error', () => {}); // the usual stop does not need it
-  child.stdin?.on('error', () => {});
-  child.unref();
-  return child;
 }

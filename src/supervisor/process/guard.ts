@@ -3,8 +3,9 @@
  * kills everything that the supervisor ran and gives back the terminal that a dashboard had. It notices the death when its standard input
  * ends.
  */
-import { type ChildProcess, spawn } from 'node:child_process';
+
 import { isatty } from 'node:tty';
+import { runShell, type Shell } from '../../base/shell.ts';
 import { system } from '../../base/system/system.ts';
 import { within } from '../../base/within.ts';
 import { outputDescriptors, tagVariable } from './scan.ts';
@@ -67,28 +68,23 @@ done
 const closeGraceMs = 1_000;
 
 export class Guard {
-  readonly #child: ChildProcess;
-  readonly #exited: Promise<void>;
+  /** If it cannot start, or is killed, the supervisor goes on without it. */
+  readonly #shell: Shell;
   /** The items that the guard has been told for each group. */
   readonly #items = new Map<number, readonly string[]>();
   /** Lines that have not been sent yet. */
-  #untold = '';
+  #unsent = '';
 
   /** `runTag` is what the tags of all instances of the run begin with. */
   constructor(runTag: string) {
-    this.#child = spawn('/bin/sh', ['-c', script, 'clusterctl-guard', runTag], {
+    this.#shell = runShell(script, {
+      args: ['clusterctl-guard', runTag],
       cwd: '/',
       // No variable here may carry the tag of the run, or the guard would find itself.
       env: { PATH: `${process.env['PATH'] ?? ''}:/usr/bin:/bin` },
       stdio: ['pipe', 'ignore', 'ignore', isatty(1) ? 1 : 'ignore'],
-      detached: true,
     });
-    this.#exited = new Promise((resolve) => {
-      this.#child.once('exit', () => resolve());
-      this.#child.once('error', () => resolve()); // no shell, no guard: then no process can be started either
-    });
-    this.#child.stdin?.on('error', () => {}); // somebody killed the guard: the supervisor goes on without
-    this.#child.unref();
+    this.#shell.child.unref();
   }
 
   /** `outputs` are what it writes to, as `outputsOf` returns them. */
@@ -111,17 +107,17 @@ export class Guard {
   /** Sets the text that gives back the terminal on standard output if the supervisor dies without doing so. Empty if there is none. */
   terminalTaken(undo: string): void {
     this.#note(`undo ${undo}`);
-    this.#tell(); // the next moment may be the last
+    this.#flush(); // the next moment may be the last
   }
 
   /** Ends the guard. Call this when nothing of the run is alive any more. Takes at most two seconds. */
   async close(): Promise<void> {
-    this.#child.ref();
+    this.#shell.child.ref();
     this.#note('bye');
-    this.#tell();
-    this.#child.stdin?.end();
-    const killing = setTimeout(() => this.#child.kill('SIGKILL'), closeGraceMs);
-    await within(this.#exited, 2 * closeGraceMs);
+    this.#flush();
+    this.#shell.child.stdin?.end();
+    const killing = setTimeout(() => this.#shell.child.kill('SIGKILL'), closeGraceMs);
+    await within(this.#shell.exited, 2 * closeGraceMs);
     clearTimeout(killing);
   }
 
@@ -131,13 +127,14 @@ export class Guard {
    * sent at once.
    */
   #note(line: string): void {
-    if (this.#untold === '' && system.name === 'Linux') queueMicrotask(() => this.#tell());
-    this.#untold += `${line}\n`;
-    if (system.name !== 'Linux') this.#tell();
+    if (this.#unsent === '' && system.name === 'Linux') queueMicrotask(() => this.#flush());
+    this.#unsent += `${line}\n`;
+    if (system.name !== 'Linux') this.#flush();
   }
 
-  #tell(): void {
-    if (this.#untold !== '' && this.#child.stdin?.writable === true) this.#child.stdin.write(this.#untold);
-    this.#untold = '';
+  #flush(): void {
+    const { stdin } = this.#shell.child;
+    if (this.#unsent !== '' && stdin?.writable === true) stdin.write(this.#unsent);
+    this.#unsent = '';
   }
 }

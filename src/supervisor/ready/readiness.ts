@@ -1,8 +1,9 @@
 /** Knows whether a process is ready. It watches each instance by the check of the process, and logs when the answer changes. */
+
+import type { ShellPlace } from '../../base/shell.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import type { LogEvent } from '../output/ndjson-format.ts';
 import type { ReadyCheck } from './check.ts';
-import type { CheckEnvironment } from './command-check.ts';
 import { ReadyWatch } from './watch.ts';
 
 export class Readiness {
@@ -15,7 +16,7 @@ export class Readiness {
   #watch: ReadyWatch | null = null;
   /** When the instance was started, on the clock of `performance.now`, and its variables. */
   #startMs = 0;
-  #env: CheckEnvironment['env'] = {};
+  #env: ShellPlace['env'] = {};
 
   constructor(log: LogChannel, onChanged: () => void) {
     this.#log = log;
@@ -28,7 +29,7 @@ export class Readiness {
   }
 
   /** Call this when an instance has started. */
-  begin(check: ReadyCheck, { cwd, env }: CheckEnvironment): void {
+  begin(check: ReadyCheck, { cwd, env }: ShellPlace): void {
     this.#startMs = performance.now();
     this.#env = env;
     this.#isRunning = true;

@@ -1,8 +1,8 @@
 /** Watches a started process by its check: first until it is ready, then whether it stays so. */
 
+import type { ShellPlace } from '../../base/shell.ts';
 import { LinePattern } from '../output/line-pattern.ts';
 import { describeCheck, type ReadyCheck } from './check.ts';
-import type { CheckEnvironment } from './command-check.ts';
 import { type PolledCheck, probe } from './probes.ts';
 
 /** If a process is not ready after this time, the log says what is missing. */
@@ -14,7 +14,7 @@ const servesClients = 'ready to serve client requests';
 /** A process counts as lost after this many failed attempts in a row. A single one may be a coincidence. */
 const failuresUntilLost = 2;
 
-export interface Watched extends CheckEnvironment {
+export interface Watched extends ShellPlace {
   /** Passes its output to `hear`, in blocks of lines, until `signal` aborts. */
   listen(hear: (block: Buffer) => void, signal: AbortSignal): void;
 }
@@ -75,7 +75,7 @@ export class ReadyWatch {
     if (check.type !== 'exec') await this.#keepPolling(check, watched);
   }
 
-  async #keepPolling(check: PolledCheck, environment: CheckEnvironment): Promise<void> {
+  async #keepPolling(check: PolledCheck, environment: ShellPlace): Promise<void> {
     const { signal } = this.#abort;
     let failures = 0;
     for (;;) {

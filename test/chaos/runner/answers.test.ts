@@ -10,7 +10,7 @@ import { runInNewContext } from 'node:vm';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { pause } from '../../../src/base/pause.ts';
 import { clockMs } from '../../../src/chaos/recording/recorder.ts';
-import { checkAnswers, statusOf } from '../../../src/chaos/runner/answers.ts';
+import { checkAnswers } from '../../../src/chaos/runner/answers.ts';
 import { Program } from '../../../src/chaos/runner/program.ts';
 import type { StepExpectations } from '../../../src/chaos/scenario/scenario.ts';
 import { statusCode } from '../../../src/etcd/grpc/status.ts';
@@ -141,12 +141,10 @@ describe('what is expected during a fault', () => {
     const check = async (status: number) =>
       (await checkAnswers({ ...nothing, http: new Map([[url, status]]) }, stageWith(url), clockMs() + faultMs))[0];
     const [moved, found] = [await check(302), await check(200)];
-    const ready = await statusOf(url, never);
     server.closeAllConnections();
     server.close();
     expect(moved).toMatchObject({ outcome: 'passed' });
     expect(found).toMatchObject({ outcome: 'passed' });
-    expect(ready).toBe(200);
   });
 
   it('is tried again with a command that has failed, and says how often it failed', async () => {
@@ -174,7 +172,9 @@ it('gives up an address that does not answer, even if garbage is collected meanw
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   try {
-    expect(await statusOf(url, AbortSignal.any([never]), { timeoutMs: 300 })).toBe('no answer within 300 ms');
+    const stage = stageWith(url, AbortSignal.any([never]));
+    const results = await checkAnswers({ ...nothing, http: new Map([[url, 200]]) }, stage, clockMs() + faultMs);
+    expect(results).toMatchObject([{ detail: expect.stringContaining('does not answer: no answer within') }]);
   } finally {
     clearInterval(collecting);
     server.closeAllConnections();

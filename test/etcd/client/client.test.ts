@@ -1,9 +1,9 @@
 import type { ServerHttp2Stream } from 'node:http2';
 import { type AddressInfo, createConnection, createServer, type Server } from 'node:net';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
-import { bodyBytesMax, httpGet } from '../../../src/etcd/client/http-get.ts';
 import { answerBytesMax, MemberCalls } from '../../../src/etcd/client/member-calls.ts';
 import { MemberProbe } from '../../../src/etcd/client/member-probe.ts';
+import { getPage, pageBytesMax } from '../../../src/etcd/client/member-socket.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { statusResponse } from '../../../src/etcd/proto/etcdserverpb-maintenance.ts';
 import { fail, grpcServer as startGrpcServer, succeed } from '../../support/grpc-answers.ts';
@@ -200,7 +200,7 @@ describe('MemberProbe', () => {
   });
 });
 
-describe('httpGet', () => {
+describe('getPage', () => {
   async function httpServer(answer: string | null): Promise<string> {
     const server = createServer((socket) => {
       socket.on('error', () => {});
@@ -214,24 +214,27 @@ describe('httpGet', () => {
 
   it('gives status and body', async () => {
     const url = await httpServer('HTTP/1.0 200 OK\r\nContent-Type: text/plain\r\n\r\nfoo\r\n\r\nbar');
-    expect(await httpGet(plainEndpoint(url), '/version', 5_000)).toEqual({
+    expect(await getPage(plainEndpoint(url), '/version', 5_000)).toEqual({
       ok: true,
       value: { status: 200, body: 'foo\r\n\r\nbar' },
     });
   });
 
   it('says why there is no answer', async () => {
-    expect(await httpGet(plainEndpoint(await httpServer('SSH-2.0\r\n')), '/', 5_000)).toEqual({
+    expect(await getPage(plainEndpoint(await httpServer('SSH-2.0\r\n')), '/', 5_000)).toEqual({
       ok: false,
-      error: 'no HTTP answer',
+      error: expect.stringContaining('no HTTP answer from 127.0.0.1:'),
     });
-    expect(await httpGet(plainEndpoint(await httpServer(null)), '/', 50)).toEqual({
+    expect(await getPage(plainEndpoint(await httpServer(null)), '/', 50)).toEqual({
       ok: false,
       error: 'no answer within 0.05 s',
     });
-    const long = await httpServer(`HTTP/1.0 200 OK\r\n\r\n${'x'.repeat(bodyBytesMax)}`);
-    expect(await httpGet(plainEndpoint(long), '/', 5_000)).toEqual({ ok: false, error: 'the answer is too long' });
-    const refused = await httpGet({ ...plainEndpoint(nobody.url), socket: nobody.socket }, '/', 5_000);
+    const long = await httpServer(`HTTP/1.0 200 OK\r\n\r\n${'x'.repeat(pageBytesMax + 1)}`);
+    expect(await getPage(plainEndpoint(long), '/', 5_000)).toEqual({
+      ok: false,
+      error: `the answer is longer than ${pageBytesMax} bytes`,
+    });
+    const refused = await getPage({ ...plainEndpoint(nobody.url), socket: nobody.socket }, '/', 5_000);
     expect(refused.ok ? '' : refused.error).toContain('ECONNREFUSED');
   });
 });

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createServer as createTlsServer } from 'node:tls';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { httpGet } from '../../../src/etcd/client/http-get.ts';
 import { MemberCalls } from '../../../src/etcd/client/member-calls.ts';
+import { getPage } from '../../../src/etcd/client/member-socket.ts';
 import { type MemberEndpoint, plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { type Authority, createAuthority } from '../../support/certificates.ts';
 
@@ -48,7 +48,7 @@ async function secureServer(protocols: string[] = []): Promise<MemberEndpoint> {
 }
 
 async function reasonOf(endpoint: MemberEndpoint): Promise<string> {
-  const answer = await httpGet(endpoint, '/', 5_000);
+  const answer = await getPage(endpoint, '/', 5_000);
   return answer.ok ? 'answered' : answer.error;
 }
 

@@ -7,8 +7,8 @@ import { goQuote } from '../../../../base/go/quote.ts';
 import { ok, type Result } from '../../../../base/result.ts';
 import { type CallFailure, errorText } from '../../../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../../../etcd/client/etcd-client.ts';
-import { httpGet } from '../../../../etcd/client/http-get.ts';
 import { keyRange } from '../../../../etcd/client/key-range.ts';
+import { getPage } from '../../../../etcd/client/member-socket.ts';
 import { exitCode, Failure } from '../../cobra/failure.ts';
 import type { checkDatascaleFlags, checkPerfFlags } from '../flags.ts';
 import { LoadReport } from '../load-report.ts';
@@ -195,7 +195,7 @@ async function memoryOf(session: Session, when: 'before' | 'after'): Promise<num
   const url = /^\w+:\/\//.test(first) ? first : `http://${first}`;
   const { cacert = null, cert = null, key = null } = tls ?? {};
   const endpoint = { url, socket: null, cacert, cert, key };
-  const answer = await httpGet(endpoint, '/metrics', flags['command-timeout'].ms);
+  const answer = await getPage(endpoint, '/metrics', flags['command-timeout'].ms);
   const value = answer.ok ? new RegExp(`^${memoryMetric} (\\S+)$`, 'm').exec(answer.value.body)?.[1] : undefined;
   if (value !== undefined) return Number(value);
   session.host.print(answer.ok ? `could not find: ${memoryMetric}\n` : `fetch error: ${answer.error}\n`);

@@ -1,0 +1,107 @@
+/** Sends a GET request over a new connection. It does without node:http and fetch, which would add an eighth to the supervisor's memory. */
+import { createConnection, isIP, type Socket } from 'node:net';
+import { type PartialAnswer, readAnswer } from './http-answer.ts';
+
+export interface GetOptions {
+  readonly signal: AbortSignal;
+  /** The longest body. Without it, the body is not read, so it may be endless. */
+  readonly bodyBytesMax?: number;
+  readonly followsRedirects?: boolean;
+  /** Opens the connection. The default trusts the certificates that Node trusts. */
+  readonly connect?: (url: URL) => Socket;
+}
+
+export interface HttpAnswer {
+  readonly status: number;
+  /** Empty without `bodyBytesMax`. */
+  readonly body: string;
+}
+
+/** As in browsers. */
+export const redirectsMax = 20;
+const redirectStatuses = [301, 302, 303, 307, 308];
+/** The room for the headers and the sizes of chunks, and for what is read after the answer. */
+const extraBytesMax = 256 * 1024;
+const drainMs = 1_000;
+
+/** A user and password in the URL are sent along. Rejects if there is no answer, with the error of the connection if there is one. */
+export async function httpGet(address: string, options: GetOptions): Promise<HttpAnswer> {
+  const { bodyBytesMax, followsRedirects = false } = options;
+  const isRedirect = ({ status, location }: PartialAnswer) =>
+    followsRedirects && redirectStatuses.includes(status) && location !== '';
+  const isEnough = (answer: PartialAnswer) =>
+    isRedirect(answer) ? answer.location !== null : bodyBytesMax === undefined || answer.body !== null;
+  let url = new URL(address);
+  for (let redirects = 0; redirects <= redirectsMax; redirects++) {
+    const answer = await getOnce(url, options, isEnough);
+    const { status, location, body } = answer;
+    if (isRedirect(answer)) url = new URL(utf8(location), url);
+    else return { status, body: bodyBytesMax === undefined ? '' : utf8(body) };
+  }
+  throw new Error(`more than ${redirectsMax} redirects`);
+}
+
+/** Connects whatever the certificate is. This is for the processes of a run, whose certificates are often made for a test. */
+export function connectUnverified(url: URL): Socket {
+  return connectTo(url, { rejectUnauthorized: false });
+}
+
+function connectTo({ protocol, hostname, port }: URL, tls = {}): Socket {
+  const host = hostname.replace(/^\[|\]$/g, '');
+  if (protocol === 'http:') return createConnection({ host, port: Number(port || 80) });
+  if (protocol !== 'https:') throw new Error(`${protocol} is neither http: nor https:`);
+  const { connect } = process.getBuiltinModule('node:tls'); // plain connections do not pay for loading it
+  return connect({ host, port: Number(port || 443), ...(isIP(host) === 0 && { servername: host }), ...tls });
+}
+
+function getOnce(url: URL, options: GetOptions, isEnough: (answer: PartialAnswer) => boolean): Promise<PartialAnswer> {
+  const { signal, bodyBytesMax, connect = connectTo } = options;
+  signal.throwIfAborted();
+  const request = requestFor(url);
+  const socket = connect(url);
+  const abort = () => socket.destroy(signal.reason);
+  signal.addEventListener('abort', abort);
+  let text = '';
+  return new Promise<PartialAnswer>((resolve, reject) => {
+    const read = (isClosed: boolean) => {
+      const answer = readAnswer(text, isClosed);
+      const bytes = Math.max(text.length - extraBytesMax, answer?.body?.length ?? 0);
+      if (bodyBytesMax === undefined ? answer === null && text.length > extraBytesMax : bytes > bodyBytesMax)
+        socket.destroy(new Error(`the answer is longer than ${bodyBytesMax ?? extraBytesMax} bytes`));
+      else if (answer !== null && isEnough(answer)) resolve(answer);
+    };
+    socket.on('data', (chunk: Buffer) => {
+      text += chunk.toString('latin1');
+      read(false);
+    });
+    socket.on('end', () => read(true));
+    socket.on('error', reject);
+    // Node's own client gives this code to a connection that ends without an answer.
+    socket.on('close', () =>
+      reject(Object.assign(new Error(`no HTTP answer from ${url.host}`), text === '' && { code: 'ECONNRESET' })),
+    );
+    socket.write(request);
+  }).finally(() => {
+    signal.removeEventListener('abort', abort);
+    if (!socket.destroyed) drain(socket);
+  });
+}
+
+function requestFor({ pathname, search, host, username, password }: URL): string {
+  const user = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64');
+  const login = username === '' && password === '' ? '' : `Authorization: Basic ${user}\r\n`;
+  const usual = 'User-Agent: clusterctl\r\nAccept: */*\r\nConnection: close\r\n';
+  return `GET ${pathname}${search} HTTP/1.1\r\nHost: ${host}\r\n${login}${usual}\r\n`;
+}
+
+/** Reads the rest of an answer for a moment, because some servers log an error if they cannot send it. Nothing waits for that. */
+function drain(socket: Socket): void {
+  const bytesMax = socket.bytesRead + extraBytesMax;
+  const timer = setTimeout(() => socket.destroy(), drainMs).unref();
+  socket.unref().once('close', () => clearTimeout(timer));
+  socket.removeAllListeners('data').on('data', () => socket.bytesRead > bytesMax && socket.destroy());
+}
+
+function utf8(bytes: string | null): string {
+  return Buffer.from(bytes ?? '', 'latin1').toString();
+}
