@@ -4,7 +4,6 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -18,6 +17,7 @@ import { findCluster } from '../../src/server/peer/questions/members.ts';
 import { Requester } from '../../src/server/peer/requester.ts';
 import { PeerTransport } from '../../src/server/peer/transport.ts';
 import { silentLogger } from '../simulator/world/silent-logger.ts';
+import { freePorts } from '../support/ports.ts';
 import { run } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';
 
@@ -27,15 +27,6 @@ const cleanups: (() => Promise<void> | void)[] = [];
 afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const address = server.address();
-  await new Promise((resolve) => server.close(resolve));
-  if (address === null || typeof address === 'string') throw new Error('a TCP server has a port');
-  return address.port;
-}
 
 interface Voter {
   readonly url: string;
@@ -144,8 +135,9 @@ describe.skipIf(binaries.length === 0)('a real member (needs REAL_ETCD_DIR with 
     '%s: streams both ways, is elected with our vote and commits with our acknowledgements',
     async (binary) => {
       const token = `interop-${binary}`;
-      const peerUrl = `http://127.0.0.1:${await freePort()}`;
-      const clientUrl = `http://127.0.0.1:${await freePort()}`;
+      const [peerPort, clientPort] = await freePorts(2);
+      const peerUrl = `http://127.0.0.1:${peerPort}`;
+      const clientUrl = `http://127.0.0.1:${clientPort}`;
       const voter = await startVoter(peerUrl, token);
       const real = startReal(binary, peerUrl, clientUrl, voter.url, token);
       const has = (type: Message['type']) => voter.received.some((message) => message.type === type);
@@ -175,9 +167,10 @@ describe.skipIf(binaries.length === 0)('a real member (needs REAL_ETCD_DIR with 
   );
 
   it('of another cluster is refused, and refuses us, with status 412', async () => {
-    const peerUrl = `http://127.0.0.1:${await freePort()}`;
+    const [peerPort, clientPort] = await freePorts(2);
+    const peerUrl = `http://127.0.0.1:${peerPort}`;
     const voter = await startVoter(peerUrl, 'one');
-    const clientUrl = `http://127.0.0.1:${await freePort()}`;
+    const clientUrl = `http://127.0.0.1:${clientPort}`;
     startReal(binaries[0] ?? '', peerUrl, clientUrl, voter.url, 'another');
     await until(
       () =>

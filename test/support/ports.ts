@@ -1,28 +1,38 @@
 /**
- * Finds free ports for members under test. They are below the kernel's ephemeral range, so that no outgoing connection takes one meanwhile.
+ * Finds free ports for tests. They are below the kernel's ephemeral range and those of the relay, so that no outgoing connection and no
+ * `listen(0)` takes one meanwhile. Use them as well where a test relies on nobody listening, or needs one port on both loopback addresses.
  */
 import { createServer } from 'node:net';
 
 const lowest = 10_000;
-const highest = 32_000;
+const highest = 28_000;
+/** Each worker of vitest draws from ports of its own, so that two cannot find the same one free. */
+const workersMax = 16;
+const worker = Number(process.env['VITEST_POOL_ID'] ?? 0) % workersMax;
+const rememberedMax = 500;
 const taken = new Set<number>();
 
-/** Returns ports that were free a moment ago. No port is returned twice in this process. */
+/** Returns ports that were free on 127.0.0.1 and on ::1 a moment ago. A port comes again only after 500 others. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = [];
   while (ports.length < count) {
-    const port = lowest + Math.floor(Math.random() * (highest - lowest));
+    const port = lowest + worker + workersMax * Math.floor((Math.random() * (highest - lowest)) / workersMax);
     if (taken.has(port)) continue;
     taken.add(port);
-    if (await isFree(port)) ports.push(port);
+    const [oldest = port] = taken;
+    if (taken.size > rememberedMax) taken.delete(oldest);
+    if ((await isFree(port, '127.0.0.1')) && (await isFree(port, '::1'))) ports.push(port);
   }
   return ports;
 }
 
-function isFree(port: number): Promise<boolean> {
+function isFree(port: number, host: string): Promise<boolean> {
   return new Promise((done) => {
     const server = createServer();
-    server.once('error', () => done(false));
-    server.listen(port, '127.0.0.1', () => server.close(() => done(true)));
+    // On a machine without IPv6, nobody listens on ::1.
+    server.once('error', ({ code }: NodeJS.ErrnoException) =>
+      done(code === 'EADDRNOTAVAIL' || code === 'EAFNOSUPPORT'),
+    );
+    server.listen(port, host, () => server.close(() => done(true)));
   });
 }

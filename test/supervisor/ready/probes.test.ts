@@ -1,7 +1,8 @@
+import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { createServer as createHttpServer, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import { type AddressInfo, createServer, type Server } from 'node:net';
+import { createServer, type Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -10,6 +11,7 @@ import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { resolveReady } from '../../../src/supervisor/config/settings.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
 import { etcdHealth, type PolledCheck, probe } from '../../../src/supervisor/ready/probes.ts';
+import { freePorts } from '../../support/ports.ts';
 import { setsid } from '../../support/processes.ts';
 import { serveFakeMember } from '../../support/served-member.ts';
 
@@ -18,10 +20,12 @@ afterEach(async () => {
   for (const server of servers.splice(0)) await new Promise((resolve) => server.close(resolve));
 });
 
-async function listen(server: Server, host = '127.0.0.1', port = 0): Promise<number> {
+/** Without `wanted`, the port is one that nobody else has on either loopback address, because probes try both. */
+async function listen(server: Server, host = '127.0.0.1', wanted?: number): Promise<number> {
+  const [port = 0] = wanted === undefined ? await freePorts(1) : [wanted];
   servers.push(server);
-  await new Promise<void>((resolve) => server.listen(port, host, resolve));
-  return (server.address() as AddressInfo).port;
+  await once(server.listen(port, host), 'listening');
+  return port;
 }
 
 const timing = { intervalMs: 10, timeoutMs: 1_000 };
