@@ -2,13 +2,14 @@
 # What .ci/run and .ci/deep share: steps that count their results, and the programs that tests need.
 set -uo pipefail
 cd "$(dirname "$0")/.."
-export CI=true TEST_SWEEPS=full
+export CI=true TEST_SWEEPS=full REAL_ETCD_DIR="${REAL_ETCD_DIR:-$HOME/.cache/clusterctl/real-etcd}"
 reports=$(mktemp -d)
 # The processes of `aside` and `beside` by name.
 declare -A asides=()
 trap clean_up EXIT
 failed_gates=0
 passed_gates=0
+suites=0
 
 # Ends what still runs aside, and removes the reports.
 clean_up() {
@@ -67,56 +68,57 @@ join() {
   failed_gates=$((failed_gates + failed))
 }
 
-# suite NAME COMMAND…: runs vitest. Files that failed run again, one at a time, up to twice, and the summary names them. Unit tests are
-# deterministic, so a failure of one counts at once.
+# suite NAME MINUTES FILTER COMMAND…: runs vitest on the files that match FILTER, or on all if that is empty, and kills it after MINUTES.
+# Files that failed run again, one at a time, up to twice. There is no retry after a kill, or after a unit test has failed, because those are
+# deterministic. `tally` judges retries and skips.
 suite() {
-  local name=$1 started=$SECONDS results=$reports/$1.results files try
-  shift
-  echo "== $name"
-  if run_suite "$results" "$@"; then
-    echo "-- $name: ok ($((SECONDS - started)) s)"
-    return
-  fi
-  for try in 2 3; do
-    files=$(node .ci/tally.mjs --failed "$results")
-    [ -n "$files" ] || break
-    echo "-- $name: failed ($((SECONDS - started)) s); once more: ${files//$'\n'/ }"
-    results=$reports/$name.results.$try
+  local name=$1 minutes=$2 files=$3 title="$1${3:+ $3}" started=$SECONDS results=$reports/$((++suites)).$1.results try status
+  shift 3
+  echo "== $title"
+  for try in 1 2 3; do
     # shellcheck disable=SC2086 # one argument for each file
-    if run_suite "$results" "$@" --maxWorkers=1 $files; then
-      echo "-- $name: ok at try $try ($((SECONDS - started)) s)"
+    CI_RESULTS=$results timeout --kill-after=30 "${minutes}m" "$@" $files --reporter=default --reporter=./.ci/reporter.mjs < /dev/null
+    status=$?
+    if [ $status = 0 ]; then
+      echo "-- $title: ok at try $try ($((SECONDS - started)) s)"
       return
     fi
+    if [ $status = 124 ] || [ $status = 137 ]; then
+      echo "-- $title: killed; its limit is $minutes minutes"
+      break
+    fi
+    files=$(node .ci/tally.mjs --failed "$results")
+    if [ -z "$files" ] || [ $try = 3 ]; then break; fi
+    echo "-- $title: failed ($((SECONDS - started)) s); once more: ${files//$'\n'/ }"
+    files="--maxWorkers=1 $files"
   done
   failed_gates=$((failed_gates + 1))
-  echo "-- $name: FAILED ($((SECONDS - started)) s)"
-}
-
-# run_suite RESULTS COMMAND…: runs vitest for at most 40 minutes, and writes each test's result to the file RESULTS.
-run_suite() {
-  CI_RESULTS=$1 timeout 2400 "${@:2}" --reporter=default --reporter=./.ci/reporter.mjs < /dev/null
+  echo "-- $title: FAILED ($((SECONDS - started)) s)"
 }
 
 # Builds real etcd 3.6.5 and 3.5.23 from their Go modules, and installs Debian's 3.4.23 and the other programs that tests need.
 tools() {
-  export REAL_ETCD_DIR="${REAL_ETCD_DIR:-$HOME/.cache/clusterctl/real-etcd}"
   test/interop/real-etcd/build.sh "$REAL_ETCD_DIR" > "$reports/real-etcd.log" 2>&1 || {
     tail -20 "$reports/real-etcd.log"
     return 1
   }
   # The tests of `clusterctl export` verify and run units with systemd, supervisor and libplist-utils.
-  apt etcd-server etcd-client curl tmux systemd supervisor libplist-utils python3 nats-server redis-server gcc libc6-dev
-  # These count syncs, and imitate macOS and slim images.
-  apt strace procps lsof iproute2 busybox-static
-  [ -x "$REAL_ETCD_DIR/etcdctl" ]
+  apt etcd-server etcd-client curl tmux systemd supervisor libplist-utils python3 nats-server redis-server gcc libc6-dev || return
+  # These count syncs, imitate macOS and slim images, and try the completion.
+  apt strace procps lsof iproute2 busybox-static zsh fish || return
+  # The client libraries for Python and Java are installed with these.
+  python3 -m pip --version > /dev/null 2>&1 || apt python3-pip || return
+  { command -v mvn && command -v javac; } > /dev/null || apt maven default-jdk-headless || return
+  # This module has the histories that Jepsen recorded of etcd.
+  go mod download github.com/anishathalye/porcupine@v1.0.3
 }
 
-# conda NAME PACKAGE…: installs programs from conda-forge, once, and puts them at the end of the PATH. Without micromamba, the tests that need
-# them are skipped. Some tests run them as another user, who cannot read our home folder.
+# conda NAME PACKAGE…: installs programs from conda-forge, once, and puts them at the end of the PATH. Some tests run them as another user,
+# who cannot read our home folder.
 conda() {
   local folder=/var/tmp/clusterctl-ci/$1
   PATH=$PATH:$folder/bin
-  [ -d "$folder/bin" ] || ! command -v micromamba > /dev/null || micromamba create -y -q -p "$folder" -c conda-forge "${@:2}"
+  [ -d "$folder/bin" ] || micromamba create -y -q -p "$folder" -c conda-forge "${@:2}"
 }
 
 # apt PACKAGE…: installs those of Debian's packages that are missing.

@@ -1,40 +1,98 @@
-// tally.mjs FOLDER PASSED FAILED: adds the results that reporter.mjs wrote to the counts of the checks that are not vitest suites. Names
-// every test that failed, and every test that failed before its file ran again. `tally.mjs --failed FILE` lists the files to run again:
-// none if a unit test has failed.
+// tally.mjs FOLDER PASSED FAILED: adds the results that reporter.mjs wrote to the counts of the checks that are not vitest suites, and names
+// everything that failed. A skip that is not in expected-skips.txt counts as a failure, and so does a file that passed only at a retry and
+// is not in flaky-files.txt.
+// tally.mjs --failed FILE: lists the test files to run again. There are none if a unit test has failed.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 
-const read = (file) =>
-  readFileSync(file, 'utf8')
-    .trimEnd()
-    .split('\n')
-    .filter(Boolean)
-    .map((line) => JSON.parse(line));
+const skipList = 'expected-skips.txt';
+const flakyList = 'flaky-files.txt';
 
-const [folder, passedChecks, failedChecks] = process.argv.slice(2);
-if (folder === '--failed') {
-  const failed = read(passedChecks).filter(({ state }) => state === 'failed');
-  if (failed.every(({ project }) => project !== 'unit'))
-    console.log([...new Set(failed.map(({ file }) => file))].join('\n'));
-} else {
-  const count = { passed: Number(passedChecks), failed: Number(failedChecks), skipped: 0 };
-  for (const name of readdirSync(folder).filter((name) => name.endsWith('.results'))) {
-    const results = new Map();
-    for (const file of [name, `${name}.2`, `${name}.3`].filter((file) => existsSync(`${folder}/${file}`))) {
-      const again = read(`${folder}/${file}`);
-      const files = new Set(again.map(({ file }) => file));
-      // A hook has a result only if it failed, so the next run of its file decides.
-      for (const [test, { file, state, message }] of [...results]) {
-        if (!files.has(file) || state !== 'failed') continue;
-        results.delete(test);
-        console.log(`failed at first: ${test}\n${message.replace(/^/gm, '    ')}`);
+const words = process.argv.slice(2);
+if (words[0] === '--failed') listFailed(words[1]);
+else tally(words[0], Number(words[1]), Number(words[2]));
+
+function listFailed(path) {
+  const failed = testFilesIn(path).filter(({ file, results }) => file !== '' && results.some(isFailure));
+  if (failed.every(({ project }) => project !== 'unit')) console.log(failed.map(({ file }) => file).join('\n'));
+}
+
+function tally(folder, passed, failed) {
+  const count = { passed, failed, skipped: 0 };
+  const [expectedSkips, flakyFiles] = [skipList, flakyList].map(entriesOf);
+  const [newSkips, newFlaky] = [new Set(), new Set()];
+  for (const name of readdirSync(folder).filter((one) => one.endsWith('.results'))) {
+    const [, suite] = /^\d+\.(.*)\.results$/.exec(name);
+    for (const { file, results, earlier } of testFilesIn(join(folder, name))) {
+      const hasFailed = results.some(isFailure);
+      for (const result of earlier.filter(isFailure)) show('failed at first', result);
+      if (earlier.some(isFailure) && !hasFailed && !flakyFiles.includes(file)) {
+        count.failed++;
+        newFlaky.add(file);
       }
-      for (const result of again) results.set(`${result.file} > ${result.name}`, result);
-    }
-    for (const [test, { state, message }] of results) {
-      count[state] += 1;
-      if (state === 'failed') console.log(`FAILED: ${test}\n${message.replace(/^/gm, '    ')}`);
+      for (const result of results) {
+        // A hook that fails skips its tests, which is no news.
+        const isNewSkip = result.state === 'skipped' && !hasFailed && !isExpected(result, suite, expectedSkips);
+        count[isNewSkip ? 'failed' : result.state]++;
+        if (isFailure(result)) show('FAILED', result);
+        if (!isNewSkip) continue;
+        show('FAILED, because it was skipped', result);
+        newSkips.add(`${suite}: ${reasonOf(result)}`);
+      }
     }
   }
+  suggest(`Make the skipped tests run, or add these lines to .ci/${skipList}:`, newSkips);
+  suggest(`FAILED: these files passed only at a retry. Mend them, or add these lines to .ci/${flakyList}:`, newFlaky);
   console.log(`${count.passed} passed, ${count.failed} failed, ${count.skipped} skipped`);
   process.exitCode = count.failed === 0 ? 0 : 1;
+}
+
+/** Returns each test file of a suite, with the results of its last try and of the earlier ones. Unhandled errors have the file ''. */
+function testFilesIn(path) {
+  const files = new Map();
+  for (const line of linesOf(path).map((text) => JSON.parse(text))) {
+    const { file, state, project } = line;
+    const known = files.get(file) ?? { file, results: [], earlier: [] };
+    files.set(file, known);
+    if (state === 'queued') {
+      const message = 'vitest was killed at its time limit, or has crashed';
+      const unfinished = { state: 'failed', file, name: '(did not finish)', message };
+      Object.assign(known, { project, earlier: [...known.earlier, ...known.results], results: [unfinished] });
+    } else if (state === 'finished') known.results.shift();
+    else known.results.push(line);
+  }
+  return [...files.values()];
+}
+
+function isFailure({ state }) {
+  return state === 'failed';
+}
+
+function isExpected({ file, name, message }, suite, entries) {
+  return entries.some((entry) => {
+    const [, suites, text] = /^([^:]*):\s*(.*)$/.exec(entry);
+    return suites.split(' ').includes(suite) && `${file} > ${name}\n${message}`.includes(text);
+  });
+}
+
+/** Returns what the test has passed to `skip()`, or else the last parenthesis of its title that gives a reason, or else its whole name. */
+function reasonOf({ file, name, message }) {
+  const inTitle = [...name.matchAll(/\(((?:needs|skipped)\b[^()]*)\)/g)].at(-1)?.[1];
+  return message.split('\n')[0] || (inTitle ?? `${file} > ${name}`);
+}
+
+function show(what, { file, name, message }) {
+  console.log(`${what}: ${file} > ${name}${message === '' ? '' : `\n${message.replace(/^/gm, '    ')}`}`);
+}
+
+function suggest(advice, lines) {
+  if (lines.size > 0) console.log([advice, ...lines].join('\n'));
+}
+
+function entriesOf(list) {
+  return linesOf(join(import.meta.dirname, list)).filter((line) => !line.startsWith('#'));
+}
+
+function linesOf(path) {
+  return existsSync(path) ? readFileSync(path, 'utf8').split('\n').filter(Boolean) : [];
 }

@@ -1,6 +1,7 @@
 /**
- * Kubernetes on bundled members: its API server creates, lists and watches objects while the members lose their leader. The server is built
- * once, into the cache folder of the user, which takes half an hour or more.
+ * Kubernetes on bundled members: its API server creates, lists and watches objects while the members lose their leader. With
+ * INSTALL_SLOW_CLIENTS, the server is built once, into the cache folder of the user, which takes half an hour or more. Without that build,
+ * the `kube-apiserver` on the PATH is used.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
@@ -12,8 +13,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type Fault, startCluster } from 'clusterctl';
-import { afterEach, expect, it } from 'vitest';
+import { afterEach, beforeAll, expect, it } from 'vitest';
+import { ok, type Result } from '../../src/base/result.ts';
 import { freePorts } from '../support/ports.ts';
+import { programOnPath } from '../support/real-etcd.ts';
 import { until } from '../support/until.ts';
 import { type ClientProgram, install } from './clients/programs.ts';
 
@@ -25,6 +28,18 @@ const apiServer: ClientProgram = {
   program: (folder) => ({ command: [join(folder, 'program')], env: {} }),
 };
 
+const buildMsMax = 2 * 3_600_000;
+let program: Result<string, string>;
+/** Only the release that is built here is known to use RangeStream. */
+let isBuilt = false;
+beforeAll(async () => {
+  const built = await install(apiServer);
+  const onPath = process.env['INSTALL_SLOW_CLIENTS'] === undefined ? programOnPath('kube-apiserver') : null;
+  isBuilt = built.ok;
+  if (built.ok) program = ok(built.value.command[0]);
+  else program = onPath === null ? built : ok(onPath);
+}, buildMsMax);
+
 const closers: (() => Promise<unknown> | unknown)[] = [];
 afterEach(async () => {
   for (const close of closers.splice(0).reverse()) await close();
@@ -35,16 +50,15 @@ const names = Array.from({ length: 200 }, (_, i) => `map-${String(i).padStart(3,
 it.for(['3.6', '3.7'] as const)(
   'serves Kubernetes as %s, whose watch misses and repeats nothing while the leader is lost',
   async (etcdVersion, { skip }) => {
-    const program = await install(apiServer);
     if (!program.ok) return skip(program.error);
     const cluster = await startCluster({ etcdVersion });
     closers.push(() => cluster.close());
-    const kubernetes = await Kubernetes.start(program.value.command[0], cluster.endpoints.join(','));
+    const kubernetes = await Kubernetes.start(program.value, cluster.endpoints.join(','));
     closers.push(() => kubernetes.stop());
     await kubernetes.post('/api/v1/namespaces', { metadata: { name: 'demo' } });
 
     // It has filled its caches by now: through RangeStream where that exists, and page by page elsewhere.
-    expect((await rangeStreams(cluster.endpoints)) > 0).toBe(etcdVersion === '3.7');
+    if (isBuilt) expect((await rangeStreams(cluster.endpoints)) > 0).toBe(etcdVersion === '3.7');
 
     const maps = '/api/v1/namespaces/demo/configmaps';
     const { metadata } = await kubernetes.get<List>(maps);

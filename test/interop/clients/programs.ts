@@ -79,7 +79,8 @@ export const clientPrograms: readonly ClientProgram[] = [
   },
 ];
 
-const installMsMax = 120_000;
+/** All libraries are installed at the same time, which takes minutes on a small machine with empty caches. */
+const installMsMax = 900_000;
 
 /** Installs a library, unless that was done before. Resolves to the program, or to the reason why it cannot run. */
 export async function install(client: ClientProgram): Promise<Result<Program, string>> {

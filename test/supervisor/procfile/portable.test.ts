@@ -51,10 +51,10 @@ const refusal = 'the whole file is refused because of this line';
 describe.each(Object.entries(goldens))('%s', (name, seenBy) => {
   const { readings, differences } = compareCase(name);
 
-  it.each(tools)('starts what %s started', (tool) => {
+  it.for(tools)('starts what %s started', (tool, { skip }) => {
     const seen = seenBy[tool];
-    const read = readings.get(tool);
-    if (seen === undefined || read === undefined) return;
+    if (seen === undefined) return skip('there is no golden result');
+    const read = readings.get(tool) ?? expect.unreachable();
     expect(read.lines.some((line) => line.type === 'refused')).toBe(seen.refused ?? false);
     if (seen.refused === true) return;
     const entries = read.lines.flatMap((line, at) =>
