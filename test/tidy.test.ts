@@ -2,7 +2,7 @@
  * Checks the rules of this repository that no tool enforces: which folders may import which (ARCHITECTURE.md, "Folders"), the purity of the
  * cores, and words that do not belong in a finished file.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, posix, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, it } from 'vitest';
@@ -489,6 +489,12 @@ function cyclesAmong(all: readonly string[], neededBy: (one: string) => readonly
   return cycles;
 }
 
+/** Turns `a/{b,c}.ts` into `a/b.ts` and `a/c.ts`. */
+function expandBraces(path: string): string[] {
+  const [braces, choices = ''] = /\{(.*?)\}/.exec(path) ?? [];
+  return braces === undefined ? [path] : choices.split(',').flatMap((one) => expandBraces(path.replace(braces, one)));
+}
+
 function within(target: string, allowed: string): boolean {
   return target === allowed || target.startsWith(`${allowed}/`);
 }
@@ -559,6 +565,18 @@ describe('the source tree', () => {
       expect(named.length).toBeGreaterThan(5);
       expect(named.filter((name) => !files.some((file) => file.endsWith(`/${name}`)))).toEqual([]);
     }
+  });
+
+  it('has every path that any page names', () => {
+    const inDocs = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' }).map((file) => `docs/${file}`);
+    const pages = [...readdirSync(root), ...inDocs].filter((file) => file.endsWith('.md'));
+    const path =
+      /(?<![\w./-])(?:src|test|scripts|bench|examples|docs|\.ci)\/(?:[\w./-]|\{[\w,.-]+\})*(?:\w|\{[\w,.-]+\})/g;
+    const named = pages.flatMap((page) =>
+      (readFileSync(join(root, page), 'utf8').match(path) ?? []).flatMap(expandBraces).map((file) => ({ page, file })),
+    );
+    expect(named.length).toBeGreaterThan(100);
+    expect(named.filter(({ file }) => !file.includes('NAME') && !existsSync(join(root, file)))).toEqual([]);
   });
 
   it('every exported name is used outside its file or by a test', () => {
