@@ -1,6 +1,7 @@
 /** Answers /debug/vars with those variables of etcd that this process has. etcd publishes them through Go's expvar. */
 import { readFileSync } from 'node:fs';
-import { memoryUsage } from 'node:process';
+import { getHeapStatistics } from 'node:v8';
+import { residentBytes } from '../../base/resident-bytes.ts';
 import type { MemberApi } from '../member/api.ts';
 import type { HttpAnswer } from './answer.ts';
 
@@ -12,11 +13,11 @@ export type RaftStatusSource = Pick<
 
 /** Prints one variable per line, as expvar does. memstats has only the fields for which V8 or the system has a figure. */
 export function debugVars(member: RaftStatusSource): HttpAnswer {
-  const memory = memoryUsage();
+  const { used_heap_size: used, total_heap_size: total } = getHeapStatistics();
   const variables = {
     cmdline: process.argv.slice(1),
     file_descriptor_limit: fileDescriptorLimit(),
-    memstats: { Alloc: memory.heapUsed, Sys: memory.rss, HeapAlloc: memory.heapUsed, HeapSys: memory.heapTotal },
+    memstats: { Alloc: used, Sys: residentBytes(), HeapAlloc: used, HeapSys: total },
     'raft.status': {
       id: member.memberId.toString(16),
       term: member.raftTerm(),

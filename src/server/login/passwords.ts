@@ -131,20 +131,33 @@ export class Passwords {
   }
 }
 
+/**
+ * A thread needs descriptors to start, and a member may have none to spare. Its tasks are then carried out in the member's own thread,
+ * because late heartbeats are better than logins that fail.
+ */
 class Thread {
   /** Runs while there is nothing to do. */
   resting: Timer | null = null;
-  readonly #worker: Worker;
+  /** Null if the thread could not start. */
+  #worker: Worker | null = null;
+  #task: PasswordTask | null = null;
   #done: Done | null = null;
 
-  /** `ended` is called when the thread is gone, for whatever reason. */
+  /** `ended` is called when a thread that did start is gone, for whatever reason. */
   constructor(script: string, ended: () => void) {
-    this.#worker = startThread(script, { env: SHARE_ENV, execArgv: [] });
+    try {
+      this.#worker = startThread(script, { env: SHARE_ENV, execArgv: [] });
+    } catch {
+      return;
+    }
     this.#worker.unref();
     this.#worker.on('message', (answer: PasswordAnswer) => this.#finish(ok(answer)));
-    // The event `exit` follows.
-    this.#worker.on('error', () => undefined);
+    this.#worker.on('error', () => {
+      this.#worker = null;
+      this.#send();
+    });
     this.#worker.on('exit', () => {
+      if (this.#worker === null) return;
       this.resting?.cancel();
       ended();
       this.#finish(err(rpcErrors.stopped));
@@ -154,16 +167,27 @@ class Thread {
   carryOut(task: PasswordTask, done: Done): void {
     this.resting?.cancel();
     this.resting = null;
+    this.#task = task;
     this.#done = done;
-    this.#worker.postMessage(task);
+    this.#send();
   }
 
   async end(): Promise<void> {
-    await this.#worker.terminate();
+    this.resting?.cancel();
+    await this.#worker?.terminate();
+    this.#finish(err(rpcErrors.stopped));
+  }
+
+  #send(): void {
+    const task = this.#task;
+    if (task === null) return;
+    if (this.#worker === null) setImmediate(() => this.#finish(ok(carryOut(task))));
+    else this.#worker.postMessage(task);
   }
 
   #finish(outcome: Result<PasswordAnswer, RpcError>): void {
     const done = this.#done;
+    this.#task = null;
     this.#done = null;
     done?.(outcome);
   }

@@ -4,6 +4,7 @@
  */
 import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
+import { residentBytes } from '../../base/resident-bytes.ts';
 import type { Registry, SummaryReading } from './registry.ts';
 
 /** The quantiles cover this many of the latest pauses. */
@@ -37,13 +38,13 @@ export function registerRuntimeMetrics(registry: Registry, threads: () => number
   gauge('go_sched_gomaxprocs_threads', 'Always 1: one thread answers all requests.', () => 1);
 
   let heap = getHeapStatistics();
-  let residentBytes = 0;
+  let resident = 0;
   let allocatedBytes = 0;
   registry.beforeScrape(() => {
     const before = heap.used_heap_size;
     heap = getHeapStatistics();
     allocatedBytes += Math.max(0, heap.used_heap_size - before);
-    residentBytes = process.memoryUsage.rss();
+    resident = residentBytes();
   });
   gauge(
     'go_gc_gomemlimit_bytes',
@@ -69,7 +70,7 @@ export function registerRuntimeMetrics(registry: Registry, threads: () => number
     'Bytes outside the JavaScript heap that its objects hold, such as buffers.',
     () => heap.external_memory,
   );
-  gauge('go_memstats_sys_bytes', 'The same as process_resident_memory_bytes.', () => residentBytes);
+  gauge('go_memstats_sys_bytes', 'The same as process_resident_memory_bytes.', () => resident);
   registry.reading(
     'go_memstats_alloc_bytes_total',
     'Bytes by which the JavaScript heap grew from scrape to scrape. The process allocated at least this much.',

@@ -3,10 +3,14 @@ import { join } from 'node:path';
 import type { Disk, DiskFile } from '../../../base/ports.ts';
 import { ZeroAhead, type ZeroAheadLimits } from './zero-ahead.ts';
 
-/** A file with the full size of a segment. It still has its temporary name. */
-export interface PreparedSegment {
+/** A file that still has its temporary name. */
+interface CreatedFile {
   readonly path: string;
   readonly file: DiskFile;
+}
+
+/** Such a file with the full size of a segment. */
+export interface PreparedSegment extends CreatedFile {
   readonly zeroAhead: ZeroAhead;
 }
 
@@ -16,6 +20,7 @@ export class NextSegment {
   readonly #limits: ZeroAheadLimits;
   readonly #onSyncFailure: (error: unknown) => void;
   #count = 0;
+  #created: Promise<CreatedFile> | null = null;
   #prepared: Promise<PreparedSegment> | null = null;
 
   constructor(disk: Disk, directory: string, limits: ZeroAheadLimits, onSyncFailure: (error: unknown) => void) {
@@ -25,29 +30,42 @@ export class NextSegment {
     this.#onSyncFailure = onSyncFailure;
   }
 
-  /** Starts to prepare a segment, unless that was done. Returns immediately. A failure is reported by `take`. */
+  /**
+   * Creates the empty file, unless that was done. The log then has the descriptor that it will need, even if none is to spare by then.
+   * Returns immediately. After a failure, `take` tries again.
+   */
+  reserve(): void {
+    if (this.#created !== null) return;
+    this.#created = this.#create();
+    this.#created.catch(() => undefined);
+  }
+
+  /** Starts to give the file its size, in the same way. */
   prepare(): void {
     if (this.#prepared !== null) return;
-    this.#prepared = this.#make();
+    this.#created ??= this.#create();
+    this.#prepared = this.#extend(this.#created);
     this.#prepared.catch(() => undefined);
   }
 
-  /** Returns the prepared segment, which the caller then owns. Rejects if it could not be created. */
+  /** Returns the prepared segment, which the caller then owns. Rejects if it cannot be created. */
   async take(): Promise<PreparedSegment> {
     this.prepare();
-    const prepared = this.#prepared ?? this.#make();
+    const prepared = await this.#prepared?.catch(() => null);
+    this.#created = null;
     this.#prepared = null;
-    return await prepared;
+    return prepared ?? (await this.#extend(this.#create()));
   }
 
-  /** Removes a prepared segment that was not taken. */
+  /** Removes a file that was not taken. */
   async discard(): Promise<void> {
-    const prepared = this.#prepared;
+    const [created, prepared] = [this.#created, this.#prepared];
+    this.#created = null;
     this.#prepared = null;
-    if (prepared === null) return;
+    if (created === null) return;
     try {
-      const { path, file, zeroAhead } = await prepared;
-      await zeroAhead.stop();
+      await (await prepared)?.zeroAhead.stop();
+      const { path, file } = await created;
       await file.close();
       await this.#disk.remove(path);
     } catch {
@@ -55,11 +73,15 @@ export class NextSegment {
     }
   }
 
-  async #make(): Promise<PreparedSegment> {
+  async #create(): Promise<CreatedFile> {
     // As in etcd, two names alternate, because the previous file may just be getting its final name.
     const path = join(this.#directory, `${this.#count++ % 2}.tmp`);
     if (await this.#disk.exists(path)) await this.#disk.remove(path);
-    const file = await this.#disk.open(path, 'create');
+    return { path, file: await this.#disk.open(path, 'create') };
+  }
+
+  async #extend(created: Promise<CreatedFile>): Promise<PreparedSegment> {
+    const { path, file } = await created;
     try {
       await file.truncate(this.#limits.segmentBytes);
     } catch (error) {

@@ -345,6 +345,7 @@ export class Wal {
     if (this.#failure !== null || this.#closing !== null) return;
     this.#zeroAhead.advance();
     if (this.#position >= this.#settings.segmentBytes / 2) this.#next.prepare();
+    else this.#next.reserve();
   }
 
   readonly #onBackgroundSyncFailure = (error: unknown): void => {

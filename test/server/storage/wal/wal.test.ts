@@ -1,4 +1,5 @@
 /** What callers of the WAL rely on, apart from its survival: order, grouping, errors and segments. */
+import { setImmediate as turn } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import type { Disk, DiskFile } from '../../../../src/base/ports.ts';
 import { seededRandom } from '../../../../src/base/prng.ts';
@@ -118,6 +119,7 @@ describe('a write or sync that fails', () => {
     const calls: string[] = [];
     const wal = await Wal.create(spied(disk, calls), directory, metadata, noZeros);
     expect(await saved(wal, [entry(1)])).toBe(null);
+    await turn(); // the file of the next segment is created
     disk.failAt(disk.operations + (operation === 'write' ? 0 : 1), 'EIO');
     calls.length = 0;
     const failures = [saved(wal, [entry(2)]), saved(wal, [entry(3)])];
@@ -136,7 +138,7 @@ describe('a write or sync that fails', () => {
     const options: WalOptions = { segmentBytes: 65_536, zeroWindowBytes: 8192, zeroChunkBytes: 8192 };
     const wal = await Wal.create(disk, directory, metadata, options);
     // The operations are the save's write and sync, and then the write and sync of zeros.
-    disk.failAt(disk.operations + 3, 'EIO');
+    disk.failAt(disk.operations + 4, 'EIO');
     expect(await saved(wal, [entry(1, grownBytes)])).toBe(null);
     await expect.poll(() => saved(wal, [entry(2)])).toBeInstanceOf(Error);
     await wal.close();
@@ -338,5 +340,53 @@ describe('a log that goes on after a snapshot', () => {
       { index: 2, term: 1 },
     );
     expect(entries.map(({ index }) => index)).toEqual([3, 4, 5]);
+  });
+});
+
+describe('a log without spare descriptors', () => {
+  /** Returns a new log. As many more files can be open as `limit.spare` says. */
+  async function starved() {
+    const disk = new SimDisk(seededRandom(1));
+    await disk.makeDirectory('/data');
+    const limit = { spare: 100 };
+    const take = () => {
+      if (limit.spare === 0) throw new Error('too many open files');
+      limit.spare--;
+    };
+    const plain = spied(disk, []);
+    const limited: Disk = {
+      ...plain,
+      open: async (path, mode) => {
+        take();
+        const file = await plain.open(path, mode);
+        return { ...file, close: () => file.close().then(() => void limit.spare++) };
+      },
+      syncDirectory: async (path) => {
+        take();
+        await plain.syncDirectory(path);
+        limit.spare++;
+      },
+    };
+    const wal = await Wal.create(limited, directory, metadata, noZeros);
+    return { wal, limit };
+  }
+
+  it('goes on with the next segments', async () => {
+    const { wal, limit } = await starved();
+    await saved(wal, [entry(1)]);
+    await turn();
+    limit.spare = 0;
+    for (let index = 2; index < 40; index++) expect(await saved(wal, [entry(index, 1_000)])).toBeNull();
+    await wal.close();
+  });
+
+  it('does not fail for a shortage that is over when it needs the next segment', async () => {
+    const { wal, limit } = await starved();
+    limit.spare = 0;
+    for (let index = 1; index < 20; index++) {
+      if (index === 7) limit.spare = 1;
+      expect(await saved(wal, [entry(index, 1_000)])).toBeNull();
+    }
+    await wal.close();
   });
 });
