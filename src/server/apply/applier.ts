@@ -10,7 +10,7 @@ import { invariant, unreachable } from '../../base/assert.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
 import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
-import { alarmType } from '../../etcd/proto/etcdserverpb-maintenance.ts';
+import { alarmAction, alarmType } from '../../etcd/proto/etcdserverpb-maintenance.ts';
 import type { V2Request } from '../../etcd/proto/etcdserverpb-v2.ts';
 import { type AuthInfo, decodeLoggedRequest, type InternalBody, requestIdOf } from '../../etcd/proto/raft-internal.ts';
 import { type ConfChange, type Entry, entryType } from '../../etcd/proto/raftpb.ts';
@@ -44,8 +44,11 @@ export interface ApplierPorts {
   ends(type: InternalBody['type'], succeeded: boolean): void;
   /** Passes a membership change to Raft. This is done for every committed one. A refused one gets node id 0, which changes nothing. */
   confChange(change: ConfChange, isRefused: boolean): void;
-  /** Reports the outcome of the request with this id, for the client that waits for it. */
-  completed(requestId: bigint, outcome: Result<ApplyResponse, RpcError>): void;
+  /**
+   * Reports the outcome of the request with this id, for the client that waits for it. With `forcesCommit`, the database must commit the
+   * entry at once, and before the client gets the answer.
+   */
+  completed(requestId: bigint, outcome: Result<ApplyResponse, RpcError>, forcesCommit: boolean): void;
   membershipChanged(change: MembershipChange): void;
   membershipRefused(change: ConfChange, error: MembershipError): void;
   /** Reports that the change that was proposed with this id has taken effect, or was refused. */
@@ -156,7 +159,7 @@ export class Applier {
     if (outcome === null) return false;
     // Compacting to a revision that is already compacted counts as a success, because the client has what it asked for.
     this.#ports.ends(request.body.type, outcome.ok || outcome.error === rpcErrors.compacted);
-    this.#ports.completed(requestIdOf(request), outcome);
+    this.#ports.completed(requestIdOf(request), outcome, outcome.ok && forcesCommit(request.body, outcome.value));
     return true;
   }
 
@@ -330,6 +333,16 @@ export class Applier {
     this.#ports.membershipChanged(cluster.apply(change));
     this.#ports.reconfigured(change.id, ok(null));
   }
+}
+
+/**
+ * Returns whether etcd has the effect of a successful request in its `db` when it answers. People rely on that when they kill a member and
+ * use the file without its log. It holds for compactions, changes of users and roles, and whatever removes a record from a bucket.
+ */
+function forcesCommit(body: InternalBody, response: ApplyResponse): boolean {
+  if (body.type === 'alarm') return body.request.action === alarmAction.deactivate;
+  if (body.type === 'compaction' || body.type === 'leaseRevoke') return true;
+  return response.type === 'empty' && body.type.startsWith('auth');
 }
 
 /** Every member applies the entry. Only the answer says that this one is over its quota. */

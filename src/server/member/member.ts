@@ -248,8 +248,12 @@ export class LocalMember implements MemberApi {
     return this.#consensus.reconfiguration.add(peerUrls, isLearner, caller);
   }
 
-  removeMember(id: bigint, caller?: Caller): Promise<Result<readonly ClusterMember[], RpcError>> {
-    return this.#consensus.reconfiguration.remove(id, caller);
+  /** As in etcd, the removal is in the database when it is reported. */
+  async removeMember(id: bigint, caller?: Caller): Promise<Result<readonly ClusterMember[], RpcError>> {
+    const removed = await this.#consensus.reconfiguration.remove(id, caller);
+    // The cluster has removed the member even if this one stops meanwhile.
+    if (removed.ok) await this.#state.current.commit();
+    return removed;
   }
 
   updateMember(

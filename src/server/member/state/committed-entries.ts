@@ -69,8 +69,14 @@ export class CommittedEntries {
         carryOut: (begin) => this.#carryOut(begin),
         ends: timer.end,
         confChange: (change, isRefused) => this.#confChange(change, isRefused),
-        completed: (id, outcome) => requests.applied(id, outcome),
-        membershipChanged: (change) => changes.membershipChanged(change),
+        completed: (id, outcome, forcesCommit) => {
+          if (forcesCommit) void this.#commit().then((isCommitted) => isCommitted && requests.applied(id, outcome));
+          else requests.applied(id, outcome);
+        },
+        membershipChanged: (change) => {
+          changes.membershipChanged(change);
+          if (change.type === 'removed') void this.#commit();
+        },
         membershipRefused: (change, error) => changes.membershipRefused(change, error),
         reconfigured: (id, outcome) => consensus.reconfiguration.applied(id, outcome),
         memberPublished: () => {},
@@ -124,6 +130,14 @@ export class CommittedEntries {
     const outcome = this.long.carryOut(begin);
     this.#state.isChanging = outcome === null;
     return outcome;
+  }
+
+  /** Commits the entry that is being applied. Later entries do not wait for that, and may share the commit. */
+  async #commit(): Promise<boolean> {
+    const state = this.#state;
+    // The entry is marked by the time `apply` returns.
+    await Promise.resolve();
+    return state.commit();
   }
 
   /** Abandons the entry that is being applied. No more entries are applied to this state. */

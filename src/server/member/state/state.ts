@@ -177,10 +177,28 @@ export class MemberState {
     putConfState(this.#current, confStateJson(confState));
   }
 
-  /** Removes the schema's version, as in databases before 3.6. */
-  removeStorageVersion(): void {
-    this.#schema = '';
-    deleteStorageVersion(this.#current);
+  /**
+   * Commits everything that is marked. Resolves to false if the database has failed or is closed. The backend reports a failure itself, and
+   * the member then stops.
+   */
+  commit(): Promise<boolean> {
+    return this.#current.commit().then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /**
+   * Lowers the schema's version, or removes it for an empty one, as in databases before 3.6. `storageVersion` changes only when that is
+   * committed, because it tells operators that the lower release can open the file. Must be called between entries. Resolves as `commit`.
+   */
+  async lowerStorageVersion(version: string): Promise<boolean> {
+    if (version === '') deleteStorageVersion(this.#current);
+    else putStorageVersion(this.#current, version);
+    this.markAgain();
+    const isCommitted = await this.commit();
+    if (isCommitted) this.#schema = version;
+    return isCommitted;
   }
 
   setStorageVersion(version: string): void {

@@ -37,8 +37,9 @@ export class CompactionRunner {
   }
 
   /**
-   * Resolves when the compaction to a revision is finished. With `isPhysical` it is then also durable, so no crash brings old revisions back.
-   * Rejects if the member stops before that, which need not be handled. The store must know of the compaction.
+   * Resolves when the compaction to a revision is finished and durable, so that no crash brings old revisions back. Without `isPhysical`,
+   * a snapshot that replaces the state ends the wait too. Rejects if the member stops before that, which need not be handled. The store
+   * must know of the compaction.
    */
   finish(revision: number, isPhysical = false): Promise<void> {
     const finished = new Promise<void>((done, fail) => {
@@ -106,31 +107,9 @@ export class CompactionRunner {
   }
 
   #report(): void {
-    const { store, backend } = this.#states.current;
+    const { store } = this.#states.current;
     while (this.#waiting[0] !== undefined && this.#waiting[0].revision <= store.finishedCompactRevision) {
-      const waiter = this.#waiting.shift() as Waiter;
-      const { revision, startedMs } = waiter;
-      const { clock, logger, metrics } = this.#environment;
-      const tookMs = clock.monotonicMs() - startedMs;
-      metrics.maintenance.compactionMs.observe(tookMs);
-      metrics.maintenance.compacted(clock.now());
-      const hash = store.compactionHashes.find(({ hashRevision }) => hashRevision === revision);
-      logger.info('finished scheduled compaction', {
-        'compact-revision': revision,
-        took: Duration.fromMs(tookMs),
-        ...(hash !== undefined && { hash: hash.hash }),
-        ...databaseSizes(backend),
-      });
-      if (hash === undefined) logger.info('previous compaction was interrupted, skip storing compaction hash value');
-      else {
-        logger.info('storing new hash', {
-          hash: hash.hash,
-          revision: hash.hashRevision,
-          'compact-revision': hash.compactRevision,
-        });
-      }
-      if (waiter.isPhysical) void this.#commit(waiter);
-      else waiter.done();
+      void this.#commit(this.#waiting.shift() as Waiter);
     }
   }
 
@@ -149,11 +128,35 @@ export class CompactionRunner {
         return;
       }
     }
-    if (!isReplaced()) waiter.done();
+    if (!isReplaced()) this.#logEnd(waiter);
+    if (!isReplaced() || !waiter.isPhysical) waiter.done();
     else if (this.#stopped) waiter.fail(stopped());
     else {
       this.#waiting.unshift(waiter);
       this.#wake();
+    }
+  }
+
+  #logEnd({ revision, startedMs }: Waiter): void {
+    const { store, backend } = this.#states.current;
+    const { clock, logger, metrics } = this.#environment;
+    const tookMs = clock.monotonicMs() - startedMs;
+    metrics.maintenance.compactionMs.observe(tookMs);
+    metrics.maintenance.compacted(clock.now());
+    const hash = store.compactionHashes.find(({ hashRevision }) => hashRevision === revision);
+    logger.info('finished scheduled compaction', {
+      'compact-revision': revision,
+      took: Duration.fromMs(tookMs),
+      ...(hash !== undefined && { hash: hash.hash }),
+      ...databaseSizes(backend),
+    });
+    if (hash === undefined) logger.info('previous compaction was interrupted, skip storing compaction hash value');
+    else {
+      logger.info('storing new hash', {
+        hash: hash.hash,
+        revision: hash.hashRevision,
+        'compact-revision': hash.compactRevision,
+      });
     }
   }
 

@@ -32,6 +32,7 @@ export class StorageVersion {
   readonly #ports: StorageVersionPorts;
   #timer: Timer | null = null;
   #lastProblem: string | null = null;
+  #isLowering = false;
 
   constructor(environment: Pick<Environment, 'clock' | 'logger'>, ports: StorageVersionPorts) {
     this.#environment = environment;
@@ -48,7 +49,7 @@ export class StorageVersion {
 
   /** Updates the schema if it has to change. Must be called between entries, never while one is being applied. */
   update(): void {
-    const { logger } = this.#environment;
+    if (this.#isLowering) return;
     const state = this.#ports.states.current;
     const target = state.membership.version();
     const current = detectedVersion(state);
@@ -61,12 +62,29 @@ export class StorageVersion {
       this.#report(target, current, problem);
       return;
     }
-    if (isBefore(target, current) && this.#ports.awaitsSnapshot()) return;
+    const isLower = isBefore(target, current);
+    if (isLower && (this.#ports.awaitsSnapshot() || state.isChanging)) return;
     this.#lastProblem = null;
     this.#announce(target, current);
-    if (isBefore(target, firstNoted)) state.removeStorageVersion();
-    else state.setStorageVersion(target);
+    if (isLower) {
+      void this.#lower(state, target);
+      return;
+    }
+    state.setStorageVersion(target);
     state.markAgain();
+    this.#logUpdate(state, target);
+  }
+
+  /** Operators replace the member as soon as they see the lower version or the lines in the log, so both wait for the commit. */
+  async #lower(state: MemberState, target: string): Promise<void> {
+    this.#isLowering = true;
+    const isCommitted = await state.lowerStorageVersion(isBefore(target, firstNoted) ? '' : target);
+    this.#isLowering = false;
+    if (isCommitted && state === this.#ports.states.current) this.#logUpdate(state, target);
+  }
+
+  #logUpdate(state: MemberState, target: string): void {
+    const { logger } = this.#environment;
     logger.info('updated storage version', { 'new-storage-version': target });
     const { enabled, targetVersion } = state.membership.downgrade();
     if (enabled)

@@ -1,3 +1,4 @@
+import { setImmediate as turn } from 'node:timers/promises';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { confChangeType, type Entry, emptyConfState, entryType } from '../../../../src/etcd/proto/raftpb.ts';
 import { confChange } from '../../../../src/etcd/proto/raftpb-tables.ts';
@@ -62,7 +63,7 @@ describe('the version of the database', () => {
     expect(detectedVersion(state)).toBe('3.6.0');
   });
 
-  it('is taken out when the cluster is downgraded, once the snapshot for the lower version is on disk', async () => {
+  it('is taken out when the cluster is downgraded, after the snapshot for the lower version, and reported after its commit', async () => {
     state.cluster.setVersion('3.6.0');
     keeper.update();
     state.cluster.setDowngrade({ enabled: true, targetVersion: '3.5.0' });
@@ -72,14 +73,32 @@ describe('the version of the database', () => {
     expect(await noted()).toBe('3.6.0');
     awaitsSnapshot = false;
     lines = [];
+    let endCommit = () => {};
+    backend.commit = () => new Promise((done) => (endCommit = done));
     keeper.update();
-    expect(await noted()).toBe(null);
+    keeper.update();
+    await turn();
+    expect([detectedVersion(state), lines.length]).toEqual(['3.6.0', 1]);
+    backend.commitNow();
+    endCommit();
+    await turn();
+    expect(readStorageVersion(backend)).toBe(null);
     expect(detectedVersion(state)).toBe('3.5.0');
     expect(lines).toEqual([
       'cluster version differs from storage version.',
       'updated storage version',
       'The server is ready to downgrade',
     ]);
+  });
+
+  it('is not lowered in the middle of an entry, where it could not be committed', async () => {
+    state.cluster.setVersion('3.6.0');
+    keeper.update();
+    state.cluster.setVersion('3.5.0');
+    state.isChanging = true;
+    keeper.update();
+    await turn();
+    expect(detectedVersion(state)).toBe('3.6.0');
   });
 
   it('stays while the log holds what the lower version does not understand', async () => {
