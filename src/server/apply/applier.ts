@@ -295,7 +295,7 @@ export class Applier {
     yield* lessor.visitKeys(id, (key) => txn.deleteRange(key, noEnd));
     lessor.revoke(id);
     txn.end();
-    return empty;
+    return ok({ type: 'leaseRevoke', revision: store.revision });
   }
 
   /** A request for v2 keys ends the member, as in etcd. Otherwise the keys would be lost with the last member that has them. */

@@ -33,6 +33,8 @@ export type ApplyResponse =
   | { readonly type: 'compaction'; readonly response: CompactionResponse; readonly physical: Promise<void> }
   | { readonly type: 'alarm'; readonly alarms: readonly AlarmEntry[] }
   | { readonly type: 'leaseGrant'; readonly id: bigint; readonly ttl: number }
+  /** `revision` is the one in which the keys of the lease were deleted, or the current one if it had none. */
+  | { readonly type: 'leaseRevoke'; readonly revision: number }
   | { readonly type: 'auth'; readonly answer: AuthAnswer }
   /** The result of an entry whose effect needs no answer (versions, attributes, users). */
   | { readonly type: 'empty' };

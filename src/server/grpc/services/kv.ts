@@ -256,9 +256,14 @@ class KvService {
     const answer = (outcome: Result<ApplyResponse, RpcError>): void => {
       if (!physical || !outcome.ok || outcome.value.type !== 'compaction') this.#answerWrite(outcome, call);
       else {
-        // Deleting the old revisions fails only if the member stops.
-        outcome.value.physical.then(
-          () => this.#answerWrite(outcome, call),
+        const applied = outcome.value;
+        // Deleting the old revisions fails only if the member stops. Like etcd, this answers with the revision at the end of that.
+        applied.physical.then(
+          () =>
+            this.#respond(
+              { ...applied, response: { header: this.#headers.header(this.#member.store.revision) } },
+              call,
+            ),
           () => call.fail(rpcErrors.stopped),
         );
       }
@@ -295,10 +300,10 @@ class KvService {
       case 'txn':
         return encodePackedResponse(applied, origin) ?? encodeTxnResponse(applied.response, origin);
       case 'compaction':
-        // Like etcd, this returns the current revision, not that of the compaction.
-        return encodeCompactionResponse({ header: this.#headers.header(this.#member.store.revision) }, origin);
+        return encodeCompactionResponse(applied.response, origin);
       case 'alarm':
       case 'leaseGrant':
+      case 'leaseRevoke':
       case 'auth':
       case 'empty':
         invariant(false, `a KV request is not answered with ${applied.type}`);

@@ -63,8 +63,13 @@ export function registerLease(
       refuse: (call) => rights.refuseStranger(call),
       answer: (_request, call, raw) => {
         const answer = (outcome: Result<ApplyResponse, RpcError>): void => {
-          if (outcome.ok) call.respond(leaseRevokeResponse.encode({ header: headers.header(member.store.revision) }));
-          else call.fail(outcome.error);
+          if (!outcome.ok) {
+            call.fail(outcome.error);
+            return;
+          }
+          const { value } = outcome;
+          invariant(value.type === 'leaseRevoke', 'a revocation is answered with its revision');
+          call.respond(leaseRevokeResponse.encode({ header: headers.header(value.revision) }));
         };
         rights.propose(call, internalField.leaseRevoke, raw, answer);
       },

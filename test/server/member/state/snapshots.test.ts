@@ -133,8 +133,8 @@ class Bench {
     return (await this.files('.snap')).map((name) => Number.parseInt(name.slice(17, 33), 16));
   }
 
-  segments(): Promise<string[]> {
-    return this.disk.list(`${directory}/wal`);
+  async segments(): Promise<string[]> {
+    return (await this.disk.list(`${directory}/wal`)).filter((name) => name.endsWith('.wal'));
   }
 }
 

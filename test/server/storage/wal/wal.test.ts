@@ -137,7 +137,7 @@ describe('a write or sync that fails', () => {
     const disk = new SimDisk(seededRandom(1));
     const options: WalOptions = { segmentBytes: 65_536, zeroWindowBytes: 8192, zeroChunkBytes: 8192 };
     const wal = await Wal.create(disk, directory, metadata, options);
-    // The operations are the save's write and sync, and then the write and sync of zeros.
+    // The operations are the save's write and sync, the creation of the next segment's file, and the write and sync of zeros.
     disk.failAt(disk.operations + 4, 'EIO');
     expect(await saved(wal, [entry(1, grownBytes)])).toBe(null);
     await expect.poll(() => saved(wal, [entry(2)])).toBeInstanceOf(Error);
