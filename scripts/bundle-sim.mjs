@@ -1,5 +1,4 @@
-// Bundles the simulator into one file that workers and other versions of Node can run. `edits` are those of edited-sources.mjs. Without a
-// source map, stack traces show lines of the bundle, which is made sooner.
+// Bundles the simulator into one file that workers and other versions of Node can run. `edits` are those of edited-sources.mjs.
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
@@ -10,7 +9,8 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** Makes buffers, chunks and batches so small that a few requests fill them. The format is that of mutants.mjs. */
 const smallLimits = [...readMutants(join(root, 'test', 'simulator', 'limits')).values()];
 
-export async function bundleSim(outfile, edits = new Map(), hasSourceMap = true) {
+/** `options` replace those that esbuild gets otherwise. */
+export async function bundleSim(outfile, edits = new Map(), options = {}) {
   const edited = editedSources(withSmallLimits(edits));
   await build({
     entryPoints: [`${root}/test/simulator/main.ts`],
@@ -21,9 +21,10 @@ export async function bundleSim(outfile, edits = new Map(), hasSourceMap = true)
     format: 'esm',
     // The global is a getter, which V8 calls at each use.
     banner: { js: "import { Buffer } from 'node:buffer';" },
-    sourcemap: hasSourceMap ? 'inline' : false,
+    sourcemap: 'inline',
     logLevel: 'warning',
     plugins: [edited.plugin],
+    ...options,
   });
   edited.finish();
 }
@@ -32,8 +33,8 @@ function withSmallLimits(edits) {
   const all = new Map(edits);
   for (const { edits: limit } of smallLimits) {
     for (const [source, reduce] of limit) {
-      const later = all.get(source) ?? ((text) => text);
-      all.set(source, (text) => later(reduce(text)));
+      const earlier = all.get(source) ?? ((text) => text);
+      all.set(source, (text) => reduce(earlier(text)));
     }
   }
   return all;

@@ -55,7 +55,7 @@ if (unknown.length > 0) {
 }
 const killed = readKilled();
 const clean = join(folder, 'clean.mjs');
-await bundleSim(clean, undefined, false);
+await bundleSim(clean, undefined, { sourcemap: false });
 
 /** Whether the unchanged code passes a seed, by the seed and how it runs. Many mutants die of the same few seeds. */
 const cleanRuns = new Map();
@@ -123,7 +123,7 @@ function record(name, { seed, check, mode }) {
 async function kills(name) {
   const bundle = join(folder, `${name}.mjs`);
   const { members } = all.get(name);
-  await bundleSim(bundle, all.get(name).edits, false);
+  await bundleSim(bundle, all.get(name).edits, { sourcemap: false });
   try {
     const known = killed.get(name);
     if (known !== undefined && values.known) {

@@ -5,13 +5,12 @@
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { setFlagsFromString } from 'node:v8';
 import { isMainThread, parentPort, workerData } from 'node:worker_threads';
 import type { Mode } from './choices.ts';
 import { explain } from './explain.ts';
-import { type Outcome, runScenario } from './run.ts';
+import { runScenario } from './run.ts';
 import { scenarioOf } from './scenario.ts';
-import { type Result, type Run, runInWorkers, runsOf, type Share } from './workers.ts';
+import { type Result, type Run, resultOf, runInWorkers, runsOf, type Share, tuneV8 } from './workers.ts';
 
 const usage = `Usage: npm run sim -- [--seed S | --seeds N [--from S] | --list FILE] [--members 3|5] [--busy | --trials] [--until-fail] [--jobs J]
 
@@ -23,22 +22,6 @@ const usage = `Usage: npm run sim -- [--seed S | --seeds N [--from S] | --list F
   --trials       let every seed end with a trial, and not only a few
   --until-fail   stop at the first seed that fails
   --jobs J       seeds that run at a time (default: one for each processor)`;
-
-/**
- * V8 spends as long on compiling thousands of functions as a few hundred seeds take to run. So workers do not optimize small functions
- * early. Nothing outlives a seed, so objects stay in the young generation, which has room for two seeds. All processors are busy with seeds,
- * so the collector gains nothing from other threads.
- */
-const workerFlags = [
-  '--max-bytecode-size-for-early-opt=0',
-  '--no-allocation-site-pretenuring',
-  // Otherwise the turn of the event loop after each seed starts full collections, which cost up to a tenth of the time.
-  '--no-incremental-marking-task',
-  '--min-semi-space-size=32',
-  '--max-semi-space-size=32',
-  '--no-parallel-scavenge',
-  '--no-concurrent-array-buffer-sweeping',
-];
 
 /** The processor time after which a seed counts as endless. The longest ones take a few seconds while V8 still compiles. */
 const timeoutMs = 30_000;
@@ -88,8 +71,7 @@ async function main(): Promise<number> {
     if (sums.seeds % 1000 === 0) console.log(`${sums.seeds} of ${runs.length} seeds, ${failed.length} failed`);
     return values['until-fail'] && failed.length > 0;
   };
-  // V8 complains about flags that it does not know. These are those of Node 20.
-  if (process.versions.node.startsWith('20.')) for (const flag of workerFlags) setFlagsFromString(flag);
+  tuneV8();
   await runInWorkers({ runs, members }, { script: new URL(import.meta.url), jobs, timeoutMs }, take);
   const seconds = (performance.now() - begunMs) / 1000;
   const cpu = process.cpuUsage(begunCpu);
@@ -132,10 +114,6 @@ function listed(file: string, mode: Mode): readonly Run[] {
 async function work(share: Share): Promise<void> {
   for (const run of runsOf(share))
     parentPort?.postMessage(resultOf(run, await runScenario(scenarioOf(run.seed, share.members, run.mode))));
-}
-
-function resultOf(run: Run, { violation, requests, elections, digest }: Outcome): Result {
-  return { ...run, check: violation?.check ?? null, message: violation?.message ?? '', requests, elections, digest };
 }
 
 if (isMainThread) {

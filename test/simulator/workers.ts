@@ -1,10 +1,14 @@
 /** Runs seeds in threads. A seed that ends its thread, or never ends, fails like any other, and a new thread runs the rest. */
+import { setFlagsFromString } from 'node:v8';
 import { Worker } from 'node:worker_threads';
 import type { Mode } from './choices.ts';
+import type { Outcome } from './run.ts';
 
 export interface Run {
   readonly seed: number;
   readonly mode: Mode;
+  /** The random bug that is switched on, if any (random-bugs.ts). */
+  readonly bug?: number;
 }
 
 export interface Task {
@@ -45,6 +49,32 @@ export interface Result extends Run {
   readonly requests: number;
   readonly elections: number;
   readonly digest: number;
+}
+
+export function resultOf(run: Run, { violation, requests, elections, digest }: Outcome): Result {
+  return { ...run, check: violation?.check ?? null, message: violation?.message ?? '', requests, elections, digest };
+}
+
+/**
+ * V8 spends as long on compiling thousands of functions as a few hundred seeds take to run. So workers do not optimize small functions
+ * early. Nothing outlives a seed, so objects stay in the young generation, which has room for two seeds. All processors are busy with seeds,
+ * so the collector gains nothing from other threads.
+ */
+const workerFlags = [
+  '--max-bytecode-size-for-early-opt=0',
+  '--no-allocation-site-pretenuring',
+  // Otherwise the turn of the event loop after each seed starts full collections, which cost up to a tenth of the time.
+  '--no-incremental-marking-task',
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+  '--no-parallel-scavenge',
+  '--no-concurrent-array-buffer-sweeping',
+];
+
+/** Must be called before workers are started. */
+export function tuneV8(): void {
+  // V8 complains about flags that it does not know. These are those of Node 20.
+  if (process.versions.node.startsWith('20.')) for (const flag of workerFlags) setFlagsFromString(flag);
 }
 
 export interface WorkerOptions {
