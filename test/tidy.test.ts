@@ -195,7 +195,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base/files',
     'src/base',
   ],
-  'test/simulator': ['src/server', 'src/etcd/grpc', 'src/etcd/proto', 'src/base'],
+  'test/simulator': ['src/server', 'src/etcd/client', 'src/etcd/grpc', 'src/etcd/proto', 'src/base'],
   'src/supervisor': [...aboutMembers, 'src/etcd/client/member-probe.ts', 'src/base/files', 'src/base'],
   'src/etcd/client': [
     ...aboutMembers,

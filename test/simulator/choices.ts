@@ -4,6 +4,7 @@
  */
 import type { Random } from '../../src/base/ports.ts';
 import type { RaftLimits } from '../../src/server/raft/state.ts';
+import { oneOf } from './one-of.ts';
 
 export type Some<T> = readonly [T, ...T[]];
 
@@ -27,6 +28,8 @@ export interface Choices {
   readonly segmentsBytes: Some<number> | null;
   readonly checkpointsLeases: Some<boolean>;
   readonly reorders: Some<boolean>;
+  /** With few keys, each has a long history. With many, the pages of the index are split and merged, and reads pause often. */
+  readonly keyCounts: Some<number>;
   readonly faultsMin: number;
   readonly faultsMore: number;
   /** See Scenario. */
@@ -49,6 +52,7 @@ const full: Choices = {
   segmentsBytes: [4096, 16_384, 65_536],
   checkpointsLeases: [false, false, false, true],
   reorders: [false, false, false, true],
+  keyCounts: [5, 8, 8, 24],
   faultsMin: 5,
   faultsMore: 2,
   longRestOneIn: 8,
@@ -77,6 +81,7 @@ const busy: Choices = {
   segmentsBytes: null,
   checkpointsLeases: [false, true],
   reorders: [false, true],
+  keyCounts: [5, 8],
   faultsMin: 8,
   faultsMore: 12,
   longRestOneIn: 1,
@@ -131,4 +136,19 @@ export function burstsOf(random: Random, durationMs: number): readonly Burst[] {
 /** Returns a plan for about eight requests a second. */
 export function endlessBursts(gapMaxMs: number): RequestPlan {
   return { gapMaxMs, burstMax: gapMaxMs / 125 };
+}
+
+const keyCharacters = '\0ab\xff';
+
+/** Returns keys that begin with "k". Many begin with another one, or with a part of it, and some are too long for a page of the index. */
+export function keysOf(random: Random, count: number, bytesMin: number): readonly string[] {
+  const keys = new Set<string>();
+  while (keys.size < count) {
+    const other = oneOf([...keys], random) ?? 'k';
+    let key = other.slice(0, Math.max(1, other.length - random.below(4)));
+    for (let more = 1 + random.below(random.below(4) === 0 ? 10 : 2); more > 0; more--)
+      key += keyCharacters.charAt(random.below(keyCharacters.length));
+    keys.add(key.padEnd(bytesMin, '.'));
+  }
+  return [...keys];
 }

@@ -110,6 +110,7 @@ export class Cluster {
       segmentBytes: this.#scenario.segmentBytes,
       databaseBytesMax: this.#scenario.databaseBytesMax,
       signsTokens: this.#scenario.logins === 'jwt',
+      hasQuickSyncs: this.#scenario.hasQuickSyncs,
       hardware: {
         lateOperations: this.#scenario.hasLateOperations ? seededRandom(this.#scenario.seed + 20 + number) : null,
         slowProcessor: this.#scenario.hasSlowProcessors ? seededRandom(this.#scenario.seed + 30 + number) : null,
@@ -295,7 +296,7 @@ export class Cluster {
   }
 
   /** Writes as root at the member of a machine, if it is running. `done` is called while the entry is applied, if that succeeds. */
-  put(machine: Machine, key: string, value: string, done: () => void = () => undefined): void {
+  put(machine: Machine, key: string | Uint8Array, value: string, done: () => void = () => undefined): void {
     const request = encodePutRequest(newPutRequest({ key: Buffer.from(key), value: Buffer.from(value) }));
     machine.runMember((member) => {
       const root = member.auth.isEnabled ? { username: 'root', authRevision: member.auth.revision } : undefined;

@@ -1,4 +1,5 @@
 /** What only some runs have. The number of a run decides, so that everything comes in its turn, alone and with other things. [pure] */
+import type { ReleaseName } from '../../src/etcd/releases.ts';
 import type { Mode } from './choices.ts';
 
 /** `operators` change the members and the leader, and `tenants` hold leases. */
@@ -9,8 +10,12 @@ export type Trial = 'handovers' | 'crashes' | 'members' | 'logs';
 export interface Extras {
   /** Whether the run has anything that takes as long as the rest of a quick one. */
   readonly isFull: boolean;
+  /** The release of etcd that the members are. */
+  readonly release: ReleaseName;
   /** Whether some operations of the disks overtake others. */
   readonly hasLateOperations: boolean;
+  /** Whether small writes and syncs of the log block the process, as on a fast disk. Nothing else can happen meanwhile. */
+  readonly hasQuickSyncs: boolean;
   /** Whether code takes time. */
   readonly hasSlowProcessors: boolean;
   /** How many keys members handle between two pauses. With many, requests take the paths of small requests, which never pause. */
@@ -19,7 +24,7 @@ export interface Extras {
   readonly databaseBytesMax: number;
   /** Whether the machines lose power while the cluster is founded. */
   readonly fallsAtFounding: boolean;
-  /** The least length of the clients' keys. A page of the index holds only a few long ones. */
+  /** The least length of the clients' keys. A page of the database holds only a few long ones. */
   readonly keyBytes: number;
   /** Whether a leader that reaches nobody accepts many writes. */
   readonly hoards: boolean;
@@ -62,7 +67,9 @@ export function extrasOf(seed: number, mode: Mode): Extras {
   const isOneOf = (period: number, ...rests: readonly number[]): boolean => rests.includes(number % period);
   return {
     isFull,
+    release: !isFull && isOneOf(9, 2, 7) ? '3.7' : '3.6',
     hasLateOperations: isOneOf(8, 2, 4),
+    hasQuickSyncs: isOneOf(13, 1, 4, 6, 9, 11),
     hasSlowProcessors: isOneOf(8, 3, 6),
     keysAtOnce: mode !== 'busy' && isOneOf(11, 8) ? 100 : 1,
     databaseBytesMax: isOneOf(5, 2) || isOneOf(8, 2) ? 2_000 : 64 * 1024 * 1024,

@@ -93,12 +93,12 @@ async function play(
     fallAtFounding(cluster, seededRandom(scenario.seed + 10), seededRandom(scenario.seed + 12));
   const clients = new Clients(cluster, seededRandom(scenario.seed + 3), scenario);
   clients.begin();
-  const watches = new WatchClients(cluster, seededRandom(scenario.seed + 5), scenario.keyBytes);
+  const watches = new WatchClients(cluster, seededRandom(scenario.seed + 5), scenario.keys);
   const maintenance = new MaintenanceClients(cluster, seededRandom(scenario.seed + 8));
   if (scenario.hasMaintenance) maintenance.begin(scenario.durationMs, choreGapMaxMs);
   const locks = new LockClients(cluster, seededRandom(scenario.seed + 14));
   if (scenario.hasLocks) locks.begin();
-  const users = new UserClients(cluster, seededRandom(scenario.seed + 15));
+  const users = new UserClients(cluster, seededRandom(scenario.seed + 15), scenario.keys);
   if (scenario.logins !== null) users.begin();
   planFaults(cluster, scenario.faults);
   await cluster.run(scenario.durationMs);
@@ -206,6 +206,7 @@ async function agree(cluster: Cluster, watches: WatchClients, locks: LockClients
       world.nowMs,
       cluster.memberMachines().map(({ member }) => member),
     );
+    cluster.checks.clients.checkRepeated();
     for (const machine of cluster.running()) cluster.checks.states.checkAtEnd(machine);
   });
 }

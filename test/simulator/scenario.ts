@@ -10,11 +10,13 @@ import {
   type ClientHabits,
   choicesOf,
   endlessBursts,
+  keysOf,
   type Mode,
   type RequestPlan,
   type Some,
 } from './choices.ts';
 import { type Extras, extrasOf } from './extras.ts';
+import { txnOpsMax } from './model/request-flaws.ts';
 import type { DiskSpeed } from './world/machine.ts';
 import type { LinkQuality } from './world/network.ts';
 
@@ -144,6 +146,8 @@ export interface Scenario extends Extras {
   readonly longRestOneIn: number;
   /** The size of the segments of the WAL. */
   readonly segmentBytes: number;
+  /** The keys that clients use, with a character for each byte. */
+  readonly keys: readonly string[];
   readonly requests: RequestPlan;
   readonly habits: ClientHabits;
   readonly faults: readonly PlannedFault[];
@@ -181,6 +185,8 @@ export function scenarioOf(seed: number, members = 3, mode: Mode = 'quick', dura
     `--max-wals=${pick([1, 5])}`,
     `--max-snapshots=${pick([1, 5])}`,
     `--compaction-batch-limit=${pick([3, 1000])}`,
+    `--max-txn-ops=${txnOpsMax}`,
+    `--etcd-version=${extras.release}`,
     `--pre-vote=${elections.preVote}`,
     // With strict checks, members change only after seconds without faults.
     `--strict-reconfig-check=${random.below(3) === 0}`,
@@ -253,6 +259,7 @@ export function scenarioOf(seed: number, members = 3, mode: Mode = 'quick', dura
     longRestOneIn: choices.longRestOneIn,
     habits: choices.habits,
     segmentBytes: choices.segmentsBytes === null ? 4096 : pick(choices.segmentsBytes),
+    keys: keysOf(random, pick(choices.keyCounts), extras.keyBytes),
     requests,
     faults,
     ...extras,

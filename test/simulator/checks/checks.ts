@@ -5,6 +5,7 @@
 import type { RpcError } from '../../../src/etcd/grpc/status.ts';
 import { type Entry, type HardState, type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
 import type { WalSnapshot } from '../../../src/etcd/proto/walpb.ts';
+import { releases } from '../../../src/etcd/releases.ts';
 import type { RaftView } from '../../../src/server/member/consensus/raft-view.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
 import type { OpenedMember } from '../../../src/server/member/opened-member.ts';
@@ -50,11 +51,9 @@ export interface ChecksPorts {
 export class Checks implements MachineWatcher {
   /** The first violation that was found, or null. */
   violation: Violation | null = null;
-  readonly model = new StateModel();
-  readonly clients: ClientChecks = new ClientChecks(this.model, () => this.raft.committedIndex);
-  readonly states: StateChecks = new StateChecks(this.model, (membership, index) =>
-    this.raft.members.differenceTo(membership, index),
-  );
+  readonly model: StateModel;
+  readonly clients: ClientChecks;
+  readonly states: StateChecks;
   readonly leases: LeaseChecks;
   readonly raft: RaftChecks;
   readonly #candidates = new CandidateChecks();
@@ -85,6 +84,9 @@ export class Checks implements MachineWatcher {
     const connectedSince = (one: bigint, other: bigint): number | null => reach.connectedSince(one, other);
     const appliedIndex = (id: bigint): number => machineOf(id)?.member?.appliedIndex() ?? 0;
     this.#ports = ports;
+    this.model = new StateModel(releases[scenario.release]);
+    this.clients = new ClientChecks(this.model, () => this.raft.committedIndex);
+    this.states = new StateChecks(this.model, (membership, index) => this.raft.members.differenceTo(membership, index));
     this.leases = new LeaseChecks(world, elections.timeoutMs, scenario.hasSlowProcessors ? aheadMaxMs : 0);
     this.raft = new RaftChecks({
       nowMs,

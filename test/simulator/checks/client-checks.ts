@@ -6,7 +6,7 @@
 import type { LocalMember } from '../../../src/server/member/member.ts';
 import { answerText } from '../model/answers.ts';
 import type { Revisions } from '../model/request-model.ts';
-import type { StateModel } from '../model/state-model.ts';
+import type { AnswerKey, StateModel } from '../model/state-model.ts';
 import { Violation } from '../violation.ts';
 
 /** The longest time-out of a request, plus the longest time for which a machine may be stopped. */
@@ -24,6 +24,11 @@ export interface Asked {
   readonly appliedIndex: number;
 }
 
+/** One attempt of a call. It has no number unless it has reached a member. */
+interface Attempted {
+  readonly number: number | null;
+}
+
 export class ClientChecks {
   /** The newest revision that a client was told. */
   toldRevision = 1;
@@ -36,6 +41,8 @@ export class ClientChecks {
   readonly #waiting = new Map<number, { readonly atMs: number; readonly member: LocalMember }>();
   /** A request that was answered more than once, or null. */
   #answeredAgain: number | null = null;
+  /** For each call that its client has repeated, the attempts. */
+  readonly #repeated: (readonly Attempted[])[] = [];
 
   /** `committedIndex` returns the newest entry that any leader has committed. */
   constructor(model: StateModel, committedIndex: () => number) {
@@ -67,6 +74,21 @@ export class ClientChecks {
       throw new Violation('abandoned requests', `${name} forwards request ${number}, but its client has given up`);
   }
 
+  /** Records the attempts of one call for keys. More may be added to them. */
+  repeated(attempts: readonly Attempted[]): void {
+    this.#repeated.push(attempts);
+  }
+
+  /** Checks that no call has changed keys twice because its client has repeated it. */
+  checkRepeated(): void {
+    for (const attempts of this.#repeated) {
+      const answers = attempts.flatMap(({ number }) => (number === null ? [] : this.#model.answersTo(number)));
+      const changing = answers.filter(({ hasChanged }) => hasChanged).map(({ index }) => index);
+      if (changing.length > 1)
+        throw new Violation('retries', `one call changes keys in the entries ${changing.join(' and ')}`);
+    }
+  }
+
   isWaiting({ number }: Asked): boolean {
     return this.#waiting.has(number);
   }
@@ -88,9 +110,9 @@ export class ClientChecks {
         throw new Violation('progress', `request ${number} has no answer after ${Math.round(nowMs - atMs)} ms`);
   }
 
-  /** Checks the answer to a request that goes through the log. This includes errors that can only come from the log. A grant names its lease. */
-  answered({ number, leastRevision, committedIndex }: Asked, text: string, lease?: bigint): void {
-    const answers = this.#model.answersTo(lease ?? number).filter(({ index }) => index > committedIndex);
+  /** Checks the answer to a request that goes through the log. This includes errors that can only come from the log. */
+  answered({ number, leastRevision, committedIndex }: Asked, text: string, key: AnswerKey = number): void {
+    const answers = this.#model.answersTo(key).filter(({ index }) => index > committedIndex);
     const answer = answers.find((one) => one.text === text);
     if (answer === undefined) {
       const expected = answers.length === 0 ? 'it was not carried out' : answers.map((one) => one.text).join(', or ');

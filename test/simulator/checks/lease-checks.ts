@@ -9,6 +9,8 @@ export class LeaseChecks {
   readonly #world: World;
   readonly #electionMs: number;
   readonly #clockErrorMs: number;
+  /** The seconds that each lease was granted. A lease that gets the id of an earlier one has the same. */
+  readonly #ttls = new Map<bigint, number>();
   /** The earliest time at which each lease may end. */
   readonly #earliestMs = new Map<bigint, number>();
   /** When the log ended leases although no client asked for it. */
@@ -27,6 +29,7 @@ export class LeaseChecks {
   granted(id: bigint, askedMs: number, ttlSeconds: number): void {
     if (ttlSeconds * 1_000 < electionsOutlived * this.#electionMs)
       throw new Violation('leases', `lease ${id} has only ${ttlSeconds} s, so it may end during an election`);
+    this.#ttls.set(id, ttlSeconds);
     this.renewed(id, askedMs, ttlSeconds);
   }
 
@@ -35,12 +38,19 @@ export class LeaseChecks {
    * client asked the leader itself, they count from its answer, `fromMs`.
    */
   renewed(id: bigint, askedMs: number, ttlSeconds: number, fromMs = askedMs): void {
+    if (ttlSeconds > (this.#ttls.get(id) ?? ttlSeconds)) this.checkTtl(id, ttlSeconds);
     const goneForMs = askedMs - (this.#goneMs.get(id) ?? askedMs);
     if (goneForMs > this.#electionMs)
       throw new Violation('leases', `lease ${id} is renewed ${goneForMs.toFixed(0)} ms after its end`);
     this.#earliestMs.set(id, Math.max(this.#earliestMs.get(id) ?? 0, fromMs + ttlSeconds * 1_000));
     const endedMs = this.#endedMs.get(id);
     if (endedMs !== undefined) this.#check(id, endedMs);
+  }
+
+  /** Checks what a client is told about the full time of a lease. */
+  checkTtl(id: bigint, ttlSeconds: number): void {
+    const granted = this.#ttls.get(id) ?? ttlSeconds;
+    if (ttlSeconds !== granted) throw new Violation('leases', `lease ${id} has ${ttlSeconds} s, not ${granted}`);
   }
 
   /** Checks how many whole seconds a lease has left according to the newest leader. */

@@ -1,5 +1,5 @@
 /**
- * Compares the whole state of a member with what its log leads to. Keys, leases, users and compactions are compared with the model, everything
+ * Compares the whole state of a member with what its log leads to. Keys, hashes, leases, users and compactions are compared with the model, everything
  * else with what other members had after the same entries.
  */
 import { finish } from '../../../src/base/work.ts';
@@ -9,13 +9,15 @@ import { readRange } from '../../../src/server/apply/range.ts';
 import { compareIds, formatId } from '../../../src/server/cluster/ids.ts';
 import { membersJson } from '../../../src/server/cluster/member.ts';
 import type { Membership } from '../../../src/server/cluster/membership.ts';
-import type { KvHashReport } from '../../../src/server/member/api.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
 import type { MemberState } from '../../../src/server/member/state/state.ts';
+import type { KvHash } from '../../../src/server/mvcc/store-types.ts';
 import { answerText, rangeText } from '../model/answers.ts';
+import { historyHash } from '../model/history-hash.ts';
 import { textOf } from '../model/key-history.ts';
 import { readAnswer } from '../model/request-model.ts';
 import type { StateModel } from '../model/state-model.ts';
+import { grantOf, grantsText } from '../model/users-model.ts';
 import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
 
@@ -28,7 +30,8 @@ export class StateChecks {
   readonly #differenceTo: (membership: Membership, index: number) => string | null;
   /** What was first seen of each part of the state, by everything on which it depends. */
   readonly #seen = new Map<string, { readonly text: string; readonly who: string }>();
-
+  /** The hashes that the model has, by their revisions. */
+  readonly #hashes = new Map<string, number>();
   readonly #looks = new Map<string, { readonly state: MemberState; readonly index: number; readonly atMs: number }>();
 
   /** `differenceTo` returns what is wrong with the membership after an entry, or null. */
@@ -105,13 +108,21 @@ export class StateChecks {
     const raised = alarms.list().map(({ memberId }) => memberId);
     compare('alarms of', idsText(raised), idsText(expected.spaceAlarms));
     compare('cluster version', membership.version(), expected.clusterVersion);
-    const { isEnabled, revision: authRevision, accounts } = expected.users;
+    compare(
+      'live keys',
+      store.index.liveKeys,
+      state.isChanging ? store.index.liveKeys : this.#model.keys.all(expected.revision).length,
+    );
+    const { isEnabled, revision: authRevision, accounts, roles } = expected.users;
     const stored = auth.userNames().map((name) => {
       const { password = zero, roles = [] } = auth.user(name) ?? {};
-      return [name, textOf(password), roles.includes('root')];
+      return [name, textOf(password), roles];
     });
-    const modelledUsers = [...accounts].map(([name, { hash, isRoot }]) => [name, hash, isRoot]).sort();
+    const modelledUsers = [...accounts].map(([name, { hash, roles }]) => [name, hash, roles]).sort();
     compare('users', `${[auth.isEnabled, auth.revision, stored]}`, `${[isEnabled, authRevision, modelledUsers]}`);
+    const storedRoles = auth.roleNames().map((name) => name + grantsText(auth.permissionsOf(name)?.map(grantOf) ?? []));
+    const modelledRoles = [...roles].map(([name, grants]) => name + grantsText(grants)).sort();
+    compare('roles', `${storedRoles}`, `${modelledRoles}`);
     const difference = this.#differenceTo(membership, index);
     if (difference !== null) throw new Violation('members', `after entry ${index}, ${who} ${difference}`);
     const leases = (ids: readonly bigint[], keysOf: (id: bigint) => readonly string[]): string =>
@@ -131,13 +142,38 @@ export class StateChecks {
     // While an entry is being applied, keys may already have left their leases. Requests for them wait until it is applied.
     if (!state.isChanging) compare('leases', held, modelled);
     this.#checkSame(state, expected.lastOther, who);
+    this.#checkHashes(state, who);
   }
 
   /** Checks the hash of the history up to a revision that a client was told. */
-  hashed({ hash, compactRevision, hashRevision }: KvHashReport, who: string): void {
-    // See `#checkSame`.
-    if (this.#model.keys.all(hashRevision).length > 0)
-      this.#compareWithOthers(`hash from ${compactRevision} to ${hashRevision}`, `${hash}`, who);
+  hashed({ hash, compactRevision, hashRevision }: KvHash, who: string): void {
+    const { keys } = this.#model;
+    // Without any key, etcd's hash covers what a compaction has not deleted yet, so members may differ.
+    if (keys.all(hashRevision).length === 0) return;
+    const what = `from ${compactRevision} to ${hashRevision}`;
+    const wanted = this.#hashes.get(what) ?? historyHash(keys, compactRevision, hashRevision);
+    this.#hashes.set(what, wanted);
+    if (hash !== wanted) throw new Violation('state', `${who} has the hash ${hash} ${what}, where there is ${wanted}`);
+  }
+
+  /** Checks the hashes of the compactions, and those at the edges of the history and beyond them. */
+  #checkHashes({ store }: MemberState, who: string): void {
+    const { revision, compactRevision, compactionHashes } = store;
+    for (const left of compactionHashes) {
+      this.hashed(left, who);
+      const what = `hash of the compaction from ${left.compactRevision} to ${left.hashRevision}`;
+      this.#compareWithOthers(what, `${left.hash}`, who);
+    }
+    for (const asked of [0, compactRevision - 1, compactRevision, revision + 1].filter((one) => one >= 0)) {
+      const hash = store.hashKv(asked);
+      const isKnown =
+        asked === 0 || asked >= compactRevision || compactionHashes.some((one) => one.hashRevision === asked);
+      const wanted = asked > revision ? 'future' : isKnown ? asked || revision : 'compacted';
+      const found = hash.ok ? hash.value.hashRevision : hash.error;
+      if (found !== wanted)
+        throw new Violation('state', `${who} answers ${found} for the hash at ${asked}, not ${wanted}`);
+      if (hash.ok) this.hashed(hash.value, who);
+    }
   }
 
   /** Checks that a physical compaction has deleted every change up to its revision that nobody can read any more. */
@@ -151,7 +187,7 @@ export class StateChecks {
 
   /** Checks that all members agree on the parts of the state that the model does not contain. */
   #checkSame(state: MemberState, lastOther: number, who: string): void {
-    const { membership, alarms, lessor, confState, store } = state;
+    const { membership, alarms, lessor, confState } = state;
     const { voters, learners } = confState;
     const others = [
       `members ${membersJson(membership.members()).trimEnd()}`,
@@ -167,13 +203,6 @@ export class StateChecks {
       `learners ${idsText(learners)}`,
     ];
     this.#compareWithOthers(`after entry ${lastOther}`, others.join(', '), who);
-    const hash = store.hashKv(0);
-    // Without any key, etcd's hash covers what a compaction has not deleted yet, so members may differ.
-    const all = store.range({ key: zero, rangeEnd: zero, limit: 0, revision: 0, countOnly: true });
-    if (hash.ok && all.ok && all.value.count > 0)
-      this.#compareWithOthers(`hash from ${store.compactRevision} to ${store.revision}`, `${hash.value.hash}`, who);
-    for (const { hash: left, compactRevision, hashRevision } of store.compactionHashes)
-      this.#compareWithOthers(`hash of the compaction from ${compactRevision} to ${hashRevision}`, `${left}`, who);
   }
 
   #compareWithOthers(what: string, text: string, who: string): void {

@@ -34,8 +34,11 @@ export class TimeoutChecks {
     if (nowMs - askedMs <= this.#timeoutMs) return;
     const ableMs = this.#ableSince(id);
     if (ableMs === null) return;
-    const tookMs = nowMs - Math.max(askedMs, ableMs);
-    const { name } = this.#ports.machineOf(id) ?? { name: 'a member' };
+    const sinceMs = Math.max(askedMs, ableMs);
+    const { name = 'a member', rests = [] } = this.#ports.machineOf(id) ?? {};
+    // Simulated members pause after each key, and for much longer than real ones.
+    const restedMs = rests.reduce((sum, { atMs, forMs }) => (atMs >= sinceMs ? sum + forMs : sum), 0);
+    const tookMs = nowMs - sinceMs - restedMs;
     if (tookMs > this.#timeoutMs)
       throw new Violation('reads in time', `${name} could answer a read, and took ${Math.round(tookMs)} ms`);
   }

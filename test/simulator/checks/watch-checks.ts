@@ -29,7 +29,7 @@ interface Watched {
 }
 
 const smallestKey = '\0';
-const noWatchId = -1n;
+export const noWatchId = -1n;
 
 export class WatchChecks {
   readonly #history: WatchedHistory;
@@ -56,17 +56,6 @@ export class WatchChecks {
   /** The watchers that have ended because of a compaction. The client has yet to cancel them. */
   get endedIds(): readonly bigint[] {
     return this.ids.filter((id) => this.#watchers.get(id)?.hasEnded === true);
-  }
-
-  /** What a client asks for that connects again: the same watchers, each from the first revision that it may lack. */
-  get continued(): readonly WatchCreateRequest[] {
-    const created = [...this.#watchers.values()]
-      .filter(({ hasEnded }) => !hasEnded)
-      .map(({ request, firstRevision, lastRevision, toldRevision }) => ({
-        ...request,
-        startRevision: Math.max(firstRevision, lastRevision + 1, toldRevision + 1),
-      }));
-    return [...created, ...this.#asked];
   }
 
   /** Whether all watchers exist, and those that want to know their progress were told that they have everything up to a revision. */

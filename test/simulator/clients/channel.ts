@@ -1,8 +1,15 @@
 /** How clients make calls with one answer: through a member's services, over a connection that may be slow, and not for ever. */
 import type { Random } from '../../../src/base/ports.ts';
 import { err, ok, type Result } from '../../../src/base/result.ts';
+import {
+  type CallFailure,
+  connectionFailure,
+  deadlineFailure,
+  serverFailure,
+} from '../../../src/etcd/client/call-failure.ts';
 import type { RpcError } from '../../../src/etcd/grpc/status.ts';
 import { type MethodPath, messagesOf, type RequestOf, type ResponseOf } from '../../../src/etcd/proto/methods.ts';
+import type { LocalMember } from '../../../src/server/member/member.ts';
 import type { Asked } from '../checks/client-checks.ts';
 import type { Cluster } from '../cluster.ts';
 import { oneOf } from '../one-of.ts';
@@ -21,11 +28,23 @@ export interface CallOptions {
   readonly token?: string | undefined;
   /** Whether the member must know everything that is committed when it answers. */
   readonly isLinearizable?: boolean;
+  /** Is filled in as the call goes on. */
+  readonly course?: Course;
+}
+
+/** What becomes of a call. */
+export interface Course {
+  path: string;
+  /** The number of the request, once it has reached a member. */
+  number: number | null;
+  /** What the product's client would make of the failure, if there is one. */
+  failure: CallFailure | null;
 }
 
 export interface Reply<Response> {
   readonly asked: Asked;
   readonly outcome: Result<Readonly<Response>, RpcError>;
+  readonly member: LocalMember;
   /** The last entry that the member had applied when it answered, and whether it was in the middle of the next. */
   readonly appliedIndex: number;
   readonly isChanging: boolean;
@@ -40,22 +59,27 @@ export type Attempt = (machine: Machine, options: CallOptions, done: (reply: Rep
 /** A request as its fields, or encoded. */
 export type Request<Path extends MethodPath> = Partial<RequestOf<Path>> | Uint8Array;
 
-/** Makes a call. Of a method with streams, it takes the first response. */
+/** Makes a call. Of a method with streams, it takes the first response for which `isLast` is true. */
 export function call<Path extends MethodPath>(
   { world, checks }: Cluster,
   { services }: Machine,
   path: Path,
   request: Request<Path>,
-  { timeoutMs, delayMs = 0, token, isLinearizable = false }: CallOptions,
+  options: CallOptions & { readonly isLast?: (response: Readonly<ResponseOf<Path>>) => boolean },
   done: Done<Path>,
 ): void {
+  const { timeoutMs, delayMs = 0, token, isLinearizable = false, course = newCourse(), isLast } = options;
+  course.path = path;
   let isDone = false;
-  const tell = (reply: Reply<ResponseOf<Path>> | null): void => {
-    if (!isDone) world.after(0, () => checks.verify(() => done(reply)));
+  const tell = (reply: Reply<ResponseOf<Path>> | null, failure: CallFailure | null): void => {
+    if (isDone) return;
     isDone = true;
+    course.failure = failure;
+    world.after(0, () => checks.verify(() => done(reply)));
   };
+  const tellOfLoss = (): void => tell(null, connectionFailure(connectionLost.message, null, course.number === null));
   if (services === null) {
-    tell(null);
+    tellOfLoss();
     return;
   }
   const { member } = services;
@@ -70,18 +94,22 @@ export function call<Path extends MethodPath>(
     const asked = owed;
     if (asked === null || (!outcome.ok && outcome.error === connectionLost)) {
       settle();
-      tell(null);
+      tellOfLoss();
       return;
     }
     if (isLinearizable) checks.released(asked, member, outcome.ok ? null : outcome.error);
     else checks.clients.settled(asked);
     owed = null;
-    tell({ asked, outcome, appliedIndex: member.appliedIndex(), isChanging: member.appliedState.isChanging });
+    const { isChanging } = member.appliedState;
+    const failure = outcome.ok ? null : serverFailure(outcome.error.code, outcome.error.message);
+    tell({ asked, outcome, member, appliedIndex: member.appliedIndex(), isChanging }, failure);
   };
   const connection = services.call(path, token ?? null, {
     isFull: false,
     message: (message) => {
-      answered(ok(codec.response.decode(message)));
+      const response = codec.response.decode(message);
+      if (isLast?.(response) === false) return;
+      answered(ok(response));
       if (path === '/etcdserverpb.Lease/LeaseKeepAlive') world.soon(() => connection.cancel());
     },
     ended: (error) => {
@@ -92,6 +120,7 @@ export function call<Path extends MethodPath>(
   const send = (): void =>
     connection.send(() => {
       owed = checks.clients.ask(world.nowMs, member);
+      course.number = owed.number;
       return numbered(bytes, owed.number);
     });
   if (delayMs === 0) send();
@@ -99,9 +128,13 @@ export function call<Path extends MethodPath>(
   if (timeoutMs === undefined) return;
   world.after(timeoutMs, () => {
     if (isDone) return;
-    tell(null);
+    tell(null, deadlineFailure());
     world.after(delayMs, () => connection.cancel(settle));
   });
+}
+
+export function newCourse(): Course {
+  return { path: '', number: null, failure: null };
 }
 
 /** Returns how one call in `oneIn` goes: its client gives up at any moment up to `timeoutMaxMs`, and its connection may be slow. */

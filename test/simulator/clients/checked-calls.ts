@@ -1,11 +1,24 @@
 /** Writes and reads whose answers are compared with the model. */
 import { type RpcError, rpcErrors } from '../../../src/etcd/grpc/status.ts';
-import type { RangeRequest, TxnRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { encodeTxnRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
+import {
+  newRangeRequest,
+  type RangeRequest,
+  type RequestOp,
+  type TxnRequest,
+} from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import {
+  encodeDeleteRangeRequest,
+  encodePutRequest,
+  encodeRangeRequest,
+  encodeTxnRequest,
+} from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import type { ResponseOf } from '../../../src/etcd/proto/methods.ts';
+import type { KeyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import type { Cluster } from '../cluster.ts';
 import { answerText, deleteText, putText, rangeText, txnText } from '../model/answers.ts';
+import { flawErrors } from '../model/request-flaws.ts';
 import { type Revisions, readAnswer, readTxnAnswer } from '../model/request-model.ts';
+import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
 import { type CallOptions, call, type Done, type Reply, type Request } from './channel.ts';
 
@@ -17,7 +30,19 @@ const decidingErrors: ReadonlySet<RpcError> = new Set([
   rpcErrors.compacted,
   rpcErrors.futureRevision,
   rpcErrors.noSpace,
+  ...flawErrors,
 ]);
+
+/** Errors that a member may find by itself. If the request has got into the log, they must be the result of its entry. */
+const rightsErrors: ReadonlySet<RpcError> = new Set([
+  rpcErrors.permissionDenied,
+  rpcErrors.userEmpty,
+  rpcErrors.userNotFound,
+  rpcErrors.authOldRevision,
+]);
+
+/** A request for keys. */
+export type KeyOp = Exclude<RequestOp, { readonly type: 'none' }>;
 
 export type WritePath =
   | `/etcdserverpb.KV/${'Put' | 'DeleteRange' | 'Txn' | 'Compact'}`
@@ -30,7 +55,7 @@ const texts: { readonly [Path in WritePath]: (response: Readonly<ResponseOf<Path
   '/etcdserverpb.KV/Txn': txnText,
   '/etcdserverpb.KV/Compact': ({ header }) => answerText.compaction(header?.revision ?? 0),
   '/etcdserverpb.Lease/LeaseRevoke': () => answerText.empty,
-  '/etcdserverpb.Maintenance/Alarm': ({ alarms }) => answerText.alarms(alarms.length),
+  '/etcdserverpb.Maintenance/Alarm': ({ alarms }) => answerText.alarms(alarms.map(({ memberId }) => memberId)),
 };
 
 const ignore = (): void => undefined;
@@ -47,7 +72,41 @@ export function write<Path extends WritePath>(
   call(cluster, machine, path, request, options, (reply) => {
     const text = textOf(reply, texts[path]);
     if (reply !== null && text !== null) cluster.checks.clients.answered(reply.asked, text);
+    checkRefusal(cluster, reply);
     done(reply);
+  });
+}
+
+/** Checks a refusal for lack of rights, if it has come from the log. */
+export function checkRefusal({ checks }: Cluster, reply: Reply<unknown> | null): void {
+  if (reply === null || reply.outcome.ok || !rightsErrors.has(reply.outcome.error)) return;
+  if (checks.model.answersTo(reply.asked.number).length > 0)
+    checks.clients.answered(reply.asked, answerText.error(reply.outcome.error.message));
+}
+
+export function callOf(op: KeyOp) {
+  switch (op.type) {
+    case 'range':
+      return { path: '/etcdserverpb.KV/Range', request: encodeRangeRequest(op.request) } as const;
+    case 'put':
+      return { path: '/etcdserverpb.KV/Put', request: encodePutRequest(op.request) } as const;
+    case 'deleteRange':
+      return { path: '/etcdserverpb.KV/DeleteRange', request: encodeDeleteRangeRequest(op.request) } as const;
+    case 'txn':
+      return { path: '/etcdserverpb.KV/Txn', request: encodeTxnRequest(op.request) } as const;
+  }
+}
+
+/** Makes a request that has flaws. It must fail, and not for a flaw that it does not have. */
+export function refused(cluster: Cluster, machine: Machine, op: KeyOp, flaws: readonly RpcError[]): void {
+  const { path, request } = callOf(op);
+  call(cluster, machine, path, request, {}, (reply) => {
+    if (reply === null) return;
+    const error = reply.outcome.ok ? null : reply.outcome.error;
+    // A member looks at its space first.
+    if (error !== null && (flaws.includes(error) || error === rpcErrors.noSpace || !decidingErrors.has(error))) return;
+    const wanted = flaws.map(({ message }) => message).join(', or ');
+    throw new Violation('answers', `request ${reply.asked.number} gets "${error?.message ?? 'done'}", not ${wanted}`);
   });
 }
 
@@ -98,6 +157,34 @@ export function read(
     );
   else
     call(cluster, machine, '/etcdserverpb.KV/Range', request, how, (reply) => check(reply, textOf(reply, rangeText)));
+}
+
+/** Reads a range through RangeStream, which neither sorts nor filters. Together, the chunks must be the answer to a Range. */
+export function readInChunks(
+  cluster: Cluster,
+  machine: Machine,
+  { key, rangeEnd, limit, revision, serializable, keysOnly, countOnly }: RangeRequest,
+  options: CallOptions,
+  done: (reply: Reply<unknown> | null) => void,
+): void {
+  const { clients, model } = cluster.checks;
+  const request = newRangeRequest({ key, rangeEnd, limit, revision, serializable, keysOnly, countOnly });
+  const isLinearizable = !serializable;
+  const kvs: KeyValue[] = [];
+  const isLast = ({ rangeResponse }: ResponseOf<'/etcdserverpb.KV/RangeStream'>): boolean => {
+    kvs.push(...(rangeResponse?.kvs ?? []));
+    return rangeResponse?.header !== null;
+  };
+  call(cluster, machine, '/etcdserverpb.KV/RangeStream', request, { ...options, isLinearizable, isLast }, (reply) => {
+    // A compaction between two chunks ends the call.
+    const isCut = kvs.length > 0 && reply?.outcome.ok === false;
+    const text = textOf(reply, ({ rangeResponse: last }) => (last === null ? 'nothing' : rangeText({ ...last, kvs })));
+    if (reply !== null && text !== null && !isCut)
+      clients.read(reply.asked, reply.appliedIndex, isLinearizable, text, (now) =>
+        readAnswer(model.keys, request, now),
+      );
+    done(reply);
+  });
 }
 
 /** Returns null if the reply does not say what has happened. */

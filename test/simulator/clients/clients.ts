@@ -3,17 +3,18 @@
  * member that accepts calls. Some give up, and try again at another member. Every answer is checked.
  */
 import type { Random } from '../../../src/base/ports.ts';
-import { newRangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { encodeTxnRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
+import { newRangeRequest, type RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import { alarmAction, alarmType } from '../../../src/etcd/proto/etcdserverpb-maintenance.ts';
 import type { Burst, ClientHabits, RequestPlan } from '../choices.ts';
 import type { Cluster } from '../cluster.ts';
+import { flawsOf } from '../model/request-flaws.ts';
 import type { Scenario } from '../scenario.ts';
 import type { Machine } from '../world/machine.ts';
 import { type Attempt, anyServer, hurry, type Request } from './channel.ts';
-import { read, type WritePath, write } from './checked-calls.ts';
+import { callOf, read, readInChunks, refused, type WritePath, write } from './checked-calls.ts';
 import { LeaseClients } from './lease-clients.ts';
 import { type KnownCluster, Requests } from './requests.ts';
+import { RetryingClient } from './retrying-client.ts';
 
 const allKeys = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
 
@@ -42,18 +43,20 @@ export class Clients {
   readonly #habits: ClientHabits;
   readonly #texts: Requests;
   readonly #leases: LeaseClients;
+  readonly #retrying: RetryingClient;
   #isStopped = false;
 
   constructor(
     cluster: Cluster,
     random: Random,
-    { requests, habits, keyBytes }: Pick<Scenario, 'requests' | 'habits' | 'keyBytes'>,
+    { requests, habits, keys }: Pick<Scenario, 'requests' | 'habits' | 'keys'>,
   ) {
     this.#cluster = cluster;
     this.#plan = requests;
     this.#habits = habits;
     this.#random = random;
-    this.#texts = new Requests(random, keyBytes);
+    this.#texts = new Requests(random, keys);
+    this.#retrying = new RetryingClient(cluster, random);
     this.#leases = new LeaseClients(cluster, random, habits.lateRenewals, (attempt, machine) =>
       this.#try(writeTimeoutMaxMs, attempt, machine),
     );
@@ -107,6 +110,7 @@ export class Clients {
 
   stop(): void {
     this.#isStopped = true;
+    this.#retrying.isStopped = true;
   }
 
   #anyMachine(last: Machine | null = null): Machine | undefined {
@@ -118,17 +122,21 @@ export class Clients {
     const texts = this.#texts;
     const known = this.#known(machine);
     const action = this.#random.below(200 + extraReads);
-    if (action < 65) this.#write(machine, '/etcdserverpb.KV/Put', texts.put(known));
-    else if (action < 80) this.#write(machine, '/etcdserverpb.KV/DeleteRange', texts.delete());
-    else if (action < 120) this.#write(machine, '/etcdserverpb.KV/Txn', encodeTxnRequest(texts.txn(known)));
+    if (action < 65) this.#change(machine, () => ({ type: 'put', request: texts.put(known) }));
+    else if (action < 80) this.#change(machine, () => ({ type: 'deleteRange', request: texts.delete() }));
+    else if (action < 120) this.#change(machine, () => ({ type: 'txn', request: texts.txn(known) }));
     else if (action < 172) this.#read(machine, action >= 160);
     else if (action < 179) {
-      const revision = Math.max(1, known.revision - this.#random.below(this.#random.below(2) === 0 ? 3 : 20));
+      const revision = Math.max(1, known.revision + 1 - this.#random.below(this.#random.below(2) === 0 ? 4 : 20));
       this.#write(machine, '/etcdserverpb.KV/Compact', { revision });
     } else if (action < 180) {
       // Until this alarm is disarmed, the cluster believes that it is out of space.
       const alarm = { action: alarmAction.activate, memberId: machine.memberId, alarm: alarmType.noSpace };
       this.#write(machine, '/etcdserverpb.Maintenance/Alarm', alarm);
+      this.#write(machine, '/etcdserverpb.Maintenance/Alarm', {
+        action: alarmAction.get,
+        alarm: this.#random.below(3),
+      });
     } else if (action < 200) this.#leases.act(machine);
     else this.#read(machine, action % 2 === 0);
   }
@@ -151,12 +159,32 @@ export class Clients {
     if (first === undefined) return;
     const known = this.#known(first);
     const texts = this.#texts;
-    const request = this.#random.below(4) === 0 ? texts.readTxn(known, serializable) : texts.range(known, serializable);
-    this.#try(
-      readTimeoutMaxMs,
-      (machine, options, done) => read(this.#cluster, machine, request, options, done),
-      first,
+    const op = this.#flawless(first, () =>
+      this.#random.below(4) === 0
+        ? { type: 'txn', request: texts.readTxn(known, serializable) }
+        : { type: 'range', request: texts.range(known, serializable) },
     );
+    const inChunks = first.services?.member.release.hasRangeStream === true && this.#random.below(2) === 0;
+    const attempt: Attempt = (machine, options, done) => {
+      if (inChunks && op.type === 'range') readInChunks(this.#cluster, machine, op.request, options, done);
+      else read(this.#cluster, machine, op.request, options, done);
+    };
+    this.#try(readTimeoutMaxMs, attempt, first);
+  }
+
+  #change(first: Machine, draw: () => RequestOp & { readonly type: 'put' | 'deleteRange' | 'txn' }): void {
+    const { path, request } = callOf(this.#flawless(first, draw));
+    if (path !== '/etcdserverpb.KV/Range') this.#write(first, path, request);
+  }
+
+  /** Draws requests until one has no flaw, and returns that. The machine must refuse the others. */
+  #flawless<Op extends Exclude<RequestOp, { readonly type: 'none' }>>(machine: Machine, draw: () => Op): Op {
+    for (;;) {
+      const op = draw();
+      const flaws = flawsOf(op);
+      if (flaws.length === 0) return op;
+      if (!this.#isStopped) refused(this.#cluster, machine, op, flaws);
+    }
   }
 
   #write<Path extends WritePath>(first: Machine, path: Path, request: Request<Path>): void {
@@ -170,11 +198,11 @@ export class Clients {
     this.#try(writeTimeoutMaxMs, attempt, first);
   }
 
-  /** Makes a call. Every second client that gets no answer tries again at another member. */
+  /** Makes a call with the product's client. If that gets no answer, every second application calls again, at another member. */
   #try(timeoutMaxMs: number, attempt: Attempt, machine = this.#anyMachine()): void {
     if (machine === undefined || this.#isStopped) return;
     this.requests++;
-    attempt(machine, hurry(this.#random, hurriedOneIn, timeoutMaxMs), (reply) => {
+    this.#retrying.callOf(attempt)(machine, hurry(this.#random, hurriedOneIn, timeoutMaxMs), (reply) => {
       if (reply === null && this.#random.below(2) === 0) this.#try(timeoutMaxMs, attempt, this.#anyMachine(machine));
     });
   }

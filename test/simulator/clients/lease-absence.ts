@@ -2,6 +2,7 @@
 import { decodeLoggedRequest } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Entry, entryType } from '../../../src/etcd/proto/raftpb.ts';
 import type { RaftChecks } from '../checks/raft-checks.ts';
+import { textOf } from '../model/key-history.ts';
 import type { StateModel } from '../model/state-model.ts';
 import { Violation } from '../violation.ts';
 
@@ -33,4 +34,13 @@ export function checkListed(model: StateModel, index: number, ids: readonly bigi
   const [listed, wanted] = [ids, model.leasesAfter(index)].map((some) => [...some].sort().join(', '));
   if (listed !== wanted)
     throw new Violation('leases', `after entry ${index}, ${listed} are listed instead of ${wanted}`);
+}
+
+/** Checks that a lease has had exactly these keys at some moment since an entry. */
+export function checkKeys(model: StateModel, id: bigint, sinceIndex: number, keys: readonly Uint8Array[]): void {
+  const told = keys.map(textOf).sort().join();
+  const oldest = model.after(sinceIndex).revision;
+  for (let revision = model.keys.newest; revision >= oldest; revision--)
+    if (model.keysOfLease(id, revision).join() === told) return;
+  throw new Violation('leases', `lease ${id} has not had the keys [${told}] since revision ${oldest}`);
 }

@@ -5,7 +5,7 @@ import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../world/machine.ts';
 import { type Attempt, call } from './channel.ts';
 import { grant, write } from './checked-calls.ts';
-import { checkGone, checkListed } from './lease-absence.ts';
+import { checkGone, checkKeys, checkListed } from './lease-absence.ts';
 
 /** The most leases that clients hold at a time. */
 const leasesMax = 6;
@@ -49,6 +49,8 @@ export class LeaseClients {
     if (id === undefined) this.#try(this.#grant(this.#anyLease()), machine);
     else if (action === 0) this.#try(this.#list, machine);
     else if (action === 1) this.#try(this.#revoke(id), machine);
+    else if (action < 4) for (const one of this.ids) this.#try(this.#renew(one), machine);
+    else if (action < 6) this.#try(this.#lookUp(id), machine);
     else this.#try(this.#renew(id), machine);
   }
 
@@ -91,6 +93,20 @@ export class LeaseClients {
       const ids = reply.outcome.value.leases.map((lease) => lease.id);
       checkListed(this.#cluster.checks.model, reply.appliedIndex, ids);
     });
+
+  /** The leader answers this. It may be one that lags behind, and does not know yet that it leads no more. */
+  #lookUp(id: bigint): Attempt {
+    const { checks } = this.#cluster;
+    return (machine, options, done) => {
+      const oldest = Math.min(...this.#cluster.running().map(({ member }) => member?.appliedIndex() ?? 0));
+      call(this.#cluster, machine, '/etcdserverpb.Lease/LeaseTimeToLive', { id, keys: true }, options, (reply) => {
+        done(reply);
+        if (reply?.outcome.ok !== true || reply.outcome.value.grantedTtl === 0) return;
+        checks.leases.checkTtl(id, reply.outcome.value.grantedTtl);
+        checkKeys(checks.model, id, oldest, reply.outcome.value.keys);
+      });
+    };
+  }
 
   #renew(id: bigint): Attempt {
     const { checks } = this.#cluster;

@@ -1,11 +1,13 @@
 /**
  * Clients that compete for one lock, through the Lock and the Election service. Each round has a lease of its own. They give up at any
- * moment and ask another member with the same lease, or delete their place in the queue and ask again.
+ * moment and ask another member with the same lease, or delete their place in the queue and ask again. Winners proclaim, and others observe.
  */
 import type { Random } from '../../../src/base/ports.ts';
+import { type LeaderKey, leaderRequest, leaderResponse } from '../../../src/etcd/proto/v3electionpb.ts';
 import { LockChecks } from '../checks/lock-checks.ts';
 import type { Cluster } from '../cluster.ts';
-import { type CallOptions, hurry } from './channel.ts';
+import { Violation } from '../violation.ts';
+import { anyServer, type CallOptions, hurry } from './channel.ts';
 import { Script } from './script.ts';
 
 const clients = 3;
@@ -20,6 +22,7 @@ const timeoutMaxMs = 3_000;
 const longTimeoutMs = 12_000;
 /** The most requests for the lock in one round. */
 const attemptsMax = 5;
+const observeMs = 2_000;
 
 export class LockClients {
   /** How often a client has got the lock. */
@@ -39,6 +42,7 @@ export class LockClients {
   /** Lets clients begin a round whenever much happens. */
   begin(): void {
     const join = (): void => {
+      if (this.#random.below(3) === 0 && !this.#isStopped) this.#observe();
       for (let count = this.#random.below(2) * clients; this.#rounds < count && !this.#isStopped; this.#rounds++) {
         const script = new Script(this.#cluster, this.#random);
         script.run(this.#round(script).finally(() => this.#rounds--));
@@ -76,9 +80,45 @@ export class LockClients {
     await script.pause(holdMaxMs);
     this.#checks.held(lease, rev);
     const key = Buffer.from(this.#checks.keyOf(lease));
+    const leader = { name, key, rev, lease };
     const options = { timeoutMs: timeoutMaxMs };
+    if (this.#random.below(2) === 0) await this.#proclaim(script, leader);
     if (this.#random.below(2) === 0) await script.ask('/v3lockpb.Lock/Unlock', { key }, options);
-    else await script.ask('/v3electionpb.Election/Resign', { leader: { name, key, rev, lease } }, options);
+    else await script.ask('/v3electionpb.Election/Resign', { leader }, options);
+    if (this.#random.below(4) === 0) await this.#proclaim(script, leader);
+  }
+
+  /** Proclaims a value, and asks who leads. */
+  async #proclaim(script: Script, leader: LeaderKey): Promise<void> {
+    const options = { timeoutMs: timeoutMaxMs };
+    const value = `said at ${this.#cluster.world.nowMs}`;
+    const said = await script.ask('/v3electionpb.Election/Proclaim', { leader, value: Buffer.from(value) }, options);
+    const proclaimed = (revision: number | null) => this.#checks.proclaimed(leader.lease, leader.rev, value, revision);
+    if (said?.outcome.ok === true) proclaimed(said.outcome.value.header?.revision ?? 0);
+    else if (said?.outcome.error.message === 'election: not leader') proclaimed(null);
+    const told = await script.ask('/v3electionpb.Election/Leader', { name }, options);
+    if (told?.outcome.ok === true) this.#checks.told(told.outcome.value.kv, told.asked.committedIndex);
+    else if (told?.outcome.error.message === 'election: no leader') this.#checks.told(null, told.asked.committedIndex);
+  }
+
+  /** Listens for a while to who leads. Nothing is told twice. */
+  #observe(): void {
+    const { checks, world } = this.#cluster;
+    const sinceIndex = checks.raft.committedIndex;
+    const heard = new Set<number | undefined>();
+    const call = anyServer(this.#cluster, this.#random)?.services?.call('/v3electionpb.Election/Observe', null, {
+      isFull: false,
+      message: (message) =>
+        checks.compare(() => {
+          const { kv } = leaderResponse.decode(message);
+          this.#checks.told(kv, sinceIndex);
+          if (heard.has(kv?.modRevision)) throw new Violation('locks', `an observer hears twice of ${kv?.modRevision}`);
+          heard.add(kv?.modRevision);
+        }),
+      ended: () => undefined,
+    });
+    call?.send(() => leaderRequest.encode({ name }));
+    world.after(observeMs, () => call?.cancel());
   }
 
   /** Deletes the place while a request waits for its turn, and asks again beside that request. */

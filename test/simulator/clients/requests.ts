@@ -1,4 +1,4 @@
-/** Random requests of clients for a few keys. They use every feature of requests, but only in ways that members accept. [pure] */
+/** Random requests of clients for a few keys. They use every feature of requests, and some have a flaw for which members must refuse them. [pure] */
 import type { Random } from '../../../src/base/ports.ts';
 import {
   type Compare,
@@ -12,15 +12,12 @@ import {
   type RequestOp,
   type TxnRequest,
 } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { checkTxn } from '../../../src/server/apply/check-request.ts';
-import { isReadOnly } from '../../../src/server/apply/kv.ts';
 import { type KeyVersion, textOf } from '../model/key-history.ts';
 
-const keysMax = 8;
 const noBytes = new Uint8Array(0);
 const zero = Buffer.from([0]);
-/** The most operations in a transaction, as in members by default. */
-const opsMax = 128;
+/** One in this many parts of a request has a flaw. */
+const flawOneIn = 100;
 
 /** What clients know about the cluster when they ask. */
 export interface KnownCluster {
@@ -34,53 +31,58 @@ export class Requests {
   readonly #keys: readonly Buffer[];
   #values = 0;
 
-  /** Keys have at least `keyBytes` bytes. */
-  constructor(random: Random, keyBytes: number) {
+  constructor(random: Random, keys: readonly string[]) {
     this.#random = random;
-    this.#keys = Array.from({ length: keysMax }, (_, number) => Buffer.from(`k${number}`.padEnd(keyBytes, '.')));
+    this.#keys = keys.map((key) => Buffer.from(key, 'latin1'));
   }
 
   put({ leases }: KnownCluster): PutRequest {
-    const keeps = this.#chance(12);
+    const keeps = this.#chance(6);
+    const ignoreValue = keeps && this.#chance(2);
+    const ignoreLease = keeps && (!ignoreValue || this.#chance(2));
     return newPutRequest({
-      key: this.key(),
-      value: keeps && this.#chance(2) ? noBytes : this.#value(),
-      lease: !keeps && this.#chance(4) ? this.#pick(leases, 0n) : 0n,
+      key: this.#askedKey(),
+      value: (ignoreValue ? !this.#chance(8) : this.#chance(24)) ? noBytes : this.#value(),
+      lease: this.#chance(ignoreLease ? 8 : 3) ? this.#pick(leases, 0n) : 0n,
       prevKv: this.#chance(4),
+      ignoreValue,
+      ignoreLease,
     });
-  }
-
-  /** Returns a put that keeps the key's value or lease. */
-  #putAgain(): PutRequest {
-    const ignoreValue = this.#chance(2);
-    const value = ignoreValue ? noBytes : this.#value();
-    return newPutRequest({ key: this.key(), value, ignoreValue, ignoreLease: !ignoreValue || this.#chance(2) });
   }
 
   delete(): DeleteRangeRequest {
-    return { key: this.key(), rangeEnd: this.#chance(3) ? this.#rangeEnd() : noBytes, prevKv: this.#chance(3) };
+    return { key: this.#askedKey(), rangeEnd: this.#chance(3) ? this.rangeEnd() : noBytes, prevKv: this.#chance(3) };
   }
 
   range({ revision }: KnownCluster, serializable = false): RangeRequest {
-    const earlier = (): number => Math.max(0, revision - this.#random.below(40));
-    const key = this.key();
-    const rangeEnd = this.#chance(2) ? this.#rangeEnd() : noBytes;
-    const limit = this.#chance(3) ? this.#random.below(4) : 0;
-    const asOf = this.#chance(3) ? earlier() : 0;
-    // Without a sort order, etcd sorts only as many keys as the limit allows.
+    const earlier = (): number => Math.max(0, revision + 1 - this.#random.below(this.#chance(2) ? 8 : 40));
+    const bound = (): number => (this.#chance(12) ? earlier() : 0);
+    const limit = this.#chance(3) ? this.#random.below(this.#chance(2) ? 4 : 12) : 0;
     const isSorted = this.#chance(4);
     return newRangeRequest({
-      key,
-      rangeEnd,
+      ...(this.#chance(8) ? { key: zero, rangeEnd: zero } : this.#someKeys()),
       limit,
-      revision: asOf,
+      revision: this.#chance(3) ? earlier() : 0,
       serializable,
-      sortOrder: isSorted ? 1 + this.#random.below(2) : 0,
-      sortTarget: isSorted ? this.#random.below(5) : 0,
+      // Without a sort order, etcd sorts only as many keys as the limit allows.
+      sortOrder: isSorted ? this.#upTo(2, limit === 0 ? 0 : 1) : 0,
+      sortTarget: isSorted ? this.#upTo(4, 0) : 0,
       keysOnly: this.#chance(8),
       countOnly: this.#chance(8),
-      minModRevision: this.#chance(8) ? earlier() : 0,
+      minModRevision: bound(),
+      maxModRevision: bound(),
+      minCreateRevision: bound(),
+      maxCreateRevision: bound(),
     });
+  }
+
+  #someKeys(): Pick<RangeRequest, 'key' | 'rangeEnd'> {
+    return { key: this.#askedKey(), rangeEnd: this.#chance(2) ? this.rangeEnd() : noBytes };
+  }
+
+  /** Returns a value of an enumeration, or with a flaw the first that it does not have. */
+  #upTo(last: number, first: number): number {
+    return this.#chance(flawOneIn / 4) ? last + 1 : first + this.#random.below(last + 1 - first);
   }
 
   /** Returns a transaction that only reads. */
@@ -95,21 +97,21 @@ export class Requests {
   }
 
   /** Returns a transaction that goes through the log. It contains nested ones if `depth` allows it. */
-  txn(known: KnownCluster, depth = 1): TxnRequest {
+  txn(known: KnownCluster, depth = 2): TxnRequest {
     for (;;) {
       const request = {
         compare: listOf(this.#random.below(3), () => this.#compare(known)),
         success: this.#operations(known, 1 + this.#random.below(3), depth),
         failure: this.#operations(known, this.#random.below(3), depth),
       };
-      if (checkTxn(request, opsMax) === null && (depth === 0 || !isReadOnly(request))) return request;
+      if ([...request.success, ...request.failure].some(({ type }) => type !== 'range')) return request;
     }
   }
 
   #operations(known: KnownCluster, count: number, depth: number): RequestOp[] {
     return listOf(count, (): RequestOp => {
       const choice = this.#random.below(10);
-      if (choice < 4) return { type: 'put', request: this.#chance(4) ? this.#putAgain() : this.put(known) };
+      if (choice < 4) return { type: 'put', request: this.put(known) };
       if (choice < 6) return { type: 'deleteRange', request: this.delete() };
       if (choice < 9 || depth === 0) return { type: 'range', request: this.range(known) };
       return { type: 'txn', request: this.txn(known, depth - 1) };
@@ -117,7 +119,7 @@ export class Requests {
   }
 
   #compare(known: KnownCluster): Compare {
-    const key = this.key();
+    const key = this.#askedKey();
     const version = known.at(textOf(key));
     const target = this.#random.below(5);
     return {
@@ -125,7 +127,7 @@ export class Requests {
       target,
       key,
       operand: this.#operand(target, version),
-      rangeEnd: this.#chance(4) ? this.#rangeEnd() : noBytes,
+      rangeEnd: this.#chance(4) ? this.rangeEnd() : noBytes,
     };
   }
 
@@ -146,12 +148,16 @@ export class Requests {
     }
   }
 
+  #askedKey(): Uint8Array {
+    return this.#chance(flawOneIn) ? noBytes : this.key();
+  }
+
   key(): Buffer {
     return this.#pick(this.#keys, zero);
   }
 
   /** Returns the end of a range: one of the keys, the end of all keys, or the first possible key after one of them. */
-  #rangeEnd(): Buffer {
+  rangeEnd(): Buffer {
     const choice = this.#random.below(6);
     if (choice === 0) return zero;
     return choice === 1 ? Buffer.concat([this.key(), zero]) : this.key();

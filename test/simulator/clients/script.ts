@@ -29,15 +29,22 @@ export class Script {
   }
 
   /** Makes a call, at another member than the last time. Resolves to null if there is no answer. */
-  async ask<Path extends MethodPath>(
+  ask<Path extends MethodPath>(
     path: Path,
     request: Request<Path>,
     options: CallOptions,
   ): Promise<Reply<ResponseOf<Path>> | null> {
+    return this.make((machine, done) => call(this.#cluster, machine, path, request, options, done));
+  }
+
+  /** Does the same with a function that makes the call. */
+  make<Response>(
+    begin: (machine: Machine, done: (reply: Reply<Response> | null) => void) => void,
+  ): Promise<Reply<Response> | null> {
     const machine = anyServer(this.#cluster, this.#random, this.#last);
     if (machine === undefined) return this.pause(retryMaxMs).then(() => null);
     this.#last = machine;
-    return new Promise((done) => call(this.#cluster, machine, path, request, options, done));
+    return new Promise((done) => begin(machine, done));
   }
 
   /** Repeats a call until `isDone` returns true. */

@@ -1,33 +1,67 @@
 /**
- * An administrator turns authentication on, and users log in. They change passwords and rights, and go on using old tokens at any member.
- * Nothing may succeed with a password or a right that was lost before the request.
+ * An administrator turns authentication on, and users log in. They use keys and leases, change users, roles and passwords, and go on using
+ * old tokens at any member. Whether a request succeeds must follow from the password and the rights at some moment of its call.
  */
 import type { Random } from '../../../src/base/ports.ts';
-import { newRangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { type RpcError, rpcErrors } from '../../../src/etcd/grpc/status.ts';
+import type { AuthInfo } from '../../../src/etcd/proto/raft-internal.ts';
 import type { Cluster } from '../cluster.ts';
-import type { Account, Users } from '../model/users-model.ts';
+import { answerText } from '../model/answers.ts';
+import { flawsOf } from '../model/request-flaws.ts';
+import { refuseLeased } from '../model/rights-model.ts';
+import type { Moment } from '../model/state-model.ts';
+import { grantType, type Users } from '../model/users-model.ts';
 import { oneOf } from '../one-of.ts';
 import { Violation } from '../violation.ts';
 import { hashOf } from '../world/services.ts';
+import { type AuthRequest, AuthRequests, auth, authText } from './auth-requests.ts';
 import { type CallOptions, hurry, type Reply } from './channel.ts';
+import { callOf, checkRefusal, type KeyOp, read, write } from './checked-calls.ts';
+import { Requests } from './requests.ts';
 import { Script } from './script.ts';
 
-/** The guest has all rights while it has the role root, and otherwise none. */
-const names = ['root', 'guest'] as const;
-/** How many things users do soon after a burst of requests or an upheaval, and within which time. */
-const actions = 6;
-const actionsMs = 600;
+/** How many users begin soon after a burst of requests or an upheaval, within which time, and how many requests each makes. */
+const sessions = 3;
+const sessionsMs = 600;
+const sessionRequests = 6;
+/** The permissions that the first role gets. */
+const firstGrants = 4;
 /** Users keep this many tokens. */
 const loginsMax = 4;
 const hurriedOneIn = 8;
 const timeoutMaxMs = 2_000;
 const ttl = 5;
-const key = Buffer.from('secret');
+
+/** Errors of the Auth service that can only come from the log. */
+const loggedErrors: ReadonlySet<RpcError> = new Set([
+  rpcErrors.rootUserNotExist,
+  rpcErrors.rootRoleNotExist,
+  rpcErrors.userExists,
+  rpcErrors.roleExists,
+  rpcErrors.roleNotFound,
+  rpcErrors.roleEmpty,
+  rpcErrors.roleNotGranted,
+  rpcErrors.permissionNotGiven,
+  rpcErrors.permissionNotGranted,
+  rpcErrors.invalidAuthManagement,
+]);
 
 interface Login {
   readonly name: string;
   readonly password: string;
   readonly token: string;
+  readonly reply: Reply<unknown>;
+  /** The states of the members before the login. A member forgets simple tokens when it gets another state. */
+  readonly states: readonly unknown[];
+}
+
+/** What a user has asked for, and what has come of it. */
+interface Use {
+  readonly reply: Reply<unknown> | null;
+  /** Whether the member may answer without knowing everything that is committed. */
+  readonly mayLag: boolean;
+  /** Returns why the request must be refused in a state, or null. */
+  refusal(moment: Moment, requester: AuthInfo): RpcError | null;
 }
 
 export class UserClients {
@@ -36,15 +70,17 @@ export class UserClients {
   readonly #cluster: Cluster;
   readonly #random: Random;
   readonly #script: Script;
-  /** The passwords that each user was given, or may have been. */
-  readonly #passwords = new Map<string, readonly string[]>(names.map((name) => [name, [name]]));
+  readonly #keys: Requests;
+  readonly #requests: AuthRequests;
   #logins: readonly Login[] = [];
   #isStopped = false;
 
-  constructor(cluster: Cluster, random: Random) {
+  constructor(cluster: Cluster, random: Random, keys: readonly string[]) {
     this.#cluster = cluster;
     this.#random = random;
     this.#script = new Script(cluster, random);
+    this.#keys = new Requests(random, keys);
+    this.#requests = new AuthRequests(random, this.#keys);
   }
 
   begin(): void {
@@ -55,85 +91,166 @@ export class UserClients {
     this.#isStopped = true;
   }
 
+  get #now(): Moment {
+    const { model } = this.#cluster.checks;
+    return model.after(model.appliedIndex);
+  }
+
   async #setUp(): Promise<void> {
     const script = this.#script;
-    const { model } = this.#cluster.checks;
-    const until = (isTrue: (users: Users) => boolean) => () =>
-      this.#isStopped || isTrue(model.after(model.appliedIndex).users);
-    for (const name of names) {
-      const exists = until(({ accounts }) => accounts.has(name));
-      const isRoot = until(({ accounts }) => accounts.get(name)?.isRoot === true);
-      await script.insist('/etcdserverpb.Auth/UserAdd', { name, password: name }, exists);
-      await script.insist('/etcdserverpb.Auth/UserGrantRole', { user: name, role: 'root' }, isRoot);
-    }
-    const isEnabled = until((users) => users.isEnabled);
-    await script.insist('/etcdserverpb.Auth/AuthEnable', {}, isEnabled);
-    const actSoon = (): void => {
-      for (let count = actions; count > 0 && !this.#isStopped; count--) script.run(this.#act());
+    const insist = ({ path, request }: AuthRequest, isTrue: (users: Users) => boolean) =>
+      script.insist(path, request, () => this.#isStopped || isTrue(this.#now.users));
+    const addUser = async (user: string, role: string): Promise<void> => {
+      await insist(auth('RoleAdd', { name: role }), ({ roles }) => role === 'root' || roles.has(role));
+      await insist(this.#requests.addUser(user), ({ accounts }) => accounts.has(user));
+      await insist(auth('UserGrantRole', { user, role }), ({ accounts }) => accounts.get(user)?.roles[0] === role);
     };
-    this.#cluster.onBurst.add(actSoon);
-    this.#cluster.onUpheaval.add(actSoon);
-    actSoon();
+    await Promise.all([addUser('root', 'root'), addUser('guest', 'red')]);
+    for (let left = firstGrants; left > 0; left--) script.run(this.#ask(this.#requests.grant('red'), {}).then(ignore));
+    await insist(auth('AuthEnable', {}), ({ isEnabled }) => isEnabled);
+    const beginSessions = (): void => {
+      for (let left = sessions; left > 0; left--) script.run(this.#session());
+    };
+    this.#cluster.onBurst.add(beginSessions);
+    this.#cluster.onUpheaval.add(beginSessions);
+    beginSessions();
   }
 
-  async #act(): Promise<void> {
-    await this.#script.pause(actionsMs);
-    const login = oneOf(this.#logins, this.#random);
-    const name = oneOf(names, this.#random) ?? 'root';
-    const options = hurry(this.#random, hurriedOneIn, timeoutMaxMs);
-    if (login === undefined || this.#random.below(4) === 0) return this.#logIn(name, options);
-    if (this.#random.below(8) === 0) return this.#revoke(login, options);
-    const reply = await this.#use(name, { ...options, token: login.token });
-    if (reply?.outcome.ok !== true) return;
-    this.accepted++;
-    this.#expectPassword(reply, login, `a token of ${login.name} is accepted`);
-    this.#expect(reply, login.name, ({ isRoot }) => isRoot, `a request of ${login.name} succeeds without the right`);
-  }
-
-  async #logIn(name: string, options: CallOptions): Promise<void> {
-    const password = oneOf(this.#passwords.get(name)?.slice(-2) ?? [], this.#random) ?? '';
-    const reply = await this.#script.ask('/etcdserverpb.Auth/Authenticate', { name, password }, options);
-    if (reply?.outcome.ok !== true) return;
-    const login = { name, password, token: reply.outcome.value.token };
-    this.#expectPassword(reply, login, `${name} logs in`);
-    this.#logins = [...this.#logins, login].slice(-loginsMax);
-  }
-
-  /** Ends a lease without keys, which any user may do. */
-  async #revoke(login: Login, options: CallOptions): Promise<void> {
-    const granted = await this.#script.ask('/etcdserverpb.Lease/LeaseGrant', { ttl }, options);
-    if (granted?.outcome.ok !== true) return;
-    const { id } = granted.outcome.value;
-    const reply = await this.#script.ask('/etcdserverpb.Lease/LeaseRevoke', { id }, { ...options, token: login.token });
-    if (reply?.outcome.ok === true) this.#expectPassword(reply, login, `${login.name} ends a lease`);
-  }
-
-  /** Makes a request that needs the role root. It may concern the user with this name. */
-  #use(name: string, options: CallOptions): Promise<Reply<unknown> | null> {
-    const script = this.#script;
-    const action = this.#random.below(10);
-    if (action < 2) return script.ask('/etcdserverpb.KV/Put', { key }, options);
-    if (action < 4) return script.ask('/etcdserverpb.KV/Range', newRangeRequest({ key }), options);
-    if (action < 6) return script.ask('/etcdserverpb.Auth/UserList', {}, options);
-    if (action < 7) return script.ask('/etcdserverpb.Auth/UserGrantRole', { user: 'guest', role: 'root' }, options);
-    if (action < 8) return script.ask('/etcdserverpb.Auth/UserRevokeRole', { name: 'guest', role: 'root' }, options);
-    const earlier = this.#passwords.get(name) ?? [];
-    const password = `${name} ${earlier.length}`;
-    this.#passwords.set(name, [...earlier, password]);
-    return script.ask('/etcdserverpb.Auth/UserChangePassword', { name, password }, options);
-  }
-
-  #expectPassword(reply: Reply<unknown>, { name, password }: Login, what: string): void {
-    this.#expect(reply, name, ({ hash }) => hash === hashOf(password), `${what} after the password has changed`);
-  }
-
-  /** Checks that something was true of a user at some moment of a call. */
-  #expect({ asked }: Reply<unknown>, name: string, isTrue: (account: Account) => boolean, problem: string): void {
-    const { model } = this.#cluster.checks;
-    for (let index = Math.min(asked.committedIndex, model.appliedIndex); index <= model.appliedIndex; index++) {
-      const account = model.after(index).users.accounts.get(name);
-      if (account !== undefined && isTrue(account)) return;
+  async #session(): Promise<void> {
+    await this.#script.pause(sessionsMs);
+    let login = this.#random.below(3) === 0 ? undefined : oneOf(this.#logins, this.#random);
+    for (let left = sessionRequests; left > 0 && !this.#isStopped; left--) {
+      const options = hurry(this.#random, hurriedOneIn, timeoutMaxMs);
+      const { users } = this.#now;
+      // Without a token, the certificate of root counts.
+      if (this.#random.below(5) === 0 || !users.isEnabled) await this.#ask(this.#requests.any(users), options);
+      else if (login === undefined) login = await this.#logIn(options);
+      else if (!this.#check(login, await this.#askAnything({ ...options, token: login.token }))) login = undefined;
     }
-    throw new Violation('users', problem);
+  }
+
+  async #ask({ path, request, key }: AuthRequest, options: CallOptions): Promise<Reply<unknown> | null> {
+    const reply = await this.#script.ask(path, request, options);
+    if (reply === null) return null;
+    const { clients } = this.#cluster.checks;
+    const { asked, outcome } = reply;
+    if (outcome.ok) clients.answered(asked, authText(outcome.value), key);
+    else if (loggedErrors.has(outcome.error)) clients.answered(asked, answerText.error(outcome.error.message), key);
+    checkRefusal(this.#cluster, reply);
+    return reply;
+  }
+
+  async #logIn(options: CallOptions): Promise<Login | undefined> {
+    const name = this.#requests.name();
+    const password = this.#requests.passwordsOf(name).at(this.#random.below(4) === 0 ? -2 : -1) ?? 'none';
+    const states = this.#cluster.running().map(({ member }) => member?.appliedState);
+    const reply = await this.#script.ask('/etcdserverpb.Auth/Authenticate', { name, password }, options);
+    if (reply === null) return undefined;
+    const { asked, outcome } = reply;
+    const isRight = ({ users }: Moment): boolean => hasPassword(users, { name, password });
+    if (!outcome.ok) {
+      if (outcome.error === rpcErrors.authFailed)
+        this.#expect(asked.committedIndex, (moment) => !isRight(moment), `${name} fails with the right password`);
+      return undefined;
+    }
+    this.#expect(asked.committedIndex, isRight, `${name} logs in with a wrong password`);
+    const login = { name, password, token: outcome.value.token, reply, states };
+    this.#logins = [...this.#logins, login].slice(-loginsMax);
+    return login;
+  }
+
+  async #askAnything(options: CallOptions): Promise<Use> {
+    const script = this.#script;
+    const { model } = this.#cluster.checks;
+    const action = this.#random.below(12);
+    if (action < 8) return this.#askForKeys(options);
+    if (action < 10) {
+      // The answer is compared with that of the entry, which also depends on the user's rights.
+      const reply = await this.#ask(this.#requests.any(this.#now.users), options);
+      return { reply, mayLag: false, refusal: () => (reply?.outcome.ok === false ? reply.outcome.error : null) };
+    }
+    if (action < 11) {
+      const leased = ({ revision }: Moment) =>
+        model.keys.all(revision).flatMap(({ key, version }) => (version.lease === 0n ? [] : [key]));
+      const reply = await script.ask('/etcdserverpb.Lease/LeaseLeases', {}, options);
+      return { reply, mayLag: true, refusal: (at, user) => refuseLeased(at.users, user, grantType.read, leased(at)) };
+    }
+    const granted = await script.ask('/etcdserverpb.Lease/LeaseGrant', { ttl }, {});
+    const id = granted?.outcome.ok === true ? granted.outcome.value.id : 1n;
+    const reply = await script.make((machine, done) =>
+      write(this.#cluster, machine, '/etcdserverpb.Lease/LeaseRevoke', { id }, options, done),
+    );
+    const body = { type: 'leaseRevoke', request: { id } } as const;
+    return { reply, mayLag: false, refusal: (moment, user) => model.refuseUser(moment, body, user) };
+  }
+
+  async #askForKeys(options: CallOptions): Promise<Use> {
+    const cluster = this.#cluster;
+    const { model } = cluster.checks;
+    const { revision } = this.#now;
+    const leases = model.leasesAfter(model.appliedIndex);
+    const known = { revision, leases, at: (key: string) => model.keys.at(key, revision) };
+    const keys = this.#keys;
+    const action = this.#random.below(8);
+    let op: KeyOp;
+    if (action < 3) op = { type: 'range', request: keys.range(known, action === 0) };
+    else if (action < 5) op = { type: 'put', request: keys.put(known) };
+    else if (action < 6) op = { type: 'deleteRange', request: keys.delete() };
+    else op = { type: 'txn', request: keys.txn(known) };
+    if (flawsOf(op).length > 0) return this.#askForKeys(options);
+    const { path, request } = callOf(op);
+    const reply = await this.#script.make((machine, done) => {
+      if (op.type === 'range') read(cluster, machine, op.request, options, done);
+      else if (path !== '/etcdserverpb.KV/Range') write(cluster, machine, path, request, options, done);
+    });
+    return { reply, mayLag: action === 0, refusal: (moment, user) => model.refuseUser(moment, op, user) };
+  }
+
+  /** Checks what has come of a request with a token. Returns false if the token is refused. */
+  #check(login: Login, { reply, mayLag, refusal }: Use): boolean {
+    if (reply === null) return true;
+    const { name } = login;
+    const { asked, outcome } = reply;
+    const user = { username: name, authRevision: Number.POSITIVE_INFINITY };
+    if (outcome.ok) {
+      this.accepted++;
+      // A member that believes that authentication is off does not look at tokens.
+      if (this.#wasTrue(asked.appliedIndex, ({ users }) => !users.isEnabled)) return true;
+      const since = mayLag ? asked.appliedIndex : asked.committedIndex;
+      this.#expect(since, ({ users }) => hasPassword(users, login), `a token outlives the password of ${name}`);
+      // In the middle of an entry, the keys of leases are not those of any moment.
+      if (!reply.isChanging)
+        this.#expect(since, (at) => refusal(at, user) === null, `${name} succeeds without the right`);
+      return true;
+    }
+    const { error } = outcome;
+    if (error === rpcErrors.permissionDenied && !reply.isChanging)
+      this.#expect(asked.appliedIndex, (at) => refusal(at, user) === error, `${name} is denied a right`);
+    if (error !== rpcErrors.invalidAuthToken && error !== rpcErrors.authOldRevision) return true;
+    const { revision } = this.#now.users;
+    const knowsToken =
+      asked.appliedIndex >= login.reply.appliedIndex && login.states.includes(reply.member.appliedState);
+    if (knowsToken)
+      this.#expect(login.reply.asked.appliedIndex, ({ users }) => users.revision < revision, `${name} loses a token`);
+    this.#logins = this.#logins.filter((one) => one !== login);
+    return false;
+  }
+
+  /** Checks that something was true at some moment since an entry. */
+  #expect(sinceIndex: number, isTrue: (moment: Moment) => boolean, problem: string): void {
+    if (!this.#wasTrue(sinceIndex, isTrue)) throw new Violation('users', problem);
+  }
+
+  #wasTrue(sinceIndex: number, isTrue: (moment: Moment) => boolean): boolean {
+    const { model } = this.#cluster.checks;
+    for (let index = Math.min(sinceIndex, model.appliedIndex); index <= model.appliedIndex; index++)
+      if (isTrue(model.after(index))) return true;
+    return false;
   }
 }
+
+function hasPassword({ accounts }: Users, { name, password }: Pick<Login, 'name' | 'password'>): boolean {
+  return accounts.get(name)?.hash === hashOf(password);
+}
+
+function ignore(): void {}

@@ -1,6 +1,6 @@
 /**
  * Clients that watch keys, from any revision on. Some read slowly. When a stream ends, or its client gives up on it, the watchers continue at
- * another member after the last revision that they were told of, as those of clientv3 do.
+ * another member where the product's client would.
  */
 import type { Random } from '../../../src/base/ports.ts';
 import { type WatchCreateRequest, watchCreateRequest } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
@@ -8,8 +8,9 @@ import type { Cluster } from '../cluster.ts';
 import { oneOf } from '../one-of.ts';
 import type { Machine } from '../world/machine.ts';
 import { anyServer } from './channel.ts';
+import { ClientWatch } from './client-watch.ts';
 import { Requests } from './requests.ts';
-import { WatchReader } from './watch-reader.ts';
+import { historyOf, WatchReader } from './watch-reader.ts';
 
 const clients = 3;
 /** The most watchers of one client. */
@@ -26,8 +27,8 @@ const zero = Buffer.from([0]);
 export class WatchClients {
   readonly #clients: readonly WatchClient[];
 
-  constructor(cluster: Cluster, random: Random, keyBytes: number) {
-    const texts = new Requests(random, keyBytes);
+  constructor(cluster: Cluster, random: Random, keys: readonly string[]) {
+    const texts = new Requests(random, keys);
     this.#clients = Array.from({ length: clients }, () => new WatchClient(cluster, random, texts));
   }
 
@@ -78,7 +79,7 @@ class WatchClient {
       for (let count = actions; count > 0; count--)
         cluster.world.after(random.below(actionsMs), () => stream.send({ progressRequest: {} }));
     });
-    this.#connect([this.#request(1, 0)], null);
+    this.#connect([new ClientWatch(this.#request(1, 0), historyOf(cluster.checks.model))], null);
   }
 
   isUpToDate(machines: readonly Machine[]): boolean {
@@ -95,11 +96,11 @@ class WatchClient {
     this.#stream = null;
   }
 
-  #connect(requests: readonly WatchCreateRequest[], last: Machine | null): void {
+  #connect(watches: readonly ClientWatch[], last: Machine | null): void {
     if (this.#isClosed) return;
     const machine = anyServer(this.#cluster, this.#random, last);
     if (machine?.services == null) {
-      this.#cluster.world.after(reconnectMaxMs, () => this.#connect(requests, last));
+      this.#cluster.world.after(reconnectMaxMs, () => this.#connect(watches, last));
       return;
     }
     const stream: WatchReader = new WatchReader(this.#cluster, this.#random, machine, machine.services, {
@@ -110,15 +111,14 @@ class WatchClient {
       isIdle: () => this.isStopped,
     });
     this.#stream = stream;
-    for (const request of requests) stream.create(request);
+    for (const watch of watches) stream.create(watch);
   }
 
   #move(stream: WatchReader): void {
+    if (this.#stream !== stream) return;
     stream.close();
     this.#stream = null;
-    this.#cluster.world.after(this.#random.below(reconnectMaxMs), () =>
-      this.#connect(stream.checks.continued, stream.machine),
-    );
+    this.#cluster.world.after(this.#random.below(reconnectMaxMs), () => this.#connect(stream.watches, stream.machine));
   }
 
   #act(): void {
@@ -134,7 +134,7 @@ class WatchClient {
     else {
       // This request comes in the turn in which a change is applied, and maybe before its events.
       const next = action < 15 ? () => this.#watch(stream) : () => stream.send({ progressRequest: {} });
-      this.#cluster.put(stream.machine, this.#texts.key().toString(), 'watched', next);
+      this.#cluster.put(stream.machine, this.#texts.key(), 'watched', next);
     }
   }
 
@@ -143,7 +143,7 @@ class WatchClient {
     const { revision, compactRevision } = stream.store;
     // Equal watchers are served together, until one of them is cancelled.
     this.#last = (this.#random.below(3) === 0 ? this.#last : null) ?? this.#request(revision, compactRevision);
-    stream.create(this.#last);
+    stream.create(new ClientWatch(this.#last, historyOf(this.#cluster.checks.model)));
   }
 
   #request(revision: number, compactRevision: number): WatchCreateRequest {

@@ -1,21 +1,24 @@
 /** One call of Watch, whose client reads at its own pace. Everything that it is told is checked. */
 import type { Random } from '../../../src/base/ports.ts';
 import {
-  type WatchCreateRequest,
   type WatchRequest,
   type WatchResponse,
   watchRequest,
   watchResponse,
 } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
-import { WatchChecks } from '../checks/watch-checks.ts';
+import { noWatchId, WatchChecks, type WatchedHistory } from '../checks/watch-checks.ts';
 import type { Cluster } from '../cluster.ts';
+import type { StateModel } from '../model/state-model.ts';
 import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
 import type { Call, CallListener, Services } from '../world/services.ts';
+import type { ClientWatch } from './client-watch.ts';
 
 /** How long a slow client takes at most for what it has got. */
 const readMaxMs = 400;
+/** The connection is lost after one in this many fragments. A member writes all of a response at once, so no fault comes between them. */
+const lossOneIn = 16;
 
 export interface WatchReaderPorts {
   /** Called with the number of events in each response. */
@@ -23,6 +26,15 @@ export interface WatchReaderPorts {
   ended(): void;
   /** Returns whether the client has nothing else to do than to read. */
   isIdle(): boolean;
+}
+
+export function historyOf(model: StateModel): WatchedHistory {
+  return {
+    changes: model.keys.changes,
+    get compactRevision() {
+      return model.after(model.appliedIndex).compactRevision;
+    },
+  };
 }
 
 export class WatchReader implements CallListener {
@@ -38,21 +50,17 @@ export class WatchReader implements CallListener {
   readonly #unreadMax: number;
   /** For each watcher, the store that had all its events when it was created. */
   readonly #promised = new Map<bigint, KvStore | null>();
+  /** The watches that the member has created, by their ids, and those that it has yet to create. */
+  readonly #created = new Map<bigint, ClientWatch>();
+  readonly #asked: ClientWatch[] = [];
   /** The start revision of the watcher that the member is creating. */
   #startRevision = 0;
   #unread = 0;
   #isClosed = false;
 
   constructor(cluster: Cluster, random: Random, machine: Machine, services: Services, ports: WatchReaderPorts) {
-    const { model } = cluster.checks;
-    const history = {
-      changes: model.keys.changes,
-      get compactRevision() {
-        return model.after(model.appliedIndex).compactRevision;
-      },
-    };
     this.machine = machine;
-    this.checks = new WatchChecks(history, (broken) => this.#breaks(broken));
+    this.checks = new WatchChecks(historyOf(cluster.checks.model), (broken) => this.#breaks(broken));
     this.#cluster = cluster;
     this.#random = random;
     this.#services = services;
@@ -65,7 +73,14 @@ export class WatchReader implements CallListener {
     return this.#services.member.store;
   }
 
-  create(createRequest: WatchCreateRequest): void {
+  /** The watches that have not ended. */
+  get watches(): readonly ClientWatch[] {
+    return [...this.#created.values(), ...this.#asked];
+  }
+
+  create(watch: ClientWatch): void {
+    const createRequest = watch.resume();
+    this.#asked.push(watch);
     this.checks.asks(createRequest);
     this.send({ createRequest });
   }
@@ -89,7 +104,11 @@ export class WatchReader implements CallListener {
     const response = watchResponse.decode(message);
     this.#ports.received(response.events.length);
     checks.verify(() => this.#checkCompaction(response));
-    checks.compare(() => this.checks.receive(response));
+    checks.compare(() => this.#receive(response));
+    if (response.fragment && !this.#ports.isIdle() && this.#random.below(lossOneIn) === 0) {
+      this.#isClosed = true;
+      world.after(0, () => this.#ports.ended());
+    }
     if (++this.#unread < this.#unreadMax || this.isFull || this.#ports.isIdle()) return;
     this.isFull = true;
     world.after(this.#random.below(readMaxMs), () => {
@@ -101,6 +120,18 @@ export class WatchReader implements CallListener {
 
   ended(): void {
     if (!this.#isClosed) this.#ports.ended();
+  }
+
+  #receive(response: WatchResponse): void {
+    const { watchId, created } = response;
+    this.checks.receive(response);
+    if (created) {
+      const watch = this.#asked.shift();
+      if (watch?.take(response) === true) this.#created.set(watchId, watch);
+      return;
+    }
+    for (const [id, watch] of this.#created)
+      if ((watchId === id || watchId === noWatchId) && !watch.take(response)) this.#created.delete(id);
   }
 
   /** So little is written here that every stream has room for what a compaction deletes. Only a snapshot may take events away. */

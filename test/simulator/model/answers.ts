@@ -24,7 +24,8 @@ export const answerText = {
     `txn at ${revision} ${succeeded ? 'succeeds' : 'fails'} {${responses.join('; ')}}`,
   compaction: (revision: number) => `compaction at ${revision}`,
   lease: (id: bigint) => `lease ${id}`,
-  alarms: (count: number) => `${count} alarms`,
+  alarms: (members: readonly bigint[]) => `alarms of [${members.join()}]`,
+  list: (items: readonly string[]) => `[${items.join()}]`,
   empty: 'done',
   error: (message: string) => `error: ${message}`,
 };

@@ -23,6 +23,8 @@ export interface Revisions {
   readonly revision: number;
   /** Reads below this revision are refused. -1 if there was no compaction. */
   readonly compactRevision: number;
+  /** As in `Release`. */
+  readonly keysOnlyHasLeases: boolean;
 }
 
 export function readAnswer(history: KeyHistory, request: RangeRequest, now: Revisions): string {
@@ -36,14 +38,11 @@ export function readAnswer(history: KeyHistory, request: RangeRequest, now: Revi
     request,
   );
   const isCut = request.limit > 0 && wanted.length > request.limit;
+  const hasLeases = now.keysOnlyHasLeases || request.sortTarget === sortTarget.value;
   const kvs = (isCut ? wanted.slice(0, request.limit) : wanted).map(({ key, version }) =>
-    versionText(key, request.keysOnly ? withoutValue(version) : version),
+    versionText(key, request.keysOnly ? { ...version, value: '', lease: hasLeases ? version.lease : 0n } : version),
   );
   return answerText.range(now.revision, found.length, isCut, kvs);
-}
-
-function withoutValue({ createRevision, modRevision, version, lease }: KeyVersion): KeyVersion {
-  return { value: '', createRevision, modRevision, version, lease };
 }
 
 function isWithin({ modRevision, createRevision }: KeyVersion, request: RangeRequest): boolean {
@@ -92,6 +91,9 @@ export class WriteModel {
   }
 
   put(request: PutRequest): string {
+    // In a transaction, a missing key is noticed before a missing lease.
+    if (request.lease !== 0n && !this.#hasLease(request.lease))
+      return answerText.error(rpcErrors.leaseNotFound.message);
     return this.#refusal([{ type: 'put', request }]) ?? this.#putNow(request);
   }
 
@@ -155,6 +157,7 @@ export class WriteModel {
         return readAnswer(this.#history, op.request, {
           revision: this.revision,
           compactRevision: this.#before.compactRevision,
+          keysOnlyHasLeases: this.#before.keysOnlyHasLeases,
         });
       case 'txn':
         return this.#runTxn(op.request, () => 0);

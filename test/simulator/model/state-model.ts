@@ -3,7 +3,7 @@
  * them except the decoding of requests.
  */
 
-import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
+import { type RpcError, rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import { alarmAction, alarmType } from '../../../src/etcd/proto/etcdserverpb-maintenance.ts';
 import type { V2Request } from '../../../src/etcd/proto/etcdserverpb-v2.ts';
 import {
@@ -13,13 +13,15 @@ import {
   requestIdOf,
 } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Entry, entryType } from '../../../src/etcd/proto/raftpb.ts';
+import { type Release, releases } from '../../../src/etcd/releases.ts';
 import { parseAttributes } from '../../../src/server/cluster/member.ts';
 import { requestNumberOf } from '../clients/request-number.ts';
 import { Violation } from '../violation.ts';
 import { answerText } from './answers.ts';
 import { KeyHistory } from './key-history.ts';
 import { type Revisions, WriteModel } from './request-model.ts';
-import { isAdmin, mayWrite, noUsers, type Users, usersAfter } from './users-model.ts';
+import { refuseKeys, refuseLeased } from './rights-model.ts';
+import { grantType, noUsers, type Users, usersAfter } from './users-model.ts';
 
 /** The answer to the request in an entry. */
 export interface ModelAnswer {
@@ -29,6 +31,12 @@ export interface ModelAnswer {
   readonly revision: number;
   readonly hasChanged: boolean;
 }
+
+/**
+ * The number of a client's request. Members write some requests anew, without the number: grants go by the id of the lease, and new users and
+ * passwords by the name of the user.
+ */
+export type AnswerKey = number | bigint | string;
 
 /** What an entry did that concerns others. A lease has expired if it has ended without a client's request. */
 export type Effect =
@@ -49,7 +57,7 @@ interface Lease {
 }
 
 /** The state after an entry. */
-interface Moment extends Revisions {
+export interface Moment extends Revisions {
   /** The last entry that changed anything other than keys. If two members have the same one, everything except their keys must be equal. */
   readonly lastOther: number;
   /** The members that are out of space. */
@@ -58,7 +66,7 @@ interface Moment extends Revisions {
   readonly users: Users;
 }
 
-const beginning: Moment = {
+const beginning = {
   revision: 1,
   compactRevision: -1,
   lastOther: 0,
@@ -69,13 +77,19 @@ const beginning: Moment = {
 
 export class StateModel {
   readonly keys = new KeyHistory();
-  #now: Moment = beginning;
-  readonly #moments: Moment[] = [beginning];
+  readonly #first: Moment;
+  #now: Moment;
+  readonly #moments: Moment[];
   /** All leases that there have been. Clients may use an id again. */
   readonly #leases: Lease[] = [];
-  /** By the numbers of the clients' requests. Members write grants anew, without the number, so these are kept by the id of the lease. */
-  readonly #answers = new Map<number | bigint, ModelAnswer[]>();
+  readonly #answers = new Map<AnswerKey, ModelAnswer[]>();
   readonly #requestIds = new Map<bigint, number>();
+
+  constructor({ keysOnlyHasLeases }: Release = releases['3.6']) {
+    this.#first = { ...beginning, keysOnlyHasLeases };
+    this.#now = this.#first;
+    this.#moments = [this.#first];
+  }
 
   /** Applies the entry that follows the last one. */
   apply(entry: Entry): Effect | null {
@@ -95,7 +109,7 @@ export class StateModel {
     const text = this.#refusal(body, header) ?? this.#applyBody(index, body, header);
     if (this.keys.newest > revision) this.#change({ revision: this.keys.newest });
     this.#moments[index] = this.#now;
-    const key = body.type === 'leaseGrant' ? body.request.id : number;
+    const key = answerKeyOf(body) ?? number;
     if (key !== null) {
       const answer = { index, text, revision: this.#now.revision, hasChanged: this.#now.revision > revision };
       this.#answers.set(key, [...this.answersTo(key), answer]);
@@ -113,6 +127,7 @@ export class StateModel {
     this.#now = {
       revision: changed.revision ?? now.revision,
       compactRevision: changed.compactRevision ?? now.compactRevision,
+      keysOnlyHasLeases: now.keysOnlyHasLeases,
       lastOther: changed.lastOther ?? now.lastOther,
       spaceAlarms: changed.spaceAlarms ?? now.spaceAlarms,
       clusterVersion: changed.clusterVersion ?? now.clusterVersion,
@@ -128,8 +143,8 @@ export class StateModel {
     this.#requestIds.set(id, number ?? 0);
   }
 
-  /** Returns the possible answers to a client's request, or to those for a lease. Empty if none was applied. */
-  answersTo(key: number | bigint): readonly ModelAnswer[] {
+  /** Returns the possible answers to a request. Empty if none was applied. */
+  answersTo(key: AnswerKey): readonly ModelAnswer[] {
     return this.#answers.get(key) ?? [];
   }
 
@@ -138,7 +153,7 @@ export class StateModel {
   }
 
   after(index: number): Moment {
-    return this.#moments[index] ?? beginning;
+    return this.#moments[index] ?? this.#first;
   }
 
   leasesAfter(index: number): bigint[] {
@@ -165,17 +180,29 @@ export class StateModel {
 
   #refusal(body: InternalBody, requester: AuthInfo | null): string | null {
     const { type } = body;
-    const { users, revision } = this.#now;
     const grows =
       type === 'put' ||
       type === 'leaseGrant' ||
       (type === 'txn' && [...body.request.success, ...body.request.failure].some((op) => op.type === 'put'));
     if (grows && this.hasSpaceAlarm) return answerText.error(rpcErrors.noSpace.message);
-    const isPermitted =
-      type === 'leaseRevoke'
-        ? isAdmin(users, requester) || this.keysOfLease(body.request.id, revision).length === 0
-        : mayWrite(users, requester) || (type !== 'put' && type !== 'deleteRange' && type !== 'txn');
-    return isPermitted ? null : answerText.error(rpcErrors.permissionDenied.message);
+    const refusal = this.refuseUser(this.#now, body, requester);
+    return refusal === null ? null : answerText.error(refusal.message);
+  }
+
+  /** Returns why a user may not make a request that concerns keys, or null. */
+  refuseUser({ users, revision }: Moment, body: InternalBody, requester: AuthInfo | null): RpcError | null {
+    const keysOf = (id: bigint) => this.keysOfLease(id, revision);
+    switch (body.type) {
+      case 'leaseRevoke':
+        return refuseLeased(users, requester, grantType.write, keysOf(body.request.id));
+      case 'range':
+      case 'put':
+      case 'deleteRange':
+      case 'txn':
+        return refuseKeys(users, requester, body, keysOf);
+      default:
+        return null;
+    }
   }
 
   #applyBody(index: number, body: InternalBody, requester: AuthInfo | null): string {
@@ -206,9 +233,11 @@ export class StateModel {
         this.#change({ lastOther: index, clusterVersion: version });
         return answerText.empty;
       }
-      default:
-        this.#change({ lastOther: index, users: usersAfter(this.#now.users, body, requester) });
-        return answerText.empty;
+      default: {
+        const { users, text } = usersAfter(this.#now.users, body, requester);
+        this.#change({ lastOther: index, users });
+        return text;
+      }
     }
   }
 
@@ -233,13 +262,20 @@ export class StateModel {
   }
 
   #alarm({ action, memberId, alarm }: { action: number; memberId: bigint; alarm: number }): string {
-    if (alarm === alarmType.corrupt) throw new Violation('alarms', 'a member raises an alarm: it found damage');
     const { spaceAlarms } = this.#now;
+    if (action === alarmAction.get)
+      return answerText.alarms(alarm === alarmType.corrupt ? [] : spaceAlarms.toSorted((a, b) => (a < b ? -1 : 1)));
+    if (alarm === alarmType.corrupt) throw new Violation('alarms', 'a member raises an alarm: it found damage');
     const others = spaceAlarms.filter((id) => id !== memberId);
     const isRaised = action === alarmAction.activate;
     this.#change({ spaceAlarms: isRaised ? [...others, memberId] : others });
-    return answerText.alarms(isRaised || others.length < spaceAlarms.length ? 1 : 0);
+    return answerText.alarms(isRaised || others.length < spaceAlarms.length ? [memberId] : []);
   }
+}
+
+function answerKeyOf(body: InternalBody): AnswerKey | null {
+  if (body.type === 'leaseGrant') return body.request.id;
+  return body.type === 'authUserAdd' || body.type === 'authUserChangePassword' ? body.request.name : null;
 }
 
 /** Returns the cluster version that a request in etcd's old form sets, or null. */

@@ -13,6 +13,8 @@ export interface SimDiskOptions {
   readonly delay?: () => Promise<void>;
   /** Makes every sync succeed without doing anything. Tests must detect such a disk. */
   readonly ignoresSync?: boolean;
+  /** Lets `writeNow` and `datasyncNow` work. Otherwise they return false. */
+  readonly blocks?: boolean;
 }
 
 /** An operation that makes something durable, or gives a file another name or none. */
@@ -176,12 +178,20 @@ export class SimDisk implements Disk {
       guard();
       return file;
     };
+    const changeNow = (action: () => void, onFailure?: () => void): true => {
+      usable();
+      if (readOnly) throw osError('EBADF', 'change of a file that is open for reading', '');
+      this.#perform(action, onFailure);
+      return true;
+    };
     const change = (action: () => void, onFailure?: () => void) =>
-      this.#next().then(() => {
-        usable();
-        if (readOnly) throw osError('EBADF', 'change of a file that is open for reading', '');
-        this.#perform(action, onFailure);
-      });
+      this.#next().then(() => void changeNow(action, onFailure));
+    const writeNow = (bytes: Buffer, position: number) =>
+      changeNow(
+        () => file.write(bytes, position),
+        () => file.write(bytes.subarray(0, wholeSectors(random, position, bytes.length)), position),
+      );
+    const blocks = this.#options.blocks === true;
     const syncNow = () => {
       this.#tell('sync', path);
       if (this.#options.ignoresSync !== true) file.sync();
@@ -193,15 +203,11 @@ export class SimDisk implements Disk {
       readNow: (buffer, position) => usable().read(buffer, position),
       writev: (buffers, position) => {
         const bytes = Buffer.concat(buffers);
-        return change(
-          () => file.write(bytes, position),
-          () => file.write(bytes.subarray(0, wholeSectors(random, position, bytes.length)), position),
-        );
+        return this.#next().then(() => void writeNow(bytes, position));
       },
-      // Every write must go through `change`, where crashes happen.
-      writeNow: () => false,
+      writeNow: (bytes, position) => blocks && writeNow(Buffer.from(bytes), position),
       datasync: sync,
-      datasyncNow: () => false,
+      datasyncNow: () => blocks && changeNow(syncNow, failSync),
       sync,
       truncate: (length) => change(() => file.truncate(length)),
       size: () => this.#next().then(() => usable().length),

@@ -6,11 +6,19 @@ import type { World } from './world.ts';
 /** Part of the path of every file of the log. Its folder has another name while it is created. */
 const logFolder = '/member/wal';
 
+/**
+ * Virtual time does not pass while code runs, so a sync that blocks takes none. If it would take longer than this, it is left to another
+ * thread, as under the product's own disk faults.
+ */
+const blockingMaxMs = 10;
+
 export interface LifeDiskPorts {
   readonly world: World;
   readonly life: Life;
   /** The machine's disk, which is kept when the process ends. */
   readonly disk: Disk;
+  /** Whether writes and syncs may block the process. */
+  readonly blocks: boolean;
   /** Returns how long a sync takes, in milliseconds. It is drawn anew for each sync. */
   syncMs(isLog: boolean): number;
   /** Called before each operation that changes the disk. The process may end, or the disk may fail, at this point. */
@@ -22,6 +30,8 @@ export interface LifeDiskPorts {
 export class LifeDisk implements Disk {
   /** The syncs of files in the log's folder: how many have begun, and the last of them that has ended. */
   readonly logSyncs = { begun: 0, ended: 0 };
+  /** How long syncs would have blocked the process so far. */
+  blockedMs = 0;
   readonly #ports: LifeDiskPorts;
   readonly #life: Life;
   readonly #disk: Disk;
@@ -70,14 +80,23 @@ export class LifeDisk implements Disk {
         logSyncs.ended = Math.max(logSyncs.ended, number);
       });
     };
+    const datasyncNow = (): boolean => {
+      const syncMs = this.#ports.syncMs(isLog);
+      if (syncMs > blockingMaxMs || this.#endsBeforeChange()) return false;
+      this.#ports.beforeSync();
+      if (!file.datasyncNow()) return false;
+      this.blockedMs += syncMs;
+      if (isLog) logSyncs.ended = ++logSyncs.begun;
+      return true;
+    };
+    const { blocks } = this.#ports;
     return {
       read: (buffer, position) => (life.hasEnded ? never() : life.wait(file.read(buffer, position))),
       readNow: (buffer, position) => file.readNow(buffer, position),
       writev: (buffers, position) => (this.#endsBeforeChange() ? never() : life.wait(file.writev(buffers, position))),
-      // Every write must be a step, at which the process may end.
-      writeNow: () => false,
+      writeNow: (bytes, position) => blocks && !this.#endsBeforeChange() && file.writeNow(bytes, position),
       datasync: () => sync(() => file.datasync()),
-      datasyncNow: () => false,
+      datasyncNow: () => blocks && datasyncNow(),
       sync: () => sync(() => file.sync()),
       truncate: (length) => (this.#endsBeforeChange() ? never() : life.wait(file.truncate(length))),
       size: () => (life.hasEnded ? never() : life.wait(file.size())),

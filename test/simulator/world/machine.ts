@@ -28,18 +28,17 @@ import { type WalWatcher, watchWal } from './watched-wal.ts';
 import type { World } from './world.ts';
 
 /** Small pages, segments and caches, so that a few entries suffice to cause everything that can happen to files. */
-export const walOptions = {
+const walOptions = {
   segmentBytes: 4096,
   zeroWindowBytes: 4096,
   zeroChunkBytes: 2048,
   readChunkBytes: 8192,
-  monotonicMs: () => 0,
 };
 const intervals = { purgeMs: 4_000, leaseCheckpointMs: 1_500 };
 /** On a disk with late operations, it takes longer than this to remove old files. */
 const shortPurgeMs = 500;
-/** The most that watchers are sent at once while they catch up. */
-const smallBatches = { revisions: 3, bytes: 1_000 };
+/** The most that watchers are sent at once while they catch up, and the most history that they read in vain. */
+const smallBatches = { revisions: 3, bytes: 1_000, skipsBeyond: 2 };
 const databaseOptions = { pageSize: 1024, cacheBytesMax: 64 * 1024, initialMapBytes: 0 };
 const tokenTtlMs = 300_000;
 
@@ -95,6 +94,7 @@ export interface MachineOptions {
   readonly segmentBytes: number;
   readonly databaseBytesMax: number;
   readonly signsTokens: boolean;
+  readonly hasQuickSyncs: boolean;
   readonly hardware: Hardware;
   peersOf(machine: Machine): Peers;
 }
@@ -127,6 +127,8 @@ export class Machine {
   links: PeerLinks | null = null;
   /** When the last sync ends that a fault has made slow. */
   strainedUntilMs = 0;
+  /** The pauses in long work that have taken time. */
+  readonly rests: { readonly atMs: number; readonly forMs: number }[] = [];
   readonly #options: MachineOptions;
   readonly #delays: OperationDelays | null;
   #life: Life | null = null;
@@ -147,10 +149,10 @@ export class Machine {
     const { lateOperations } = options.hardware;
     const delays = lateOperations === null ? null : new OperationDelays(options.world, lateOperations);
     this.#delays = delays;
-    this.disk = new SimDisk(
-      seededRandom(options.random.below(2 ** 31)),
-      delays === null ? {} : { delay: () => delays.next() },
-    );
+    this.disk = new SimDisk(seededRandom(options.random.below(2 ** 31)), {
+      blocks: true,
+      ...(delays !== null && { delay: () => delays.next() }),
+    });
   }
 
   get isRunning(): boolean {
@@ -183,6 +185,7 @@ export class Machine {
       world,
       life,
       disk: this.disk,
+      blocks: this.#options.hasQuickSyncs,
       syncMs: (isLog) => this.#syncMs(isLog),
       beforeChange: () => this.#step(),
       beforeSync: () => {
@@ -299,7 +302,8 @@ export class Machine {
       });
     const from = { disk, openDatabase, turn: () => life.turn() };
     const peers = this.#options.peersOf(this);
-    const opened = await openMember(config, from, logger, { ...walOptions, segmentBytes }, peers);
+    const ownWalOptions = { ...walOptions, segmentBytes, monotonicMs: () => disk.blockedMs };
+    const opened = await openMember(config, from, logger, ownWalOptions, peers);
     if (!opened.ok) throw new Error(opened.error);
     this.memberId = opened.value.memberId;
     this.#options.opened(this, opened.value);
@@ -341,7 +345,11 @@ export class Machine {
         ...(keysAtOnce === 1 && { watchBatches: smallBatches }),
         rest: (callback) => {
           if (longRestOneIn > 1 && random.below(longRestOneIn) > 0) life.soon(callback);
-          else life.clock.after(random.below(20), callback);
+          else {
+            const forMs = random.below(20);
+            this.rests.push({ atMs: life.clock.monotonicMs(), forMs });
+            life.clock.after(forMs, callback);
+          }
         },
       },
     });

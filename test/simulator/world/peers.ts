@@ -7,6 +7,7 @@ import type { KvHashReport } from '../../../src/server/member/api.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
 import type { PeerHashError, Peers, RemoteAnswer } from '../../../src/server/member/peers.ts';
 import type { LeaseAnswer } from '../../../src/server/member/state/lease-keeper.ts';
+import { RenewalBatches, renewAtOnce } from '../../../src/server/peer/questions/renewal-batches.ts';
 import { type PeerNetwork, SimLinks } from './links.ts';
 import type { Machine } from './machine.ts';
 import { questionsOf } from './questions.ts';
@@ -27,6 +28,13 @@ export function peersOf(local: Machine, net: PeerNetwork): Peers {
     const answer = await askMember(leader, asked, timeoutMs);
     return answer === null || answer.type === 'notPrimary' || answer.type === 'failed' ? { type: 'failed' } : answer;
   };
+  const batches = new RenewalBatches(
+    (leader, body, timeoutMs) =>
+      askLease<Buffer>(leader.id, timeoutMs, ({ leases }, done) =>
+        done({ type: 'found', value: renewAtOnce(leases.keeper, Buffer.from(body)) }),
+      ),
+    (callback) => net.world.endOfTurn(callback, local),
+  );
   const findMembers: FetchMembers = async (peers) => {
     const asked = net.machines.filter(({ url }) => peers.flat().includes(url));
     const found = await Promise.all(
@@ -67,8 +75,14 @@ export function peersOf(local: Machine, net: PeerNetwork): Peers {
       return answer ?? err(rpcErrors.noLeader);
     },
     leases: {
-      renew: (leader, id, timeoutMs) =>
-        askLease<number>(leader.id, timeoutMs, (member, done) => member.leases.keeper.renew(id, done)),
+      renew: async (leader, id, timeoutMs) => {
+        const deadlineMs = net.world.nowMs + timeoutMs;
+        const ttl = await batches.renew(leader, id, timeoutMs);
+        if (ttl > 0) return { type: 'found', value: ttl };
+        const leftMs = deadlineMs - net.world.nowMs;
+        if (leftMs <= 0) return { type: 'failed' };
+        return askLease<number>(leader.id, leftMs, (member, done) => member.leases.keeper.renew(id, done));
+      },
       timeToLive: (leader, request, timeoutMs) =>
         askLease(leader.id, timeoutMs, (member, done) => member.leases.keeper.timeToLive(request, done)),
     },

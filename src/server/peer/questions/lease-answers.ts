@@ -11,7 +11,7 @@ import { encodeLeaseInternal } from '../../../etcd/proto/lease-life.ts';
 import { type LeaseAnswer, type LeaseKeeper, notPrimary } from '../../member/state/lease-keeper.ts';
 import { answerError } from '../http-answers.ts';
 import { leaseContentType } from './leases.ts';
-import { renewalBytes } from './renewal-batches.ts';
+import { renewAtOnce } from './renewal-batches.ts';
 
 /** The largest request. It contains only ids. */
 const requestBytesMax = 64 * 1024;
@@ -31,21 +31,14 @@ export async function answerRenewal(
   });
 }
 
-/** Answers a request to `renewalsPath` with the renewals that are certain at once. The others would hold these up. */
+/** Answers a request to `renewalsPath`. */
 export async function answerRenewals(
   keeper: LeaseKeeper,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   const ids = await messageIn(request, response, (bytes) => Buffer.from(bytes));
-  if (ids === null) return;
-  const seconds = Buffer.alloc(ids.length);
-  for (let at = 0; at + renewalBytes <= ids.length; at += renewalBytes) {
-    keeper.renew(ids.readBigInt64BE(at), (answer) => {
-      if (answer.type === 'found' && !response.writableEnded) seconds.writeBigInt64BE(BigInt(answer.value), at);
-    });
-  }
-  answerMessage(response, seconds);
+  if (ids !== null) answerMessage(response, renewAtOnce(keeper, ids));
 }
 
 /** Answers a request to `internalLeasesPath`. */

@@ -32,8 +32,9 @@ const questionsWaitingMax = 10_000;
 export class PeerLeases implements LeaderLeases {
   readonly #requester: Requester;
   readonly #clock: Clock;
-  readonly #batches = new RenewalBatches((leader, body, timeoutMs) =>
-    this.#ask(leader, renewalsPath, body, timeoutMs, (bytes) => Buffer.from(bytes)),
+  readonly #batches = new RenewalBatches(
+    (leader, body, timeoutMs) => this.#ask(leader, renewalsPath, body, timeoutMs, (bytes) => Buffer.from(bytes)),
+    setImmediate,
   );
   #asking = 0;
   /** In the order of their arrival. */

@@ -8,9 +8,10 @@
  */
 import type { ClusterMember } from '../../member/api.ts';
 import type { RemoteAnswer } from '../../member/peers.ts';
+import type { LeaseKeeper } from '../../member/state/lease-keeper.ts';
 
 export const renewalsPath = '/leases/renewals';
-export const renewalBytes = 8;
+const renewalBytes = 8;
 /** The most renewals in one request. */
 const renewalsMax = 4096;
 
@@ -27,12 +28,15 @@ type Post = (leader: ClusterMember, body: Uint8Array, timeoutMs: number) => Prom
 
 export class RenewalBatches {
   readonly #post: Post;
+  readonly #schedule: (callback: () => void) => void;
   #open: Batch | null = null;
   /** The last leader that has not known the path. */
   #unableId = 0n;
 
-  constructor(post: Post) {
+  /** `schedule` runs a callback at the end of the turn. */
+  constructor(post: Post, schedule: (callback: () => void) => void) {
     this.#post = post;
+    this.#schedule = schedule;
   }
 
   /** Resolves to the seconds that the leader has given the lease, or to 0 if the caller has to ask for it alone. */
@@ -47,7 +51,7 @@ export class RenewalBatches {
   }
 
   #begin(leader: ClusterMember, timeoutMs: number): Batch {
-    const turn = new Promise((done) => setImmediate(done));
+    const turn = new Promise<void>((done) => this.#schedule(done));
     const batch: Batch = { leader, ids: [], timeoutMs, answer: turn.then(() => this.#send(batch)) };
     this.#open = batch;
     return batch;
@@ -62,4 +66,17 @@ export class RenewalBatches {
     if (answer.type === 'notFound') this.#unableId = batch.leader.id;
     return answer.type === 'found' && answer.value.length === body.length ? answer.value : null;
   }
+}
+
+/** Returns the leader's answer to a request. It has the renewals that are certain at once, because the others would hold these up. */
+export function renewAtOnce(keeper: LeaseKeeper, ids: Buffer): Buffer {
+  const seconds = Buffer.alloc(ids.length);
+  let isAnswered = false;
+  for (let at = 0; at + renewalBytes <= ids.length; at += renewalBytes) {
+    keeper.renew(ids.readBigInt64BE(at), (answer) => {
+      if (answer.type === 'found' && !isAnswered) seconds.writeBigInt64BE(BigInt(answer.value), at);
+    });
+  }
+  isAnswered = true;
+  return seconds;
 }
