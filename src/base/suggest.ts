@@ -8,7 +8,7 @@ export function suggest(word: string, known: readonly string[]): string | null {
   let best: string | null = null;
   let bestDistance = editsMax + 1;
   for (const candidate of known) {
-    const distance = editDistance(word, candidate);
+    const distance = editDistance(word, candidate, 1);
     if (distance < bestDistance && distance < candidate.length) {
       best = candidate;
       bestDistance = distance;
@@ -17,8 +17,8 @@ export function suggest(word: string, known: readonly string[]): string | null {
   return best;
 }
 
-/** Counts insertions, deletions, replacements and swaps of neighbours (optimal string alignment). */
-function editDistance(a: string, b: string): number {
+/** Counts insertions, deletions, replacements and swaps of neighbours. With a `swapCost` of 2, this is the Levenshtein distance. */
+export function editDistance(a: string, b: string, swapCost: 1 | 2): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, at) => at);
   for (let i = 1; i <= a.length; i++) {
@@ -27,7 +27,7 @@ function editDistance(a: string, b: string): number {
       const replaced = (last[j - 1] ?? 0) + (a[i - 1] === b[j - 1] ? 0 : 1);
       let cost = Math.min((last[j] ?? 0) + 1, (row[j - 1] ?? 0) + 1, replaced);
       if (i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1]) {
-        cost = Math.min(cost, (beforeLast[j - 2] ?? 0) + 1);
+        cost = Math.min(cost, (beforeLast[j - 2] ?? 0) + swapCost);
       }
       row.push(cost);
     }

@@ -12,8 +12,9 @@ import { settle, withOvermind, withSettingsFiles } from './read-settings.ts';
 import { commonFlags, fileFlags } from './shared-flags.ts';
 
 async function main(argv: readonly string[]): Promise<number> {
-  const parsed = await parseArguments(commands, argv);
-  const [first = '-'] = argv;
+  const [first = '-', ...rest] = argv;
+  // The words that a shell wants completed are not flags of this call.
+  const parsed = await parseArguments(commands, first === '__complete' ? [first, '--', ...rest] : argv);
   // The flags of a command that does not exist are beside the point.
   if (!parsed.ok && !first.startsWith('-') && !Object.hasOwn(commands, first)) return unknownCommand(argv);
   if (!parsed.ok) return misused(`${parsed.error}\nRun clusterctl help for the flags.`);

@@ -3,7 +3,6 @@ import { listAllCommands } from '../../src/cli/command.ts';
 import { commands } from '../../src/cli/command-table.ts';
 import { answer } from '../../src/cli/completion/answer.ts';
 import { whatIsWanted } from '../../src/cli/completion/question.ts';
-import { completionScripts } from '../../src/cli/completion/scripts.ts';
 
 // Compiling all commands takes seconds, which must not count against the first test that needs them.
 await listAllCommands(commands);
@@ -19,11 +18,8 @@ async function complete(...line: string[]): Promise<string[]> {
   const current = line.pop() ?? '';
   const question = await whatIsWanted(commands, line, current);
   if (question === null) return [];
-  const text = await answer(question.wanted, current, names);
-  return text
-    .trimEnd()
-    .split('\n')
-    .map((one) => one.split('\t')[0] ?? '');
+  const { directive, lines } = await answer(question.wanted, current, names);
+  return [directive, ...lines.map((one) => one.split('\t')[0] ?? '')];
 }
 
 describe('completion', () => {
@@ -196,9 +192,4 @@ describe('completion', () => {
     const question = await whatIsWanted(commands, ['-f', 'other', 'start', '-d', 'dir'], '');
     expect(Object.fromEntries(question?.given ?? [])).toEqual({ procfile: 'other', basedir: 'dir' });
   });
-});
-
-it.each([...completionScripts])('the script for %s says how to use it, and asks __complete', (shell, script) => {
-  expect(script).toContain(`clusterctl completion ${shell}`);
-  expect(script).toContain('__complete --');
 });

@@ -96,19 +96,29 @@ describe('completion of what runs', () => {
     const supervisor = new Run(installation, { cwd, args: ['start', '-m', 'web=2', 'web'] });
     await supervisor.seen(/web\.2 +\| Starting/);
     const offered = async () => {
-      const asked = new Run(installation, { cwd, args: ['__complete', '--', 'run', 'stop', ''] });
+      const asked = new Run(installation, { cwd, args: ['__complete', 'run', 'stop', ''] });
       await asked.ended;
       return asked.stdout.toString();
     };
     // Completion guesses the names if the supervisor does not answer within a quarter of a second, which happens on a busy machine.
-    await expect.poll(offered, { timeout: 20_000 }).toBe('words\nweb.1\nweb.2\n');
+    await expect.poll(offered, { timeout: 20_000 }).toBe('web.1\nweb.2\n:4\n');
     await supervisor.endBy('SIGTERM');
   });
 
   it('has nothing to say to a line that makes no sense', async () => {
-    const asked = new Run(installation, { cwd, args: ['__complete', '--', 'start', '--nosuch', ''] });
+    const asked = new Run(installation, { cwd, args: ['__complete', 'start', '--nosuch', ''] });
     expect((await asked.ended).code).toBe(1);
     expect(asked.stdout.toString() + asked.stderr).toBe('');
+  });
+
+  it.each([
+    [['start', '--color=al'], 'words\n--color=always\n'],
+    [['start', '-m', 'wo'], 'open\nwork=\n'],
+    [['-f', ''], 'files\n'],
+  ])('answers %j as the installed scripts of earlier releases expect it', async (words, text) => {
+    const asked = new Run(installation, { cwd, args: ['__complete', '--', ...words] });
+    await asked.ended;
+    expect(asked.stdout.toString()).toBe(text);
   });
 
   it('names the shells that there are scripts for', async () => {

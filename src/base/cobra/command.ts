@@ -4,6 +4,7 @@
  */
 import { goQuote } from '../go/quote.ts';
 import { err, ok, type Result } from '../result.ts';
+import { editDistance } from '../suggest.ts';
 import { boolFlag, type FlagTable } from './flags.ts';
 import { flagOfLetter, isSwitch } from './parse-flags.ts';
 
@@ -155,23 +156,9 @@ function unknownCommand(root: Command<unknown>, typed: string): string {
   return `unknown command ${goQuote(typed)} for ${goQuote(nameOf(root))}${hint}`;
 }
 
-/** How many letters may differ between what was typed and what is suggested. */
+/** How many letters may differ between what was typed and what is suggested. Two swapped letters count as two. */
 const distanceMax = 2;
 
 function isNear(typed: string, name: string): boolean {
-  return name.startsWith(typed.toLowerCase()) || editDistance(typed.toLowerCase(), name) <= distanceMax;
-}
-
-/** Returns how many letters must be added, removed or replaced to turn one word into the other (Levenshtein). */
-function editDistance(from: string, to: string): number {
-  let row = Array.from({ length: to.length + 1 }, (_, j) => j);
-  for (let i = 1; i <= from.length; i++) {
-    const next = [i];
-    for (let j = 1; j <= to.length; j++) {
-      const kept = from[i - 1] === to[j - 1];
-      next.push(kept ? (row[j - 1] ?? 0) : 1 + Math.min(row[j - 1] ?? 0, row[j] ?? 0, next[j - 1] ?? 0));
-    }
-    row = next;
-  }
-  return row[to.length] ?? 0;
+  return name.startsWith(typed.toLowerCase()) || editDistance(typed.toLowerCase(), name, 2) <= distanceMax;
 }

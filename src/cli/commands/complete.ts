@@ -1,6 +1,7 @@
-/** `clusterctl __complete -- WORD… CURRENT` is what the scripts of `clusterctl completion` call each time somebody presses Tab. */
+/** `clusterctl __complete WORD… CURRENT` is what the scripts of `clusterctl completion` call each time somebody presses Tab. */
 import { statSync } from 'node:fs';
 import { homedir } from 'node:os';
+import { completionsText } from '../../base/cobra/completions.ts';
 import { readTextFile } from '../../base/files/text-file.ts';
 import { procfileOf } from '../../run/options.ts';
 import type { RunStatus } from '../../supervisor/control/protocol.ts';
@@ -25,7 +26,10 @@ export const command = defineCommand({
 });
 
 /** Prints the completions. If anything goes wrong, there is nothing to complete and nothing to report. */
-async function complete(commands: CommandTable, typed: readonly string[]): Promise<number> {
+async function complete(commands: CommandTable, words: readonly string[]): Promise<number> {
+  // Installed scripts of an earlier release begin with `--`. They expect whole words, and the name of the directive before them.
+  const isOldScript = words.length > 1 && words[0] === '--';
+  const typed = isOldScript ? words.slice(1) : words;
   const current = typed.at(-1) ?? '';
   const question = await whatIsWanted(commands, typed.slice(0, -1).map(withHome), current);
   if (question === null) return exitCode.failed;
@@ -38,7 +42,10 @@ async function complete(commands: CommandTable, typed: readonly string[]): Promi
   const entries = async () => entryNames(flags);
   const processes = async () => (await runningStatus(flags))?.processes.map((one) => one.name) ?? entryNames(flags);
   const faults = async () => (await runningStatus(flags))?.faults.map((one) => one.id) ?? [];
-  return print(await answer(question.wanted, current, { entries, processes, faults }));
+  const { directive, lines } = await answer(question.wanted, current, { entries, processes, faults });
+  if (isOldScript) return print(`${[directive, ...lines].join('\n')}\n`);
+  const [flag = ''] = /^-[^=]*=/.exec(current) ?? [];
+  return print(completionsText({ directive, lines: lines.map((line) => line.slice(flag.length)) }));
 }
 
 /** Expands `~/`, because shells pass on what was typed before they expand it. */

@@ -1,12 +1,12 @@
 /** `clusterctl completion SHELL` prints the script that makes a shell ask `clusterctl __complete`. */
 
+import { completionScript } from '../../base/cobra/completion-scripts.ts';
 import { defineCommand } from '../command.ts';
 import { misused } from '../complain.ts';
-import { completionScripts } from '../completion/scripts.ts';
 import { oneOf } from '../completion/wanted.ts';
 import { print } from '../output.ts';
 
-const shells = [...completionScripts.keys()];
+const shells = ['bash', 'zsh', 'fish'];
 
 export const command = defineCommand({
   summary: 'Print a script that completes commands with Tab',
@@ -15,7 +15,7 @@ export const command = defineCommand({
   operands: [oneOf(...shells)],
   flags: {},
   run({ words: [shell = ''] }) {
-    const script = completionScripts.get(shell);
-    return script === undefined ? misused(`completion needs a shell: ${shells.join(', ')}`) : print(script);
+    if (!shells.includes(shell)) return misused(`completion needs a shell: ${shells.join(', ')}`);
+    return print(completionScript(shell, 'clusterctl'));
   },
 });

@@ -1,5 +1,6 @@
-/** Writes the answer to a shell that asks for completions. Its first line says how to treat the others. Pure. */
+/** Finds the answer to a shell that asks for completions. Pure. */
 import { unreachable } from '../../base/assert.ts';
+import type { Completions } from '../../base/cobra/completions.ts';
 import { roleTargets } from '../../faults/target-resolver.ts';
 import type { Candidate, Wanted } from './wanted.ts';
 
@@ -11,11 +12,8 @@ export interface Names {
   faults(): Promise<readonly string[]>;
 }
 
-/**
- * After `words` and `open`, each line is a candidate, with a tab and a summary if it has one; after `open`, the shell adds no blank. After
- * `files` and `folders`, the shell finds them itself. A prefix such as `--env=` is part of the candidates, but not of files.
- */
-export async function answer(wanted: Wanted, current: string, names: Names): Promise<string> {
+/** The lines are whole words: a prefix such as `--env=` is part of them. */
+export async function answer(wanted: Wanted, current: string, names: Names): Promise<Completions> {
   if (wanted.type === 'candidates') return list('words', wanted.candidates, current);
   const { kind, prefix, used } = wanted;
   const fresh = (all: readonly string[]) =>
@@ -24,7 +22,7 @@ export async function answer(wanted: Wanted, current: string, names: Names): Pro
     case 'words':
       return list('words', fresh(kind.words), current);
     case 'wordsOrFiles':
-      return /[/.~]/.test(current) ? 'files\n' : list('words', fresh(kind.words), current);
+      return /[/.~]/.test(current) ? list('files', [], current) : list('words', fresh(kind.words), current);
     case 'entries':
       return list('words', fresh(await names.entries()), current);
     case 'processes':
@@ -46,7 +44,7 @@ export async function answer(wanted: Wanted, current: string, names: Names): Pro
     }
     case 'files':
     case 'folders':
-      return `${kind.type}\n`;
+      return list(kind.type, [], current);
     case 'anything':
       return list('words', [], current);
     default:
@@ -54,9 +52,7 @@ export async function answer(wanted: Wanted, current: string, names: Names): Pro
   }
 }
 
-function list(mode: 'words' | 'open', all: readonly Candidate[], current: string): string {
+function list(directive: Completions['directive'], all: readonly Candidate[], current: string): Completions {
   const matching = all.filter(({ word }) => word.startsWith(current));
-  return [mode, ...matching.map(({ word, summary }) => (summary === '' ? word : `${word}\t${summary}`))]
-    .map((line) => `${line}\n`)
-    .join('');
+  return { directive, lines: matching.map(({ word, summary }) => (summary === '' ? word : `${word}\t${summary}`)) };
 }

@@ -1,7 +1,4 @@
-/**
- * Answers the question of a shell, `__complete WORDS… WORD`: what may WORD become? Each answer is a line with a description after a tab, and
- * the last line tells the shell what else to offer. All as in cobra, so that scripts of the real etcdctl work too.
- */
+/** Answers `__complete` for etcd's tools exactly as cobra does, so that the scripts of the real etcdctl work too. */
 import {
   type Command,
   commandOf,
@@ -13,21 +10,16 @@ import {
   type Path,
   sortedCommands,
 } from '../../../base/cobra/command.ts';
+import { type Completions, completionsText } from '../../../base/cobra/completions.ts';
 import type { Flag, FlagTable } from '../../../base/cobra/flags.ts';
 import { flagsOf } from '../../../base/cobra/interpret.ts';
 import { flagOfLetter, isSwitch, type ParsedFlags, parseFlags } from '../../../base/cobra/parse-flags.ts';
 import type { Host } from './host.ts';
 
-/** What the shell does besides offering the answers (cobra's ShellCompDirective). */
-const directives = {
-  files: { code: 0, name: 'ShellCompDirectiveDefault' },
-  nothing: { code: 4, name: 'ShellCompDirectiveNoFileComp' },
-  folders: { code: 16, name: 'ShellCompDirectiveFilterDirs' },
-} as const;
+const directiveNames = { files: 'Default', words: 'NoFileComp', folders: 'FilterDirs' } as const;
 
-interface Answer {
-  readonly lines: readonly string[];
-  readonly directive: keyof typeof directives;
+interface Answer extends Completions {
+  readonly directive: keyof typeof directiveNames;
   /** What went wrong, or ''. */
   readonly problem?: string;
 }
@@ -36,12 +28,10 @@ interface Answer {
 export function printCompletions(root: Command<unknown>, given: readonly string[], host: Host): number {
   const [question = '', ...words] = given;
   const { lines, directive, problem } = complete(root, words.slice(0, -1), words.at(-1) ?? '');
-  const { code, name } = directives[directive];
   if (problem !== undefined) host.complain(`[Error] ${problem}\n`);
   const shown = question === '__completeNoDesc' ? lines.map((line) => line.split('\t', 1)[0] ?? '') : lines;
-  host.print(shown.map((line) => `${line}\n`).join(''));
-  host.print(`:${code}\n`);
-  host.complain(`Completion ended with directive: ${name}\n`);
+  host.print(completionsText({ lines: shown, directive }));
+  host.complain(`Completion ended with directive: ShellCompDirective${directiveNames[directive]}\n`);
   return 0;
 }
 
@@ -56,10 +46,10 @@ export function complete(root: Command<unknown>, words: readonly string[], typed
   const before = awaiting === null || typed.startsWith('-') ? found.value.words : found.value.words.slice(0, -1);
   const parsed = parseFlags(flagsOf(path), before);
   if (!parsed.ok) return failed(`Error while parsing flags from args [${before.join(' ')}]: ${parsed.error}`);
-  if (parsed.value.values['help'] === true) return { lines: [], directive: 'nothing' };
+  if (parsed.value.values['help'] === true) return { lines: [], directive: 'words' };
   if (awaiting !== null) return valuesOf(awaiting.flag);
   return typed.startsWith('-') && !typed.includes('=') && !hasEnded
-    ? { lines: flagNames(path, parsed.value, typed), directive: 'nothing' }
+    ? { lines: flagNames(path, parsed.value, typed), directive: 'words' }
     : argumentsOf(root, path, parsed.value, typed);
 }
 
@@ -117,7 +107,7 @@ function argumentsOf(root: Command<unknown>, path: Path<unknown>, { args, given 
   const command = commandOf(path);
   if (command.action === 'help') {
     const topic = findCommand(root, args);
-    return { lines: topic.ok ? subcommands(commandOf(topic.value.path), typed) : [], directive: 'nothing' };
+    return { lines: topic.ok ? subcommands(commandOf(topic.value.path), typed) : [], directive: 'words' };
   }
   const isFirst = args.length === 0 && !Object.keys(command.flags).some((name) => given.has(name));
   const commands = isFirst ? subcommands(command, typed) : [];
@@ -125,9 +115,9 @@ function argumentsOf(root: Command<unknown>, path: Path<unknown>, { args, given 
   const words = command.arguments?.words ?? null;
   if (words !== null) {
     const fitting = args.length === 0 ? words.filter((word) => word.startsWith(typed)) : [];
-    return { lines: [...lines, ...fitting], directive: args.length === 0 ? 'nothing' : 'files' };
+    return { lines: [...lines, ...fitting], directive: args.length === 0 ? 'words' : 'files' };
   }
-  return { lines, directive: isFirst && command.commands.length > 0 ? 'nothing' : 'files' };
+  return { lines, directive: isFirst && command.commands.length > 0 ? 'words' : 'files' };
 }
 
 function subcommands(command: Command<unknown>, typed: string): readonly string[] {

@@ -19,7 +19,7 @@ export function completionCommand(program: string): Command<Action> {
     ].join('\n'),
     arguments: { count: 1, words: shells },
     action: async ({ parsed, host }) => {
-      const { completionScript } = await import('./completion-scripts.ts');
+      const { completionScript } = await import('../../../base/cobra/completion-scripts.ts');
       host.print(completionScript(parsed.args[0] ?? '', program));
     },
   });

@@ -1,30 +1,53 @@
 /**
- * The scripts of `etcdctl completion` and `etcdutl completion`. They decide nothing themselves: they pass the words typed so far to the
- * program's `__complete`, whose answer is described in complete.ts.
+ * The completion scripts of clusterctl, etcdctl and etcdutl. They decide nothing themselves: they pass the words typed so far to the program's
+ * `__complete`, whose answer is described in completions.ts.
  */
 
 /** PROGRAM stands for the name of the program. */
 const bash = `# Completion of PROGRAM for bash: eval "$(PROGRAM completion bash)" in ~/.bashrc,
 # or this text as a file called PROGRAM in ~/.local/share/bash-completion/completions.
 _PROGRAM() {
-  local line=\${COMP_LINE:0:COMP_POINT} words=() answers=() answer directive= current cut=
-  # bash cuts words at = and : too, so they are read from the line again.
-  read -ra words <<< "$line"
-  [[ $line == *[[:space:]] ]] && words+=("")
-  current=\${words[\${#words[@]} - 1]}
-  while IFS= read -r answer; do
-    [[ $answer == :* ]] && directive=\${answer#:} || answers+=("$answer")
-  done < <("\${words[0]/#\\~/$HOME}" __complete "\${words[@]:1}" 2>/dev/null)
+  local rest=\${COMP_LINE:0:COMP_POINT} typed=() count=0 word i
+  # bash cuts words at = and : too; a blank in the line is what really ends one.
+  for ((i = 0; i < COMP_CWORD; i++)); do
+    word=\${COMP_WORDS[i]}
+    if [[ $count -gt 0 && $rest != [[:space:]]* ]]; then
+      typed[count - 1]+=$word
+    else
+      typed[count++]=$word
+    fi
+    rest=\${rest#"\${rest%%[![:space:]]*}"}
+    rest=\${rest#"$word"}
+  done
+  local current=\${rest#"\${rest%%[![:space:]]*}"}
+  if [[ $rest != [[:space:]]* && $count -gt 1 ]]; then
+    current=\${typed[--count]}$current
+    unset "typed[count]"
+  fi
+  typed=("\${typed[@]//[\\\\\\"\\']/}")
+  current=\${current//[\\\\\\"\\']/}
+
+  local lines=() line directive=
+  while IFS= read -r line; do
+    [[ $line == :* ]] && directive=\${line#:} || lines+=("\${line%%$'\\t'*}")
+  done < <("\${typed[0]/#\\~/$HOME}" __complete "\${typed[@]:1}" "$current" 2>/dev/null)
   case $directive in
     0) compopt -o default 2>/dev/null ;;
+    6) compopt -o nospace 2>/dev/null ;;
     16) compopt -o dirnames 2>/dev/null ;;
   esac
-  # What bash has cut off already must not come again.
-  [[ $current == -*=* ]] && { [[ $COMP_WORDBREAKS == *=* ]] || cut=\${current%%=*}=; current=\${current#*=}; }
+
+  # The answers lack a flag's "--name=". What bash has cut off already must not come again.
+  local flag= cut=
+  [[ $current == -*=* ]] && flag=\${current%%=*}=
+  [[ $current == *=* && $COMP_WORDBREAKS == *=* ]] && cut=\${current%=*}=
   COMPREPLY=()
-  for answer in "\${answers[@]}"; do
-    answer=\${answer%%$'\\t'*}
-    [[ $answer == "$current"* ]] && COMPREPLY+=("$cut$answer")
+  for line in "\${lines[@]}"; do
+    line=$flag$line
+    [[ $line == "$current"* ]] || continue
+    line=\${line#"$cut"}
+    [[ $line == *[!A-Za-z0-9_./,:=@%+-]* ]] && printf -v line %q "$line"
+    COMPREPLY+=("$line")
   done
 }
 # The bash 3.2 of macOS has no compopt, so it offers files whenever nothing else fits.
@@ -35,7 +58,7 @@ const zsh = `#compdef PROGRAM
 # Completion of PROGRAM for zsh: source <(PROGRAM completion zsh) in ~/.zshrc, after compinit,
 # or this text as a file called _PROGRAM in a folder of $fpath.
 _PROGRAM() {
-  local -a lines names shown
+  local -a lines names shown space
   local line directive
   lines=("\${(@f)$("\${(Q)words[1]/#\\~/$HOME}" __complete "\${(@Q)words[2,CURRENT-1]}" "\${(Q)PREFIX}" 2>/dev/null)}")
   directive=\${lines[-1]#:}
@@ -43,8 +66,9 @@ _PROGRAM() {
     names+=("\${line%%$'\\t'*}")
     shown+=("\${line/$'\\t'/  -- }")
   done
-  compset -P '-*='
-  (( $#names )) && compadd -l -d shown -a names
+  compset -P 1 '-*='
+  [[ $directive == 6 ]] && space=(-S '')
+  (( $#names )) && compadd -l "$space[@]" -d shown -a names
   case $directive in
     0) (( $#names )) || _files ;;
     16) _files -/ ;;
