@@ -1,5 +1,5 @@
 /**
- * Decides whether a member of this version may join a running cluster (etcd server/etcdserver/cluster_util.go). This depends on the cluster
+ * Decides whether a member of this version may join a running cluster. This depends on the cluster
  * version that its members report. During a downgrade, only a member of the lower version may join. [pure]
  */
 import { formatId } from './ids.ts';
@@ -8,11 +8,6 @@ import { isBefore, minorVersion, nextMinorVersion } from './versions.ts';
 
 /** The lowest cluster version. No member of etcd 3 joins a cluster below it. */
 const lowest = '3.0.0';
-
-export interface AllowedVersions {
-  readonly min: string;
-  readonly max: string;
-}
 
 /** The questions to members of a running cluster. */
 export interface VersionQuestions {
@@ -49,33 +44,35 @@ export async function isCompatible(
   ask: VersionQuestions,
   warn: Warn,
 ): Promise<boolean> {
-  const told = await Promise.all(remotes.map(async (member) => ({ member, text: await ask.clusterVersion(member) })));
-  const allowed = allowedVersions(serverVersion, canAgree && (await isBeingDowngraded(remotes, ask)));
-  let known = false;
-  for (const { member, text } of told) {
-    if (text === null) continue;
-    const version = minorVersion(text);
-    const remote = { 'remote-member-id': formatId(member.id), 'remote-member-cluster-version': version ?? text };
-    if (version === null) warn('failed to parse cluster version of remote member', remote);
-    else if (isBefore(version, allowed.min)) {
-      const minimum = { 'minimum-cluster-version-supported': allowed.min };
-      warn('cluster version of remote member is not compatible; too low', { ...remote, ...minimum });
-      return false;
-    } else if (isBefore(allowed.max, version)) {
-      const maximum = { 'maximum-cluster-version-supported': allowed.max };
-      warn('cluster version of remote member is not compatible; too high', { ...remote, ...maximum });
-      return false;
-    } else known = true;
+  const answers = await Promise.all(
+    remotes.map(async (member) => ({ member, text: await ask.clusterVersion(member) })),
+  );
+  const range = joinableVersions(serverVersion, canAgree && (await isBeingDowngraded(remotes, ask)));
+  const reports = answers.flatMap(({ member, text }) => (text === null ? [] : [reportOf(member, text)]));
+  const decided = reports.flatMap(({ version, fields }) => (version === null ? [] : [{ version, fields }]));
+  for (const { version, fields } of reports) {
+    if (version === null) warn('failed to parse cluster version of remote member', fields);
   }
-  return known;
+  const outlier = decided.find(({ version }) => isBefore(version, range.min) || isBefore(range.max, version));
+  if (outlier === undefined) return decided.length > 0;
+  const [side, bound] = isBefore(outlier.version, range.min)
+    ? ['low', { 'minimum-cluster-version-supported': range.min }]
+    : ['high', { 'maximum-cluster-version-supported': range.max }];
+  warn(`cluster version of remote member is not compatible; too ${side}`, { ...outlier.fields, ...bound });
+  return false;
 }
 
-/** Returns the cluster versions that a member may join. */
-export function allowedVersions(serverVersion: string, isDowngrade: boolean): AllowedVersions {
+/** Returns the version in a member's answer, or null if it has none, with the fields by which the log names both. */
+function reportOf({ id }: MemberRecord, text: string) {
+  const version = minorVersion(text);
+  return { version, fields: { 'remote-member-id': formatId(id), 'remote-member-cluster-version': version ?? text } };
+}
+
+/** A server speaks all cluster versions up to its own. In a downgrade, it joins only a cluster that is one step above it. */
+function joinableVersions(serverVersion: string, isDowngrade: boolean): { readonly min: string; readonly max: string } {
   const own = minorVersion(serverVersion) ?? lowest;
-  if (!isDowngrade) return { min: lowest, max: own };
-  const next = nextMinorVersion(own);
-  return { min: next, max: next };
+  const max = isDowngrade ? nextMinorVersion(own) : own;
+  return { min: isDowngrade ? max : lowest, max };
 }
 
 /** Asks whether the cluster is being downgraded. The first answer decides, because that member knows what the cluster has agreed on. */

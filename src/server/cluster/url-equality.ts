@@ -1,4 +1,4 @@
-/** Compares two lists of URLs after resolving their host names (etcd pkg/netutil). [pure] */
+/** Compares two lists of URLs after resolving their host names. [pure] */
 import { goQuote } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { compareBytes } from './peer-urls.ts';
@@ -15,15 +15,18 @@ export async function sameUrls(
   b: readonly string[],
   resolveHost: ResolveHost,
 ): Promise<Result<null, string>> {
-  if (a.length !== b.length) return err(`len(${quoted(a)}) != len(${quoted(b)})`);
   if (sameTexts(a, b)) return ok(null);
-  const resolvedA = await resolveAll(a, resolveHost);
-  if (!resolvedA.ok) return resolvedA;
-  const resolvedB = await resolveAll(b, resolveHost);
-  if (!resolvedB.ok) return resolvedB;
-  const difference = firstDifference(resolvedA.value, resolvedB.value);
-  if (difference === null) return ok(null);
-  return err(`resolved urls: ${goQuote(difference.a)} != ${goQuote(difference.b)}`);
+  // No address can make up for a missing URL, so nobody waits for a name server then.
+  if (a.length !== b.length) return err(`len(${quoted(a)}) != len(${quoted(b)})`);
+  const resolved = new Map<string, string>();
+  for (const url of new Set([...a, ...b])) {
+    const address = await withAddress(url, resolveHost);
+    if (!address.ok) return err(`failed to resolve ${goQuote(url)} (${address.error})`);
+    resolved.set(url, address.value);
+  }
+  const addresses = (urls: readonly string[]) => urls.map((url) => resolved.get(url) ?? url);
+  const difference = firstDifference(addresses(a), addresses(b));
+  return difference === null ? ok(null) : err(`resolved urls: ${goQuote(difference.a)} != ${goQuote(difference.b)}`);
 }
 
 /** Returns whether the URLs are equal as texts, in any order. */
@@ -43,24 +46,14 @@ function firstDifference(
   return null;
 }
 
-async function resolveAll(urls: readonly string[], resolveHost: ResolveHost): Promise<Result<string[], string>> {
-  const resolved: string[] = [];
-  for (const url of urls) {
-    const parts = /^(https?:\/\/)(\[[^\]]*\]|[^:/?#]*)(:.*)$/.exec(url);
-    const [, scheme = '', host = '', rest = ''] = parts ?? [];
-    if (parts === null || host === 'localhost' || /^[0-9.]+$/.test(host)) {
-      resolved.push(url);
-      continue;
-    }
-    if (host.startsWith('[')) {
-      resolved.push(scheme + canonicalIpv6(host) + rest);
-      continue;
-    }
-    const address = await resolveHost(host);
-    if (!address.ok) return err(`failed to resolve ${goQuote(url)} (${address.error})`);
-    resolved.push(scheme + (address.value.includes(':') ? `[${address.value}]` : address.value) + rest);
-  }
-  return ok(resolved);
+/** Returns a URL with the address of its host, written in one way. The error is that of `resolveHost`. */
+async function withAddress(url: string, resolveHost: ResolveHost): Promise<Result<string, string>> {
+  const [, scheme, host, rest] = /^(https?:\/\/)(\[[^\]]*\]|[^:/?#]*)(:.*)$/.exec(url) ?? [];
+  if (host === undefined || /^(?:localhost|[0-9.]+)$/.test(host)) return ok(url);
+  if (host.startsWith('[')) return ok(`${scheme}${canonicalIpv6(host)}${rest}`);
+  const address = await resolveHost(host);
+  if (!address.ok) return address;
+  return ok(`${scheme}${address.value.includes(':') ? `[${address.value}]` : address.value}${rest}`);
 }
 
 /** Returns an IPv6 address in brackets in its shortest form, with its zone. */

@@ -214,16 +214,13 @@ export class PrimaryLessor {
 }
 
 /**
- * Spreads the ends of leases, which `order` lists from the earliest to the latest. A burst lasts as long as it takes to revoke its leases, but
- * at least a second. The leases that do not fit into its first second end when it is their turn.
+ * Delays the ends of leases, which `order` lists from the earliest to the latest, just enough that no second has more than
+ * `inheritedPerSecond` of them: each ends at least a second after the one that many places before it.
  */
 function spread(ends: Float64Array, order: Uint32Array): void {
-  const revokingMs = (leases: number): number => (leases * 1_000) / inheritedPerSecond;
-  let burst = { startMs: Number.NEGATIVE_INFINITY, leases: 0 };
-  for (const place of order) {
-    const endMs = ends[place] as number;
-    if (endMs > burst.startMs + Math.max(1_000, revokingMs(burst.leases))) burst = { startMs: endMs, leases: 0 };
-    if (++burst.leases > inheritedPerSecond) ends[place] = burst.startMs + revokingMs(burst.leases);
+  for (let rank = inheritedPerSecond; rank < order.length; rank++) {
+    const [earlier, place] = [order[rank - inheritedPerSecond] as number, order[rank] as number];
+    ends[place] = Math.max(ends[place] as number, (ends[earlier] as number) + 1_000);
   }
 }
 

@@ -1,10 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  allowedVersions,
-  isCompatible,
-  othersAreQuorum,
-  type VersionQuestions,
-} from '../../../src/server/cluster/compatibility.ts';
+import { isCompatible, othersAreQuorum, type VersionQuestions } from '../../../src/server/cluster/compatibility.ts';
 import type { MemberRecord } from '../../../src/server/cluster/member.ts';
 
 const members: readonly MemberRecord[] = [1n, 2n].map((id) => ({
@@ -31,6 +26,7 @@ describe('a member of 3.6', () => {
   it('joins clusters of its own version and below', async () => {
     expect(await joins(['3.6.0', '3.6.0'])).toEqual({ fits: true, warnings: [] });
     expect(await joins(['3.0.0', '3.0.0'])).toEqual({ fits: true, warnings: [] });
+    expect((await joins(['not_decided', '3.6.0'])).fits).toBe(true);
     expect(await joins([null, '3.4.0'])).toEqual({ fits: true, warnings: [] });
   });
 
@@ -61,7 +57,7 @@ describe('a member of 3.6', () => {
   });
 
   it('joins only a cluster of 3.7 that is being downgraded', async () => {
-    expect(allowedVersions('3.6.5', true)).toEqual({ min: '3.7.0', max: '3.7.0' });
+    expect((await joins(['3.7.0', '3.8.0'], true)).fits).toBe(false);
     expect((await joins(['3.7.0', '3.7.0'], true)).fits).toBe(true);
     expect(await joins(['3.6.0', '3.6.0'], true)).toEqual({
       fits: false,

@@ -71,7 +71,26 @@ describe('the primary lessor', () => {
     const many = primaryOver(...crowd(3_000));
     const perSecond: number[] = [];
     for (let second = 10; second < 14; second++) perSecond.push(many.takeExpired(second * 1_000 + 999, 10_000).length);
-    expect(perSecond).toEqual([750, 749, 750, 750]);
+    expect(perSecond).toEqual([750, 750, 750, 750]);
+  });
+
+  it('delays an inherited lease only while its second is full, and never shortens one', () => {
+    const crowds = fc.array(fc.record({ ttl: fc.integer({ min: 1, max: 8 }), count: fc.nat(1_500) }), { maxLength: 4 });
+    const property = fc.property(crowds, (some) => {
+      const ttls = [...some, { ttl: 3, count: revocationsPerSecond }].flatMap(({ ttl, count }) =>
+        Array<number>(count).fill(ttl),
+      );
+      const primary = primaryOver(...ttls.map((ttl, i) => lease(BigInt(i), ttl)));
+      for (let second = 1, taken = 0; taken < ttls.length; second++) {
+        const due = ttls.filter((ttl) => ttl <= second).length - taken;
+        const expired = primary.takeExpired(second * 1_000, ttls.length);
+        expect(expired).toHaveLength(Math.min(750, due));
+        expect(expired.every((id) => (ttls[Number(id)] ?? 0) <= second)).toBe(true);
+        for (const id of expired) primary.revoked(id);
+        taken += expired.length;
+      }
+    });
+    fc.assert(property, { numRuns: 10 });
   });
 });
 

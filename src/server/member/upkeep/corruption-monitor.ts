@@ -11,10 +11,17 @@ import type { LogFields } from '../../log/record.ts';
 import type { KvHash } from '../../mvcc/store-types.ts';
 import type { KvHashReport } from '../api.ts';
 import type { ConsensusApi } from '../consensus/api.ts';
-import type { PeerHash, PeerHashError } from '../peers.ts';
+import type { PeerHash } from '../peers.ts';
 import type { Environment } from '../ports.ts';
 import type { StateApi } from '../state/api.ts';
-import { type CompactHashVerdict, compareCompactHashes, type Suspicion, suspicions } from './corruption.ts';
+import {
+  type CompactHashVerdict,
+  compareCompactHashes,
+  findingAtStart,
+  type StartFinding,
+  type Suspicion,
+  suspicions,
+} from './corruption.ts';
 
 export interface CorruptionSettings {
   /** --corrupt-check-time: the time between two checks of a leader; 0 means never. */
@@ -90,46 +97,22 @@ export class CorruptionMonitor {
   /** Compares a restarted member with its peers before it takes part in the cluster. The error is etcd's text. */
   async checkInitially(): Promise<Result<void, string>> {
     const { logger } = this.#environment;
-    const { peerHashes } = this.#ports;
-    const timeout = Duration.fromMs(this.#settings.timeoutMs);
-    logger.info('starting initial corruption check', { ...this.#local, timeout });
+    const refuse = (reason: string) => err(`${formatId(this.#localId)} ${reason}`);
+    logger.info('starting initial corruption check', {
+      ...this.#local,
+      timeout: Duration.fromMs(this.#settings.timeoutMs),
+    });
     const own = await this.#hash();
-    if (!own.ok) return err(`${formatId(this.#localId)} failed to fetch hash (${own.error.message})`);
-    let mismatches = 0;
-    for (const peer of await peerHashes(own.value.hashRevision)) {
-      const { answer } = peer;
-      if (!answer.ok) this.#reportSilence(own.value, peer, answer.error);
-      else if (answer.value.hash !== own.value.hash) {
-        const isSame = answer.value.compactRevision === own.value.compactRevision;
-        if (isSame) mismatches++;
-        const what = isSame ? 'hash' : 'compact revision';
-        logger.warn(`found different ${what} values from remote peer`, {
-          ...this.#initialFields(own.value, peer),
-          'remote-peer-revision': answer.value.currentRevision,
-          'remote-peer-compact-revision': answer.value.compactRevision,
-          'remote-peer-hash': answer.value.hash,
-        });
-      }
+    if (!own.ok) return refuse(`failed to fetch hash (${own.error.message})`);
+    const peers = await this.#ports.peerHashes(own.value.hashRevision);
+    const findings = peers.map((peer) => ({ peer, finding: findingAtStart(own.value, peer) }));
+    for (const { peer, finding } of findings) {
+      const warning = startWarnings[finding];
+      if (warning !== null) logger.warn(warning, { ...this.#local, ...comparedFields(own.value, peer) });
     }
-    if (mismatches > 0) return err(`${formatId(this.#localId)} found data inconsistency with peers`);
+    if (findings.some(({ finding }) => finding === 'hashDiffers')) return refuse('found data inconsistency with peers');
     logger.info('initial corruption checking passed; no corruption', this.#local);
     return ok(undefined);
-  }
-
-  #reportSilence(own: KvHashReport, peer: PeerHash, error: PeerHashError): void {
-    const message = silences[error];
-    if (message !== null) this.#environment.logger.warn(message, this.#initialFields(own, peer));
-  }
-
-  #initialFields(own: KvHashReport, { id, endpoints }: PeerHash): LogFields {
-    return {
-      ...this.#local,
-      'local-member-revision': own.hashRevision,
-      'local-member-compact-revision': own.compactRevision,
-      'local-member-hash': own.hash,
-      'remote-peer-id': formatId(id),
-      'remote-peer-endpoints': endpoints,
-    };
   }
 
   async #checkPeriodically(): Promise<void> {
@@ -297,10 +280,29 @@ export class CorruptionMonitor {
   }
 }
 
-/** etcd's texts for peers that have no hash for a starting member. It logs none for a peer that does not answer. */
-const silences: Readonly<Record<PeerHashError, string | null>> = {
+/** etcd's texts for what a starting member finds. It logs none for a peer that does not answer. */
+const startWarnings: Readonly<Record<StartFinding, string | null>> = {
+  agrees: null,
+  hashDiffers: 'found different hash values from remote peer',
+  otherCompaction: 'found different compact revision values from remote peer',
   future: 'cannot fetch hash from slow remote peer',
   compacted: 'cannot fetch hash from remote peer; local member is behind',
   clusterIdMismatch: 'cluster ID mismatch',
   failed: null,
 };
+
+/** Returns both sides of a comparison at the start, for the log. */
+function comparedFields(own: KvHashReport, { id, endpoints, answer }: PeerHash): LogFields {
+  return {
+    'local-member-revision': own.hashRevision,
+    'local-member-compact-revision': own.compactRevision,
+    'local-member-hash': own.hash,
+    'remote-peer-id': formatId(id),
+    'remote-peer-endpoints': endpoints,
+    ...(answer.ok && {
+      'remote-peer-revision': answer.value.currentRevision,
+      'remote-peer-compact-revision': answer.value.compactRevision,
+      'remote-peer-hash': answer.value.hash,
+    }),
+  };
+}

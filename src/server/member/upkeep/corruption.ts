@@ -4,7 +4,16 @@
  */
 import type { KvHash } from '../../mvcc/store-types.ts';
 import type { KvHashReport } from '../api.ts';
-import type { PeerHash } from '../peers.ts';
+import type { PeerHash, PeerHashError } from '../peers.ts';
+
+/** What a member that starts learns from a peer. Only `hashDiffers` shows that one of the two is corrupt. */
+export type StartFinding = 'agrees' | 'hashDiffers' | 'otherCompaction' | PeerHashError;
+
+export function findingAtStart(own: KvHashReport, { answer }: PeerHash): StartFinding {
+  if (!answer.ok) return answer.error;
+  if (answer.value.hash === own.hash) return 'agrees';
+  return answer.value.compactRevision === own.compactRevision ? 'hashDiffers' : 'otherCompaction';
+}
 
 /** A member that may be corrupt, and the sign of it. */
 export interface Suspicion {

@@ -1,5 +1,5 @@
 /**
- * Decides the cluster version (etcd server/etcdserver/version/monitor.go). It is the lowest version among the members' servers, or one
+ * Decides the cluster version. It is the lowest version among the members' servers, or one
  * minor version lower during a downgrade. Only the leader acts: when it first commits in its term, and then periodically. It also ends a
  * downgrade once all members have completed it.
  */
@@ -103,8 +103,9 @@ export class VersionMonitor {
     if (!enabled || this.#ending || !consensus.isLeader()) return;
     this.#ending = true;
     try {
-      const versions = await serverVersions();
-      if (this.#stopped || !consensus.isLeader() || !haveAll(versions, targetVersion)) return;
+      const running = runningVersions(await serverVersions());
+      const isComplete = running.length === 1 && running[0] === targetVersion;
+      if (!isComplete || this.#stopped || !consensus.isLeader()) return;
       logger.info('the cluster has been downgraded', { 'cluster-version': targetVersion });
       const ended = await endDowngrade();
       if (!ended.ok) logger.warn('failed to cancel downgrade', { error: ended.error });
@@ -131,40 +132,37 @@ export type VersionDecision =
       readonly version: string;
     };
 
-const keep: VersionDecision = { type: 'keep' };
-
 /**
- * Decides the next cluster version. Without a downgrade the version only ever rises. If a member does not answer, or not with a version,
- * only the first decision is made.
+ * Decides the next cluster version. It follows the oldest server upwards, and only a downgrade lowers it. While the version of a server is
+ * unknown, a cluster keeps the version that it has, or begins with the lowest.
  */
 export function nextClusterVersion(
   current: string | null,
   serverVersions: readonly (string | null)[],
   downgrade: DowngradeInfo,
 ): VersionDecision {
-  const least = leastOf(serverVersions);
-  if (current === null) return { type: 'set', version: least ?? minClusterVersion };
-  if (least === null) return keep;
-  if (!downgrade.enabled) return isBefore(current, least) ? { type: 'set', version: least } : keep;
-  const target = downgrade.targetVersion;
-  if (target === current) return keep;
-  if (target !== downgradeTarget(current)) return { type: 'invalidDowngrade', of: 'cluster-version', version: current };
-  if (target !== downgradeTarget(least))
-    return { type: 'invalidDowngrade', of: 'minimal-server-version', version: least };
-  return { type: 'set', version: target };
+  const [oldest] = runningVersions(serverVersions);
+  const isDowngrade = downgrade.enabled && current !== null && oldest !== undefined;
+  const highest = ascending([current ?? minClusterVersion, oldest ?? minClusterVersion]).at(-1) ?? minClusterVersion;
+  const wanted = isDowngrade ? downgrade.targetVersion : highest;
+  if (wanted === current) return { type: 'keep' };
+  // A downgrade is one step down, both for the cluster and for its oldest server.
+  const origins = isDowngrade
+    ? ([
+        { of: 'cluster-version', version: current },
+        { of: 'minimal-server-version', version: oldest },
+      ] as const)
+    : [];
+  const obstacle = origins.find(({ version }) => downgradeTarget(version) !== wanted);
+  return obstacle === undefined ? { type: 'set', version: wanted } : { type: 'invalidDowngrade', ...obstacle };
 }
 
-/** Returns the lowest version as a cluster version, or null unless all are known. */
-function leastOf(serverVersions: readonly (string | null)[]): string | null {
-  let least: string | null = null;
-  for (const version of serverVersions) {
-    const minor = version === null ? null : minorVersion(version);
-    if (minor === null) return null;
-    if (least === null || isBefore(minor, least)) least = minor;
-  }
-  return least;
+/** Returns the different minor versions that the servers run, the oldest first. Returns none if any is unknown. */
+function runningVersions(serverVersions: readonly (string | null)[]): string[] {
+  const known = serverVersions.flatMap((version) => minorVersion(version ?? '') ?? []);
+  return known.length === serverVersions.length ? ascending(known) : [];
 }
 
-function haveAll(serverVersions: readonly (string | null)[], target: string): boolean {
-  return serverVersions.every((version) => version !== null && minorVersion(version) === target);
+function ascending(versions: readonly string[]): string[] {
+  return [...new Set(versions)].sort((a, b) => (isBefore(a, b) ? -1 : 1));
 }

@@ -113,7 +113,7 @@ describe('a new leader of thousands of leases', () => {
     for (; life.outcome === 'waits' || renewal.outcome === 'waits'; turns++) await settle();
     expect(turns).toBeGreaterThan(5);
     // The ends are spread over time, and the renewal does not take that back.
-    expect([life.outcome, renewal.outcome]).toEqual(['67', '60']);
+    expect([life.outcome, renewal.outcome]).toEqual(['66', '60']);
   });
 
   it('gives up when it has a successor', async () => {

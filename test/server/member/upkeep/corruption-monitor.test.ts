@@ -138,9 +138,10 @@ describe('the initial check', () => {
     ]);
   });
 
-  it('stops a member that differs from a peer', async () => {
+  it('stops a member that differs from one peer at its own revision, whatever the others say', async () => {
     peers = [answer(2n), answer(3n, { hash: 8 })];
     expect(await start().checkInitially()).toEqual(err('1 found data inconsistency with peers'));
+    expect([asked, lines.slice(1)]).toEqual([[20], ['found different hash values from remote peer']]);
   });
 
   it('stops a member that cannot hash its keys', async () => {

@@ -23,6 +23,11 @@ describe('the cluster version', () => {
     expect(nextClusterVersion('3.0.0', ['3.6.5', '3.6.5', '3.6.5'], none)).toEqual(set('3.6.0'));
   });
 
+  it('is ordered by numbers, and a first decision heeds no downgrade', () => {
+    expect(nextClusterVersion('3.8.0', ['3.10.0', '3.9.1'], none)).toEqual(set('3.9.0'));
+    expect(nextClusterVersion(null, ['3.6.5'], to35)).toEqual(set('3.6.0'));
+  });
+
   it('never falls without a downgrade', () => {
     expect(nextClusterVersion('3.6.0', ['3.5.23', '3.6.5'], none)).toEqual(keep);
     expect(nextClusterVersion('3.6.0', ['3.6.5', '3.6.9'], none)).toEqual(keep);
@@ -52,7 +57,7 @@ describe('the cluster version', () => {
 describe('a downgrade', () => {
   it('is over when the leader sees that all members have the target version', async () => {
     const clock = new ManualClock();
-    let versions = ['3.5.23', '3.6.5'];
+    let versions: (string | null)[] = [];
     let ended = 0;
     const monitor = new VersionMonitor({ clock, logger: silentLogger }, 1_000, {
       consensus: { isLeader: () => true },
@@ -65,7 +70,13 @@ describe('a downgrade', () => {
       },
     });
     monitor.start();
-    await clock.advance(3_000);
+    for (versions of [
+      ['3.5.23', '3.6.5'],
+      ['3.5.23', null],
+      ['3.5.23', '3.4.0'],
+      ['3.6.5', '3.6.5'],
+    ])
+      await clock.advance(1_000);
     expect(ended).toBe(0);
     versions = ['3.5.23', '3.5.22'];
     await clock.advance(1_000);
