@@ -560,7 +560,7 @@ describe('the source tree', () => {
     const files = ['src', 'test', 'scripts', 'bench'].flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => `/${folder}/${file}`),
     );
-    for (const page of ['ARCHITECTURE.md', 'CONTRIBUTING.md']) {
+    for (const page of ['ARCHITECTURE.md', 'CONTRIBUTING.md', 'docs/internals/invariants.md', 'docs/internals/raft.md']) {
       const named = readFileSync(join(root, page), 'utf8').match(/[a-z\d./-]+\.(?:tsx?|mjs)\b/g) ?? [];
       expect(named.length).toBeGreaterThan(5);
       expect(named.filter((name) => !files.some((file) => file.endsWith(`/${name}`)))).toEqual([]);

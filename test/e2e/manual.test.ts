@@ -3,7 +3,7 @@ import { it } from 'vitest';
 import { runPage } from '../manual/run-page.ts';
 import { isFull } from '../support/sweep.ts';
 
-const quick = ['guides/first-cluster', 'guides/goreman', 'reference/chaos-history', 'reference/supervising'];
+const quick = ['guides/first-cluster', 'guides/goreman', 'reference/chaos-history', 'reference/settings'];
 const slow = [
   ...['chaos', 'scripts', 'troubleshooting'].map((name) => `guides/${name}`),
   ...['clusters', 'dashboard', 'etcdctl', 'faults', 'observing', 'recording'].map((name) => `reference/${name}`),
