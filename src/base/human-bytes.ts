@@ -1,4 +1,4 @@
-/** Formats sizes for people. [pure] */
+/** Formats sizes for people. Pure. */
 const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB'] as const;
 
 /** Formats a size as etcd does, in powers of 1000 with two digits. A negative one, such as that of no quota, is taken as unsigned. */

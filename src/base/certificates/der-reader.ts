@@ -1,4 +1,4 @@
-/** Reads ASN.1 in DER (X.690). Only what certificates and revocation lists need is here. [pure] */
+/** Reads ASN.1 in DER (X.690). Only what certificates and revocation lists need is here. Pure. */
 
 export interface Element {
   readonly type: number;

@@ -1,4 +1,4 @@
-/** Encodes ASN.1 in DER (X.690). Only what certificates need is here. [pure] */
+/** Encodes ASN.1 in DER (X.690). Only what certificates need is here. Pure. */
 
 export const tag = {
   boolean: 0x01,

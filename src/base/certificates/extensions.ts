@@ -1,4 +1,4 @@
-/** Reads the extensions of a certificate (RFC 5280, section 4.2). [pure] */
+/** Reads the extensions of a certificate (RFC 5280, section 4.2). Pure. */
 import { tag } from './der.ts';
 import { demand, dotted, Elements, listIn, need, unsigned } from './der-reader.ts';
 import { type NameConstraints, nameConstraintsIn } from './name-constraints.ts';

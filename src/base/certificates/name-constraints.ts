@@ -1,6 +1,6 @@
 /**
  * The names for which an authority may vouch (RFC 5280, section 4.2.1.10). As in Go, they limit only alternative names, not subjects.
- * [pure]
+ * Pure.
  */
 import { isAscii } from 'node:buffer';
 import { goQuote } from '../go/quote.ts';

@@ -1,4 +1,4 @@
-/** The alternative names in a certificate, and which hosts they stand for (RFC 5280, section 4.2.1.6; RFC 6125, section 6.4). [pure] */
+/** The alternative names in a certificate, and which hosts they stand for (RFC 5280, section 4.2.1.6; RFC 6125, section 6.4). Pure. */
 import { isAscii } from 'node:buffer';
 import { goQuote } from '../go/quote.ts';
 import { addressBytes, addressText, isAddress } from './addresses.ts';

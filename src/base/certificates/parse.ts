@@ -1,4 +1,4 @@
-/** Reads an X.509 certificate (RFC 5280, section 4.1). It refuses what Go refuses, which is more than OpenSSL does. [pure] */
+/** Reads an X.509 certificate (RFC 5280, section 4.1). It refuses what Go refuses, which is more than OpenSSL does. Pure. */
 import { isAscii, isUtf8 } from 'node:buffer';
 import { err, ok, type Result } from '../result.ts';
 import { tag } from './der.ts';

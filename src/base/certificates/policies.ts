@@ -1,6 +1,6 @@
 /**
  * Checks the policies of a chain (RFC 5280, sections 6.1.3 to 6.1.5). Any policy will do for TLS, so they matter only if an authority
- * requires that there is one. So only the lowest level of the RFC's tree is kept. [pure]
+ * requires that there is one. So only the lowest level of the RFC's tree is kept. Pure.
  */
 import type { Certificate } from './parse.ts';
 

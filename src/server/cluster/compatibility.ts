@@ -1,6 +1,6 @@
 /**
  * Decides whether a member of this version may join a running cluster. This depends on the cluster
- * version that its members report. During a downgrade, only a member of the lower version may join. [pure]
+ * version that its members report. During a downgrade, only a member of the lower version may join. Pure.
  */
 import { formatId } from './ids.ts';
 import type { MemberRecord } from './member.ts';

@@ -1,4 +1,4 @@
-/** Prints and parses raftpb.ConfState as Go's encoding/json does, for a member's database. [pure] */
+/** Prints and parses raftpb.ConfState as Go's encoding/json does, for a member's database. Pure. */
 import { type ConfState, emptyConfState } from '../../etcd/proto/raftpb.ts';
 import { JsonError, type JsonValue, parseJson } from './json.ts';
 import { type LoggedMembers, loggedMembers } from './logged-members.ts';

@@ -1,4 +1,4 @@
-/** Derives the members from --initial-cluster, and reports its errors in etcd's words. [pure] */
+/** Derives the members from --initial-cluster, and reports its errors in etcd's words. Pure. */
 import { invariant } from '../../base/assert.ts';
 import { goQuote } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';

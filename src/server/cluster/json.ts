@@ -1,7 +1,7 @@
 /**
  * Reads and writes JSON like etcd. Go prints 64-bit ids as plain numbers, which JSON.parse would round, and escapes more characters than
  * JSON.stringify. Both matter, because the JSON of members is part of replicated entries and must be identical everywhere, byte for byte.
- * [pure]
+ * Pure.
  */
 
 /** Integers beyond 2^53 are bigint. All other numbers are number. */

@@ -1,4 +1,4 @@
-/** Finds the members that a log names. They decide who votes, and the database may list others (`Membership.forgetUnlogged`). [pure] */
+/** Finds the members that a log names. They decide who votes, and the database may list others (`Membership.forgetUnlogged`). Pure. */
 import { type ConfState, confChangeType, type Entry, entryType } from '../../etcd/proto/raftpb.ts';
 import { confChange } from '../../etcd/proto/raftpb-tables.ts';
 

@@ -1,6 +1,6 @@
 /**
  * A member of the cluster and its JSON. This is identical, byte for byte, to what etcd's Go code writes to entries, buckets and /members.
- * [pure]
+ * Pure.
  */
 import { goJsonString, goJsonStrings, JsonError, type JsonValue, parseJson } from './json.ts';
 

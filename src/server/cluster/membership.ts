@@ -1,6 +1,6 @@
 /**
  * The membership: the members, the ids that were permanently removed, and the cluster version. Only applied entries change it, so it is the
- * same on every member at the same index. [pure]
+ * same on every member at the same index. Pure.
  *
  * Invariants: no id is both a member and removed. No two members share a peer URL, except those of a bootstrap.
  */

@@ -1,4 +1,4 @@
-/** Parses peer URLs and the value of --initial-cluster, with the errors of etcd's client/pkg/types. [pure] */
+/** Parses peer URLs and the value of --initial-cluster, with the errors of etcd's client/pkg/types. Pure. */
 import { goQuote } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 

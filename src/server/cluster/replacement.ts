@@ -1,7 +1,7 @@
 /**
  * The error for a member without data whose cluster knows that it has run before. It has forgotten its votes and the entries that it
  * acknowledged. Under its old id, it could help to elect a leader that lacks acknowledged writes. So it must be replaced by a new member.
- * [pure]
+ * Pure.
  */
 import { formatId } from './ids.ts';
 import type { MemberRecord } from './member.ts';

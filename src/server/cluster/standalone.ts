@@ -1,6 +1,6 @@
 /**
  * --force-new-cluster: rewrites a member's log so that the member can continue alone (etcd server/etcdserver/bootstrap.go,
- * createConfigChangeEnts). [pure]
+ * createConfigChangeEnts). Pure.
  */
 import { ok, type Result } from '../../base/result.ts';
 import {

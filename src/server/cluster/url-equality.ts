@@ -1,4 +1,4 @@
-/** Compares two lists of URLs after resolving their host names. [pure] */
+/** Compares two lists of URLs after resolving their host names. Pure. */
 import { goQuote } from '../../base/go/quote.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { compareBytes } from './peer-urls.ts';

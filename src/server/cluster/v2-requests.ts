@@ -1,4 +1,4 @@
-/** The requests to the v2 store that a log may hold. Members write two kinds for themselves; all others are for keys of etcd 2. [pure] */
+/** The requests to the v2 store that a log may hold. Members write two kinds for themselves; all others are for keys of etcd 2. Pure. */
 import { ProtoError } from '../../etcd/proto/codec.ts';
 import type { V2Request } from '../../etcd/proto/etcdserverpb-v2.ts';
 import { decodeLoggedRequest } from '../../etcd/proto/raft-internal.ts';

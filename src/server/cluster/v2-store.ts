@@ -1,7 +1,7 @@
 /**
  * The data of a Raft snapshot: the membership as a v2 store in JSON, as etcd 3.6 derives it from its database
  * (server/etcdserver/cluster_util.go, api/v2store). 3.4 and 3.5 read their members and the cluster version from it, so it must be complete.
- * [pure]
+ * Pure.
  */
 import { err, ok, type Result } from '../../base/result.ts';
 import { compareIds, formatId, parseId } from './ids.ts';

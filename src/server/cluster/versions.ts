@@ -1,4 +1,4 @@
-/** Versions of etcd: those of servers ("3.6.5"), and the minor versions ("3.6.0") of clusters and databases. [pure] */
+/** Versions of etcd: those of servers ("3.6.5"), and the minor versions ("3.6.0") of clusters and databases. Pure. */
 
 /** The versions that etcd's semver package accepts: three numbers, optionally with a pre-release and metadata. */
 const semver = /^([0-9]+)\.([0-9]+)\.([0-9]+)(?:-[0-9A-Za-z.-]+)?(?:\+[0-9A-Za-z.-]+)?$/;

@@ -1,6 +1,6 @@
 /**
  * Parses the HTTP/1.1 answer to a request for a stream (RFC 9112): a head, and a body that is chunked, has a length, or ends with its
- * connection. Hot path: every message from a peer arrives in such a body, which node:http would pass through two streams. [pure]
+ * connection. Hot path: every message from a peer arrives in such a body, which node:http would pass through two streams. Pure.
  */
 import { StreamError } from './stream-codec.ts';
 

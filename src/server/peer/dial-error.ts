@@ -1,4 +1,4 @@
-/** Describes failed connections in the words of Go's net package. [pure] */
+/** Describes failed connections in the words of Go's net package. Pure. */
 
 import { remoteAlertText } from '../../base/certificates/alerts.ts';
 import { errnoCode, errnoText } from '../../base/go/errno.ts';

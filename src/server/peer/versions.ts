@@ -1,5 +1,5 @@
 /**
- * Decides by the versions of two peers whether they can talk to each other (rafthttp/util.go). Only major and minor versions count. [pure]
+ * Decides by the versions of two peers whether they can talk to each other (rafthttp/util.go). Only major and minor versions count. Pure.
  */
 
 interface Version {

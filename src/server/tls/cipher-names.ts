@@ -1,4 +1,4 @@
-/** Translates names of TLS 1.2 cipher suites from those of Go's crypto/tls (and IANA) to those of OpenSSL. [pure] */
+/** Translates names of TLS 1.2 cipher suites from those of Go's crypto/tls (and IANA) to those of OpenSSL. Pure. */
 
 /** Returns OpenSSL's list for the suites of --cipher-suites, in their order. OpenSSL skips suites that its version 3 no longer has. */
 export function openSslCiphers(suites: readonly string[]): string {

@@ -1,4 +1,4 @@
-/** Reads certificate revocation lists (RFC 5280, section 5) in DER, as Go's x509.ParseRevocationList does. [pure] */
+/** Reads certificate revocation lists (RFC 5280, section 5) in DER, as Go's x509.ParseRevocationList does. Pure. */
 
 import { tag } from '../../base/certificates/der.ts';
 import { Elements } from '../../base/certificates/der-reader.ts';

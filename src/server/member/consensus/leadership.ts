@@ -20,7 +20,7 @@ const ticksAhead = 3;
  * leads: a quorum has confirmed this member. follows: this member knows that it does not lead, or that it was elected anew. unheard: no
  * quorum has answered in time.
  */
-export type Standing = 'leads' | 'follows' | 'unheard';
+export type LeaderCheck = 'leads' | 'follows' | 'unheard';
 
 /** Times in milliseconds. */
 export interface LeadershipSettings {
@@ -77,7 +77,7 @@ export class Leadership {
    * Calls back once: immediately if the last confirmation is valid, else after a round. That round may have taken longer than a
    * confirmation is valid.
    */
-  confirm(done: (standing: Standing) => void): void {
+  confirm(done: (check: LeaderCheck) => void): void {
     if (!this.#isBelieved()) done('follows');
     else if (this.overdueMs > 0) this.#ask(done);
     else {
@@ -90,11 +90,11 @@ export class Leadership {
    * Calls back once, after a round that begins now. If this member leads, it has then applied everything that any leader had committed before
    * the call.
    */
-  confirmAnew(done: (standing: Standing) => void): void {
+  confirmAnew(done: (check: LeaderCheck) => void): void {
     this.#ask(done);
   }
 
-  #ask(done: (standing: Standing) => void): void {
+  #ask(done: (check: LeaderCheck) => void): void {
     const consensus = this.#consensus;
     const { clock, logger } = this.#environment;
     const askedMs = clock.monotonicMs();

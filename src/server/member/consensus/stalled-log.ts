@@ -1,7 +1,7 @@
 /**
  * Notices when the disk of a leader no longer stores the log, without an error. The others commit without it, so they see no reason to elect
  * anybody. But a leader applies only what it has stored, and nobody else renews leases or answers its clients. In etcd, such a save stops the
- * heartbeats. [pure]
+ * heartbeats. Pure.
  */
 export interface LogProgress {
   readonly isLeader: boolean;

@@ -1,6 +1,6 @@
 /**
  * Compares the hashes of members (etcd server/etcdserver/corrupt.go). Equal histories have equal hashes if they cover the same revisions
- * and were compacted at the same revision. If one of these differs, the hashes cannot be compared. [pure]
+ * and were compacted at the same revision. If one of these differs, the hashes cannot be compared. Pure.
  */
 import type { KvHash } from '../../mvcc/store-types.ts';
 import type { KvHashReport } from '../api.ts';
