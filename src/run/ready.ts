@@ -4,7 +4,7 @@ import { pollUntil } from '../base/poll-until.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { lastLines } from '../supervisor/output/last-lines.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
-import { type Standing, standingOf } from '../supervisor/ready/standing.ts';
+import { type RunReadiness, readinessOf } from '../supervisor/ready/run-readiness.ts';
 import type { Run } from './run.ts';
 
 export interface NotReady {
@@ -46,12 +46,12 @@ export async function untilReady(
   /** Succeeds with the outcome once there is one. */
   const poll = async (): Promise<Result<Result<void, NotReady>, string>> => {
     const { processes, stopping } = run.supervisor;
-    const standing = standingNow(only ?? processes);
-    if (standing.type === 'ready') return ok(ok(undefined));
+    const readiness = readinessNow(only ?? processes);
+    if (readiness.type === 'ready') return ok(ok(undefined));
     if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
-    if (standing.type !== 'failed') return err(standing.reason);
-    const reason = `${standing.reason}, so not everything can be ready`;
-    return ok(err({ type: 'failed', reason, words: textOf(said.get(standing.name)) }));
+    if (readiness.type !== 'failed') return err(readiness.reason);
+    const reason = `${readiness.reason}, so not everything can be ready`;
+    return ok(err({ type: 'failed', reason, words: textOf(said.get(readiness.name)) }));
   };
   try {
     const polled = await pollUntil(poll, { timeoutMs, pause: () => run.changed(pollMs) });
@@ -64,8 +64,8 @@ export async function untilReady(
 }
 
 /** Returns how far these processes are from being ready. */
-export function standingNow(processes: readonly SupervisedProcess[]): Standing {
-  return standingOf(
+export function readinessNow(processes: readonly SupervisedProcess[]): RunReadiness {
+  return readinessOf(
     processes.filter((one) => !one.dormant).map((one) => ({ status: one.status(new Date()), check: one.spec.ready })),
   );
 }

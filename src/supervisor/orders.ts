@@ -11,7 +11,7 @@ import type { SupervisedProcess } from './process/process.ts';
 import { outcomeOf } from './process/process-status.ts';
 import type { ProcessSpec } from './process/spec.ts';
 import type { ProcessSet, Refused } from './process-set.ts';
-import { steadyMs } from './ready/standing.ts';
+import { steadyMs } from './ready/run-readiness.ts';
 import type { ReloadPlan } from './reload-plan.ts';
 import { rollingRestart } from './rolling-restart.ts';
 import { followsFiles } from './watch/watches.ts';

@@ -14,7 +14,7 @@ import {
 import type { FlagTable } from './flags.ts';
 import { type ParsedFlags, parseFlags } from './parse-flags.ts';
 
-export type Order<A> =
+export type Invocation<A> =
   | { readonly type: 'run'; readonly action: A; readonly path: Path<A>; readonly parsed: ParsedFlags }
   | { readonly type: 'help'; readonly path: Path<A> }
   /** The help was asked about something that does not exist. */
@@ -23,7 +23,7 @@ export type Order<A> =
   /** Flags or arguments of the command are wrong. */
   | { readonly type: 'refused'; readonly message: string; readonly path: Path<A> };
 
-export function interpret<A>(root: Command<A>, words: readonly string[]): Order<A> {
+export function interpret<A>(root: Command<A>, words: readonly string[]): Invocation<A> {
   const found = findCommand(root, words);
   if (!found.ok) return { type: 'unknownCommand', message: found.error };
   const { path } = found.value;
@@ -44,7 +44,7 @@ export function flagsOf(path: Path<unknown>): FlagTable {
   return { ...inheritedFlags(path), ...ownFlags(path), ...helpFlag(path) };
 }
 
-function helpOn<A>(root: Command<A>, words: readonly string[]): Order<A> {
+function helpOn<A>(root: Command<A>, words: readonly string[]): Invocation<A> {
   const topic = findCommand(root, words);
   if (topic.ok) return { type: 'help', path: topic.value.path };
   const shown = words.map((word) => (/[`\p{Cc}]/u.test(word) ? goQuote(word) : `\`${word}\``));

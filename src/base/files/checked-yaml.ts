@@ -50,8 +50,8 @@ export function readYaml<T>(
     return err(problems.map((problem) => problemAt('yaml', problem)));
   }
   const problemsOf = (complaints: readonly Complaint[]) =>
-    complaints.map(({ path, target, ...said }) =>
-      problemAt('config', { offset: yaml.offsetAt(path, target), ...said }),
+    complaints.map(({ path, target, ...complaint }) =>
+      problemAt('config', { offset: yaml.offsetAt(path, target), ...complaint }),
     );
   const checked = format.schema.safeParse(value.value ?? {});
   const lineOf = (path: YamlPath) => yaml.position(yaml.offsetAt(path, 'value')).line;

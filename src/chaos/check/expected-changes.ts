@@ -46,7 +46,7 @@ export class ExpectedChanges {
     this.#ofKey = isOneKey ? byKey.of(keyOrder.keyAt(this.#span.first)) : null;
   }
 
-  /** Whether the client wants to hear that a key got this value (0: was deleted). */
+  /** Whether the client wants an event when a key gets this value (0: was deleted). */
   isWanted(key: number, value: number): boolean {
     const place = this.#placeOf(key);
     return (

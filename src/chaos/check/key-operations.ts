@@ -53,7 +53,7 @@ export class KeyOperations {
       times[operation] = operations.callOf(operation);
       times[count + operation] = operations.returnOf(operation);
     }
-    // Of a call and a return at the same time, the call comes first: the two operations may have overlapped.
+    // A call goes before a return at the same time: the two operations may have overlapped.
     const sorted = sortedPlaces(times);
     this.#callsAt = new Uint32Array(count);
     this.#returnsAt = new Uint32Array(count);

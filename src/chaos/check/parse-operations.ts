@@ -26,7 +26,7 @@ export const operationReaders: Readonly<Record<string, LineReader>> = {
     const { steps, operations, values } = history;
     const lock = operations.firstStepOf(place);
     const revision = steps.amountOf(lock);
-    // Who asks again with the same lease keeps the key, also that of a request whose answer was lost.
+    // A repeated request with the same lease keeps the key, even if the first answer was lost.
     const callMs = operations.callOf(place);
     const known = history.lockKeys.get(key) ?? { callMs, creations: new Map() };
     history.lockKeys.set(key, known);

@@ -187,13 +187,13 @@ class WatchCheck {
     return this.#watch.prevKv ? this.#checkPrevious(message, event, change) : null;
   }
 
-  /** Returns a change of the last revision that the client has not heard of, or null. */
+  /** Returns a change of the last revision that the client has not received, or null. */
   #findRest(): number | null {
     for (const change of this.#rest.values()) if (this.#ledger.changes.isCertain(change)) return change;
     return null;
   }
 
-  /** Goes on to the changes of a revision. Returns a change before it that the client should have heard of, or null. */
+  /** Goes on to the changes of a revision. Returns a change before it that the client should have received, or null. */
   #advanceTo(revision: number): number | null {
     const { changes } = this.#ledger;
     this.#rest.clear();
@@ -240,7 +240,7 @@ class WatchCheck {
     return this.#fail('watch-missing-event', text, [message], this.#ledger.changes.revisionOf(missing));
   }
 
-  /** Returns a change up to this revision that the client has not heard of, or null. */
+  /** Returns a change up to this revision that the client has not received, or null. */
   #findMissing(revision: number): number | null {
     const { changes } = this.#ledger;
     for (let change = this.#expected.peek(); change !== null; change = this.#expected.peek()) {
@@ -276,7 +276,7 @@ class WatchCheck {
     return this.#fail('watch-wrong-previous', text, [message], revision);
   }
 
-  /** Reports a change that the client should have heard of before this message, or in it. */
+  /** Reports a change that the client should have received before this message, or in it. */
   #failMissing(change: number, message: number): Failed {
     const { messages } = this.#history;
     const { changes } = this.#ledger;

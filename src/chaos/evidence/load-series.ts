@@ -10,7 +10,7 @@ export interface LoadBucket {
   readonly failed: number;
   /** Requests whose outcome is unknown, because the client gave up. */
   readonly unknown: number;
-  /** Of the answered requests. Null if there were none. */
+  /** Counts only answered requests. Null if there were none. */
   readonly p50Ms: number | null;
   readonly p99Ms: number | null;
 }

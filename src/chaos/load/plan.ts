@@ -22,6 +22,6 @@ const nothing: LoadPlan = {
 
 /** Returns the plan without the operations that are not named. Fields that are undefined count as not there. */
 export function loadPlan(rates: { readonly [Field in keyof LoadPlan]?: number | undefined }): LoadPlan {
-  const said = Object.entries(rates).filter(([, value]) => value !== undefined);
-  return { ...nothing, ...Object.fromEntries(said) };
+  const given = Object.entries(rates).filter(([, value]) => value !== undefined);
+  return { ...nothing, ...Object.fromEntries(given) };
 }

@@ -5,7 +5,7 @@ import { Turns } from '../../base/turns.ts';
 import { hrtimeOriginMs } from '../clock.ts';
 import type { LoadSpec, LoadTally, RunningLoad } from './api.ts';
 import { Tally } from './tally.ts';
-import type { LoadNews, LoadOrder, LoadThreadData, NewEndpoints } from './thread-protocol.ts';
+import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints } from './thread-protocol.ts';
 
 /**
  * Resolves when the first operations start. From then on, the load does not keep a program alive that has nothing else to do.
@@ -65,12 +65,12 @@ class LoadThread implements RunningLoad {
     return this.#turns.take(async () => {
       // The thread tells nothing else at this time, except that it is over.
       const told = new Promise((resolve) => this.#worker.once('message', resolve));
-      this.#order(cluster === 'whole' ? 'finish-part' : 'close-part');
+      this.#send(cluster === 'whole' ? 'finish-part' : 'close-part');
       await Promise.race([told, this.#done.catch(() => {})]);
       try {
         return await restore();
       } finally {
-        this.#order('resume');
+        this.#send('resume');
         if (!this.#isClosed) this.hold(false);
       }
     });
@@ -78,7 +78,7 @@ class LoadThread implements RunningLoad {
 
   async finish(): Promise<void> {
     await this.#turns.done;
-    if (!this.#isClosed) this.#order('finish');
+    if (!this.#isClosed) this.#send('finish');
     await this.#done;
     if (this.#isClosed) throw new Error('the load was closed before its last reads');
   }
@@ -86,14 +86,14 @@ class LoadThread implements RunningLoad {
   async close(): Promise<void> {
     if (this.#isDone) return;
     this.#isClosed = true;
-    this.#order('close');
+    this.#send('close');
     await this.#done.catch(() => {});
   }
 
-  #order(order: LoadOrder): void {
+  #send(command: LoadCommand): void {
     if (this.#isDone) return;
     this.hold(true);
-    this.#worker.postMessage(order);
+    this.#worker.postMessage(command);
   }
 
   /** Resolves when the thread tells this. Rejects if it fails or ends before. */

@@ -11,7 +11,7 @@ export interface LoadThreadData {
 }
 
 /** `finish-part` and `close-part` end the clients as `finish` and `close` do, but the thread then waits for `resume`. */
-export type LoadOrder = 'finish' | 'close' | 'finish-part' | 'close-part' | 'resume';
+export type LoadCommand = 'finish' | 'close' | 'finish-part' | 'close-part' | 'resume';
 
 /** The members have other addresses from now on. */
 export interface NewEndpoints {

@@ -6,7 +6,7 @@ import { Choice } from './choice.ts';
 import { HistoryFile } from './history-file.ts';
 import { LoadRun } from './load-run.ts';
 import { Tally } from './tally.ts';
-import type { LoadNews, LoadOrder, LoadThreadData, NewEndpoints } from './thread-protocol.ts';
+import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints } from './thread-protocol.ts';
 
 async function main(): Promise<void> {
   const port = parentPort;
@@ -34,7 +34,7 @@ async function main(): Promise<void> {
   };
   const fail = (error: unknown) => end(() => run.close().then(() => Promise.reject(error)));
   const suspended = () => tell({ type: 'suspended' });
-  const orders: Readonly<Record<LoadOrder, () => Promise<void>>> = {
+  const commands: Readonly<Record<LoadCommand, () => Promise<void>>> = {
     finish: () => end(() => run.finish()),
     close: () => end(() => run.close()),
     'finish-part': () => run.finish().then(suspended, fail),
@@ -44,9 +44,9 @@ async function main(): Promise<void> {
       return run.resume().catch(fail);
     },
   };
-  port.on('message', (order: LoadOrder | NewEndpoints) => {
-    if (typeof order === 'string') void orders[order]();
-    else run.setEndpoints(order.endpoints);
+  port.on('message', (command: LoadCommand | NewEndpoints) => {
+    if (typeof command === 'string') void commands[command]();
+    else run.setEndpoints(command.endpoints);
   });
   await run.start().then(() => tell({ type: 'started' }), fail);
 }

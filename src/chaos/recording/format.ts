@@ -136,7 +136,7 @@ const link = z.object({
   rttMs: number.nullable(),
 });
 
-/** Who leads a declared cluster has changed, or who claims to. */
+/** The leader of a declared cluster has changed, or the members that claim to lead it. */
 const cluster = z.object({
   type: z.literal('cluster'),
   at: number,

@@ -32,7 +32,7 @@ export class Recording {
   readonly #observer: RecordingOptions['observer'];
   readonly #leave: readonly (() => void)[];
   /** The facts that are in the recording so far. Null if all of them must be written again. */
-  #said: Observation | null = null;
+  #lastWritten: Observation | null = null;
   /** How many records the disk was too slow for. */
   #missed = 0;
 
@@ -46,7 +46,7 @@ export class Recording {
     this.#leave = [
       observer.follow((event) => this.#tell(event)),
       observer.subscribe(() => this.#poll()),
-      observer.hearMessages((messages) => this.#hear(messages)),
+      observer.hearMessages((messages) => this.#onMessages(messages)),
     ];
     this.#poll();
   }
@@ -70,7 +70,7 @@ export class Recording {
     this.#write({ type: 'event', at: roundedMs(clockMs() - (Date.now() - event.atMs)), event });
   }
 
-  #hear(messages: readonly AdminMessage[]): void {
+  #onMessages(messages: readonly AdminMessage[]): void {
     const { processes } = this.#observer.observation();
     const nameOf = (id: string) => processes.find(({ member }) => member?.memberId === id)?.name ?? id;
     for (const message of messages) this.#write(messageRecord(message, nameOf));
@@ -82,10 +82,10 @@ export class Recording {
     if (this.#missed > 0) {
       if (!this.#file.add(JSON.stringify({ type: 'missed', at, count: this.#missed }))) return;
       this.#missed = 0;
-      this.#said = null;
+      this.#lastWritten = null;
     }
-    for (const change of changesBetween(this.#said, now, at)) this.#write(change);
-    this.#said = now;
+    for (const change of changesBetween(this.#lastWritten, now, at)) this.#write(change);
+    this.#lastWritten = now;
   }
 
   #write(record: RecordingHeading | RecordingRecord | ReturnType<typeof messageRecord>): void {

@@ -48,7 +48,7 @@ export async function checkAnswers(
   const results: Promise<CheckResult>[] = [];
   if (majority !== null || minority !== null) {
     const sides = sidesOf(await context.poll());
-    // Whoever does not hear the leader refuses writes, although the cluster works.
+    // A member that is cut off from the leader refuses writes, although the cluster works.
     const enough = majority === 'accepts' ? sides.listeners : sides.majority.length;
     if (majority !== null) results.push(checkSide('majority', majority, sides.majority, context, endMs, enough));
     if (minority !== null) results.push(checkSide('minority', minority, sides.minority, context, endMs));
@@ -94,8 +94,8 @@ async function checkSide(
   const problem = problems.find((one) => one !== null);
   if (problem != null && agreeing.size < enough) return checkResult(title, problem.outcome, problem.text);
   const verb = agreeing.size === 1 ? expected : expected.replace(/s$/, '');
-  const said = names.filter((name) => agreeing.has(name)).join(', ');
-  return checkResult(title, 'passed', `${said} ${verb} writes${failures.note}`);
+  const listed = names.filter((name) => agreeing.has(name)).join(', ');
+  return checkResult(title, 'passed', `${listed} ${verb} writes${failures.note}`);
 }
 
 type Problem = { readonly outcome: 'failed' | 'inconclusive'; readonly text: string } | null;
@@ -209,15 +209,15 @@ async function checkHttp(url: string, expected: number, context: Asked, endMs: n
 
 async function checkCommand(command: string, context: Asked, endMs: number, lastMs: number): Promise<CheckResult> {
   const signal = context.interrupted;
-  let said = '';
+  let output = '';
   const ask = async (leftMs: number) => {
     const program = context.start(command, 'commands');
     const exit = await program.endedWithin(leftMs, signal);
     await context.end(program);
-    said = `${exit === null ? 'not done in time' : describeExit(exit)}: ${lastWords(program)}`;
-    return exit?.code === 0 ? ok(said) : err(said);
+    output = `${exit === null ? 'not done in time' : describeExit(exit)}: ${lastWords(program)}`;
+    return exit?.code === 0 ? ok(output) : err(output);
   };
   const failures = new Failures();
   const problem = await untilMet(ask, { endMs, lastMs, pauseMs: commandAgainMs, signal, failures });
-  return checkResult(`command ${command}`, problem?.outcome ?? 'passed', problem?.text ?? said + failures.note);
+  return checkResult(`command ${command}`, problem?.outcome ?? 'passed', problem?.text ?? output + failures.note);
 }

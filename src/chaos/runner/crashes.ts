@@ -101,11 +101,11 @@ export function crashChecks(crashes: readonly Crash[]): readonly CheckResult[] {
     const count = own.filter(({ restarts }) => restarts).length;
     const restarted = `was restarted ${count === 1 ? 'once' : `${count} times`}`;
     const { application, exit, words } = fatal ?? last;
-    const said =
+    const what =
       fatal === undefined
         ? `${restarted}, last after it ${describeExit(exit)}`
         : `${count === 0 ? '' : `${restarted}, and then `}${describeExit(exit)} before the end`;
-    const detail = `${application ?? name} ${said}${words === '' ? '' : `: ${words}`}`;
+    const detail = `${application ?? name} ${what}${words === '' ? '' : `: ${words}`}`;
     const title = application === undefined ? `process ${name}` : 'application';
     return checkResult(title, fatal === undefined ? 'passed' : 'failed', detail);
   });

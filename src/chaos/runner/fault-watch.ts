@@ -18,7 +18,7 @@ export class FaultWatch {
   readonly #faults = new Map<string, Watched>();
   readonly #leave: () => void;
 
-  constructor(observer: { follow(hear: (event: RunEvent) => void): () => void }) {
+  constructor(observer: { follow(onEvent: (event: RunEvent) => void): () => void }) {
     this.#leave = observer.follow((event) => {
       if (event.type === 'fault-effective') {
         const fault = this.#of(event.id);

@@ -38,7 +38,7 @@ export class LeaderChecks {
     const tallyOf = (process: string) => this.#tallies.find(({ names }) => names.includes(process))?.tally;
     this.#leave.push(
       this.#observer.hearRoles({
-        onSample: (sample) => tallyOf(sample.process)?.hear(sample),
+        onSample: (sample) => tallyOf(sample.process)?.onSample(sample),
         onAsleep: (process) => tallyOf(process)?.asleep(process, performance.now()),
       }),
     );
@@ -69,10 +69,10 @@ export class LeaderChecks {
     if (this.#timeline.periods.some((period) => isOurs(period.leader) && !ids.includes(period.cluster)))
       return checkResult(title, 'inconclusive', 'the cluster has got another id, so its downtime is not known');
     const longestMs = this.#timeline.longestLeaderlessMs(Date.now(), ids);
-    const said = `at most ${Math.round(longestMs)} ms without a leader`;
+    const detail = `at most ${Math.round(longestMs)} ms without a leader`;
     return longestMs <= limitMs
-      ? checkResult(title, 'passed', said)
-      : checkResult(title, 'failed', `${said}, more than ${limitMs} ms`);
+      ? checkResult(title, 'passed', detail)
+      : checkResult(title, 'failed', `${detail}, more than ${limitMs} ms`);
   }
 
   /** Returns the members of the cluster with this name. Null means those that the word `leader` is about. */

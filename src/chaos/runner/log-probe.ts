@@ -30,7 +30,7 @@ export class LogWatch {
   }
 
   /** Reads a block of whole lines. */
-  hear(process: string, text: string, atMs: number): void {
+  onOutput(process: string, text: string, atMs: number): void {
     if (this.#probe.process !== null && !isInstanceOf(process, this.#probe.process)) return;
     const lines = textLines(text);
     const found = this.#pattern.testAll(lines);

@@ -29,7 +29,7 @@ export class OneLeaderTally {
     this.#heardMs = new Map(awake.map((name) => [name, startMs]));
   }
 
-  hear(sample: RoleSample): void {
+  onSample(sample: RoleSample): void {
     const { process, cluster, leads, term, heardMs } = sample;
     this.#noteSilence(process, heardMs);
     this.#heardMs.set(process, heardMs);

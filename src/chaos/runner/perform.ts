@@ -6,7 +6,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { firstCluster } from '../../run/first-cluster.ts';
 import { programsFolder } from '../../run/programs.ts';
-import { standingNow, untilReady } from '../../run/ready.ts';
+import { readinessNow, untilReady } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
 import { isRestore, leaderProblem, withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { isMember, leaderless, type Observation } from '../../supervisor/observe/model.ts';
@@ -194,8 +194,8 @@ class ScenarioRun {
     if (ready.ok) return ready;
     const { type, reason, words } = ready.error;
     if (type === 'late') return err(`${reason} (cluster.readyWithin sets the limit)`);
-    const standing = standingNow(processes);
-    if (standing.type === 'failed') this.#unstarted = processes.find(({ spec }) => spec.name === standing.name);
+    const readiness = readinessNow(processes);
+    if (readiness.type === 'failed') this.#unstarted = processes.find(({ spec }) => spec.name === readiness.name);
     return err(`${reason}${this.#folderHint()}${words === '' ? '' : `: ${words}`}`);
   }
 
@@ -237,9 +237,9 @@ class ScenarioRun {
     if (ready.ok || interrupted.aborted) return ready.ok;
     const { type, reason } = ready.error;
     await this.#checkCrashes();
-    const said = type === 'late' ? `${reason} (run.readyWithin sets the limit)` : reason;
+    const detail = type === 'late' ? `${reason} (run.readyWithin sets the limit)` : reason;
     if (!this.#checks.some(({ name }) => name === 'application'))
-      this.#check(checkResult('application', 'inconclusive', said));
+      this.#check(checkResult('application', 'inconclusive', detail));
     return false;
   }
 
@@ -364,8 +364,8 @@ class ScenarioRun {
     for (const check of this.#leaders.judge()) this.#check(check);
     if (this.#load === null) return;
     if (this.#restores > (this.#load.restores ?? 0)) {
-      const said = 'the cluster was restored behind the back of the load: use the step fault: restore';
-      return this.#check(checkResult('load', 'inconclusive', said));
+      const detail = 'the cluster was restored behind the back of the load: use the step fault: restore';
+      return this.#check(checkResult('load', 'inconclusive', detail));
     }
     progress.begin('read all keys once more, and check the history', 0);
     try {
@@ -375,8 +375,8 @@ class ScenarioRun {
     }
     const missed = this.#load.tally?.missed ?? 0;
     if (missed > 0) {
-      const said = `${missed} operations were not started, because too many others had no answer yet: lower the rates`;
-      this.#check(checkResult('load', 'inconclusive', said));
+      const detail = `${missed} operations were not started, because too many others had no answer yet: lower the rates`;
+      this.#check(checkResult('load', 'inconclusive', detail));
     }
     const toRun = runClock(this.#startMs);
     for (const found of judge(join(folder, 'history.jsonl'), expect)) this.#check(onClock(found, toRun));
@@ -389,10 +389,10 @@ class ScenarioRun {
     const goal = hasCluster ? 'all members have caught up' : 'all processes are ready';
     const clusterProblem = checkOf('caught-up');
     const problemOf = (now: Observation) => {
-      const standing = standingNow(
+      const readiness = readinessNow(
         this.#run.supervisor.processes.filter((one) => one.spec.endpoint === null && !one.over),
       );
-      return (hasCluster ? clusterProblem(now) : null) ?? (standing.type === 'ready' ? null : standing.reason);
+      return (hasCluster ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);
     };
     progress.begin(`wait until ${goal}`, 0);
     const recovered = await this.#context.until(recoveryMs, problemOf, interrupted);

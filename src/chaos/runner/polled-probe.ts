@@ -7,7 +7,7 @@ import { describeExit } from '../../supervisor/process/machine.ts';
 import { probe as checkOnce, type PolledCheck } from '../../supervisor/ready/probes.ts';
 import type { ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
-import type { PolledProbe, Question } from '../scenario/scenario.ts';
+import type { PolledProbe, ProbeRequest } from '../scenario/scenario.ts';
 import { type Attempt, ProbeTally, type Verdict } from './probe-tally.ts';
 import { lastWords } from './program.ts';
 import type { StepContext } from './step-context.ts';
@@ -103,7 +103,11 @@ async function ask(probe: PolledProbe, context: ProbeContext, signal: AbortSigna
 }
 
 /** `address` has its variables replaced. */
-function checkOf(question: Exclude<Question, { type: 'command' }>, address: string, timeoutMs: number): PolledCheck {
+function checkOf(
+  question: Exclude<ProbeRequest, { type: 'command' }>,
+  address: string,
+  timeoutMs: number,
+): PolledCheck {
   const timing = { timeoutMs, intervalMs: 0 };
   if (question.type === 'tcp') return { type: 'port', port: Number(address.split(':').at(-1)), ...timing };
   const { status } = question;

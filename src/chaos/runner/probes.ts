@@ -38,7 +38,8 @@ export class Probes {
       .filter((probe) => probe.type === 'log')
       .map((probe) => new LogWatch({ ...probe, process: ownName(probe.process) }, startMs));
     setMaxListeners(0, this.#ending.signal, this.#interrupted.signal, this.#listening.signal);
-    if (this.#watches.length > 0) context.run.listen((name, block) => this.#hear(name, block), this.#listening.signal);
+    if (this.#watches.length > 0)
+      context.run.listen((name, block) => this.#onOutput(name, block), this.#listening.signal);
   }
 
   /** What the probes that have been judged have seen. */
@@ -79,7 +80,7 @@ export class Probes {
 
   /** Returns a check for each probe that reads output. Silence proves nothing in a run that has ended early. */
   judgeOutput(): readonly CheckResult[] {
-    for (const { name, bytes } of this.#context.run.allUnfinished()) this.#hear(name, bytes);
+    for (const { name, bytes } of this.#context.run.allUnfinished()) this.#onOutput(name, bytes);
     const checks = this.#checksOf(this.#watches.map((watch) => watch.report(clockMs())));
     if (this.#hasStarted && !this.#interrupted.signal.aborted) return checks;
     return checks.map((one) =>
@@ -99,9 +100,9 @@ export class Probes {
     this.#ending.abort();
   }
 
-  #hear(name: string, output: Buffer): void {
+  #onOutput(name: string, output: Buffer): void {
     const text = output.toString();
-    for (const watch of this.#watches) watch.hear(name, text, clockMs());
+    for (const watch of this.#watches) watch.onOutput(name, text, clockMs());
   }
 
   #checksOf(reports: readonly ProbeReport[]): readonly CheckResult[] {

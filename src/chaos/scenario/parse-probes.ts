@@ -1,6 +1,6 @@
 /** Turns the probes of a scenario from what the schema accepts into what the runner needs, and finds what the schema cannot. */
 import type { Complaint } from '../../base/files/checked-yaml.ts';
-import type { Probe, ProbeLimits, Question } from './scenario.ts';
+import type { Probe, ProbeLimits, ProbeRequest } from './scenario.ts';
 import { limitMs, type RawProbe, timeMs } from './schema.ts';
 
 const kinds = ['http', 'tcp', 'command', 'never'] as const;
@@ -64,7 +64,7 @@ export function probeOf(name: string, raw: RawProbe): Probe {
   };
 }
 
-function questionOf({ http, status = 200, tcp, command = '' }: RawProbe): Question {
+function questionOf({ http, status = 200, tcp, command = '' }: RawProbe): ProbeRequest {
   if (http !== undefined) return { type: 'http', address: http, status };
   return tcp === undefined ? { type: 'command', command } : { type: 'tcp', address: tcp };
 }

@@ -192,12 +192,12 @@ function rateOf(rate: string | number | undefined): number {
 }
 
 function expectationsOf(raw: NonNullable<RawScenario['expect']>): Expectations {
-  const said = promises.flatMap((name) => {
+  const given = promises.flatMap((name) => {
     const value = raw[name];
     return value === undefined ? [] : [[name, value !== false] as const];
   });
   return {
-    promises: new Map(said),
+    promises: new Map(given),
     leaderless: leaderlessOf(raw.leaderless ?? {}),
     oneLeader: raw.oneLeader ?? null,
     writeGapMs: limitOf(raw.writeGap),

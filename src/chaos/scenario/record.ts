@@ -16,7 +16,7 @@ const causeExits: readonly string[] = faultKinds.flatMap((kind) =>
 );
 
 /** A fault of the run, or an exit without a fault, as the command that repeats it. */
-interface Deed {
+interface Action {
   readonly startMs: number;
   /** Null if it was never undone, or over at once. */
   readonly endMs: number | null;
@@ -25,14 +25,14 @@ interface Deed {
 
 /** Returns the scenario as YAML, or null if nothing was done. `members` are the names of the etcds. */
 export function recordedScenario(events: readonly RunEvent[], members: readonly string[]): string | null {
-  const deeds = [...faultsIn(events, members), ...stopsIn(events, members)].sort((a, b) => a.startMs - b.startMs);
-  const [first] = deeds;
+  const actions = [...faultsIn(events, members), ...stopsIn(events, members)].sort((a, b) => a.startMs - b.startMs);
+  const [first] = actions;
   if (first === undefined) return null;
   return [
     '# yaml-language-server: $schema=./chaos.schema.json',
     `cluster: { members: ${members.length} }`,
     'steps:',
-    ...deeds.map((deed) => `  - { ${stepText(deed, first.startMs)} }`),
+    ...actions.map((action) => `  - { ${stepText(action, first.startMs)} }`),
     'expect: { lostWrites: 0, linearizable: true }',
     '',
   ].join('\n');
@@ -51,7 +51,7 @@ function commandOn(members: readonly string[], { command, targets }: FaultFacts)
   return parsed.ok && targets.every((name) => members.includes(name)) ? parsed.value : null;
 }
 
-function stepText({ startMs, endMs, command }: Deed, originMs: number): string {
+function stepText({ startMs, endMs, command }: Action, originMs: number): string {
   const words = formatFault(command);
   const time = endMs === null ? '' : `, for: ${formatMs(Math.max(roundMs, rounded(endMs - startMs)))}`;
   const text = /^[\w ./%-]+$/.test(words) ? words : JSON.stringify(words);
@@ -62,7 +62,7 @@ function rounded(ms: number): number {
   return Math.round(ms / roundMs) * roundMs;
 }
 
-function faultsIn(events: readonly RunEvent[], members: readonly string[]): readonly Deed[] {
+function faultsIn(events: readonly RunEvent[], members: readonly string[]): readonly Action[] {
   return events.flatMap((event, at) => {
     if (event.type !== 'fault-injected') return [];
     const { fault } = event;
@@ -101,7 +101,7 @@ function byRole(command: FaultCommand, leader: string | null, members: readonly 
 }
 
 /** Returns the stops and restarts that no fault explains: those of `clusterctl run`. */
-function stopsIn(events: readonly RunEvent[], members: readonly string[]): readonly Deed[] {
+function stopsIn(events: readonly RunEvent[], members: readonly string[]): readonly Action[] {
   return events.flatMap((event, at) => {
     if (event.type !== 'member-exited' || !members.includes(event.name)) return [];
     const { name, atMs } = event;

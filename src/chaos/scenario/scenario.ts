@@ -81,7 +81,7 @@ export type Probe = PolledProbe | LogProbe;
 export interface PolledProbe {
   readonly type: 'polled';
   readonly name: string;
-  readonly question: Question;
+  readonly question: ProbeRequest;
   /** The time from one question to the next. A question never begins before the last one is answered. */
   readonly everyMs: number;
   readonly timeoutMs: number;
@@ -89,7 +89,7 @@ export interface PolledProbe {
 }
 
 /** Addresses still contain their variables. */
-export type Question =
+export type ProbeRequest =
   | { readonly type: 'http'; readonly address: string; readonly status: number }
   /** `address` is `localhost:PORT`. */
   | { readonly type: 'tcp'; readonly address: string }

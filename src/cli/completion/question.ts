@@ -5,7 +5,7 @@ import { listedFlags } from '../help.ts';
 import { commonFlags, projectFlags } from '../shared-flags.ts';
 import { type Candidate, files, type Kind, type Wanted } from './wanted.ts';
 
-export interface Question {
+export interface CompletionRequest {
   readonly wanted: Wanted;
   /** The values of the flags typed so far, keyed by their long names. */
   readonly given: CommandLine['given'];
@@ -18,7 +18,7 @@ export async function whatIsWanted(
   table: CommandTable,
   typed: readonly string[],
   current: string,
-): Promise<Question | null> {
+): Promise<CompletionRequest | null> {
   const takesFlags = !typed.includes('--');
   const before = await parseArguments(table, typed.slice(0, -1));
   if (before.ok && takesFlags && !isVerbatim(before.value)) {

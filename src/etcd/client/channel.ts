@@ -74,7 +74,7 @@ export class Channel {
   }
 
   /**
-   * Starts a call as soon as a server is ready. The limit ends the call, too. If this resolves to a failure, the handler hears nothing.
+   * Starts a call as soon as a server is ready. The limit ends the call, too. If this resolves to a failure, the handler is never called.
    */
   async call(
     path: string,

@@ -35,7 +35,7 @@ export interface ClientOptions {
   readonly sendBytesMax?: number;
   /** The longest answer. */
   readonly receiveBytesMax?: number;
-  /** Hears of every attempt that fails, also if another one follows. */
+  /** Is called for every attempt that fails, even if another one follows. */
   readonly onFailedAttempt?: (attempt: FailedAttempt) => void;
   readonly clock?: Clock;
   readonly random?: Random;
@@ -53,7 +53,7 @@ export interface ClientStream<Request> {
   send(request: Partial<Request>): void;
   /** Tells the server that no more requests follow. */
   finish(): void;
-  /** Ends the call. The handler hears of it at once. */
+  /** Ends the call. The handler's `end` is called at once. */
   cancel(failure: CallFailure): void;
   /** Stops reading until `resume`. The server then has to wait. */
   pause(): void;
@@ -126,7 +126,7 @@ export class EtcdClient {
   }
 
   /**
-   * Starts a call of a method with streams. If it cannot be started, the handler hears nothing. A stream that breaks is not repeated.
+   * Starts a call of a method with streams. If it cannot be started, the handler is never called. A stream that breaks is not repeated.
    */
   async stream<Path extends MethodPath>(
     path: Path,

@@ -27,7 +27,7 @@ export interface ConnectionOptions {
   readonly connectTimeoutMs: number;
 }
 
-/** What the owner of a connection hears from it. */
+/** The events that a connection reports to its owner. */
 export interface ConnectionOwner {
   /** The server has answered, so calls can start. */
   ready(): void;
@@ -53,10 +53,10 @@ export class GrpcConnection {
   #isGone = false;
   #calls = 0;
   #callsMax = Number.POSITIVE_INFINITY;
-  #heardMs = 0;
+  #lastReceivedMs = 0;
   #timer: Timer | null = null;
 
-  /** Starts to connect. The owner hears of the outcome later, never during this call. */
+  /** Starts to connect. The outcome is reported later, never during this call. */
   constructor(target: DialTarget, options: ConnectionOptions, owner: ConnectionOwner) {
     this.#target = target;
     this.#options = options;
@@ -98,11 +98,11 @@ export class GrpcConnection {
       this.#lose(String(error), error);
       return connectionFailure(String(error), error, true);
     }
-    const heard = () => {
-      this.#heardMs = this.#options.clock.monotonicMs();
+    const onData = () => {
+      this.#lastReceivedMs = this.#options.clock.monotonicMs();
     };
-    stream.on('response', heard);
-    stream.on('data', heard);
+    stream.on('response', onData);
+    stream.on('data', onData);
     this.#count(1);
     stream.on('close', () => this.#count(-1));
     return new GrpcCall(stream, handler, () => this.#whyLost(), this.#options.receiveBytesMax);
@@ -137,7 +137,7 @@ export class GrpcConnection {
       this.#timer = null;
       session.setLocalWindowSize(connectionWindowBytes);
       this.#isReady = true;
-      this.#heardMs = clock.monotonicMs();
+      this.#lastReceivedMs = clock.monotonicMs();
       this.#count(0);
       this.#owner.ready();
     });
@@ -190,7 +190,7 @@ export class GrpcConnection {
 
   #awaitSilence(keepAlive: KeepAlive): void {
     const { clock } = this.#options;
-    const silentMs = clock.monotonicMs() - this.#heardMs;
+    const silentMs = clock.monotonicMs() - this.#lastReceivedMs;
     if (silentMs < keepAlive.timeMs) {
       this.#timer = clock.after(keepAlive.timeMs - silentMs, () => this.#awaitSilence(keepAlive));
       return;
@@ -198,12 +198,12 @@ export class GrpcConnection {
     const pingedMs = clock.monotonicMs();
     this.#timer = clock.after(keepAlive.timeoutMs, () => {
       // The answer to the ping may have to wait behind data, which is as good a sign of life.
-      if (this.#heardMs > pingedMs) this.#awaitSilence(keepAlive);
+      if (this.#lastReceivedMs > pingedMs) this.#awaitSilence(keepAlive);
       else this.#lose('keepalive ping failed to receive ACK within timeout', null);
     });
     this.#session?.ping((error) => {
       if (error !== null || this.#lost !== null) return;
-      this.#heardMs = clock.monotonicMs();
+      this.#lastReceivedMs = clock.monotonicMs();
       this.#timer?.cancel();
       this.#timer = null;
       this.#count(0);

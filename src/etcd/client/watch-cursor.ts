@@ -22,7 +22,7 @@ export type WatchNews =
 
 export class WatchCursor {
   readonly #request: WatchCreateRequest;
-  /** The first revision that the user wants to hear of. Not positive until the server has told where a watch "from now on" begins. */
+  /** The first revision whose events the user wants. Not positive until the server has told where a watch "from now on" begins. */
   #startRevision: number;
   /** Where another server has to continue. */
   #nextRevision: number;

@@ -37,7 +37,7 @@ export class WatchCall {
   #progressRounds = 0;
   #header: ResponseHeader = responseHeader.create();
   /** The highest revision that the client knows a watcher to have reached. */
-  #toldRevision = 0;
+  #sentRevision = 0;
   #nextId = 0n;
   #isCreating = false;
   #isFull = false;
@@ -144,7 +144,7 @@ export class WatchCall {
       return false;
     }
     this.#header = header;
-    this.#toldRevision = Math.max(this.#toldRevision, lastRevision);
+    this.#sentRevision = Math.max(this.#sentRevision, lastRevision);
     const fragments = watcher.request.fragment ? divided(fields) : [fields];
     for (const events of fragments)
       this.#write([encoded({ header, watchId, fragment: events !== fragments.at(-1) }), ...events]);
@@ -164,12 +164,12 @@ export class WatchCall {
   #stopAwaiting(watcher: Watcher): void {
     if (!this.#awaited.delete(watcher) || this.#awaited.size > 0) return;
     const watching = this.#watching();
-    const behind = watching.filter(({ nextRevision }) => nextRevision <= this.#toldRevision);
+    const behind = watching.filter(({ nextRevision }) => nextRevision <= this.#sentRevision);
     if (behind.length > 0) {
       if (this.#progressRounds < progressRoundsMax) this.#askProgress(behind, this.#progressRounds + 1);
     } else if (watching.length > 0) {
-      const heard = Math.max(this.#header.revision, this.#toldRevision);
-      const revision = watching.reduce((lowest, { nextRevision }) => Math.min(lowest, nextRevision - 1), heard);
+      const highest = Math.max(this.#header.revision, this.#sentRevision);
+      const revision = watching.reduce((lowest, { nextRevision }) => Math.min(lowest, nextRevision - 1), highest);
       this.#tell({ ...this.#header, revision }, { watchId: noWatchId });
     }
   }
@@ -180,7 +180,7 @@ export class WatchCall {
 
   #tell(header: ResponseHeader, fields: Partial<WatchResponse>): void {
     this.#header = header;
-    this.#toldRevision = Math.max(this.#toldRevision, header.revision);
+    this.#sentRevision = Math.max(this.#sentRevision, header.revision);
     this.#write([encoded({ header, ...fields })]);
   }
 

@@ -230,7 +230,7 @@ export class ControlConnection {
   #connectTerminal({ name, columns, rows }: TerminalRequest): void {
     const socket = this.#socket;
     const terminal = this.#handler.terminal(name, {
-      hear: (bytes) => {
+      onOutput: (bytes) => {
         this.#say({ output: bytes.toString('base64') });
         if (socket.writableLength > unreadBytesMax) socket.destroy();
       },

@@ -9,7 +9,7 @@ export interface TerminalSize {
 /** Somebody who looks at the terminal of a process. */
 export interface TerminalViewer {
   /** Called with the end of what the terminal has shown before, and then with each piece of output. */
-  hear(bytes: Buffer): void;
+  onOutput(bytes: Buffer): void;
   /** Called when the process has ended. */
   ended(): void;
 }

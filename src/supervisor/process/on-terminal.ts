@@ -100,7 +100,7 @@ export class TerminalLeader implements GroupLeader {
   /** Shows the terminal to somebody, until its process ends or the returned function is called. */
   watch(viewer: TerminalViewer): () => void {
     this.#viewers.add(viewer);
-    if (this.#shown !== '') viewer.hear(Buffer.from(this.#shown, 'latin1'));
+    if (this.#shown !== '') viewer.onOutput(Buffer.from(this.#shown, 'latin1'));
     return () => this.#viewers.delete(viewer);
   }
 
@@ -109,7 +109,7 @@ export class TerminalLeader implements GroupLeader {
     const from = shown.length - shownBytesMax;
     // A sequence that was cut would show as text. Hardly any goes on in the next line.
     this.#shown = from <= 0 ? shown : shown.slice(Math.max(from, shown.indexOf('\n', from) + 1));
-    for (const viewer of this.#viewers) viewer.hear(Buffer.from(chunk, 'latin1'));
+    for (const viewer of this.#viewers) viewer.onOutput(Buffer.from(chunk, 'latin1'));
   }
 
   /** Changes the size of the terminal, and tells the process with SIGWINCH if that makes a difference. */

@@ -57,9 +57,9 @@ export class Readiness {
     this.#ready = check.type === 'started';
     if (check.type === 'started' || check.type === 'finished') return;
     let lostMs = this.#startMs;
-    const listen: LogChannel['listen'] = (hear, signal) => {
-      this.#log.listen(hear, signal);
-      this.#log.listenToUnfinished(hear, signal);
+    const listen: LogChannel['listen'] = (onOutput, signal) => {
+      this.#log.listen(onOutput, signal);
+      this.#log.listenToUnfinished(onOutput, signal);
     };
     this.#watch = new ReadyWatch(
       check,

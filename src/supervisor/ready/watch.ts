@@ -15,8 +15,8 @@ const servesClients = 'ready to serve client requests';
 const failuresUntilLost = 2;
 
 export interface Watched extends ShellPlace {
-  /** Passes its output to `hear`, in blocks of lines, until `signal` aborts. */
-  listen(hear: (block: Buffer) => void, signal: AbortSignal): void;
+  /** Passes its output to `onOutput`, in blocks of lines, until `signal` aborts. */
+  listen(onOutput: (block: Buffer) => void, signal: AbortSignal): void;
 }
 
 export interface ReadyEvents {
@@ -107,7 +107,7 @@ export class ReadyWatch {
   #listen(pattern: string, watched: Watched): void {
     const expression = new LinePattern(new RegExp(pattern, 'u'));
     let hasWarned = false;
-    const hear = (block: Buffer) => {
+    const onOutput = (block: Buffer) => {
       const lines = block.toString('utf8').split('\n').slice(0, -1);
       const found = expression.testAll(lines);
       const hard = lines[found.indexOf('undecided')];
@@ -119,7 +119,7 @@ export class ReadyWatch {
         this.#events.onSlow(expression.tooSlowOn(hard));
       }
     };
-    watched.listen(hear, this.#abort.signal);
+    watched.listen(onOutput, this.#abort.signal);
   }
 }
 

@@ -13,7 +13,7 @@ function judge(rule: OneLeader, answers: string): string {
     const process = name.toLowerCase();
     const sample = { process, cluster: 'db', leads: name !== process, term: term ? Number(term) : null };
     if (ends) tally.asleep(process, nowMs);
-    else tally.hear({ ...sample, askedMs: nowMs - 10, heardMs: nowMs });
+    else tally.onSample({ ...sample, askedMs: nowMs - 10, heardMs: nowMs });
   }
   const { outcome, detail } = tally.judge(rule, ['a', 'b'], nowMs);
   return `${outcome}: ${detail}`;

@@ -107,17 +107,17 @@ describe('a probe that runs a command', () => {
 
 it('finds a forbidden line in the instances of an entry, whatever its colour', () => {
   const watch = new LogWatch({ type: 'log', name: 'a', pattern: /^panic$/u, process: 'web' }, 0);
-  watch.hear('webhook', 'panic\n', 500);
-  watch.hear('web.1', 'no panic\n', 500);
+  watch.onOutput('webhook', 'panic\n', 500);
+  watch.onOutput('web.1', 'no panic\n', 500);
   expect(watch.report(1_000).verdict).toEqual({ outcome: 'passed', detail: 'none of 1 lines matches /^panic$/' });
-  watch.hear('web.2', 'up\n\x1b[31mpanic\x1b[m\r\npanic\n', 2_000);
+  watch.onOutput('web.2', 'up\n\x1b[31mpanic\x1b[m\r\npanic\n', 2_000);
   const detail = 'web.2 printed at 2 s (the first of 2 such lines): panic';
   expect(watch.report(3_000).verdict).toEqual({ outcome: 'failed', detail });
 });
 
 it('does not pass a line that the pattern takes too long for', () => {
   const watch = new LogWatch({ type: 'log', name: 'a', pattern: /^(a+)+$/u, process: null }, 0);
-  watch.hear('web', `${'a'.repeat(60)}!\n`, 500);
+  watch.onOutput('web', `${'a'.repeat(60)}!\n`, 500);
   expect(watch.report(1_000).verdict).toEqual({
     outcome: 'inconclusive',
     detail: 'in the output of web, /^(a+)+$/ takes too long on a line of 61 characters: make the pattern simpler',

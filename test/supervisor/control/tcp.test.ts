@@ -30,10 +30,10 @@ beforeEach(async () => {
     },
     follow: () => () => {},
     terminal: (name, viewer) => {
-      viewer.hear(Buffer.from(`${name}> `));
+      viewer.onOutput(Buffer.from(`${name}> `));
       return {
         take: (input) => {
-          viewer.hear(Buffer.from(JSON.stringify(input)));
+          viewer.onOutput(Buffer.from(JSON.stringify(input)));
           if ('text' in input) viewer.ended();
         },
         close: () => {},

@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { ProcessTerminal } from '../../../src/supervisor/process/process-terminal.ts';
 
-const viewer = () => ({ hear: () => {}, ended: () => {} });
+const viewer = () => ({ onOutput: () => {}, ended: () => {} });
 const wide = { columns: 200, rows: 50 };
 const narrow = { columns: 60, rows: 20 };
 

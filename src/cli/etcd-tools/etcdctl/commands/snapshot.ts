@@ -61,7 +61,7 @@ export async function saveSnapshot(session: Session, args: readonly string[]): P
     log.info('saved', { path });
     session.host.print(`Snapshot saved at ${path}\n${version === '' ? '' : `Server version ${version}\n`}`);
   } finally {
-    await file.close().catch(() => undefined); // open only after a failure, which the user hears of
+    await file.close().catch(() => undefined); // open only after a failure, which is reported
     await rm(part, { force: true });
   }
 }

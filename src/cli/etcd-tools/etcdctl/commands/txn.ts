@@ -27,12 +27,12 @@ export async function txn(
   if (args.length !== 0) throw new Failure(exitCode.badArguments, 'txn command does not accept argument');
   const client = await session.connect();
   const { host } = session;
-  const say = (title: string) => interactive && host.print(`${title}\n`);
-  say('compares:');
+  const prompt = (title: string) => interactive && host.print(`${title}\n`);
+  prompt('compares:');
   const compare = await readUntilBlank<Compare>(host, compareOf);
-  say('success requests (get, put, del):');
+  prompt('success requests (get, put, del):');
   const success = await readUntilBlank(host, (line) => requestOf(line, host));
-  say('failure requests (get, put, del):');
+  prompt('failure requests (get, put, del):');
   const failure = await readUntilBlank(host, (line) => requestOf(line, host));
   const request: TxnRequestMessage = { compare, success, failure };
   await session.show('/etcdserverpb.KV/Txn', succeeded(await client.call('/etcdserverpb.KV/Txn', request)));

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { defaultTiming } from '../../../src/supervisor/ready/check.ts';
-import { type Candidate, standingOf } from '../../../src/supervisor/ready/standing.ts';
+import { type Candidate, readinessOf } from '../../../src/supervisor/ready/run-readiness.ts';
 
 const port = { type: 'port', port: 80, ...defaultTiming } as const;
 
@@ -13,28 +13,28 @@ const ended = (code: number) =>
 
 describe('whether a run is ready', () => {
   it('is ready when all are, and those that had something to do once have done it', () => {
-    expect(standingOf([process('web', {}), process('migrate', ended(0))])).toEqual({ type: 'ready' });
+    expect(readinessOf([process('web', {}), process('migrate', ended(0))])).toEqual({ type: 'ready' });
   });
 
   it('waits for who is not ready, and for who has just been started and may still fail', () => {
     const waiting = process('db', { ready: false }, port);
-    expect(standingOf([process('web', {}), waiting])).toEqual({
+    expect(readinessOf([process('web', {}), waiting])).toEqual({
       type: 'coming',
       reason: 'db is running, waiting for port 80 to accept connections',
     });
-    expect(standingOf([process('web', { uptimeMs: 3 })])).toMatchObject({ type: 'coming' });
-    expect(standingOf([process('db', { uptimeMs: 3 }, port)])).toEqual({ type: 'ready' });
+    expect(readinessOf([process('web', { uptimeMs: 3 })])).toMatchObject({ type: 'coming' });
+    expect(readinessOf([process('db', { uptimeMs: 3 }, port)])).toEqual({ type: 'ready' });
   });
 
   it('has failed with one that ended, and blames it rather than those that waited for it', () => {
     const never = process('web', { state: 'stopped', ready: false, uptimeMs: null });
-    expect(standingOf([never, process('db', ended(1))])).toEqual({
+    expect(readinessOf([never, process('db', ended(1))])).toEqual({
       type: 'failed',
       name: 'db',
       reason: 'db exited with code 1',
     });
-    expect(standingOf([process('db', ended(0), port)])).toMatchObject({ type: 'failed' });
+    expect(readinessOf([process('db', ended(0), port)])).toMatchObject({ type: 'failed' });
     // The supervisor is about to start it again.
-    expect(standingOf([process('db', { ...ended(1), state: 'waiting' })])).toMatchObject({ type: 'coming' });
+    expect(readinessOf([process('db', { ...ended(1), state: 'waiting' })])).toMatchObject({ type: 'coming' });
   });
 });

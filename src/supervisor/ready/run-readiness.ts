@@ -3,7 +3,7 @@ import type { ProcessStatus } from '../control/protocol.ts';
 import { describeExit } from '../process/machine.ts';
 import { describeCheck, type ReadyCheck } from './check.ts';
 
-export type Standing =
+export type RunReadiness =
   | { readonly type: 'ready' }
   | { readonly type: 'coming'; readonly reason: string }
   /** It will never be ready. */
@@ -17,16 +17,16 @@ export interface Candidate {
 /** A process without a check counts as ready after it has run for this long. A process that cannot run usually exits sooner. */
 export const steadyMs = 500;
 
-/** Returns the standing of all processes together: that of the first that has failed, else of the first that is not ready yet. */
-export function standingOf(processes: readonly Candidate[]): Standing {
-  const standings = processes.map(standingOfOne);
+/** Returns the readiness of all processes together: that of the first that has failed, else of the first that is not ready yet. */
+export function readinessOf(processes: readonly Candidate[]): RunReadiness {
+  const all = processes.map(readinessOfOne);
   // A process that was never started has failed because of another one, which says more.
-  const failed = standings.filter((one) => one.type === 'failed');
+  const failed = all.filter((one) => one.type === 'failed');
   const first = failed.find(({ name }) => processes.some(({ status }) => status.name === name && status.exit !== null));
-  return first ?? failed[0] ?? standings.find((one) => one.type === 'coming') ?? { type: 'ready' };
+  return first ?? failed[0] ?? all.find((one) => one.type === 'coming') ?? { type: 'ready' };
 }
 
-function standingOfOne({ status: { name, state, ready, exit, uptimeMs }, check }: Candidate): Standing {
+function readinessOfOne({ status: { name, state, ready, exit, uptimeMs }, check }: Candidate): RunReadiness {
   if (state === 'stopped' && !ready) {
     // This process was a task that runs once, although its settings do not say so.
     if (check.type === 'started' && exit?.code === 0) return { type: 'ready' };
