@@ -1,5 +1,7 @@
 /** Shows the progress of a scenario on the terminal: a line for each step and check, and below them what is happening now. */
+
 import { isatty } from 'node:tty';
+import type { Notice } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { timeAxis } from '../chaos/check/time-axis.ts';
 import { causesOf, outputTitle } from '../chaos/evidence/causes.ts';
@@ -72,9 +74,9 @@ export class ChaosScreen implements ProgressListener {
     );
   }
 
-  say(message: string): void {
+  report(notice: Notice): void {
     this.#clear();
-    complain(message);
+    complain(notice);
     this.#draw();
   }
 

@@ -1,4 +1,5 @@
 /** Reports errors and warnings on standard error. */
+import { type Notice, noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { exitCode } from './exit-codes.ts';
 
@@ -6,8 +7,8 @@ import { exitCode } from './exit-codes.ts';
 export const detachedVariable = 'CLUSTERCTL_DETACHED';
 
 /** Prints a line in the form of all our errors. Control characters from elsewhere are shown as text. */
-export function complain(message: string): void {
-  process.stderr.write(`clusterctl: ${plainText(message)}\n`);
+export function complain(notice: Notice): void {
+  process.stderr.write(`clusterctl: ${plainText(noticeText(notice))}\n`);
 }
 
 /** Says why a request cannot be carried out, and returns the exit code for that. */

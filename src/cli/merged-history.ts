@@ -1,6 +1,7 @@
 /** Merges the log histories of several processes in order of time, and prints them. */
 
 import { displayWidth } from '../base/display-width.ts';
+import { warning } from '../base/notice.ts';
 import { ClockSteps, orderAfter } from '../supervisor/history/clock-steps.ts';
 import type { HistoryRecord, HistoryStream } from '../supervisor/history/format.ts';
 import { HistoryReader } from '../supervisor/history/reader.ts';
@@ -173,7 +174,7 @@ export function wantedLines(sinceMs: number, { grep }: LineValues): (line: Histo
     const found = pattern.test(text);
     if (found === 'undecided' && !hasWarned) {
       hasWarned = true;
-      complain(`warning: lines of ${name} are left out, because ${pattern.tooSlowOn(text)}`);
+      complain(warning(`lines of ${name} are left out, because ${pattern.tooSlowOn(text)}`));
     }
     return found === 'match';
   };

@@ -1,5 +1,6 @@
 /** Asks a running supervisor what it knows about its run, for the commands that print it. */
 
+import { type Warning, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { Run } from '../run/run.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
@@ -55,6 +56,6 @@ export function momentText(atMs: number): string {
 }
 
 /** Returns a warning that earlier events are gone. Use it when there are as many events as a run keeps. */
-export function eventsGone(firstMs: number): string {
-  return `warning: a run keeps its last ${eventsMax} events: what was before ${momentText(firstMs)} is gone`;
+export function eventsGone(firstMs: number): Warning {
+  return warning(`a run keeps its last ${eventsMax} events: what was before ${momentText(firstMs)} is gone`);
 }

@@ -4,7 +4,7 @@ import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { checkTrust } from '../run/file-trust.ts';
-import { sayProblems } from '../run/say.ts';
+import { reportProblems } from '../run/report.ts';
 import { complain, detachedVariable } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
 import { type FileDefaults, valuesOf } from './flags.ts';
@@ -45,7 +45,7 @@ export async function withSettingsFiles(given: Given): Promise<Result<Settled, n
     if (text.value === null) continue;
     const { parseSettings } = await import('./settings-file.ts');
     const { settings, problems } = parseSettings(file, text.value);
-    sayProblems(problems, complain);
+    reportProblems(problems, complain);
     if (problems.some((problem) => problem.severity === 'error')) return err(exitCode.usage);
     found.push(...settings);
   }
@@ -62,7 +62,7 @@ export async function withOvermind(typed: Given, settled: Settled): Promise<Resu
   const variables = readEnvFiles(options, () => {}); // the command reads them again, and says what is wrong
   const { settings, problems } = overmindSettings(variables.ok ? variables.value : [], process.env);
   // The parent of a detached run would say the same.
-  if (process.env[detachedVariable] === undefined) sayProblems(problems, complain);
+  if (process.env[detachedVariable] === undefined) reportProblems(problems, complain);
   if (problems.some((problem) => problem.severity === 'error')) return err(exitCode.usage);
   return ok(settle(typed, [...settings, ...settled.settings]));
 }

@@ -1,6 +1,8 @@
 /** Runs a plan in this terminal, from its files to the exit code: screen, signals, and what is said at the end. */
+
 import { isatty } from 'node:tty';
 import { errnoCode } from '../base/go/errno.ts';
+import { warning } from '../base/notice.ts';
 import type { Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { RunOptions } from '../run/options.ts';
@@ -40,7 +42,7 @@ const readerTimeoutMs = 30_000;
 
 /** Resolves to the exit code when nothing of the run is alive any more. */
 export async function runHere({ options, flags, task, screenFor }: RunHere): Promise<number> {
-  const reader = { say: complain, checkKeys: keyProblems };
+  const reader = { report: complain, checkKeys: keyProblems };
   const plan = await planRun(options, reader);
   if (!plan.ok) return exitCode[plan.error];
   const checked = await checkClusterFlags(plan.value);
@@ -57,7 +59,7 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
   }
   const run = opened.value;
   output.onClosed = (error) => {
-    if (isFull(error)) complain(`warning: standard output ends here: ${messageOf(error)}`);
+    if (isFull(error)) complain(warning(`standard output ends here: ${messageOf(error)}`));
     else run.stop();
   };
   process.stderr.on('error', (error) => {

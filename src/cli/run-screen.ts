@@ -62,7 +62,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
   const { HeldOutput } = await import('../supervisor/output/held-output.ts');
   const held = new HeldOutput(tour === null ? linesLeft : 0);
   const errors = new HeldErrors();
-  let dashboard: Pick<Dashboard, 'close' | 'say' | 'lent'> | null = null;
+  let dashboard: Pick<Dashboard, 'close' | 'report' | 'lent'> | null = null;
   let load: RunLoad | null = null;
   /** Null until the dashboard is open, and in a tour. */
   let farewell: Farewell | null = null;
@@ -101,7 +101,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
       }
       if (closed) return;
       // Earlier messages stand above the dashboard.
-      errors.hold((text) => dashboard?.say(text));
+      errors.hold((text) => dashboard?.report(text));
       const named = wordsNaming(run.source);
       const logs = history === null ? null : commandText({ words: ['logs'] }, named);
       if (tour === null) farewell = farewellOf(run, logs);

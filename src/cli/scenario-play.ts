@@ -1,8 +1,10 @@
 /** Runs one scenario for `clusterctl chaos run`, and keeps its evidence. There is a result however that ends. */
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errnoCode } from '../base/go/errno.ts';
+import { type Notice, noticeText, warning } from '../base/notice.ts';
 import { messageOf } from '../base/thrown.ts';
 import { takeFolder } from '../chaos/evidence/folder.ts';
 import type { ScenarioResult } from '../chaos/evidence/result.ts';
@@ -38,26 +40,26 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   const { keptIn, screen, interrupted } = options;
   let folder = '';
   let isKept = keptIn !== null;
-  const said: string[] = [];
-  const say = (message: string) => {
-    said.push(message);
-    screen.say(message);
+  const reasons: string[] = [];
+  const report = (notice: Notice) => {
+    reasons.push(noticeText(notice));
+    screen.report(notice);
   };
   try {
     folder = keptIn ?? mkdtempSync(join(tmpdir(), 'clusterctl-chaos-'));
     mkdirSync(folder, { recursive: true });
     const others = takeFolder(folder);
     if (others.length > 0) {
-      say(`${folder} has files that are not from an earlier run: ${others.join(', ')}: choose another --report`);
-      return { type: 'usage', result: withoutVerdict(file, options, startMs, said) };
+      report(`${folder} has files that are not from an earlier run: ${others.join(', ')}: choose another --report`);
+      return { type: 'usage', result: withoutVerdict(file, options, startMs, reasons) };
     }
     writeFileSync(join(folder, 'scenario.yaml'), file.text);
     screen.open(file.file, options.seed);
     const { seed, flags } = options;
     const request = { scenario: file.scenario, file: file.file, seed, flags, folder, isTemporary: keptIn === null };
-    const run = await runScenario({ ...request, program, interrupted, progress: screen, say });
-    if (!run.ok && run.error === 'interrupted') said.push('interrupted');
-    const result = run.ok ? run.value : withoutVerdict(file, options, startMs, said);
+    const run = await runScenario({ ...request, program, interrupted, progress: screen, report });
+    if (!run.ok && run.error === 'interrupted') reasons.push('interrupted');
+    const result = run.ok ? run.value : withoutVerdict(file, options, startMs, reasons);
     if (run.ok || keptIn !== null) await writeEvidence(result, folder).catch(evidenceIsMissing);
     if (!run.ok) return { type: run.error, result };
     isKept ||= result.outcome !== 'passed';
@@ -65,8 +67,8 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     return { type: 'begun', result };
   } catch (error) {
     if (!isOfSystem(error)) throw error;
-    say(`${file.file} cannot run: ${messageOf(error)}`);
-    return { type: 'failed', result: withoutVerdict(file, options, startMs, said) };
+    report(`${file.file} cannot run: ${messageOf(error)}`);
+    return { type: 'failed', result: withoutVerdict(file, options, startMs, reasons) };
   } finally {
     if (!isKept && folder !== '') rmSync(folder, { recursive: true, force: true });
   }
@@ -79,7 +81,7 @@ function isOfSystem(error: unknown): boolean {
 
 /** The verdict is worth more than its evidence, so it is only a warning if that cannot be written. */
 function evidenceIsMissing(error: unknown): void {
-  complain(`warning: the evidence is not complete: ${messageOf(error)}`);
+  complain(warning(`the evidence is not complete: ${messageOf(error)}`));
 }
 
 /** Returns the result of a scenario that could not run, or not to its end, for these reasons. */

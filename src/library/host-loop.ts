@@ -1,7 +1,9 @@
 /** Runs clusters for another program (`host-process.ts`), one after the other, and ends with it. */
+
 import { resolve } from 'node:path';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import type { StartInProcess } from '../base/in-process.ts';
+import { atPlace, isWarning, type Notice, noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { keptCertificates } from '../run/certificates.ts';
@@ -31,7 +33,7 @@ export function runHost(inProcess: StartInProcess | null): void {
 
 /** Ends the host because of a bug. The program gets the stack with its next error. */
 export function crash(error: unknown): never {
-  say(String(error instanceof Error ? error.stack : error));
+  report(String(error instanceof Error ? error.stack : error));
   process.exit(1);
 }
 
@@ -89,12 +91,12 @@ type HostEnd = Extract<HostReply, { readonly type: 'failed' | 'closed' }> | { re
 /** Runs a cluster until it ends, and resolves to the reason why it ended. */
 async function host(request: ClusterRequest, inProcess: StartInProcess | null): Promise<HostEnd> {
   const warnings: string[] = [];
-  const hear = (message: string) => {
-    if (message.includes('warning: ')) warnings.push(plainText(message.replace('warning: ', '')));
-    say(message);
+  const onNotice = (notice: Notice) => {
+    if (isWarning(notice)) warnings.push(plainText(atPlace(notice.place, notice.text)));
+    report(notice);
   };
   const wanted = { ...request.cluster, ...(inProcess !== null && { inProcess }) };
-  const ran = await withHeadlessRun(wanted, hear, async (run, { folders, stateDir }): Promise<HostEnd> => {
+  const ran = await withHeadlessRun(wanted, onNotice, async (run, { folders, stateDir }): Promise<HostEnd> => {
     const stop = (signal: NodeJS.Signals) => run.stop(signal === 'SIGINT' ? signal : 'SIGTERM');
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGQUIT']) process.on(signal, stop);
     try {
@@ -150,16 +152,16 @@ async function becomeReady(
   const specs = run.supervisor.processes.map(({ spec }) => spec);
   const restored = snapshot === null ? ok(undefined) : await restoreMembers(specs, snapshot);
   if (!restored.ok && restored.error.type === 'data') {
-    say(`${stateDir} has data already: leave out snapshot, or choose another stateDir (${restored.error.text})`);
+    report(`${stateDir} has data already: leave out snapshot, or choose another stateDir (${restored.error.text})`);
     return err('not-ready');
   }
   if (!restored.ok) {
-    say(notRestorable(snapshot ?? '', restored.error.text));
+    report(notRestorable(snapshot ?? '', restored.error.text));
     return err('bad-snapshot');
   }
   await run.start();
   const ready = await untilReady(run, readyWithinMs);
-  if (!ready.ok) say(`${ready.error.reason}\n${ready.error.words}`);
+  if (!ready.ok) report(`${ready.error.reason}\n${ready.error.words}`);
   else if (run.hasControl) return ok(await readyMessage(run, stateDir));
   return err('not-ready');
 }
@@ -202,6 +204,6 @@ function answer(reply: HostReply): Promise<void> {
   });
 }
 
-function say(message: string): void {
-  process.stderr.write(plainText(`${message.trimEnd()}\n`));
+function report(notice: Notice): void {
+  process.stderr.write(plainText(`${noticeText(notice).trimEnd()}\n`));
 }

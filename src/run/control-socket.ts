@@ -2,18 +2,19 @@
  * Keeps a run reachable at the private socket of its source. Another run may have the socket first, and the system deletes its folder when
  * the user logs out. So the run checks now and then whether it has to listen again.
  */
+import { warning } from '../base/notice.ts';
 import type { Handler } from '../supervisor/control/connection.ts';
 import { noteOrigin } from '../supervisor/control/origin.ts';
 import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
-import type { Say } from './say.ts';
+import type { Report } from './report.ts';
 
 export class ControlSocket {
   readonly #source: Source;
   readonly #folders: readonly string[];
   readonly #handler: Handler;
-  readonly #say: Say;
+  readonly #report: Report;
   /** The last one is the newest. Those before it have lost their path, but still serve their connections. */
   readonly #servers: ControlServer[] = [];
   /** The process that runs the same source and has the socket, or null. */
@@ -22,11 +23,11 @@ export class ControlSocket {
   #isClosed = false;
 
   /** Commands in the `folders` find the run without naming it. */
-  constructor(source: Source, folders: readonly string[], handler: Handler, say: Say) {
+  constructor(source: Source, folders: readonly string[], handler: Handler, report: Report) {
     this.#folders = folders;
     this.#source = source;
     this.#handler = handler;
-    this.#say = say;
+    this.#report = report;
   }
 
   /** True if others can reach the run through the socket. */
@@ -59,12 +60,12 @@ export class ControlSocket {
       this.#servers.push(listening.server);
       this.#holder = null;
       if (this.#folders.length > 0) noteOrigin(folder.value, this.#source, this.#folders);
-      if (before !== null) this.#say(`process ${before} has ended: \`run\` commands come here now`);
+      if (before !== null) this.#report(`process ${before} has ended: \`run\` commands come here now`);
       return;
     }
     const { pid, startedAt: since } = listening.by;
     this.#holder = pid;
     const source = sourceText(this.#source);
-    this.#say(`warning: ${source} is run by process ${pid} already, since ${since}; \`run\` commands go there`);
+    this.#report(warning(`${source} is run by process ${pid} already, since ${since}; \`run\` commands go there`));
   }
 }

@@ -2,6 +2,7 @@
 
 import { resolve } from 'node:path';
 import type { Activity } from '../base/activity.ts';
+import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { checkFaultCommand } from '../faults/check-command.ts';
@@ -21,7 +22,7 @@ import { ControlSocket } from './control-socket.ts';
 import { checkHasProcesses, needsProcess } from './in-process.ts';
 import type { ControlOptions } from './options.ts';
 import { ownNames } from './own-names.ts';
-import type { Say } from './say.ts';
+import type { Report } from './report.ts';
 
 /** What the remote control reaches. */
 export interface ControlledRun {
@@ -53,17 +54,17 @@ export async function openControl(
   run: ControlledRun,
   mux: LogMux,
   options: ControlOptions,
-  say: Say,
+  report: Report,
 ): Promise<RunControl> {
   const handler = handlerOf(run, mux);
-  const socket = options.socket ? new ControlSocket(run.source, options.folders ?? [], handler, say) : null;
+  const socket = options.socket ? new ControlSocket(run.source, options.folders ?? [], handler, report) : null;
   let port: ControlServer | null = null;
   try {
     await socket?.reconcile();
-    if (options.tcp !== null) port = await onPort(run.source, options.tcp, options.tokenFile, handler, say);
+    if (options.tcp !== null) port = await onPort(run.source, options.tcp, options.tokenFile, handler, report);
   } catch (error) {
     const reason = messageOf(error);
-    say(`warning: no remote control: ${reason} (--control=false turns it off)`);
+    report(warning(`no remote control: ${reason} (--control=false turns it off)`));
   }
   return {
     get isOpen() {
@@ -180,7 +181,7 @@ async function onPort(
   { host, port }: NonNullable<ControlOptions['tcp']>,
   tokenFile: string | null,
   handler: Handler,
-  say: Say,
+  report: Report,
 ): Promise<ControlServer> {
   const file = tokenFile === null ? tokenFileOf(source) : ok(resolve(tokenFile));
   // Each run has a new token, unless the user keeps one, or another living run of the same source shares the file.
@@ -189,6 +190,6 @@ async function onPort(
   if (!token.ok) throw new Error(token.error);
   const server = await ControlServer.listenTcp(host, port, token.value, handler);
   const shown = host.includes(':') ? `[${host}]` : host;
-  say(`control at --control-tcp ${shown}:${server.port} --control-token-file ${file.ok ? file.value : ''}`);
+  report(`control at --control-tcp ${shown}:${server.port} --control-token-file ${file.ok ? file.value : ''}`);
   return server;
 }

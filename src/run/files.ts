@@ -1,4 +1,5 @@
 /** Reads the files of a run again while it runs: on a reload, and when somebody asks for a process that the run has left out. */
+import { type Notice, noticeText } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { dependenciesOf } from '../supervisor/config/settings.ts';
@@ -14,7 +15,7 @@ import { alsoRunning } from './planned-specs.ts';
 import { type Prepared, prepare, type RunResources } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
 import { readProcfile } from './read-procfile.ts';
-import type { Say } from './say.ts';
+import type { Report } from './report.ts';
 
 export class SourceFiles implements RunFiles {
   #options: RunOptions;
@@ -37,9 +38,9 @@ export class SourceFiles implements RunFiles {
   }
 
   async read(): Promise<Result<readonly ProcessSpec[], string>> {
-    const read = await this.#readFor(withoutMissing(this.#options), this.#reader.say);
+    const read = await this.#readFor(withoutMissing(this.#options), this.#reader.report);
     if (!read.ok) {
-      this.#reader.say('reload: nothing has changed, for the reasons above');
+      this.#reader.report('reload: nothing has changed, for the reasons above');
       return read;
     }
     this.#specs = read.value.map((one) => one.spec);
@@ -47,7 +48,7 @@ export class SourceFiles implements RunFiles {
   }
 
   async leftOut(names: readonly string[]): Promise<Result<readonly ProcessSpec[], string>> {
-    const whole = await planRun(withAll(withoutMissing(this.#options)), { ...this.#reader, say: silently });
+    const whole = await planRun(withAll(withoutMissing(this.#options)), { ...this.#reader, report: silently });
     let options = alsoRunning(this.#options, names, names);
     let wanted = names;
     if (whole.ok) {
@@ -78,10 +79,10 @@ export class SourceFiles implements RunFiles {
 
   /** Resolves to the names of the entries that the files have now, or to what is wrong with them. */
   async entries(): Promise<Result<readonly string[], string>> {
-    const said: string[] = [];
-    const reader = { ...this.#reader, say: (message: string) => void said.push(message) };
+    const notices: Notice[] = [];
+    const reader = { ...this.#reader, report: (notice: Notice) => void notices.push(notice) };
     const plan = await planRun(withoutMissing(this.#options), reader, this.#scaled);
-    return plan.ok ? ok(plan.value.planned.entries) : err(said.join('\n'));
+    return plan.ok ? ok(plan.value.planned.entries) : err(notices.map(noticeText).join('\n'));
   }
 
   /**
@@ -123,27 +124,31 @@ export class SourceFiles implements RunFiles {
   }
 
   applied(plan: ReloadPlan): void {
-    this.#reader.say(`reloaded: ${describeReload(plan)}`);
+    this.#reader.report(`reloaded: ${describeReload(plan)}`);
   }
 
   /** The error has all messages that were shown meanwhile. */
-  async #readFor(options: RunOptions, tell: Say, scaled = this.#scaled): Promise<Result<readonly Prepared[], string>> {
-    const said: string[] = [];
-    const say = (message: string) => {
-      said.push(message);
-      tell(message);
+  async #readFor(
+    options: RunOptions,
+    show: Report,
+    scaled = this.#scaled,
+  ): Promise<Result<readonly Prepared[], string>> {
+    const notices: Notice[] = [];
+    const report = (notice: Notice) => {
+      notices.push(notice);
+      show(notice);
     };
     try {
-      const plan = await planRun(options, { ...this.#reader, say }, scaled);
-      if (!plan.ok) return err(said.join('\n'));
+      const plan = await planRun(options, { ...this.#reader, report }, scaled);
+      if (!plan.ok) return err(notices.map(noticeText).join('\n'));
       const prepared = await prepare(plan.value, this.#specs, this.#resources);
       if (prepared.ok) return prepared;
-      say(prepared.error);
+      report(prepared.error);
     } catch (error) {
       // The processes keep running, whatever the system refuses.
-      say(messageOf(error));
+      report(messageOf(error));
     }
-    return err(said.join('\n'));
+    return err(notices.map(noticeText).join('\n'));
   }
 }
 

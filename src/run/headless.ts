@@ -8,19 +8,19 @@ import { defaultOptions, type RunOptions } from './options.ts';
 import { planRun } from './plan.ts';
 import { configFile } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
+import type { Refusal, Report } from './report.ts';
 import { openRun, type Run } from './run.ts';
-import type { Refusal, Say } from './say.ts';
 
 /** Opens a run and passes it to `use`, which starts it. Afterwards the run is closed and its folders are removed, however `use` ends. */
 export async function withHeadlessRun<T>(
   wanted: Partial<RunOptions>,
-  say: Say,
+  report: Report,
   use: (run: Run, apart: ApartRun) => Promise<T>,
 ): Promise<Result<T, Refusal>> {
   const apart = await apartRun(headlessOptions(wanted));
   let run: Run | null = null;
   try {
-    const reader = { say, checkKeys: () => [] };
+    const reader = { report, checkKeys: () => [] };
     const plan = await planRun(apart.options, reader);
     if (!plan.ok) return plan;
     const style = { colour: false, contained: false, timestamps: true };

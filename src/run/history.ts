@@ -1,12 +1,13 @@
 /** Keeps the log history of a run, which `clusterctl logs` reads. If it cannot be written, the processes run without it. */
 
+import { warning } from '../base/notice.ts';
 import { messageOf } from '../base/thrown.ts';
 import { controlFolder, type Source } from '../supervisor/control/path.ts';
 import { type HistoryLimits, historyFolder } from '../supervisor/history/files.ts';
 import { HistoryWriter } from '../supervisor/history/history.ts';
 import { lockHistory } from '../supervisor/history/lock.ts';
 import { BlockPool } from '../supervisor/output/text-blocks.ts';
-import type { Say } from './say.ts';
+import type { Report } from './report.ts';
 
 export interface RunHistory {
   /** The folder of the history, or null if none is kept. */
@@ -19,26 +20,28 @@ export interface RunHistory {
 }
 
 /** Opens the history of a source. Without `limits` there is none. If it cannot be opened, says why. */
-export function openHistory(source: Source, limits: HistoryLimits | null, say: Say): RunHistory {
+export function openHistory(source: Source, limits: HistoryLimits | null, report: Report): RunHistory {
   if (limits === null) return none;
   try {
     const folder = historyFolder(source, process.env, controlFolder);
     if (!folder.ok) throw new Error(folder.error);
     const lock = lockHistory(folder.value);
     if (lock.type === 'taken') {
-      say(`warning: no log history: process ${lock.pid} writes that of this Procfile; -p NUMBER gives a run its own`);
+      report(
+        warning(`no log history: process ${lock.pid} writes that of this Procfile; -p NUMBER gives a run its own`),
+      );
       return { ...none, takenBy: lock.pid };
     }
-    return writing(folder.value, limits, lock.release, say);
+    return writing(folder.value, limits, lock.release, report);
   } catch (error) {
-    cannot(error, say);
+    cannot(error, report);
     return none;
   }
 }
 
 const none: RunHistory = { folder: null, takenBy: null, writerOf: () => null, close: async () => {} };
 
-function writing(folder: string, limits: HistoryLimits, release: () => void, say: Say): RunHistory {
+function writing(folder: string, limits: HistoryLimits, release: () => void, report: Report): RunHistory {
   const writers = new Map<string, HistoryWriter>();
   const pool = new BlockPool();
   let broken = false;
@@ -50,12 +53,12 @@ function writing(folder: string, limits: HistoryLimits, release: () => void, say
       if (known !== undefined || broken) return known ?? null;
       try {
         const writer = new HistoryWriter(folder, name, limits, pool);
-        writer.onFailed = (error) => say(`warning: the log history of ${name} ends here: ${messageOf(error)}`);
+        writer.onFailed = (error) => report(warning(`the log history of ${name} ends here: ${messageOf(error)}`));
         writers.set(name, writer);
         return writer;
       } catch (error) {
         broken = true;
-        cannot(error, say);
+        cannot(error, report);
         return null;
       }
     },
@@ -66,7 +69,7 @@ function writing(folder: string, limits: HistoryLimits, release: () => void, say
   };
 }
 
-function cannot(error: unknown, say: Say): void {
+function cannot(error: unknown, report: Report): void {
   const reason = messageOf(error);
-  say(`warning: no log history: ${reason} (--history=false turns it off)`);
+  report(warning(`no log history: ${reason} (--history=false turns it off)`));
 }

@@ -1,6 +1,8 @@
 /** Notices entries that call etcd by a path where there is none, as the Procfiles of etcd's own repository do with `bin/etcd`. */
+
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { type Warning, warning } from '../base/notice.ts';
 import type { Config } from '../supervisor/config/settings.ts';
 import { programOf, programWord, type Spec } from '../supervisor/plan.ts';
 import type { RunOptions } from './options.ts';
@@ -9,13 +11,13 @@ import { processSettings } from './process-settings.ts';
 const bundled = ['etcd', 'etcdctl', 'etcdutl'];
 
 /** Returns a warning for each such path. It is no error, because another process may still build the program. */
-export function missingEtcdWarnings(specs: readonly Spec[], config: Config, options: RunOptions): string[] {
-  const warnings = specs.flatMap((spec) => {
+export function missingEtcdWarnings(specs: readonly Spec[], config: Config, options: RunOptions): Warning[] {
+  const texts = specs.flatMap((spec) => {
     const [word, program] = [programWord(spec.command), programOf(spec.command)];
     // The shell works out paths with variables.
     if (word === program || !bundled.includes(program) || /[$~`'"*]/.test(word)) return [];
     if (existsSync(resolve(processSettings(spec, config, options).cwd, word))) return [];
-    return [`warning: there is no ${word}: write \`${program}\` in its place in the Procfile, to run the bundled one`];
+    return [`there is no ${word}: write \`${program}\` in its place in the Procfile, to run the bundled one`];
   });
-  return [...new Set(warnings)];
+  return [...new Set(texts)].map((text) => warning(text));
 }

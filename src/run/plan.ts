@@ -14,7 +14,7 @@ import { processSettings } from './process-settings.ts';
 import { type Reader, readConfig } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
 import type { RemoteSettings } from './remote-settings.ts';
-import { type Refusal, sayAll } from './say.ts';
+import { type Refusal, reportAll } from './report.ts';
 
 export interface RunPlan {
   readonly options: RunOptions;
@@ -28,15 +28,15 @@ export interface RunPlan {
 
 /** Returns what a run with these options consists of. Starts and changes nothing. */
 export async function planRun(options: RunOptions, reader: Reader, scaled?: Scaled): Promise<Result<RunPlan, Refusal>> {
-  const variables = readEnvFiles(options, reader.say);
+  const variables = readEnvFiles(options, reader.report);
   if (!variables.ok) return variables;
   const release = releaseEnvOf(options);
   if (!release.ok) {
-    reader.say(release.error);
+    reader.report(release.error);
     return err('usage');
   }
   const added = { ...effective(variables.value), ...release.value };
-  const planned = planAll(options, added, reader.say, scaled);
+  const planned = planAll(options, added, reader.report, scaled);
   if (!planned.ok) return planned;
   const { entries, all } = planned.value;
   // The settings may name members that have been scaled away.
@@ -49,10 +49,10 @@ export async function planRun(options: RunOptions, reader: Reader, scaled?: Scal
     reader,
   );
   if (!config.ok) return config;
-  sayAll(missingEtcdWarnings(planned.value.specs, config.value, options), reader.say);
+  reportAll(missingEtcdWarnings(planned.value.specs, config.value, options), reader.report);
   const plan = { options, environment: { ...process.env, ...added }, planned: planned.value, config: config.value };
   const whole = await withRemote(plan);
-  if (!whole.ok) reader.say(whole.error);
+  if (!whole.ok) reader.report(whole.error);
   return whole.ok ? whole : err('usage');
 }
 

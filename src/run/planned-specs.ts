@@ -1,5 +1,7 @@
 /** Works out what the options choose to run: entries of the Procfile, or members of a generated cluster. */
+
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { loadOrCreateCluster, type PortOptions, renewCluster } from '../supervisor/etcd/cluster-state.ts';
 import { commandOption, isMember } from '../supervisor/etcd/endpoint.ts';
@@ -22,7 +24,7 @@ import { planApplication } from './application.ts';
 import { checkTrust } from './file-trust.ts';
 import { defaultBasePort, procfileOf, type RunOptions, stateDirOf } from './options.ts';
 import { readProcfile } from './read-procfile.ts';
-import { type Refusal, type Say, sayAll } from './say.ts';
+import { type Refusal, type Report, reportAll } from './report.ts';
 
 /** Returns the options of the same run with entries, instances or members that it had left out. `entries` are those of the Procfile. */
 export function alsoRunning(options: RunOptions, more: readonly string[], entries: readonly string[]): RunOptions {
@@ -60,20 +62,20 @@ const nothing: Planned = { specs: [], all: [], entries: [] };
 export function planAll(
   options: RunOptions,
   added: Readonly<Record<string, string>>,
-  say: Say,
+  report: Report,
   scaled: Scaled = new Map(),
 ): Result<Planned, Refusal> {
   if (options.remote !== null && options.procfile === null) return ok(withApplication(nothing, options));
   const others =
     options.members === null
-      ? planFile(options, added, scaled, say)
-      : planCluster(options, scaled.get('etcd') ?? options.members, say);
+      ? planFile(options, added, scaled, report)
+      : planCluster(options, scaled.get('etcd') ?? options.members, report);
   const planned = others.ok ? ok(withApplication(others.value, options)) : others;
   const hasCluster = planned.ok && planned.value.specs.some((spec) => spec.cluster !== null);
   if (!hasCluster || options.stateDir !== null) return planned;
   const trust = checkTrust(stateDirOf(options), options);
   if (trust.ok) return planned;
-  say(`${trust.error}, or choose a folder for the cluster with --state-dir`);
+  report(`${trust.error}, or choose a folder for the cluster with --state-dir`);
   return err('failed');
 }
 
@@ -85,14 +87,14 @@ function withApplication(planned: Planned, { application, basePort }: RunOptions
   return { ...planned, specs: [...specs, spec], all: [...all, spec], application: spec };
 }
 
-function planCluster(options: RunOptions, members: number, say: Say): Result<Planned, Refusal> {
+function planCluster(options: RunOptions, members: number, report: Report): Result<Planned, Refusal> {
   const clash = (['procfile', 'formation'] as const).find((option) => options[option] !== null);
   if (clash !== undefined) {
-    say(`--members makes a cluster without a Procfile: leave out --${clash}, or use -m etcd=${members}`);
+    report(`--members makes a cluster without a Procfile: leave out --${clash}, or use -m etcd=${members}`);
     return err('usage');
   }
   const all = planMembers(members, options.etcdFlags);
-  const specs = chosenMembers(all, options.names, say);
+  const specs = chosenMembers(all, options.names, report);
   return specs.ok ? ok({ specs: specs.value, all, entries: ['etcd'] }) : specs;
 }
 
@@ -100,13 +102,13 @@ function planFile(
   options: RunOptions,
   added: Readonly<Record<string, string>>,
   scaled: Scaled,
-  say: Say,
+  report: Report,
 ): Result<Planned, Refusal> {
-  const procfile = readProcfile(procfileOf(options), say);
+  const procfile = readProcfile(procfileOf(options), report);
   if (!procfile.ok) return procfile;
   const combined = withCluster(procfile.value.entries, options);
   if (!combined.ok) {
-    say(`${procfile.value.file}: ${combined.error}`);
+    report(`${procfile.value.file}: ${combined.error}`);
     return err('usage');
   }
   const { entries, ...cluster } = combined.value;
@@ -124,7 +126,7 @@ function planFile(
       entries: entries.map((entry) => entry.name),
     });
   }
-  sayAll(planned.error, say);
+  reportAll(planned.error, report);
   return err('failed');
 }
 
@@ -172,13 +174,17 @@ function withFlags(entry: Entry, flags: string): Entry {
   return flags === '' ? entry : { ...entry, command: words.toSpliced(at + 1, 0, ` ${flags}`).join('') };
 }
 
-function chosenMembers(members: readonly Spec[], names: readonly string[], say: Say): Result<readonly Spec[], Refusal> {
+function chosenMembers(
+  members: readonly Spec[],
+  names: readonly string[],
+  report: Report,
+): Result<readonly Spec[], Refusal> {
   const unknown = names.find((name) => !members.some((member) => member.name === name || member.entry === name));
   if (unknown === undefined)
     return ok(
       names.length === 0 || names.includes('etcd') ? members : members.filter((one) => names.includes(one.name)),
     );
-  say(`unknown proc: ${unknown} (members: ${members.map((member) => member.name).join(', ')})`);
+  report(`unknown proc: ${unknown} (members: ${members.map((member) => member.name).join(', ')})`);
   return err('failed');
 }
 
@@ -230,19 +236,19 @@ export async function beginAnew(
   stateDir: string,
   links: WantedLinks,
   ports: PortOptions,
-  say: Say,
+  report: Report,
 ): Promise<Result<void, string>> {
   const clusters = new Map(specs.flatMap((spec) => (spec.cluster === null ? [] : [[spec.cluster, spec] as const])));
   for (const [name, spec] of clusters) {
     const renewed = await renewCluster(stateDir, name, linksOf(spec, links), ports.first, (message) =>
-      say(`--fresh: ${message}`),
+      report(`--fresh: ${message}`),
     );
     if (!renewed.ok) return renewed;
   }
   const own = specs.filter(({ command, cluster }) => cluster === null && programOf(command) === 'etcd');
   if (own.length > 0) {
     const names = own.map(({ name }) => name).join(', ');
-    say(`warning: --fresh leaves the data of ${names} alone: only generated clusters (-m, --members) begin anew`);
+    report(warning(`--fresh leaves the data of ${names} alone: only generated clusters (-m, --members) begin anew`));
   }
   return ok(undefined);
 }

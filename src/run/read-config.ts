@@ -12,7 +12,7 @@ import { checkTrust } from './file-trust.ts';
 import { procfileOf, type RunOptions } from './options.ts';
 import { readEnvFiles } from './read-env.ts';
 import { procfilesIn } from './read-procfile.ts';
-import { type Refusal, type Say, sayProblems } from './say.ts';
+import { type Refusal, type Report, reportProblems } from './report.ts';
 
 type ConfigChoice = Pick<RunOptions, 'config' | 'members' | 'procfile'>;
 
@@ -28,7 +28,7 @@ export function configFile(options: ConfigChoice): string {
 
 /** Who reads the files of a run. */
 export interface Reader {
-  readonly say: Say;
+  readonly report: Report;
   readonly checkKeys: CheckKeys;
 }
 
@@ -36,28 +36,28 @@ export interface Reader {
 export async function readConfig(
   options: ConfigChoice & Pick<RunOptions, 'envRules'>,
   known: KnownProcesses | null,
-  { say, checkKeys }: Reader,
+  { report, checkKeys }: Reader,
 ): Promise<Result<Config, Refusal>> {
   const file = configFile(options);
   if (options.config === false || (options.config === null && !existsSync(file))) return ok(emptyConfig);
   const trust = options.config === null ? checkTrust(file, options) : null;
   if (trust?.ok === false) {
-    say(`${trust.error}, or name the file with --config`);
+    report(`${trust.error}, or name the file with --config`);
     return err('failed');
   }
   let text: string;
   try {
     text = readTextFile(file, yamlBytesMax).text;
   } catch (error) {
-    say(`${file}: cannot read this config file: ${reasonOf(error)}`);
+    report(`${file}: cannot read this config file: ${reasonOf(error)}`);
     return err('failed');
   }
   // The parsers are loaded only here, so a run without a config file does not pay for them.
   const { parseConfig } = await import('../supervisor/config/parse.ts');
   const all = known === null ? null : { ...known, entries: [...new Set([...known.entries, ...entriesBeside(file)])] };
   const { config, problems } = parseConfig(file, text, all, checkKeys);
-  sayProblems(problems, say);
-  return problems.length > 0 ? err('usage') : withEnvFiles(config, options, say);
+  reportProblems(problems, report);
+  return problems.length > 0 ? err('usage') : withEnvFiles(config, options, report);
 }
 
 /** Returns the paths of the env files that some settings name. */
@@ -66,10 +66,14 @@ export function ownEnvFiles({ envFiles }: Settings, options: ConfigChoice): read
 }
 
 /** Adds the variables of the env files that the settings name to their `env`, which wins. */
-function withEnvFiles(config: Config, options: Parameters<typeof readConfig>[0], say: Say): Result<Config, Refusal> {
+function withEnvFiles(
+  config: Config,
+  options: Parameters<typeof readConfig>[0],
+  report: Report,
+): Result<Config, Refusal> {
   const complete = (settings: Settings): Result<Settings, Refusal> => {
     if (settings.envFiles.length === 0) return ok(settings);
-    const read = readEnvFiles({ ...options, envFiles: ownEnvFiles(settings, options) }, say, {});
+    const read = readEnvFiles({ ...options, envFiles: ownEnvFiles(settings, options) }, report, {});
     if (!read.ok) return read;
     const added = effective(read.value);
     return ok({ ...settings, env: overEnv(added, settings.env), fromEnvFiles: Object.keys(added) });

@@ -1,16 +1,18 @@
 /** Reads the `.env` files that the user means, and says what is wrong with them. */
+
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { readTextFile } from '../base/files/text-file.ts';
 import { errnoCode } from '../base/go/errno.ts';
+import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
 import { type EnvFile, parseEnvFile } from '../supervisor/env-file/parse.ts';
 import { checkTrust } from './file-trust.ts';
 import type { RunOptions } from './options.ts';
-import { type Refusal, type Say, sayProblems } from './say.ts';
+import { type Refusal, type Report, reportProblems } from './report.ts';
 
 /** The options that name the files, and those on which trust in them depends. */
 export type EnvChoice = Pick<RunOptions, 'envFiles' | 'envRules' | 'members' | 'procfile'>;
@@ -27,18 +29,18 @@ export function envFilesOf({ envFiles }: Pick<RunOptions, 'envFiles'>): readonly
 /** Returns every variable of every file, in order. `environment` is what their values are added to. */
 export function readEnvFiles(
   options: EnvChoice,
-  say: Say,
+  report: Report,
   environment: EnvironmentVariables = process.env,
 ): Result<readonly Variable[], Refusal> {
   const rules = options.envRules;
   if (rules !== 'overmind' && options.members === null && options.envFiles === null && existsSync(overmindFile))
-    say(`warning: ${overmindFile} is ignored: --env-rules overmind reads it`);
+    report(warning(`${overmindFile} is ignored: --env-rules overmind reads it`));
   const files: EnvFile[] = [];
   const known = { ...environment };
   for (const { name, isNamed } of wantedFiles(options, known)) {
     const trust = isNamed ? null : checkTrust(name, options);
     if (trust?.ok === false) {
-      say(`${trust.error}${name === defaultFile ? ', or name the file with --env' : ''}`);
+      report(`${trust.error}${name === defaultFile ? ', or name the file with --env' : ''}`);
       return err('failed');
     }
     let text: string;
@@ -46,7 +48,7 @@ export function readEnvFiles(
       text = readTextFile(name).text;
     } catch (error) {
       if (!isNamed && ['ENOENT', 'EISDIR'].includes(errnoCode(error) ?? '')) continue;
-      say(`${name}: cannot read this env file: ${reasonOf(error)}`);
+      report(`${name}: cannot read this env file: ${reasonOf(error)}`);
       return err('failed');
     }
     const file = parseEnvFile(name, text, rules, known);
@@ -56,7 +58,7 @@ export function readEnvFiles(
   const problems = files.flatMap((file) => file.problems);
   const errors = problems.filter((problem) => problem.severity === 'error');
   // Many warnings must not push the errors off the screen.
-  sayProblems([...errors, ...problems.filter((problem) => problem.severity === 'warning')], say);
+  reportProblems([...errors, ...problems.filter((problem) => problem.severity === 'warning')], report);
   return errors.length > 0 ? err('usage') : ok(mergeEnvFiles(files, environment, rules));
 }
 

@@ -7,39 +7,42 @@ import { err, ok, type Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { type Procfile, parseProcfile } from '../supervisor/procfile/parse.ts';
-import { type Refusal, type Say, sayProblems } from './say.ts';
+import { type Refusal, type Report, reportProblems } from './report.ts';
 
 /** No more Procfiles are suggested in place of a missing one. */
 const choicesMax = 5;
 
 /** Returns a Procfile with at least one entry and no errors. `file` may be `-` for standard input. */
-export function readProcfile(file: string, say: Say): Result<Procfile, Refusal> {
-  const read = readProcfileText(file, say);
-  return read.ok ? usable(parseProcfile(read.value.name, read.value.text), say) : read;
+export function readProcfile(file: string, report: Report): Result<Procfile, Refusal> {
+  const read = readProcfileText(file, report);
+  return read.ok ? usable(parseProcfile(read.value.name, read.value.text), report) : read;
 }
 
 /** What standard input contained. It can be read only once, but a reload needs it again. */
 let standardInput: DecodedText | null = null;
 
 /** Returns the text of the file and its name for problems. */
-export function readProcfileText(file: string, say: Say): Result<DecodedText & { readonly name: string }, Refusal> {
+export function readProcfileText(
+  file: string,
+  report: Report,
+): Result<DecodedText & { readonly name: string }, Refusal> {
   const name = file === '-' ? 'stdin' : file;
   try {
     if (file !== '-') return ok({ name, ...readTextFile(file) });
     standardInput ??= readTextFile(0);
     return ok({ name, ...standardInput });
   } catch (error) {
-    say(`${name}: ${reason(file, error)}`);
+    report(`${name}: ${reason(file, error)}`);
     return err('failed');
   }
 }
 
 /** Says the problems of a Procfile. Returns it if it has entries and no errors. */
-export function usable(procfile: Procfile, say: Say): Result<Procfile, Refusal> {
-  sayProblems(procfile.problems, say);
+export function usable(procfile: Procfile, report: Report): Result<Procfile, Refusal> {
+  reportProblems(procfile.problems, report);
   if (procfile.problems.some((problem) => problem.severity === 'error')) return err('usage');
   if (procfile.entries.length === 0) {
-    say(`${procfile.file}: no valid entry: write a line such as \`web: node server.js\``);
+    report(`${procfile.file}: no valid entry: write a line such as \`web: node server.js\``);
     return err('failed');
   }
   return ok(procfile);

@@ -2,7 +2,9 @@
  * The cluster of a run that runs elsewhere. It is only asked for its members, status, metrics and health, none of which it writes to its log.
  * The one exception is a login, which etcd replicates.
  */
+
 import { randomBytes } from 'node:crypto';
+import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { errorText } from '../etcd/client/call-failure.ts';
@@ -19,7 +21,7 @@ import { RemoteMember } from '../supervisor/observe/remote-member.ts';
 import type { RemoteOptions } from './options.ts';
 import { rosterOf } from './remote-roster.ts';
 import type { RemoteSettings } from './remote-settings.ts';
-import type { Say } from './say.ts';
+import type { Report } from './report.ts';
 import { setVariables } from './variables.ts';
 
 const timeoutMs = 5_000;
@@ -47,7 +49,7 @@ export async function openRemote(
   options: RemoteOptions,
   settings: RemoteSettings,
   taken: readonly string[],
-  say: Say,
+  report: Report,
 ): Promise<Result<RemoteCluster, string>> {
   const probe = new MemberProbe(environmentUser(settings.variables));
   const found = await findMembers(settings, taken, probe);
@@ -78,7 +80,7 @@ export async function openRemote(
       probe.close();
       const answering = members.flatMap(({ spec, last }) => (last === null ? [] : [spec.endpoint.url]));
       const deleted = prefix === null ? null : await deleteKeys(prefix, answering, tls);
-      if (deleted?.ok === false) say(`warning: keys may be left below ${prefix}: ${plainText(deleted.error)}`);
+      if (deleted?.ok === false) report(warning(`keys may be left below ${prefix}: ${plainText(deleted.error)}`));
       restore();
     },
   });

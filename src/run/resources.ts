@@ -1,6 +1,7 @@
 /** Opens what the processes of a run have in common: the `etcd` that they find, their admin sockets, the fault fabric and the relay. */
 
 import { join } from 'node:path';
+import { warning } from '../base/notice.ts';
 import { ok, type Result } from '../base/result.ts';
 import { within } from '../base/within.ts';
 import { ClusterFabric } from '../faults/cluster-fabric.ts';
@@ -17,7 +18,7 @@ import { processSettings } from './process-settings.ts';
 import type { RunResources } from './process-specs.ts';
 import { programsFolder } from './programs.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
-import type { Say } from './say.ts';
+import type { Report } from './report.ts';
 
 export interface OpenResources extends RunResources {
   /** Call this when none of the processes is alive any more. */
@@ -27,19 +28,19 @@ export interface OpenResources extends RunResources {
 /** How long to wait for the proxy to close. No process that could need it is running any more. */
 const farewellMs = 1_000;
 
-export async function openResources(plan: RunPlan, say: Say): Promise<Result<OpenResources, string>> {
+export async function openResources(plan: RunPlan, report: Report): Promise<Result<OpenResources, string>> {
   const { options, planned } = plan;
   const needsEtcd = planned.specs.some((spec) => programOf(spec.command) === 'etcd');
   const opened = Etcds.open(plan, needsEtcd || options.etcd !== null);
   if (!opened.ok) return opened;
   const etcds = opened.value;
-  const remote = await remoteOf(plan, say);
+  const remote = await remoteOf(plan, report);
   if (!remote.ok) {
     etcds.close();
     return remote;
   }
-  const proxy = new ProxyThread(join(programsFolder, 'link-proxy.js'), say);
-  const links = wantsRelay(plan, etcds) ? await (await import('./open-relay.ts')).openRelay(proxy, say) : ok(null);
+  const proxy = new ProxyThread(join(programsFolder, 'link-proxy.js'), report);
+  const links = wantsRelay(plan, etcds) ? await (await import('./open-relay.ts')).openRelay(proxy, report) : ok(null);
   if (!links.ok) {
     etcds.close();
     await remote.value?.close();
@@ -47,7 +48,7 @@ export async function openResources(plan: RunPlan, say: Say): Promise<Result<Ope
     return links;
   }
   // In a run for a program, a member may be changed to the bundled etcd later.
-  const admin = etcds.haveBundled || options.isIsolated ? adminFolder(say) : null;
+  const admin = etcds.haveBundled || options.isIsolated ? adminFolder(report) : null;
   const fabric = new ClusterFabric(options.fabric, etcds.haveReal, proxy);
   const ports = new Set<number>();
   return ok({
@@ -71,11 +72,11 @@ export async function openResources(plan: RunPlan, say: Say): Promise<Result<Ope
 
 async function remoteOf(
   { options, planned, remote }: RunPlan,
-  say: Say,
+  report: Report,
 ): Promise<Result<RemoteCluster | null, string>> {
   if (options.remote === null || remote === undefined) return ok(null);
   const taken = planned.all.flatMap(({ name, entry }) => [name, entry]);
-  return (await import('./remote-cluster.ts')).openRemote(options.remote, remote, taken, say);
+  return (await import('./remote-cluster.ts')).openRemote(options.remote, remote, taken, report);
 }
 
 function wantsRelay({ options, planned, config }: RunPlan, etcds: Etcds): boolean {
@@ -101,9 +102,9 @@ function wantsRelay({ options, planned, config }: RunPlan, etcds: Etcds): boolea
 }
 
 /** Creates the folder for admin sockets. If that fails, says why and returns null: the members run without them. */
-function adminFolder(say: Say): AdminFolder | null {
+function adminFolder(report: Report): AdminFolder | null {
   const folder = openAdminFolder();
   if (folder.ok) return folder.value;
-  say(`warning: faults do not work, and elections are reported late: ${folder.error}`);
+  report(warning(`faults do not work, and elections are reported late: ${folder.error}`));
   return null;
 }

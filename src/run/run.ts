@@ -7,6 +7,7 @@ import { setMaxListeners } from 'node:events';
 import { Activity } from '../base/activity.ts';
 import { displayWidth } from '../base/display-width.ts';
 import { launch } from '../base/launch/handover.ts';
+import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
@@ -40,8 +41,8 @@ import { beginAnew, portOptions } from './planned-specs.ts';
 import { type Prepared, prepare } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
+import type { Refusal, Report } from './report.ts';
 import { type OpenResources, openResources } from './resources.ts';
-import type { Refusal, Say } from './say.ts';
 
 /** How often a run checks whether others can still reach it. */
 const pollMs = 1_000;
@@ -57,27 +58,27 @@ export interface RunSurroundings extends Reader {
 
 /** Gets everything ready for the processes of the plan, and starts none. */
 export async function openRun(plan: RunPlan, surroundings: RunSurroundings): Promise<Result<Run, Refusal>> {
-  const { say } = surroundings;
+  const { report } = surroundings;
   const failed = (message: string): Result<never, Refusal> => {
-    say(message);
+    report(message);
     return err('failed');
   };
   // Node can wait only for children that it has started itself.
   if (process.pid === 1)
-    say('warning: as process 1, clusterctl cannot reap orphans, which stay as zombies: use `docker run --init`');
-  const resources = await openResources(plan, say);
+    report(warning('as process 1, clusterctl cannot reap orphans, which stay as zombies: use `docker run --init`'));
+  const resources = await openResources(plan, report);
   if (!resources.ok) return failed(resources.error);
   let run: Run | null = null;
   try {
     if (plan.options.fresh) {
       const { options, planned } = plan;
       const links = { route: resources.value.fabric.route, tls: options.tls };
-      const renewed = await beginAnew(planned.specs, stateDirOf(options), links, portOptions(options), say);
+      const renewed = await beginAnew(planned.specs, stateDirOf(options), links, portOptions(options), report);
       if (!renewed.ok) return failed(renewed.error);
     }
     const prepared = await prepare(plan, [], resources.value);
     if (!prepared.ok) return failed(prepared.error);
-    if (!(await portsAreFree(prepared.value, say))) return err('failed');
+    if (!(await portsAreFree(prepared.value, report))) return err('failed');
     run = new Run(plan, prepared.value, resources.value, surroundings);
     return ok(run);
   } finally {
@@ -86,14 +87,14 @@ export async function openRun(plan: RunPlan, surroundings: RunSurroundings): Pro
 }
 
 /** Returns false if a process could not listen, after saying why. The ports of generated clusters have just been tested. */
-async function portsAreFree(prepared: readonly Prepared[], say: Say): Promise<boolean> {
+async function portsAreFree(prepared: readonly Prepared[], report: Report): Promise<boolean> {
   const others = prepared.filter(
     ({ spec, process }) => process.isManual !== true && (spec.cluster === null || process.port !== null),
   );
   if (others.length === 0) return true;
   const { refused, warnings } = await portConflicts(others.map((one) => one.process));
-  for (const warning of warnings) say(`warning: ${warning}`);
-  for (const [name, reasons] of refused) for (const reason of reasons) say(`${name}: ${reason}`);
+  for (const text of warnings) report(warning(text));
+  for (const [name, reasons] of refused) for (const reason of reasons) report(`${name}: ${reason}`);
   return refused.size === 0;
 }
 
@@ -108,7 +109,7 @@ export class Run {
   /** The requests that change the run, while they are being carried out. */
   readonly requests = new Activity();
   readonly #plan: RunPlan;
-  readonly #say: Say;
+  readonly #report: Report;
   readonly #resources: OpenResources;
   readonly #files: SourceFiles;
   readonly #mux: LogMux;
@@ -134,20 +135,20 @@ export class Run {
     plan: RunPlan,
     prepared: readonly Prepared[],
     resources: OpenResources,
-    { output, style, say, checkKeys }: RunSurroundings,
+    { output, style, report, checkKeys }: RunSurroundings,
   ) {
     const { options } = plan;
     const specs = prepared.map((one) => one.spec);
     this.#plan = plan;
-    this.#say = say;
+    this.#report = report;
     this.#resources = resources;
     this.source = sourceOf(options);
-    this.#files = new SourceFiles(options, specs, resources, { say, checkKeys });
+    this.#files = new SourceFiles(options, specs, resources, { report, checkKeys });
     const { remote } = resources;
     this.remote = remote;
     const nameWidth = Math.max(...[...specs, ...this.#remoteSpecs()].map((spec) => displayWidth(spec.name)));
-    this.#mux = new LogMux(output, style === 'ndjson' ? style : { ...style, nameWidth }, say);
-    this.#history = openHistory(this.source, options.history, say);
+    this.#mux = new LogMux(output, style === 'ndjson' ? style : { ...style, nameWidth }, report);
+    this.#history = openHistory(this.source, options.history, report);
     this.observer = new Observer({
       colourIndexOf: (name) => this.#colourIndexOf(name),
       calls: () => (resources.relay === null ? undefined : resources.proxy.calls),
@@ -240,7 +241,7 @@ export class Run {
   /** Lets other programs reach the run, and starts these processes with those they wait for. Does nothing once the run is being closed. */
   async start(processes = this.supervisor.processes): Promise<void> {
     if (this.#closing !== null) return;
-    this.#opening = openControl(this, this.#mux, this.#plan.options.control, this.#say);
+    this.#opening = openControl(this, this.#mux, this.#plan.options.control, this.#report);
     this.#control = await this.#opening;
     this.#reconciling = setInterval(() => this.#reconcile(), pollMs).unref();
     await this.faults.prepare();
@@ -291,7 +292,7 @@ export class Run {
       ending,
       files: this.#files,
       options: this.#plan.options,
-      say: this.#say,
+      report: this.#report,
     });
   }
 
@@ -371,7 +372,7 @@ export class Run {
       await this.ended;
     }
     if (this.remote !== null) await this.faults.close();
-    for (const fault of this.remote?.faults.unhealed ?? []) this.#say(fault);
+    for (const fault of this.remote?.faults.unhealed ?? []) this.#report(fault);
     clearInterval(this.#reconciling);
     await (await this.#opening)?.close();
     this.#observing.abort();
@@ -432,10 +433,10 @@ export class Run {
     if (this.#resources.admin?.restore() === true) this.faults.rewriteOrders();
     const { takenBy } = this.#history;
     if (takenBy === null || isAlive(takenBy)) return;
-    this.#history = openHistory(this.source, this.#plan.options.history, this.#say);
+    this.#history = openHistory(this.source, this.#plan.options.history, this.#report);
     for (const [name, channel] of this.#channels) this.#keep(name, channel);
     if (this.history !== null)
-      this.#say(`process ${takenBy} has ended: \`clusterctl logs -f\` shows the output from now on`);
+      this.#report(`process ${takenBy} has ended: \`clusterctl logs -f\` shows the output from now on`);
   }
 
   #keep(name: string, channel: LogChannel): void {

@@ -5,7 +5,7 @@ import type { Scaled } from '../supervisor/plan.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import type { SourceFiles } from './files.ts';
 import type { RunOptions } from './options.ts';
-import type { Say } from './say.ts';
+import type { Report } from './report.ts';
 import { GeneratedMembers } from './scale-members.ts';
 
 export interface ScaledRun {
@@ -15,7 +15,7 @@ export interface ScaledRun {
   readonly ending: AbortSignal;
   readonly files: SourceFiles;
   readonly options: RunOptions;
-  readonly say: Say;
+  readonly report: Report;
 }
 
 /** The most members of a cluster, as for `--members`. Certificates have no addresses for more. */
@@ -53,7 +53,7 @@ export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun):
       const resized = await members.resize(count);
       if (!resized.ok) return resized;
     }
-    run.say(`scaled: ${counts.map(([entry, count]) => `${entry}=${count}`).join(', ')}`);
+    run.report(`scaled: ${counts.map(([entry, count]) => `${entry}=${count}`).join(', ')}`);
     return ok(null);
   });
 }

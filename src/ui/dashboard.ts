@@ -86,7 +86,7 @@ export class Dashboard {
         setImmediate(() => this.#guarded(() => this.#screen.paint()));
       },
       copy: (text) => this.#effects.copy(text),
-      say: (text) => this.say(text),
+      report: (text) => this.report(text),
       handOver: (run) => {
         this.#lent = this.#handOver(run);
         return this.#lent;
@@ -102,7 +102,7 @@ export class Dashboard {
     this.#effects = new Effects({
       ...parts,
       terminal: this.#terminal,
-      say: (text) => this.say(text),
+      report: (text) => this.report(text),
       guarded: (work) => this.#guarded(work),
       pollSoon: () => this.#pollSoon(),
       quit: () => options.onQuit(),
@@ -132,7 +132,7 @@ export class Dashboard {
   }
 
   /** Shows a line to the user. */
-  say(text: string): void {
+  report(text: string): void {
     this.#guarded(() => {
       this.#scene.notify('info', text);
       this.#screen.paint();

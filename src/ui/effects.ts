@@ -18,7 +18,7 @@ export interface EffectTools {
   readonly scene: Scene;
   readonly screen: Screen;
   /** Shows a line to the user. */
-  say(text: string): void;
+  report(text: string): void;
   /** Runs what follows an action, unless the dashboard has been closed meanwhile. */
   guarded(work: () => void): void;
   /** Has the dashboard look for the answer of a terminal to what was typed. */
@@ -43,7 +43,7 @@ export class Effects {
         this.copy(effect.text);
         return;
       case 'quit':
-        this.#tools.say('stopping everything; once more kills what is left');
+        this.#tools.report('stopping everything; once more kills what is left');
         this.#tools.quit();
         return;
       case 'load':
@@ -94,7 +94,7 @@ export class Effects {
   }
 
   async toggleLoad(): Promise<void> {
-    this.#tools.say((await this.#tools.source.load?.toggle()) ?? 'Nothing can be written to a recording.');
+    this.#tools.report((await this.#tools.source.load?.toggle()) ?? 'Nothing can be written to a recording.');
   }
 
   /** Copies with OSC 52. Terminals that do not know it, or must not do it, ignore it. */
@@ -104,14 +104,14 @@ export class Effects {
 
   /** Types into a process, and shows soon what its terminal makes of that. */
   #type(into: string, text: string): void {
-    if (this.#tools.source.type?.(into, text) !== true) this.#tools.say(`${into} has no terminal any more`);
+    if (this.#tools.source.type?.(into, text) !== true) this.#tools.report(`${into} has no terminal any more`);
     this.#tools.pollSoon();
   }
 
   async #open(url: string): Promise<void> {
     if (await openInBrowser(url)) return;
     this.copy(url);
-    this.#tools.say(`copied: ${url}, because no browser could be opened`);
+    this.#tools.report(`copied: ${url}, because no browser could be opened`);
   }
 }
 

@@ -47,7 +47,7 @@ export interface PaneHost {
   /** Copies the text to the user's clipboard with OSC 52. */
   copy(text: string): void;
   /** Shows a line about something that has happened, for a few seconds. */
-  say(text: string): void;
+  report(text: string): void;
   /**
    * Leaves the screen to another program until it ends. `run` is called with the terminal as it was before the dashboard. The dashboard
    * comes back when its promise is settled.

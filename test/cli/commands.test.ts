@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { noticeText } from '../../src/base/notice.ts';
 import { flagWarnings } from '../../src/cli/arguments.ts';
 import { listAllCommands, listCommands } from '../../src/cli/command.ts';
 import { commands } from '../../src/cli/command-table.ts';
@@ -65,7 +66,7 @@ function example(name: string, { value, parse, default: initial }: Flag<unknown>
 
 async function warnings(...argv: string[]): Promise<string[]> {
   const line = await parsed(...argv);
-  return flagWarnings(line, valuesOf(line.command?.flags ?? {}, line.given));
+  return flagWarnings(line, valuesOf(line.command?.flags ?? {}, line.given)).map(noticeText);
 }
 
 describe('a flag', () => {

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
+import { noticeText } from '../../src/base/notice.ts';
 import { headlessOptions } from '../../src/run/headless.ts';
 import { defaultOptions, type RunOptions } from '../../src/run/options.ts';
 import { alsoRunning, basePortIn, planAll } from '../../src/run/planned-specs.ts';
@@ -25,7 +26,7 @@ describe('a Procfile in a run for a program', () => {
     const procfile = join(folder, 'Procfile');
     writeFileSync(procfile, text);
     const said: string[] = [];
-    const plan = planAll(headlessOptions({ ...wanted, procfile }), {}, (message) => said.push(message));
+    const plan = planAll(headlessOptions({ ...wanted, procfile }), {}, (notice) => said.push(noticeText(notice)));
     rmSync(folder, { recursive: true });
     return plan.ok ? plan.value.specs.map(({ name, command }) => `${name}: ${command}`) : said;
   }

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { type Notice, noticeText } from '../../src/base/notice.ts';
 import { readConfig } from '../../src/run/read-config.ts';
 
 let folder = '';
@@ -14,7 +15,7 @@ it('lets a cluster run in the folder of a project whose settings are for its Pro
   const config = join(folder, 'clusterctl.yaml');
   writeFileSync(config, 'processes: { web: { grace: 1s }, wbe: {} }\n');
   const said: string[] = [];
-  const reader = { say: (message: string) => void said.push(message), checkKeys: () => [] };
+  const reader = { report: (notice: Notice) => void said.push(noticeText(notice)), checkKeys: () => [] };
   const known = { entries: ['etcd'], specs: [{ name: 'etcd1', entry: 'etcd' }] };
   const read = () => readConfig({ config, members: 1, procfile: null, envRules: 'goreman' }, known, reader);
   expect((await read()).ok).toBe(false);
@@ -29,7 +30,7 @@ it('is one file for all Procfiles of a folder', async () => {
   writeFileSync(join(folder, 'Procfile'), 'web: true\nworker: true\n');
   mkdirSync(join(folder, 'Procfile.d'));
   const said: string[] = [];
-  const reader = { say: (message: string) => void said.push(message), checkKeys: () => [] };
+  const reader = { report: (notice: Notice) => void said.push(noticeText(notice)), checkKeys: () => [] };
   const read = (...names: readonly string[]) => {
     const known = { entries: names, specs: names.map((name) => ({ name, entry: name })) };
     return readConfig(

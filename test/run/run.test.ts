@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { type Notice, noticeText } from '../../src/base/notice.ts';
 import { system } from '../../src/base/system/system.ts';
 import { defaultOptions, type RunOptions } from '../../src/run/options.ts';
 import { planRun } from '../../src/run/plan.ts';
@@ -42,7 +43,7 @@ afterEach(async () => {
 async function opened(name: string, procfile: string, more: Partial<RunOptions> = {}): Promise<Run> {
   const file = join(folder, name);
   writeFileSync(file, procfile);
-  const reader = { say: (message: string) => void said.push(message), checkKeys: () => [] };
+  const reader = { report: (notice: Notice) => void said.push(noticeText(notice)), checkKeys: () => [] };
   const plan = await planRun({ ...defaultOptions, procfile: file, history: null, exitOnStop: false, ...more }, reader);
   const output = new Output((_, done) => done(null), null);
   const style = { colour: false, contained: false, timestamps: false };

@@ -1,4 +1,5 @@
 /** A mistake in a user's file, and where it is. Problems are collected, never thrown, and printed in the same form for all files. */
+import { atPlace, type Notice, noticeText, warning } from '../notice.ts';
 
 export interface Problem {
   readonly file: string;
@@ -15,8 +16,11 @@ export interface Problem {
 
 /** Formats a problem as one line of text: `Procfile:3:7: message (hint)`. A warning has `warning: ` before its message. */
 export function formatProblem(problem: Problem): string {
-  const position = [problem.line, problem.column].filter((part) => part > 0).map((part) => `:${part}`);
-  const severity = problem.severity === 'warning' ? 'warning: ' : '';
-  const hint = problem.hint === undefined ? '' : ` (${problem.hint})`;
-  return `${problem.file}${position.join('')}: ${severity}${problem.message}${hint}`;
+  return noticeText(noticeOf(problem));
+}
+
+export function noticeOf({ file, line, column, severity, message, hint }: Problem): Notice {
+  const place = [file, ...[line, column].filter((part) => part > 0)].join(':');
+  const text = hint === undefined ? message : `${message} (${hint})`;
+  return severity === 'warning' ? warning(text, place) : atPlace(place, text);
 }

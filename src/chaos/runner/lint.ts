@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
+import { noticeText } from '../../base/notice.ts';
 import { shellWords } from '../../base/shell-word.ts';
 import { defaultRelease, releases } from '../../etcd/releases.ts';
 import { allTarget } from '../../faults/all-target.ts';
@@ -53,7 +54,7 @@ export async function lintScenario(
   // The state folder of the run will be a new one, so that of the project does not have to be trusted.
   const plan = await planRun(
     { ...options, stateDir: '' },
-    { say: (message) => said.push(message), checkKeys: () => [] },
+    { report: (notice) => said.push(noticeText(notice)), checkKeys: () => [] },
   );
   if (!plan.ok) return said.flatMap((message) => linesOf([{ path: ['cluster'], target: 'key', message }]));
   const etcd = etcdProblem(plan.value);

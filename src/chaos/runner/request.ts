@@ -1,6 +1,6 @@
 /** Everything that a scenario needs to run. */
 
-import type { Say } from '../../run/say.ts';
+import type { Report } from '../../run/report.ts';
 import { remoteProgram } from '../evidence/result.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { ProgressListener } from './progress.ts';
@@ -21,7 +21,7 @@ export interface ScenarioRequest {
   /** Aborted when the user wants no more. */
   readonly interrupted: AbortSignal;
   readonly progress: ProgressListener;
-  readonly say: Say;
+  readonly report: Report;
 }
 
 /** Returns the flags that a repetition of the run needs, as words. Results name the etcd by themselves, and never a password. */

@@ -2,11 +2,12 @@
 
 import { cpSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { warning } from '../../base/notice.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { closeQuickly, withHeadlessRun } from '../../run/headless.ts';
+import { type Refusal, reportAll } from '../../run/report.ts';
 import type { Run } from '../../run/run.ts';
-import { type Refusal, sayAll } from '../../run/say.ts';
 import { makeDataFolder } from '../evidence/folder.ts';
 import type { ScenarioResult } from '../evidence/result.ts';
 import { asRoot } from './auth.ts';
@@ -25,12 +26,12 @@ export function runScenario(request: ScenarioRequest): Promise<Ran> {
 
 async function runHeadless(request: ScenarioRequest): Promise<Ran> {
   const wanted = runOptionsOf(request.scenario, request.file, request.flags);
-  const ran = await withHeadlessRun(wanted, request.say, async (run, { folders, stateDir }) => {
+  const ran = await withHeadlessRun(wanted, request.report, async (run, { folders, stateDir }) => {
     run.supervisor.ownFolders(request.isTemporary ? [...folders, request.folder] : folders);
     const members = run.remote?.members.flatMap(({ spec: { name, etcdName } }) => [name, etcdName ?? name]);
     const mistakes =
       members === undefined ? [] : await lintScenario(request.scenario, request.file, request.flags, members);
-    sayAll(mistakes, request.say);
+    reportAll(mistakes, request.report);
     if (mistakes.length > 0) return err('usage' as const);
     const result = await withLogs(run, request, (logs) => perform(run, stateDir, logs, request));
     if (result === null)
@@ -42,7 +43,7 @@ async function runHeadless(request: ScenarioRequest): Promise<Ran> {
 }
 
 /** Copies what the members have written. The verdict is worth more, so it is only a warning if that fails. */
-function keepData(stateDir: string, { folder, say }: ScenarioRequest): void {
+function keepData(stateDir: string, { folder, report }: ScenarioRequest): void {
   try {
     const kept = makeDataFolder(folder);
     try {
@@ -53,7 +54,7 @@ function keepData(stateDir: string, { folder, say }: ScenarioRequest): void {
       throw error;
     }
   } catch (error) {
-    say(`warning: the data of the members is not kept: ${messageOf(error)}`);
+    report(warning(`the data of the members is not kept: ${messageOf(error)}`));
   }
 }
 

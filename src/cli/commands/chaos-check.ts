@@ -4,7 +4,7 @@ import { checkHistory, type Finding } from '../../chaos/check/check.ts';
 import type { History } from '../../chaos/check/history.ts';
 import { timeAxis } from '../../chaos/check/time-axis.ts';
 import { readHistory } from '../../chaos/runner/judge.ts';
-import { sayAll } from '../../run/say.ts';
+import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
@@ -42,7 +42,7 @@ export const command = defineCommand({
     if (files.length === 0) return misused('expected chaos check FILE…, where - is standard input');
     const reports = files.map((file) => {
       const report = reportOn(file, flags['write-gap']);
-      sayAll(report.problems ?? [], complain);
+      reportAll(report.problems ?? [], complain);
       // A file may take long, so people see each result at once.
       if (!wantsJson(flags)) print(textOf(report));
       return report;

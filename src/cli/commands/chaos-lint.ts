@@ -3,13 +3,14 @@
 import { formatProblem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { errnoText } from '../../base/go/errno.ts';
+import type { Warning } from '../../base/notice.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { lintScenario } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import type { Scenario, Step } from '../../chaos/scenario/scenario.ts';
 import { bareShareWarning } from '../../faults/bare-share.ts';
-import { sayAll } from '../../run/say.ts';
+import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
@@ -50,7 +51,7 @@ export async function readScenarios(
   if (files.length === 0) complain('name the files of scenarios; clusterctl chaos init writes one');
   const read = await Promise.all(files.map((file) => checkScenario(file, flags)));
   const problems = read.map((one) => (one.ok ? [] : one.error));
-  for (const ofFile of problems) sayAll(ofFile, complain);
+  for (const ofFile of problems) reportAll(ofFile, complain);
   const good = read.flatMap((one) => (one.ok ? [one.value] : []));
   return good.length < Math.max(1, files.length) ? err(problems) : ok(good);
 }
@@ -58,16 +59,16 @@ export async function readScenarios(
 async function checkScenario(file: string, flags: ClusterFlags): Promise<Result<ScenarioFile, readonly string[]>> {
   const read = readScenario(file);
   const { setup = [], steps = [] } = read.ok ? read.value.scenario : {};
-  sayAll(shareWarnings(file, [...setup, ...steps]), complain);
+  reportAll(shareWarnings(file, [...setup, ...steps]), complain);
   const mistakes = read.ok ? await lintScenario(read.value.scenario, file, flags) : [];
   return mistakes.length === 0 ? read : err(mistakes);
 }
 
-function shareWarnings(file: string, steps: readonly Step[]): string[] {
+function shareWarnings(file: string, steps: readonly Step[]): Warning[] {
   return steps.flatMap(({ action, line }) => {
     if ('steps' in action) return shareWarnings(file, action.steps);
     const warning = action.type === 'fault' ? bareShareWarning(action.command, action.text.split(' ')) : null;
-    return warning === null ? [] : [`${file}:${line}: ${warning}`];
+    return warning === null ? [] : [{ ...warning, place: `${file}:${line}` }];
   });
 }
 

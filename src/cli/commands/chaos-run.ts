@@ -1,8 +1,10 @@
 /** `clusterctl chaos run` breaks a cluster as scenarios say, and exits with a code for the result. */
+
 import { randomInt } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { errnoText } from '../../base/go/errno.ts';
+import { warning } from '../../base/notice.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { clearFolder, folderName } from '../../chaos/evidence/folder.ts';
 import { junitXml } from '../../chaos/evidence/junit.ts';
@@ -118,7 +120,7 @@ function writeJunit(file: string, results: readonly ScenarioResult[]): void {
   try {
     writeFileSync(file, junitXml(results));
   } catch (error) {
-    complain(`warning: ${file} is not written: ${errnoText(error)}`);
+    complain(warning(`${file} is not written: ${errnoText(error)}`));
   }
 }
 

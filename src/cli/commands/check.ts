@@ -1,5 +1,6 @@
 /** `clusterctl check` reports what is wrong with the Procfile and `clusterctl.yaml`, or prints the entries. */
 
+import { isWarning, warning } from '../../base/notice.ts';
 import { missingEtcdWarnings } from '../../run/missing-etcd.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
 import { readyCheckOf } from '../../run/process-ready.ts';
@@ -7,7 +8,7 @@ import { leftAsText, processSettings } from '../../run/process-settings.ts';
 import { configFile, readConfig } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfile } from '../../run/read-procfile.ts';
-import { sayAll } from '../../run/say.ts';
+import { reportAll } from '../../run/report.ts';
 import { membershipOf } from '../../supervisor/config/clusters.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { planProcesses } from '../../supervisor/plan.ts';
@@ -45,17 +46,17 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
   const { formation, setPorts } = run;
   const planned = planProcesses(entries, { formation, only: [], basePort: run.basePort ?? defaultBasePort, setPorts });
   if (!planned.ok) {
-    sayAll(planned.error, complain);
+    reportAll(planned.error, complain);
     return exitCode.failed;
   }
-  const reader = { say: complain, checkKeys: keyProblems };
+  const reader = { report: complain, checkKeys: keyProblems };
   const config = await readConfig(run, { entries: names, specs: planned.value }, reader);
   if (!config.ok) return exitCode[config.error];
-  sayAll(missingEtcdWarnings(planned.value, config.value, run), complain);
-  // Errors in env files are for start to say: the Procfile is valid all the same.
-  const variables = readEnvFiles(run, (message) => message.includes('warning: ') && complain(message));
+  reportAll(missingEtcdWarnings(planned.value, config.value, run), complain);
+  // Only `start` reports errors in env files, because they do not make the Procfile invalid.
+  const variables = readEnvFiles(run, (notice) => isWarning(notice) && complain(notice));
   const env = { ...process.env, ...(variables.ok && effective(variables.value)) };
-  for (const warning of leftAsText(config.value, env)) complain(`${configFile(run)}: warning: ${warning}`);
+  for (const text of leftAsText(config.value, env)) complain(warning(text, configFile(run)));
   const unready: string[] = [];
   for (const spec of planned.value) {
     const settings = processSettings(spec, config.value, run);
@@ -67,7 +68,7 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
     if (!asked.ok) unready.push(`${spec.name}.${asked.error}`);
   }
   if (unready.length > 0) {
-    sayAll(unready, complain);
+    reportAll(unready, complain);
     return exitCode.failed;
   }
   return printResult(flags, { version: 1, entries: names }, [`valid procfile detected (${names.join(', ')})`]);

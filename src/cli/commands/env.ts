@@ -115,7 +115,7 @@ async function configured(options: RunOptions, added: Readonly<Record<string, st
   const planned = planAll(options, added, silently);
   if (!planned.ok) return [];
   const { all, entries } = planned.value;
-  const config = await readConfig(options, { entries, specs: all }, { say: silently, checkKeys: keyProblems });
+  const config = await readConfig(options, { entries, specs: all }, { report: silently, checkKeys: keyProblems });
   if (!config.ok) return [];
   return all.flatMap((spec) =>
     Object.entries(processSettings(spec, config.value, options).all.env).map(([key, value]) => ({

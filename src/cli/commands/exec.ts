@@ -57,7 +57,7 @@ export async function exec(
   const wanted = runOptions(flags);
   const variables = readEnvFiles(wanted, complain);
   if (!variables.ok) return exitCode[variables.error];
-  const read = await readConfig(wanted, null, { say: complain, checkKeys: () => [] });
+  const read = await readConfig(wanted, null, { report: complain, checkKeys: () => [] });
   // A broken file is an error only if the user has named it, because the command may need nothing of it.
   if (!read.ok && wanted.config !== null) return exitCode[read.error];
   if (!read.ok) complain(`${program} runs without the variables of ${configFile(wanted)}`);

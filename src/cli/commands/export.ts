@@ -1,6 +1,8 @@
 /** `clusterctl export FORMAT LOCATION` writes the files with which an init system or an engine for containers runs the Procfile. */
+
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { warning } from '../../base/notice.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { suggest } from '../../base/suggest.ts';
 import { messageOf } from '../../base/thrown.ts';
@@ -115,7 +117,7 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   const planned = planAll(options, added, complain);
   if (!planned.ok) return exitCode[planned.error];
   const { entries, specs, all } = planned.value;
-  const config = await readConfig(options, { entries, specs: all }, { say: complain, checkKeys: keyProblems });
+  const config = await readConfig(options, { entries, specs: all }, { report: complain, checkKeys: keyProblems });
   if (!config.ok) return exitCode[config.error];
   const exported = { specs, config: config.value, added, options };
   const folder = resolve(from, location);
@@ -123,7 +125,7 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
     ? forEngine(format, app, exported, invocation)
     : forInitSystem(format, app, folder, exported, invocation));
   if (!generated.ok) return failedAll(generated.error);
-  for (const message of [...generated.value.warnings, ...settingsLeftOut(exported)]) complain(`warning: ${message}`);
+  for (const message of [...generated.value.warnings, ...settingsLeftOut(exported)]) complain(warning(message));
 
   const ofProcesses = specs.flatMap((spec) => ownEnvFiles(processSettings(spec, config.value, options).all, options));
   const mode = exportMode(
@@ -179,7 +181,7 @@ async function forInitSystem(
     // Only with upstart, the shell of a job opens its log, as the user of the job.
     const made = logs === null ? null : makeLogFolder(logs, format === 'upstart' ? user : null);
     if (made?.ok === false)
-      complain(`warning: before ${format} starts this, prepare the folder for its logs: ${made.error}`);
+      complain(warning(`before ${format} starts this, prepare the folder for its logs: ${made.error}`));
   };
   return ok({ files: generated.value, warnings: leftOut(format, app), prepare });
 }

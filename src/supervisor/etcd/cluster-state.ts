@@ -78,7 +78,7 @@ export async function loadOrCreateCluster(
 }
 
 /**
- * Deletes the data of a generated cluster's members, after telling `say` what will be deleted. The next start creates a new cluster with
+ * Deletes the data of a generated cluster's members, after telling `report` what will be deleted. The next start creates a new cluster with
  * these links at the same ports, unless the user asks for others (`first`). The error says why nothing is deleted.
  */
 export async function renewCluster(
@@ -86,7 +86,7 @@ export async function renewCluster(
   cluster: string,
   peers: PeerLinks,
   first: PortOptions['first'],
-  say: (message: string) => void,
+  report: (message: string) => void,
 ): Promise<Result<void, string>> {
   const known = readClusters(stateDir);
   if (!known.ok) return known;
@@ -98,7 +98,7 @@ export async function renewCluster(
   const members = await membersAt(first, kept.members, portsOf(others));
   if (!members.ok) return err(`nothing is deleted: ${members.error}`);
   const folders = names.flatMap((name) => recordsOf(stateDir, name)).filter((folder) => existsSync(folder));
-  if (folders.length > 0) say(`deleting ${folders.join(', ')}`);
+  if (folders.length > 0) report(`deleting ${folders.join(', ')}`);
   for (const folder of folders) {
     rmSync(folder, { recursive: true });
     removeIfEmpty(dirname(folder));

@@ -18,7 +18,7 @@ export function copySelection(view: LogView, host: PaneHost, environment: Enviro
   host.copy(selected.text);
   const lines = selected.lines === 1 ? '1 line' : `${selected.lines} lines`;
   const inTmux = (environment['TMUX'] ?? '') !== '';
-  host.say(
+  host.report(
     `${lines} copied${selected.isCut ? ', no more than 256 KiB' : ''}${inTmux ? '; tmux passes it on with: set -g set-clipboard on' : ''}`,
   );
 }
@@ -27,16 +27,16 @@ export function copySelection(view: LogView, host: PaneHost, environment: Enviro
 export function copyCommand(view: LogView, host: PaneHost, named: readonly string[]): void {
   const command = commandText({ words: wordsFor(view) }, named);
   host.copy(command);
-  host.say(`copied: ${command}`);
+  host.report(`copied: ${command}`);
 }
 
 export function openPager(view: LogView, host: PaneHost, environment: EnvironmentVariables, colour: boolean): void {
   const text = view.pagerText(colour);
   const show = async () => {
     const shown = await runPager(pagerCommand(environment, text.line), text.pieces, environment);
-    if (!shown.ok) host.say(shown.error);
+    if (!shown.ok) host.report(shown.error);
   };
-  host.handOver(show).catch((error: unknown) => host.say(`cannot open the pager: ${String(error)}`));
+  host.handOver(show).catch((error: unknown) => host.report(`cannot open the pager: ${String(error)}`));
 }
 
 /** Returns the words after `clusterctl` that print the same lines: those of the processes that are shown, with the filter or else the search. */

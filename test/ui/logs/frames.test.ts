@@ -47,7 +47,7 @@ beforeEach(() => {
   ]);
   pane = new LogPane({
     history: { folder, unfinished: () => [] },
-    host: { changed: () => {}, copy: () => {}, say: () => {}, handOver: (run) => run() },
+    host: { changed: () => {}, copy: () => {}, report: () => {}, handOver: (run) => run() },
     keymap,
     named: [],
     processes: () => [...members, 'web'].map((name, colourIndex) => ({ name, colourIndex })),

@@ -30,7 +30,7 @@ class Driver {
       host: {
         changed: () => this.#changed(),
         copy: (text) => this.copied.push(text),
-        say: (text) => this.said.push(text),
+        report: (text) => this.said.push(text),
         handOver: (run) => run(),
       },
       keymap: keymapWith(keys),
