@@ -14,6 +14,7 @@ import { prefixEnd } from '../etcd/client/key-range.ts';
 import { MemberProbe } from '../etcd/client/member-probe.ts';
 import { targetOf } from '../etcd/client/member-socket.ts';
 import type { TlsSettings } from '../etcd/client/socket.ts';
+import { needsRoot } from '../etcd/member-status.ts';
 import { RemoteFaults } from '../faults/remote/remote-faults.ts';
 import { endpointsValue, endpointsVariable } from '../supervisor/etcd/endpoint.ts';
 import type { Probe } from '../supervisor/observe/observed-member.ts';
@@ -96,8 +97,8 @@ async function findMembers(
   const answered = answers.flatMap(({ url, answer }) => (answer.ok ? [{ url, ...answer.value }] : []));
   const [first] = answered;
   if (first === undefined) {
-    const reasons = answers.map(({ url, answer }) => `\n  ${url}: ${answer.ok ? '' : answer.error}`).join('');
-    const isRefused = /user name is empty|permission denied/.test(reasons);
+    const reasons = answers.map(({ url, answer }) => `\n  ${url}: ${answer.ok ? '' : answer.error.text}`).join('');
+    const isRefused = answers.some(({ answer }) => !answer.ok && needsRoot(answer.error));
     const advice = isRefused ? '\nonly root may ask for it: add --user root, and set ETCDCTL_PASSWORD' : '';
     return err(`no endpoint reports its status:${reasons}${advice}`);
   }

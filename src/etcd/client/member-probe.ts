@@ -1,8 +1,9 @@
 /** Looks at etcds of any kind from outside, by Maintenance.Status and their HTTP pages. */
 
 import { err, ok, type Result } from '../../base/result.ts';
+import { messageOf } from '../../base/thrown.ts';
 import { httpEndpoint, type MemberEndpoint } from '../member-endpoint.ts';
-import type { MemberStatus } from '../member-status.ts';
+import { type MemberFailure, type MemberStatus, needsRoot } from '../member-status.ts';
 import { memberListResponse } from '../proto/etcdserverpb-cluster.ts';
 import { statusResponse } from '../proto/etcdserverpb-maintenance.ts';
 import type { User } from './login.ts';
@@ -29,16 +30,16 @@ export class MemberProbe {
     timeoutMs: number,
   ): Promise<Result<readonly { id: string; name: string; clientUrls: readonly string[] }[], string>> {
     const answer = await this.#connection(endpoint).call('/etcdserverpb.Cluster/MemberList', noBytes, timeoutMs);
-    if (!answer.ok) return answer;
+    if (!answer.ok) return err(answer.error.text);
     try {
       return ok(memberListResponse.decode(answer.value).members.map((one) => ({ ...one, id: one.id.toString(16) })));
     } catch (error) {
-      return err(error instanceof Error ? error.message : String(error));
+      return err(messageOf(error));
     }
   }
 
   /** Requests the status. The error says why there is none. */
-  async status(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<MemberStatus, string>> {
+  async status(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<MemberStatus, MemberFailure>> {
     const answer = await this.#connection(endpoint).call('/etcdserverpb.Maintenance/Status', noBytes, timeoutMs);
     return answer.ok ? parseStatus(answer.value) : answer;
   }
@@ -46,21 +47,18 @@ export class MemberProbe {
   /**
    * Resolves to the milliseconds that a read through the leader takes, or to why it fails. /health of 3.4 would write to the log each time.
    */
-  async health(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<number, string>> {
-    const startMs = performance.now();
-    const answer = await this.#connection(endpoint).call('/etcdserverpb.KV/Range', healthRequest, timeoutMs);
-    const tookMs = performance.now() - startMs;
-    // A read that is refused for lack of permission has still come that far.
-    if (answer.ok || /permission denied/.test(answer.error)) return ok(tookMs);
-    if (/not supported for learner/.test(answer.error)) return this.#learnerHealth(endpoint, timeoutMs);
-    return /user name is empty/.test(answer.error) ? this.#askedHealth(endpoint, timeoutMs) : answer;
+  health(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<number, string>> {
+    return this.#timeRead(endpoint, healthRequest, timeoutMs);
   }
 
-  async #learnerHealth(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<number, string>> {
+  async #timeRead(endpoint: MemberEndpoint, request: Buffer, timeoutMs: number): Promise<Result<number, string>> {
     const startMs = performance.now();
-    const answer = await this.#connection(endpoint).call('/etcdserverpb.KV/Range', learnerRequest, timeoutMs);
-    if (answer.ok) return ok(performance.now() - startMs);
-    return /user name is empty/.test(answer.error) ? this.#askedHealth(endpoint, timeoutMs) : answer;
+    const answer = await this.#connection(endpoint).call('/etcdserverpb.KV/Range', request, timeoutMs);
+    // A read that is refused for lack of permission has still come that far.
+    if (answer.ok || answer.error.type === 'denied') return ok(performance.now() - startMs);
+    const { type, text } = answer.error;
+    if (type === 'learner' && request !== learnerRequest) return this.#timeRead(endpoint, learnerRequest, timeoutMs);
+    return type === 'noUser' ? this.#askedHealth(endpoint, timeoutMs) : err(text);
   }
 
   /**
@@ -71,8 +69,7 @@ export class MemberProbe {
     const status = await this.status(endpoint, timeoutMs);
     if (!status.ok) {
       // With authentication, only root gets the status. The page answers everybody.
-      const isRefused = /user name is empty|permission denied/.test(status.error);
-      const asked = isRefused ? await this.#askedHealth(endpoint, timeoutMs) : status;
+      const asked = needsRoot(status.error) ? await this.#askedHealth(endpoint, timeoutMs) : err(status.error.text);
       return asked.ok ? ok(undefined) : err(`${endpoint.url}: ${asked.error}`);
     }
     const { leader, errors } = status.value;
@@ -109,7 +106,7 @@ export class MemberProbe {
   }
 }
 
-function parseStatus(bytes: Buffer): Result<MemberStatus, string> {
+function parseStatus(bytes: Buffer): Result<MemberStatus, MemberFailure> {
   try {
     const { header, version, leader, isLearner, errors, raftTerm, raftIndex, raftAppliedIndex, dbSize, dbSizeInUse } =
       statusResponse.decode(bytes);
@@ -127,6 +124,6 @@ function parseStatus(bytes: Buffer): Result<MemberStatus, string> {
       dbInUseBytes: dbSizeInUse,
     });
   } catch (error) {
-    return err(error instanceof Error ? error.message : String(error));
+    return err({ type: 'other', text: messageOf(error) });
   }
 }

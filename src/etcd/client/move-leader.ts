@@ -11,5 +11,5 @@ export async function moveLeader(leader: MemberEndpoint, to: string, timeoutMs: 
   const request = moveLeaderRequest.encode({ targetId: BigInt(`0x${to}`) });
   const answer = await connection.call('/etcdserverpb.Maintenance/MoveLeader', request, timeoutMs);
   connection.close();
-  return answer.ok ? ok(undefined) : err(answer.error);
+  return answer.ok ? ok(undefined) : err(answer.error.text);
 }

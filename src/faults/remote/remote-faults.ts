@@ -24,7 +24,6 @@ const electionMs = 5_000;
 const newsMs = 250;
 /** A member that is silent for less than this may only be slow. */
 const silenceMs = 5_000;
-const refused = /ECONNREFUSED|ECONNRESET|EHOSTUNREACH|ENOTFOUND/;
 
 /** These replace the texts that speak of signals. */
 const deeds: Readonly<Record<string, string>> = { kill: 'killed', pause: 'paused' };
@@ -159,7 +158,7 @@ class RemoteFault {
     const { type, member } = this.#task;
     const timeoutMs = Math.min(silenceMs, this.#task.withinMs);
     const answer = await pollUntil(() => member.ask(askMs), { timeoutMs, pause: () => sleep(newsMs) });
-    if (!answer.ok) return err(`${this.#name} does not answer: ${answer.error}`);
+    if (!answer.ok) return err(`${this.#name} does not answer: ${answer.error.text}`);
     return type === 'partition' && answer.value.leader === '0' ? err(`${this.#name} knows no leader`) : answer;
   }
 
@@ -170,7 +169,7 @@ class RemoteFault {
     const answer = await member.ask(askMs);
     this.#silentMs = answer.ok ? null : (this.#silentMs ?? askedMs);
     if (answer.ok || member.last !== null) return false;
-    return refused.test(answer.error) || performance.now() - (this.#silentMs ?? askedMs) > silenceMs;
+    return answer.error.type === 'unreachable' || performance.now() - (this.#silentMs ?? askedMs) > silenceMs;
   }
 
   /** Whether the member knows no leader although others do, or for longer than an election explains. */
@@ -197,7 +196,7 @@ class RemoteFault {
   /** Succeeds if the member answers, and knows a leader if the others do. */
   async #isBack(): Promise<Outcome> {
     const answer = await this.#task.member.ask(askMs);
-    if (!answer.ok) return answer;
+    if (!answer.ok) return err(answer.error.text);
     const led = answer.value.leader === '0' ? await this.#otherWho((one) => one.leader !== '0') : null;
     return led === null ? success : err(`it knows no leader, although ${led} does`);
   }

@@ -3,7 +3,7 @@
 import type { Result } from '../../base/result.ts';
 import type { AdminMessage, AdminStatus } from '../../etcd/admin-protocol.ts';
 import { type MemberEndpoint, plainEndpoint } from '../../etcd/member-endpoint.ts';
-import type { MemberStatus } from '../../etcd/member-status.ts';
+import type { MemberFailure, MemberStatus } from '../../etcd/member-status.ts';
 import { AdminClient } from '../etcd/admin-client.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import type { Claim, LeadershipInput } from './leadership.ts';
@@ -24,7 +24,7 @@ import { identityLine, type RaftLine, raftLines } from './raft-lines.ts';
 
 /** Asks an etcd from outside. Nothing rejects; the errors say why there is no answer. */
 export interface Probe {
-  status(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<MemberStatus, string>>;
+  status(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<MemberStatus, MemberFailure>>;
   /** Resolves to the time that a read through the leader takes, in milliseconds. */
   health(endpoint: MemberEndpoint, timeoutMs: number): Promise<Result<number, string>>;
   /** Requests a page over HTTP. */
@@ -221,7 +221,7 @@ export class ObservedMember implements MemberSource {
     const answer = await probe.status(this.#endpoint, timeoutMs);
     this.#polling = false;
     if (instance !== this.#instance || !this.#running || this.#tells) return;
-    this.#statusError = answer.ok ? null : answer.error;
+    this.#statusError = answer.ok ? null : answer.error.text;
     this.#unanswered = answer.ok ? 0 : this.#unanswered + 1;
     this.#dueMs = answer.ok ? 0 : performance.now() + Math.min(backOffMaxMs, backOffMs * 2 ** this.#unanswered);
     if (answer.ok) this.#polled(answer.value, sentMs, probe);

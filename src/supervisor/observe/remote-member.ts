@@ -1,7 +1,7 @@
 /** A member that runs elsewhere. It has no process here, so all that is known of it is whether it answers, and what. */
 import { err, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
-import type { MemberStatus } from '../../etcd/member-status.ts';
+import type { MemberFailure, MemberStatus } from '../../etcd/member-status.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
 import { idle, type State } from '../process/machine.ts';
 import { statusOf } from '../process/process-status.ts';
@@ -71,16 +71,18 @@ export class RemoteMember implements ObservedProcess {
   }
 
   /** Requests its status. The answer of another member at its address is none. */
-  async ask(timeoutMs: number): Promise<Result<MemberStatus, string>> {
+  async ask(timeoutMs: number): Promise<Result<MemberStatus, MemberFailure>> {
     const askedMs = performance.now();
     const given = await this.#probe.status(this.spec.endpoint, timeoutMs);
     const isOther = given.ok && given.value.memberId !== this.id;
-    const answer = isOther ? err(`the member ${given.value.memberId} answers there, not ${this.id}`) : given;
+    const answer = isOther
+      ? err<MemberFailure>({ type: 'other', text: `the member ${given.value.memberId} answers there, not ${this.id}` })
+      : given;
     const wasSilent = this.paused;
     this.#failedMs = answer.ok ? null : (this.#failedMs ?? performance.now());
     if (answer.ok) this.#last = answer.value;
     else if (askedMs > (this.#failedMs ?? askedMs)) this.#last = null;
-    if (this.paused !== wasSilent) this.onChanged(answer.ok ? null : answer.error);
+    if (this.paused !== wasSilent) this.onChanged(answer.ok ? null : answer.error.text);
     return answer;
   }
 }

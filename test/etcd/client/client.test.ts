@@ -47,7 +47,7 @@ describe('MemberCalls', () => {
     const url = await grpcServer((stream) => fail(stream, 14, 'etcdserver: no leader'));
     expect(await connection(url).call('/a.B/C', new Uint8Array(0), 5_000)).toEqual({
       ok: false,
-      error: 'code 14: etcdserver: no leader',
+      error: { type: 'other', text: 'code 14: etcdserver: no leader' },
     });
   });
 
@@ -57,7 +57,9 @@ describe('MemberCalls', () => {
       if (!silent) succeed(stream, Buffer.from('back'));
     });
     const client = connection(url);
-    expect(await client.call('/a.B/C', new Uint8Array(0), 50)).toEqual({ ok: false, error: 'no answer within 0.05 s' });
+    expect(await client.call('/a.B/C', new Uint8Array(0), 50)).toMatchObject({
+      error: { text: 'no answer within 0.05 s' },
+    });
     silent = false;
     expect((await client.call('/a.B/C', new Uint8Array(0), 5_000)).ok).toBe(true);
   });
@@ -65,7 +67,7 @@ describe('MemberCalls', () => {
   it('refuses an answer that is too long, cut off or no gRPC, and a port where nobody is', async () => {
     const errorOf = async (answer: (stream: ServerHttp2Stream) => void) => {
       const outcome = await connection(await grpcServer(answer)).call('/a.B/C', new Uint8Array(0), 5_000);
-      return outcome.ok ? null : outcome.error;
+      return outcome.ok ? null : outcome.error.text;
     };
     expect(await errorOf((stream) => succeed(stream, Buffer.alloc(answerBytesMax)))).toBeNull();
     expect(await errorOf((stream) => succeed(stream, Buffer.alloc(answerBytesMax + 1)))).toBe(
@@ -81,7 +83,7 @@ describe('MemberCalls', () => {
     });
     expect(cut).toBe('unexpected EOF');
     const outcome = await connection(nobody.url, nobody.socket).call('/a.B/C', new Uint8Array(0), 5_000);
-    expect(outcome.ok ? '' : outcome.error).toContain('ECONNREFUSED');
+    expect(outcome).toMatchObject({ error: { type: 'unreachable', text: expect.stringContaining('ECONNREFUSED') } });
   });
 });
 

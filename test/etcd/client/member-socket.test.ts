@@ -72,7 +72,7 @@ describe('an etcd that asks for client certificates', () => {
     const grpc = new MemberCalls({ ...(await secureServer(['h2'])), cert, key });
     closers.push(() => grpc.close());
     const called = await grpc.call('/a.B/C', new Uint8Array(0), 5_000);
-    expect(called.ok ? '' : called.error).toContain(`the client certificate ${cert}`);
+    expect(called.ok ? '' : called.error.text).toContain(`the client certificate ${cert}`);
   });
 
   it('is not asked with files that cannot be used; the answer names them', async () => {

@@ -27,8 +27,10 @@ async function carryOut(type: string, target: string, says: Says) {
     let asked = 0;
     const status = async () => {
       const leader = await setTimeout(1, says(name, ++asked));
-      if (leader === 'slow') return err('no answer within 1 s');
-      return leader === null ? err('connect ECONNREFUSED') : ok({ ...first, leader });
+      if (leader === 'slow') return err({ type: 'other', text: 'no answer within 1 s' } as const);
+      return leader === null
+        ? err({ type: 'unreachable', text: 'connect ECONNREFUSED' } as const)
+        : ok({ ...first, leader });
     };
     const identity = { name, id: name, etcdName: name, endpoint: plainEndpoint(`http://${name}:1`) };
     return new RemoteMember(identity, { faults: [type] }, first, { status });

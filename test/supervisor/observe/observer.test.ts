@@ -100,7 +100,7 @@ function observe(answers: ReadonlyMap<string, MemberStatus>): {
     status: async ({ url }) => {
       asked.push(url);
       const status = answers.get(url);
-      return status === undefined ? err('nobody there') : ok(status);
+      return status === undefined ? err({ type: 'other', text: 'nobody there' }) : ok(status);
     },
     health: async () => ok(1.23),
     page: async (_, path) =>
@@ -272,7 +272,7 @@ describe('Observer', () => {
     });
     member.started(spec('a'));
     expect(member.due).toBe(true);
-    await member.poll(probeOf(async () => err('nobody there')));
+    await member.poll(probeOf(async () => err({ type: 'other', text: 'nobody there' })));
     expect(member.due).toBe(false);
     await member.poll(probeOf(async () => ok(polled)));
     expect(member.due).toBe(true);

@@ -54,7 +54,7 @@ function specOf(name: string): ProcessSpec {
 
 function replay(steps: readonly Step[]): readonly RunEvent[] {
   const probe = {
-    status: async () => err(''),
+    status: async () => err({ type: 'other', text: '' } as const),
     health: async () => err(''),
     page: async () => err(''),
     close: () => {},
