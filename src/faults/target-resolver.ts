@@ -2,6 +2,7 @@
 
 import { unreachable } from '../base/assert.ts';
 import type { Random } from '../base/ports.ts';
+import { quorumOf } from '../base/quorum.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
 import { isAwake, isEtcd, type ProcessView } from './view.ts';
@@ -125,7 +126,7 @@ export class TargetResolver {
   #without(name: string) {
     const cluster = this.clusterOf(name);
     const others = cluster.filter((one) => one.name !== name && isAwake(one));
-    return { size: cluster.length, quorum: Math.floor(cluster.length / 2) + 1, others };
+    return { size: cluster.length, quorum: quorumOf(cluster.length), others };
   }
 
   /** Returns the etcds. */

@@ -1,4 +1,5 @@
 /** Finds out which etcds can still agree on something, given who runs and which links are cut. Pure. */
+import { quorumOf } from '../../base/quorum.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
 import { isEtcd, type Observation } from '../../supervisor/observe/model.ts';
 
@@ -31,10 +32,9 @@ export function sidesOf({ processes, faults }: Pick<Observation, 'processes' | '
   }
   const majority = groups.sort((a, b) => b.length - a.length)[0] ?? [];
   const isMesh = majority.every((one) => majority.every((other) => isWhole(one, other)));
-  const quorum = Math.floor(members.length / 2) + 1;
   return {
     majority,
     minority: running.filter((name) => !majority.includes(name)),
-    listeners: isMesh ? majority.length : Math.min(quorum, majority.length),
+    listeners: isMesh ? majority.length : Math.min(quorumOf(members.length), majority.length),
   };
 }

@@ -2,7 +2,9 @@
  * Decides what follows a failed attempt, as etcd's client does: reads are repeated while the cluster is unavailable; writes only if they
  * have certainly not been carried out, so that no write happens twice.
  */
+
 import type { Random } from '../../base/ports.ts';
+import { quorumOf } from '../../base/quorum.ts';
 import { statusCode } from '../grpc/status.ts';
 import type { CallFailure } from './call-failure.ts';
 
@@ -77,8 +79,7 @@ export function isTransient({ code }: CallFailure): boolean {
  * there is a pause only after each quorum of them.
  */
 export function pauseBefore(attempt: number, serverCount: number, random: Random): number {
-  const quorum = Math.floor(serverCount / 2) + 1;
-  return attempt === 0 || attempt % quorum !== 0 ? 0 : varied(pauseMs, 0.1, random);
+  return attempt === 0 || attempt % quorumOf(serverCount) !== 0 ? 0 : varied(pauseMs, 0.1, random);
 }
 
 /** Returns how long to wait before connecting again, in milliseconds, as gRPC does: 1 s, 1.6 s, 2.56 s and so on, up to 2 minutes. */

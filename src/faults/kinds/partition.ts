@@ -1,6 +1,8 @@
 /** Cuts links, in one of several shapes. */
+
 import { unreachable } from '../../base/assert.ts';
 import { listOf, oneOf, orNull, variants } from '../../base/json-check.ts';
+import { quorumOf } from '../../base/quorum.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { cutModes } from '../../etcd/admin-protocol.ts';
 import type { FaultKind } from '../kind.ts';
@@ -278,7 +280,7 @@ function cutAround(type: 'majority' | 'minority', resolver: TargetResolver): Res
   const { name } = leader.value;
   const names = namesOf(resolver.clusterOf(name));
   if (names.length < 3) return err(`--${type} needs three members or more`);
-  const quorum = Math.floor(names.length / 2) + 1;
+  const quorum = quorumOf(names.length);
   const company = othersThan([name], names).slice(0, (type === 'majority' ? quorum : names.length - quorum) - 1);
   const group = names.filter((one) => one === name || company.includes(one));
   return halves(group, names);

@@ -8,6 +8,7 @@ import { mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { flag, integerFrom } from '../../base/json-check.ts';
 import { pollUntil } from '../../base/poll-until.ts';
+import { quorumOf } from '../../base/quorum.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import {
   readFaultNote,
@@ -209,12 +210,12 @@ async function restartWithNewData(members: readonly Member[], tools: FaultTools,
     }
     for (const { dataDir } of members) undoDamage(dataDir);
     const started = firstFailure(await Promise.all(running.map((name) => processes.control('restart', name))));
-    if (!started.ok || running.length <= members.length / 2) return started;
+    if (!started.ok || running.length < quorumOf(members.length)) return started;
   } finally {
     release();
   }
   // A fault on links may keep the others from becoming ready.
-  const isBack = () => running.filter((name) => processCalled(name, tools).ready).length > members.length / 2;
+  const isBack = () => running.filter((name) => processCalled(name, tools).ready).length >= quorumOf(members.length);
   return (await pollUntil(isBack, { timeoutMs: startTimeoutMs, signal: over }))
     ? success
     : err(`the data are restored, but no quorum is ready after ${startTimeoutMs / 1000} s`);

@@ -1,5 +1,6 @@
 /** Tells how elections came about, from the messages between members: who asked for votes and why, and who voted how. Pure. */
 
+import { quorumOf } from '../../base/quorum.ts';
 import { latencyText } from './format.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
 import { type NameOf, namesIn } from './process-names.ts';
@@ -125,7 +126,7 @@ function ballotOf(asked: readonly MessageFacts[], voter: string, all: readonly M
 /** Whether the member got too few votes. */
 export function isFailed({ ballots }: Campaign): boolean {
   const granted = 1 + [...ballots.values()].filter(({ type }) => type === 'granted').length;
-  return granted <= (ballots.size + 1) / 2;
+  return granted < quorumOf(ballots.size + 1);
 }
 
 /** Says why the member asked for votes. */

@@ -1,4 +1,5 @@
 /** Tells how far the clusters of a run have come: whether each has a living leader, and who has caught up. Pure. */
+import { quorumOf } from '../../base/quorum.ts';
 import { etcdCluster } from '../config/clusters.ts';
 import { inTerm, rivalsText } from './event-text.ts';
 import {
@@ -39,7 +40,7 @@ export function leaderProblem(observation: Observation): string | null {
     const names = voters.map(({ name }) => name).join(', ');
     return voters.length === 1
       ? `there is no leader: ${names} has not elected itself`
-      : `there is no leader: ${quorumOf(voters)} of the members ${names} must agree on one`;
+      : `there is no leader: ${quorumOf(voters.length)} of the members ${names} must agree on one`;
   }
   const said = unled.map((one) => `${one.name}: ${isAlive(one) ? roleText(one) : one.state}`);
   return `${declared.name} has no leader (${said.join('; ')})`;
@@ -200,12 +201,8 @@ function leaderOf(members: readonly Member[], observation: Observation): Member 
   if (declared !== undefined) return members.find((one) => one.name === declared.leader && isAlive(one));
   const voters = votersOf(members, observation.faults);
   return voters.find(
-    (one) => one.member.role === 'leader' && isAlive(one) && followers(one, voters) >= quorumOf(voters),
+    (one) => one.member.role === 'leader' && isAlive(one) && followers(one, voters) >= quorumOf(voters.length),
   );
-}
-
-export function quorumOf(voters: readonly Member[]): number {
-  return Math.floor(voters.length / 2) + 1;
 }
 
 function followers({ member: leader }: Member, voters: readonly Member[]): number {

@@ -6,6 +6,7 @@
  * - Of several such members, the one with the highest term leads. Without terms, the one that has led so far stays, because a server that
  *   restarts may take itself for the leader for a while. It gives way only to a claim that began after a fault had hit it.
  */
+import { quorumOf } from '../../base/quorum.ts';
 import { type Claimant, Claims, type RoleSample } from './claims.ts';
 import { deposedBy, isCut } from './links.ts';
 import type { ClusterFacts, FaultFacts, RunEvent } from './model.ts';
@@ -126,7 +127,7 @@ export class DeclaredLeadership {
 function isOutnumbered(name: string, members: readonly string[], faults: readonly FaultFacts[]): boolean {
   const lasting = faults.filter(({ effectiveMs, isFlapping }) => effectiveMs !== null && !isFlapping);
   const away = members.filter((other) => isCut(lasting, name, other) || isCut(lasting, other, name));
-  return away.length > members.length / 2;
+  return away.length >= quorumOf(members.length);
 }
 
 /** Returns when the last active fault began that can cost a leader its place, or null if none has since it was elected. */

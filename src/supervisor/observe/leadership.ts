@@ -8,6 +8,7 @@
  * - A member's own term never falls while its process lives. When all members of a cluster come back with lower terms, their data is new,
  *   and so is the history of the cluster.
  */
+import { quorumOf } from '../../base/quorum.ts';
 import type { Role, RunEvent } from './model.ts';
 
 /** What a member says about itself at one moment. */
@@ -388,7 +389,7 @@ function isLost({ members, term, leader, sinceMs }: Cluster): boolean {
   const turned = (one: Standing | undefined) =>
     one?.alive === true && one.term >= term && one.leader !== leader && knew(one);
   if (leader !== null && turned(members.get(leader))) return true;
-  return [...members.values()].filter(turned).length >= quorumOf(members);
+  return [...members.values()].filter(turned).length >= quorumOf(voterCount(members));
 }
 
 /** Whether a leader that seemed to be lost still leads in its term. Both the leader and a majority must say so. */
@@ -396,13 +397,13 @@ function isBack({ members, term, leader, lostMs, ended }: Cluster, paused: Reado
   if (leader === null || lostMs === null || ended) return false;
   const supports = (one: Standing | undefined) =>
     one?.alive === true && one.term === term && one.leader === leader && !paused.has(one.process);
-  return supports(members.get(leader)) && [...members.values()].filter(supports).length >= quorumOf(members);
+  return (
+    supports(members.get(leader)) && [...members.values()].filter(supports).length >= quorumOf(voterCount(members))
+  );
 }
 
-/** Returns the quorum of the known members. Learners do not count. */
-function quorumOf(members: Cluster['members']): number {
-  const voters = [...members.values()].filter((one) => one.role !== 'learner').length;
-  return Math.floor(voters / 2) + 1;
+function voterCount(members: Cluster['members']): number {
+  return [...members.values()].filter((one) => one.role !== 'learner').length;
 }
 
 /**

@@ -1,5 +1,6 @@
 /** What the tour reads off the members, which report all of it themselves. Pure. */
-import { clustersOf, committedIndexes, followedLeaders, quorumOf } from '../../supervisor/observe/cluster-progress.ts';
+import { quorumOf } from '../../base/quorum.ts';
+import { clustersOf, committedIndexes, followedLeaders } from '../../supervisor/observe/cluster-progress.ts';
 import type { Member, Observation } from '../../supervisor/observe/model.ts';
 
 /** A member that is this many entries behind has clearly missed something, and is not just about to get it. */
@@ -30,7 +31,7 @@ export function latestTermIn(observation: Observation): number {
 
 /** Returns how many more members can fail before no majority is left. */
 export function spareIn(observation: Observation): number {
-  return Math.max(0, runningIn(observation).length - quorumOf(membersOf(observation)));
+  return Math.max(0, runningIn(observation).length - quorumOf(membersOf(observation).length));
 }
 
 /** Whether all members run, and follow one leader. */

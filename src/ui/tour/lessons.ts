@@ -3,8 +3,8 @@
  * the question is. Their words are in `texts`. Pure.
  */
 
+import { quorumOf } from '../../base/quorum.ts';
 import { campaignIn } from '../../supervisor/observe/campaigns.ts';
-import { quorumOf } from '../../supervisor/observe/cluster-progress.ts';
 import { countText, latencyText } from '../../supervisor/observe/format.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import {
@@ -58,10 +58,10 @@ export const lessons: readonly Lesson[] = [
     outcome(begun, now) {
       const before = Math.max(...membersOf(begun).map(({ member }) => member.raftIndex ?? 0));
       const having = membersOf(now).filter(({ member }) => (member.raftIndex ?? 0) >= before + writesMin);
-      return having.length >= quorumOf(membersOf(now)) ? {} : null;
+      return having.length >= quorumOf(membersOf(now).length) ? {} : null;
     },
     choices: (now) => membersOf(now).map((_, at) => String(at + 1)),
-    answer: (now) => String(quorumOf(membersOf(now))),
+    answer: (now) => String(quorumOf(membersOf(now).length)),
   },
   {
     name: 'kill',
@@ -152,7 +152,7 @@ export function valuesOf(now: Observation): Values {
   return {
     members: String(membersOf(now).length),
     running: String(runningIn(now).length),
-    quorum: String(quorumOf(membersOf(now))),
+    quorum: String(quorumOf(membersOf(now).length)),
     ...(leader !== null && { leader: leader.name, term: String(leader.member.term ?? 0) }),
     ...(stranded !== null && { member: stranded.name, lag: countText(stranded.member.lag.at(-1) ?? 0) }),
   };

@@ -1,6 +1,7 @@
 /** Says in a few words whether a cluster can take writes now, and how many of its members take part. Pure. */
 
-import { clustersOf, declaredOf, quorumOf, votersOf } from '../../supervisor/observe/cluster-progress.ts';
+import { quorumOf } from '../../base/quorum.ts';
+import { clustersOf, declaredOf, votersOf } from '../../supervisor/observe/cluster-progress.ts';
 import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
 import type { ClusterFacts, Member, Observation } from '../../supervisor/observe/model.ts';
@@ -34,7 +35,7 @@ function abilityOfDeclared({ name, leader, rivals }: ClusterFacts, members: read
 
 function abilityOfEtcds(members: readonly Member[], observation: Observation): Ability {
   const voters = votersOf(members, observation.faults);
-  const quorum = quorumOf(voters);
+  const quorum = quorumOf(voters.length);
   const connected = voters.map((one) => ({ one, count: reachableFrom(one, voters, observation) }));
   const most = Math.max(0, ...connected.map(({ count }) => count));
   // A leader that is cut off believes that it leads until its election time-out is over.
