@@ -123,14 +123,6 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     return status;
   }
 
-  /** Returns a member's standing in its cluster, or null if it cannot be asked now. */
-  async standing(
-    name: string,
-  ): Promise<{ readonly cluster: string; readonly term: number; readonly leads: boolean } | null> {
-    const status = await this.status(name);
-    return status === null ? null : { cluster: status.clusterId, term: status.term, leads: status.role === 'leader' };
-  }
-
   async moveLeader(from: string, to: string): Promise<Outcome> {
     const known = await this.#learnIds(new Set([from, to]));
     if (!known.ok) return known;

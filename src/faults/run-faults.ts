@@ -5,6 +5,7 @@ import { pause } from '../base/pause.ts';
 import { err } from '../base/result.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
+import { leadersIn } from '../supervisor/observe/cluster-progress.ts';
 import { isEtcd, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
@@ -26,7 +27,7 @@ import type { Relay } from './relay.ts';
 import type { RemoteFaults } from './remote/remote-faults.ts';
 import { StandIns } from './stand-ins.ts';
 import { type FaultTools, firstFailure, type Outcome, success } from './tools.ts';
-import { declaredView, type ProcessView } from './view.ts';
+import type { ProcessView } from './view.ts';
 
 /**
  * How long to wait for members to say who leads. The supervisor mostly knows that already, and a paused or cut-off member does not answer,
@@ -40,8 +41,8 @@ const endTimeoutMs = 3_000;
 
 export interface RunFaultsOptions {
   readonly supervisor: Supervisor;
-  /** Knows the ids of etcds that are not bundled, and who of them leads. */
-  readonly observer: Pick<Observer, 'poll' | 'observation'>;
+  /** Knows who leads, and the ids of etcds that are not bundled. */
+  readonly observer: Pick<Observer, 'poll' | 'pollRoles' | 'observation'>;
   readonly proxy: ProxyThread;
   readonly fabric: ClusterFabric;
   /** Null if the run has no relay. */
@@ -73,10 +74,13 @@ export function newRunFaults({
     const facts = [...(await factsOf())];
     return new Map(facts.flatMap(([name, { memberId }]) => (memberId === null ? [] : [[name, memberId] as const])));
   });
-  const views = () => viewsOf([...(remote?.members.map(viewed) ?? []), ...processes.all()], admin, observer);
+  const views = async () => {
+    const observation = await observer.pollRoles(viewTimeoutMs);
+    return viewsOf([...(remote?.members.map(viewed) ?? []), ...processes.all()], observation);
+  };
   const moveLeader = (from: string, to: string) => moveLeadership(from, to, processes, admin, factsOf);
   const leaderOf = async (names: readonly string[]) =>
-    (await views()).find(({ name, member }) => member?.leads === true && names.includes(name))?.name ?? null;
+    leadersIn(await observer.pollRoles(viewTimeoutMs)).find((name) => names.includes(name)) ?? null;
   const tapped = () => supervisor.processes.flatMap(({ spec }) => (spec.launcher === undefined ? [] : [spec.name]));
   const tools = {
     ...memberClients,
@@ -115,13 +119,7 @@ function factsIn({ processes }: Observation): ReadonlyMap<string, MemberFacts> {
   return new Map(processes.filter(isEtcd).map(({ name, member }) => [name, member]));
 }
 
-interface Standing {
-  readonly cluster: string;
-  readonly term: number;
-  readonly leads: boolean;
-}
-
-type Viewed = Pick<FaultProcess, 'name' | 'entry' | 'etcdName' | 'state' | 'paused' | 'isEtcd' | 'adminSocket'>;
+type Viewed = Pick<FaultProcess, 'name' | 'entry' | 'etcdName' | 'state' | 'paused' | 'isEtcd'>;
 
 function viewed({ spec: { name, etcdName }, last }: RemoteMember): Viewed {
   return {
@@ -130,51 +128,20 @@ function viewed({ spec: { name, etcdName }, last }: RemoteMember): Viewed {
     state: last === null ? 'stopped' : 'running',
     paused: false,
     isEtcd: true,
-    adminSocket: null,
   };
 }
 
-/** Returns the current state of all processes. Bundled members are asked directly. For others, the observer knows what they said last. */
-async function viewsOf(
-  all: readonly Viewed[],
-  admin: AdminBackend,
-  observer: RunFaultsOptions['observer'],
-): Promise<readonly ProcessView[]> {
-  const hasOthers = all.some(({ isEtcd, adminSocket }) => isEtcd && adminSocket === null);
-  const facts = factsIn(hasOthers ? await observer.poll(viewTimeoutMs) : observer.observation());
-  const standings = new Map<string, Standing>();
-  await Promise.all(
-    all.map(async ({ name, isEtcd, adminSocket }) => {
-      if (!isEtcd) return;
-      const standing = adminSocket === null ? standingOf(facts.get(name)) : await admin.standing(name);
-      if (standing !== null) standings.set(name, standing);
-    }),
-  );
+function viewsOf(all: readonly Viewed[], observation: Observation): readonly ProcessView[] {
+  const leaders = leadersIn(observation);
   return all.map(({ name, entry = name, etcdName, state, paused, isEtcd }) => {
-    const standing = standings.get(name);
-    // A member that is paused or still starting says nothing, but may have named its cluster earlier.
-    const cluster = standing?.cluster ?? facts.get(name)?.clusterId ?? null;
-    const member = { cluster, leads: leads(standing, [...standings.values()]) };
-    return {
-      name,
-      entry,
-      etcdName,
-      state,
-      paused,
-      member: isEtcd ? member : declaredView(name, observer.observation()),
-    };
+    // An etcd that has never started has no facts yet.
+    const facts = observation.processes.find((one) => one.name === name)?.member ?? null;
+    const member = { cluster: facts?.clusterId ?? null, leads: leaders.includes(name) };
+    const declared = observation.clusters?.some((cluster) => cluster.name === member.cluster)
+      ? { ...member, declared: { role: facts?.role ?? null } }
+      : null;
+    return { name, entry, etcdName, state, paused, member: isEtcd ? member : declared };
   });
-}
-
-function standingOf(facts: MemberFacts | undefined): Standing | null {
-  if (facts === undefined || facts.clusterId === null) return null;
-  return { cluster: facts.clusterId, term: facts.term ?? 0, leads: facts.role === 'leader' };
-}
-
-/** Whether a member leads. An old leader that has not heard of the new one does not count. */
-function leads(standing: Standing | undefined, all: readonly Standing[]): boolean {
-  if (standing === undefined || !standing.leads) return false;
-  return !all.some((one) => one.cluster === standing.cluster && one.leads && one.term > standing.term);
 }
 
 async function moveLeadership(
@@ -186,10 +153,11 @@ async function moveLeadership(
 ): Promise<Outcome> {
   const leader = processes.all().find(({ name }) => name === from);
   if (leader?.adminSocket != null) return admin.moveLeader(from, to);
-  const heir = (await factsOf()).get(to)?.memberId ?? null;
-  if (leader?.endpoint == null || heir === null) return err(`${heir === null ? to : from} does not report its id`);
+  const successor = (await factsOf()).get(to)?.memberId ?? null;
+  if (leader?.endpoint == null || successor === null)
+    return err(`${successor === null ? to : from} does not report its id`);
   const { moveLeader } = await import('../etcd/client/move-leader.ts');
-  return moveLeader(leader.endpoint, heir, moveTimeoutMs);
+  return moveLeader(leader.endpoint, successor, moveTimeoutMs);
 }
 
 class SupervisedFaultProcesses implements FaultProcesses {

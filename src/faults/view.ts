@@ -1,5 +1,5 @@
 /** What faults need to know about the processes that they hit, at the moment when they are injected. Plain values. */
-import type { Observation, Role } from '../supervisor/observe/model.ts';
+import type { Role } from '../supervisor/observe/model.ts';
 
 export interface ProcessView {
   readonly name: string;
@@ -33,7 +33,7 @@ export interface RelayView {
 export interface MemberView {
   /** The id of its cluster, or null until it is known. A declared cluster has its name for an id. */
   readonly cluster: string | null;
-  /** True if it reports that it leads, and no member leads in a higher term. */
+  /** Whether it is the leader of its cluster. */
   readonly leads: boolean;
   /** Present if `clusterctl.yaml` declares its cluster, with the role that it claims. Such a member is no etcd. */
   readonly declared?: { readonly role: Role | null };
@@ -41,14 +41,6 @@ export interface MemberView {
 
 export function isEtcd({ member }: Pick<ProcessView, 'member'>): boolean {
   return member !== null && member.declared === undefined;
-}
-
-/** Returns the view of a member of a declared cluster, or null for any other process. */
-export function declaredView(name: string, { processes, clusters }: Observation): MemberView | null {
-  const member = processes.find((one) => one.name === name)?.member;
-  const cluster = clusters?.find((one) => one.name === member?.clusterId);
-  if (member == null || cluster === undefined) return null;
-  return { cluster: cluster.name, leads: cluster.leader === name, declared: { role: member.role } };
 }
 
 /** Whether a process runs, and is not paused. */

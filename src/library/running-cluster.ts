@@ -1,14 +1,10 @@
 /** A running cluster as programs see it. Each method sends requests to the cluster's supervisor. */
 
-import { randomInt } from 'node:crypto';
 import { Activity } from '../base/activity.ts';
 import { pollUntil } from '../base/poll-until.ts';
 import { err, ok } from '../base/result.ts';
 import { Turns } from '../base/turns.ts';
 import type { FaultCommand } from '../faults/table.ts';
-import { TargetResolver, userIn } from '../faults/target-resolver.ts';
-import type { ProcessView } from '../faults/view.ts';
-import { declaredView } from '../faults/view.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
 import type { FaultReply } from '../supervisor/control/protocol.ts';
 import { endpointsValue, endpointsVariable } from '../supervisor/etcd/endpoint.ts';
@@ -365,22 +361,9 @@ export class RunningCluster implements Cluster {
 
   /** Resolves to the name of the process that is meant now. */
   async #nameOf(target: Target): Promise<string> {
-    const { status } = await this.#supervisor.ask({ command: 'status', names: [] });
-    if (status.processes.some(({ name }) => name === target)) return target;
-    const isMember = status.processes.some(({ etcdName }) => etcdName === target);
-    if (isMember) return (await this.#supervisor.ask({ command: 'status', names: [target] })).names?.[0] ?? target;
-    if (userIn(target) !== null)
-      throw new ClusterError('refused', `${target} is only a target for faults: name the member`);
-    const { observation } = await this.#supervisor.ask({ command: 'observation' });
-    const leaders = observation === undefined ? [] : followedLeaders(observation).map(({ name }) => name);
-    const views = (observation?.processes ?? []).map(({ name, state, member }): ProcessView => {
-      const declared = observation === undefined ? null : declaredView(name, observation);
-      const view = declared ?? (member && { cluster: member.clusterId, leads: leaders.includes(name) });
-      return { name, state: state === 'running' ? state : 'stopped', paused: state === 'paused', member: view };
-    });
-    const found = new TargetResolver(views, { below: (bound) => randomInt(bound) }).process(target);
-    if (!found.ok) throw new ClusterError('refused', found.error);
-    return found.value.name;
+    const { status, names: [name = target] = [] } = await this.#supervisor.ask({ command: 'status', names: [target] });
+    if (status.processes.some((process) => process.name === name)) return name;
+    throw new ClusterError('refused', `${target} has several instances: name one of them`);
   }
 
   /** Waits for a process that has been started. One that keeps running may lack a quorum, so the time limit is no error. */

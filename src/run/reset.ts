@@ -14,7 +14,7 @@ import { targetOf } from '../etcd/client/member-socket.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { messagesOf } from '../etcd/proto/methods.ts';
 import { snapshotFolder } from '../supervisor/etcd/fault-notes.ts';
-import { followedLeaders } from '../supervisor/observe/cluster-progress.ts';
+import { leadersIn } from '../supervisor/observe/cluster-progress.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { cancelDowngrade, type IdentifiedMember, identify, restoreMembership } from './cluster-settings.ts';
@@ -145,7 +145,7 @@ export class Resets {
   }
 
   #leadersFirst(etcds: readonly SupervisedProcess[]): readonly SupervisedProcess[] {
-    const leaders = followedLeaders(this.#run.observer.observation()).map(({ name }) => name);
+    const leaders = leadersIn(this.#run.observer.observation());
     const leads = ({ spec }: SupervisedProcess) => Number(leaders.includes(spec.name));
     return etcds.toSorted((a, b) => leads(b) - leads(a));
   }

@@ -77,11 +77,14 @@ export class AdminClient {
     this.#connection?.destroy();
   }
 
+  /** Does not wait for the next attempt to connect, because the member may listen by now. */
   async order(order: AdminOrder, timeoutMs: number): Promise<AdminReply> {
+    if (this.#open && this.#connection === null) this.#connect();
     return this.#connection?.order(order, timeoutMs) ?? { type: 'absent' };
   }
 
   #connect(): void {
+    clearTimeout(this.#retry ?? undefined);
     this.#connection = new Connection(this.#path, {
       ...this.#events,
       onClosed: (wasConnected) => this.#closed(wasConnected),

@@ -1,4 +1,7 @@
-/** Tells how far the clusters of a run have come: whether each has a living leader, and who has caught up. Pure. */
+/**
+ * Reads from an observation who leads each cluster, and who has caught up. Faults, waits and the library all ask here. The timeline of
+ * leaders comes from `leadership.ts`, which also has to judge reports that arrive late. Pure.
+ */
 import { quorumOf } from '../../base/quorum.ts';
 import { etcdCluster } from '../config/clusters.ts';
 import { inTerm, rivalsText } from './event-text.ts';
@@ -32,7 +35,9 @@ export function milestoneCheck(milestone: ClusterMilestone): (now: Observation) 
 
 /** Returns null if each cluster has a leader. Otherwise returns what is wrong. */
 export function leaderProblem(observation: Observation): string | null {
-  const unled = clustersOf(observation.processes).find((members) => leaderOf(members, observation) === undefined);
+  const unled = clustersOf(observation.processes).find(
+    (members) => followedLeaderOf(members, observation) === undefined,
+  );
   if (unled === undefined) return null;
   const declared = declaredOf(unled, observation);
   if (declared === undefined) {
@@ -100,11 +105,16 @@ export function hitClusters(observation: Observation): readonly Observation[] {
   return (hit.length === 0 ? clusters : hit).map((members) => withMembers(observation, members));
 }
 
-/** Returns the leaders, at most one for each cluster. That of an etcd cluster is followed by a quorum. */
+/** Returns the names of the leaders, at most one for each cluster, even if they have lost their quorum. The target `leader` means these. */
+export function leadersIn(observation: Observation): readonly string[] {
+  return clustersOf(observation.processes).flatMap((members) => leaderOf(members, observation)?.name ?? []);
+}
+
+/** Returns those of the leaders that clients can rely on. */
 export function followedLeaders(
   observation: Observation,
 ): readonly { readonly name: string; readonly term: number | null }[] {
-  const leaders = clustersOf(observation.processes).flatMap((members) => leaderOf(members, observation) ?? []);
+  const leaders = clustersOf(observation.processes).flatMap((members) => followedLeaderOf(members, observation) ?? []);
   return leaders.map(({ name, member }) => ({ name, term: member.term }));
 }
 
@@ -196,13 +206,24 @@ export function votersOf(members: readonly Member[], faults: readonly FaultFacts
   return members.filter(({ name, member }) => member.role !== 'learner' && !removed.includes(name));
 }
 
+/**
+ * Returns the member that leads a cluster now. Among etcds, it is the one that claims the lead in the highest term, because a leader that is
+ * cut off goes on claiming it. A paused member claims nothing.
+ */
 function leaderOf(members: readonly Member[], observation: Observation): Member | undefined {
   const declared = declaredOf(members, observation);
-  if (declared !== undefined) return members.find((one) => one.name === declared.leader && isAlive(one));
+  if (declared !== undefined) return members.find(({ name }) => name === declared.leader);
+  const claimants = members.filter(({ state, member }) => member.role === 'leader' && state !== 'paused');
+  return claimants.sort((a, b) => (b.member.term ?? 0) - (a.member.term ?? 0))[0];
+}
+
+/** Returns the leader if clients can rely on it: it runs, and among etcds a quorum follows it. */
+function followedLeaderOf(members: readonly Member[], observation: Observation): Member | undefined {
+  const leader = leaderOf(members, observation);
+  if (leader === undefined || !isAlive(leader)) return undefined;
+  if (!isEtcd(leader)) return leader;
   const voters = votersOf(members, observation.faults);
-  return voters.find(
-    (one) => one.member.role === 'leader' && isAlive(one) && followers(one, voters) >= quorumOf(voters.length),
-  );
+  return voters.includes(leader) && followers(leader, voters) >= quorumOf(voters.length) ? leader : undefined;
 }
 
 function followers({ member: leader }: Member, voters: readonly Member[]): number {

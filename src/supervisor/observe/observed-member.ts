@@ -116,6 +116,10 @@ export class ObservedMember implements MemberSource {
     return performance.now() >= this.#dueMs;
   }
 
+  get isBundled(): boolean {
+    return this.#admin !== null;
+  }
+
   get running(): boolean {
     return this.#running;
   }
@@ -190,11 +194,14 @@ export class ObservedMember implements MemberSource {
     void this.orderStatus();
   }
 
-  /**
-   * Requests the status over the admin socket, if there is one. Resolves when the member has answered. The answer is handled like a push.
-   */
+  /** Does the same as `requestStatus`, unless the admin socket is not connected. */
   async orderStatus(): Promise<void> {
-    if (this.#admin?.connected !== true) return;
+    if (this.#admin?.connected === true) await this.requestStatus();
+  }
+
+  /** Requests the status over the admin socket, if there is one. Resolves when the member has answered, which is handled like a push. */
+  async requestStatus(): Promise<void> {
+    if (this.#admin === null) return;
     const askedMs = performance.now();
     const reply = await this.#admin.order({ op: 'status', everyMs: this.#everyMs }, timeoutMs);
     if (reply.type === 'answer' && reply.answer.ok && this.#tells) this.#sample(askedMs);

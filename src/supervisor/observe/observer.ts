@@ -173,6 +173,15 @@ export class Observer {
     return this.observation();
   }
 
+  /** Resolves to an observation with the current roles. It costs less than `poll` if all etcds are bundled; `timeoutMs` is for the others. */
+  async pollRoles(timeoutMs: number): Promise<Observation> {
+    const running = this.#runningEtcds();
+    const awake = running.filter(({ name }) => !this.#paused.has(name));
+    const hasOthers = running.some(({ isBundled }) => !isBundled);
+    await Promise.all([...awake.map((member) => member.requestStatus()), hasOthers && this.poll(timeoutMs)]);
+    return this.observation();
+  }
+
   /** Records that a fault was injected, showed its effect, or was healed. */
   record(event: RunEvent): void {
     this.#events.addFault(event);
