@@ -121,11 +121,11 @@ function factsIn({ processes }: Observation): ReadonlyMap<string, MemberFacts> {
 
 type Viewed = Pick<FaultProcess, 'name' | 'entry' | 'etcdName' | 'state' | 'paused' | 'isEtcd'>;
 
-function viewed({ spec: { name, etcdName }, last }: RemoteMember): Viewed {
+function viewed({ spec: { name, etcdName }, isSilent }: RemoteMember): Viewed {
   return {
     name,
     etcdName,
-    state: last === null ? 'stopped' : 'running',
+    state: isSilent ? 'stopped' : 'running',
     paused: false,
     isEtcd: true,
   };

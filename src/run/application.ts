@@ -7,7 +7,7 @@ import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ReadyCheck } from '../supervisor/ready/check.ts';
 import type { Application } from './options.ts';
 import { portIn } from './process-settings.ts';
-import { besideRunEnv, portVariables, withVariables } from './variables.ts';
+import { type Addressed, besideRunEnv, portVariables, withVariables } from './variables.ts';
 
 /** How long the application may take to end before it is killed. */
 const graceMs = 5_000;
@@ -38,9 +38,9 @@ export function planApplication(
 /** The processes beside the application. */
 interface Others {
   /** With their real addresses, which its ready check uses. */
-  readonly direct: readonly ProcessSpec[];
+  readonly direct: readonly Addressed[];
   /** With the addresses at which the application reaches them. */
-  readonly own: readonly ProcessSpec[];
+  readonly own: readonly Addressed[];
 }
 
 /** Returns what is needed to start the application beside the `others`. The error says what is wrong with its ready check. */
@@ -51,7 +51,7 @@ export function applicationProcess(
   stateDir: string,
 ): Result<ProcessSpec, string> {
   const { name, entry, command, port } = spec;
-  const variablesFor = (specs: readonly ProcessSpec[]) => ({
+  const variablesFor = (specs: readonly Addressed[]) => ({
     ...besideRunEnv(specs, stateDir),
     ...portVariables([spec]),
     ...spec.env,

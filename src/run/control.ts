@@ -14,9 +14,10 @@ import { controlFolder, type Source, socketPath, sourceText } from '../superviso
 import type { ControlReply, ControlRequest, FaultRequest, RunStatus } from '../supervisor/control/protocol.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { readOrMakeToken, renewToken, tokenFileOf } from '../supervisor/control/token.ts';
-import type { ObservedProcess } from '../supervisor/observe/observation.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
+import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
 import type { LogMux } from '../supervisor/output/log-mux.ts';
+import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { ControlSocket } from './control-socket.ts';
 import { checkHasProcesses, needsProcess } from './in-process.ts';
@@ -34,7 +35,7 @@ export interface ControlledRun {
   /** The folder of the logs, or null if none is kept. */
   readonly history: string | null;
   /** The members that run elsewhere, and the processes. */
-  readonly everybody: readonly ObservedProcess[];
+  readonly everybody: readonly (RemoteMember | SupervisedProcess)[];
   execute(request: ControlRequest): Promise<Result<null, string>>;
   chooseEtcd(name: string, etcd: string): Promise<Result<null, string>>;
   scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>>;
@@ -114,7 +115,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   const replyTo = (done: Result<unknown, string>): ControlReply => (done.ok ? { ok: true, status: status() } : done);
   const control = async (request: ControlRequest): Promise<ControlReply> => {
     const specs = run.everybody.map(({ spec }) => spec);
-    if (request.tty === true && specs.some(({ inProcess }) => inProcess !== undefined))
+    if (request.tty === true && supervisor.processes.some(({ spec }) => spec.inProcess !== undefined))
       return { ok: false, error: needsProcess('a terminal') };
     const names = await ownNames(request, specs, faults);
     if (!names.ok) return names;

@@ -15,8 +15,8 @@ import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import type { ControlRequest } from '../supervisor/control/protocol.ts';
 import { eventText } from '../supervisor/observe/event-text.ts';
-import type { ObservedProcess } from '../supervisor/observe/observation.ts';
 import { Observer } from '../supervisor/observe/observer.ts';
+import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
 import type { OutputStyle } from '../supervisor/output/line-format.ts';
 import { type LogChannel, LogMux, type UnfinishedLine } from '../supervisor/output/log-mux.ts';
 import { runEventRecord } from '../supervisor/output/ndjson-format.ts';
@@ -173,7 +173,7 @@ export class Run {
         ending: () => (remote === null ? healBeforeEnd(this.faults) : this.faults.close()),
       },
     );
-    this.observer.watch(() => this.everybody);
+    this.observer.watch(() => this.supervisor.processes);
     this.faults = newRunFaults({
       supervisor: this.supervisor,
       observer: this.observer,
@@ -208,7 +208,7 @@ export class Run {
   }
 
   /** The members that run elsewhere, and the processes. */
-  get everybody(): readonly ObservedProcess[] {
+  get everybody(): readonly (RemoteMember | SupervisedProcess)[] {
     const { processes } = this.supervisor;
     return this.remote === null ? processes : [...this.remote.members, ...processes];
   }
@@ -264,7 +264,7 @@ export class Run {
     return this.#closing;
   }
 
-  /** Carries out a request about processes. Members that run elsewhere are none. */
+  /** Carries out a request about processes. It cannot start or stop members that run elsewhere. */
   async execute(request: ControlRequest): Promise<Result<null, string>> {
     const { command, names } = request;
     const elsewhere = this.#remoteSpecs().map(({ name }) => name);
@@ -392,16 +392,16 @@ export class Run {
         log.note(silence === null ? 'answers again' : `does not answer: ${plainText(silence)}`);
         this.#changed();
       };
-      log.note(`runs elsewhere, and ${member.last === null ? 'does not answer' : 'answers'} at ${spec.endpoint.url}`);
-      this.observer.started(spec, 0);
+      log.note(`runs elsewhere, and ${member.isSilent ? 'does not answer' : 'answers'} at ${spec.endpoint.url}`);
     }
+    this.observer.watchRemote(members);
     this.observer.follow((event) => {
       if (event.type === 'leader-changed') this.#channels.get(event.to)?.note(eventText(event));
       if (event.type === 'leader-lost') this.#channels.get(event.from)?.note(eventText(event));
     });
   }
 
-  #remoteSpecs(): readonly ProcessSpec[] {
+  #remoteSpecs(): readonly RemoteMember['spec'][] {
     return this.remote?.members.map(({ spec }) => spec) ?? [];
   }
 
@@ -458,7 +458,7 @@ export class Run {
     return own ?? (at < 0 ? 0 : specs.length + at);
   }
 
-  #channelOf({ name }: ProcessSpec): LogChannel {
+  #channelOf({ name }: Pick<ProcessSpec, 'name'>): LogChannel {
     const known = this.#channels.get(name);
     if (known !== undefined) return known;
     const channel = this.#mux.channel(name, this.#colourIndexOf(name));

@@ -8,6 +8,10 @@ import { clientEnv, keptCertificates } from './certificates.ts';
 
 type Variables = Readonly<Record<string, string>>;
 
+/** What the variables are made of. A member that runs elsewhere has only the required fields. */
+export type Addressed = Pick<ProcessSpec, 'name' | 'entry' | 'endpoint'> &
+  Partial<Pick<ProcessSpec, 'port' | 'adminSocket' | 'env'>>;
+
 /** Holds the state folder of the run that a program belongs to. Commands mean that run unless flags name another. */
 export const runVariable = 'CLUSTERCTL_RUN';
 
@@ -23,7 +27,7 @@ export function runVariables(processes: readonly SupervisedProcess[], stateDir: 
 }
 
 /** Returns the same variables, and those that name the certificates for clients if the run has any. */
-export function besideRunEnv(specs: readonly ProcessSpec[], stateDir: string): Variables {
+export function besideRunEnv(specs: readonly Addressed[], stateDir: string): Variables {
   return { ...variablesOf(specs, stateDir), ...certificateVariables(stateDir) };
 }
 
@@ -33,9 +37,9 @@ export function certificateVariables(stateDir: string): Variables {
   return certificates === null ? {} : clientEnv(certificates.client);
 }
 
-function variablesOf(specs: readonly ProcessSpec[], stateDir: string): Variables {
+function variablesOf(specs: readonly Addressed[], stateDir: string): Variables {
   const urls = specs.flatMap(({ endpoint }) => endpoint?.url ?? []);
-  const release = specs.find(({ adminSocket }) => adminSocket !== null)?.env[releaseVariable];
+  const release = specs.find(({ adminSocket }) => adminSocket != null)?.env?.[releaseVariable];
   return {
     [runVariable]: stateDir,
     // The bundled tools are then those of the members.
@@ -46,9 +50,9 @@ function variablesOf(specs: readonly ProcessSpec[], stateDir: string): Variables
 }
 
 /** Returns CLUSTERCTL_PORT_WEB for `web` and its first instance, and so on. */
-export function portVariables(specs: readonly Pick<ProcessSpec, 'name' | 'entry' | 'port'>[]): Variables {
+export function portVariables(specs: readonly Pick<Addressed, 'name' | 'entry' | 'port'>[]): Variables {
   const variables: Record<string, string> = {};
-  for (const { name, entry, port } of specs) {
+  for (const { name, entry, port = null } of specs) {
     if (port === null) continue;
     for (const one of [name, entry])
       variables[`CLUSTERCTL_PORT_${one.toUpperCase().replace(/[^A-Z0-9]/g, '_')}`] ??= String(port);

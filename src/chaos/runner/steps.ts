@@ -200,8 +200,10 @@ export class StepRunner {
       if (!led.ok) return { outcome: 'inconclusive', detail: `nobody leads: ${led.error}` };
     }
     const { run } = this.#context;
-    const running = run.everybody.filter(({ state, paused }) => state.type === 'running' && !paused);
-    const able = order.filter((name) => running.some(({ spec }) => spec.name === name));
+    const running = run.everybody
+      .map((one) => one.status(new Date()))
+      .filter(({ state, paused }) => state === 'running' && !paused);
+    const able = order.filter((name) => running.some((one) => one.name === name));
     const names = [...able.filter((name) => !this.#chosen.has(name)), ...able.filter((name) => this.#chosen.has(name))];
     const healsMs = command.forMs === undefined ? {} : { healsMs: clockMs() + command.forMs };
     const chosen = names.slice(0, targetsOf(command).filter((target) => target === 'random').length);

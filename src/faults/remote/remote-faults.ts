@@ -168,7 +168,7 @@ class RemoteFault {
     const askedMs = performance.now();
     const answer = await member.ask(askMs);
     this.#silentMs = answer.ok ? null : (this.#silentMs ?? askedMs);
-    if (answer.ok || member.last !== null) return false;
+    if (answer.ok || !member.isSilent) return false;
     return answer.error.type === 'unreachable' || performance.now() - (this.#silentMs ?? askedMs) > silenceMs;
   }
 

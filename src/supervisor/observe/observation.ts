@@ -1,4 +1,5 @@
 /** Puts together what is known about a run. Whatever has not changed is the same object as before. */
+import type { ProcessStatus } from '../control/protocol.ts';
 import { proxyAddress } from '../etcd/endpoint.ts';
 import { describeExit } from '../process/machine.ts';
 import type { SupervisedProcess } from '../process/process.ts';
@@ -15,6 +16,7 @@ import type {
   RunEvent,
 } from './model.ts';
 import type { UsageMeter } from './process-usage.ts';
+import type { RemoteMember } from './remote-member.ts';
 import { sameFields, sharing } from './sharing.ts';
 
 /** What the observer needs of a process. */
@@ -22,7 +24,8 @@ export type ObservedProcess = Pick<SupervisedProcess, 'spec' | 'pid' | 'paused' 
 
 export interface Observed {
   readonly processes: readonly ObservedProcess[];
-  /** The members among them, and those that were, by name. */
+  readonly remote: readonly RemoteMember[];
+  /** The members among all these, and those that were, by name. */
   readonly members: ReadonlyMap<string, MemberSource>;
   readonly clusters: readonly ClusterFacts[];
   readonly usage: UsageMeter;
@@ -43,10 +46,10 @@ export function observationOf(before: Observation, observed: Observed): Observat
   const { clusters, calls, faults, events, messages } = observed;
   const fresh = {
     startedMs: before.startedMs,
-    processes: sharing(
-      before.processes,
-      observed.processes.map((process) => processFacts(before, process, observed)),
-    ),
+    processes: unchanged(before.processes, [
+      ...observed.remote.map((member) => ({ ...factsOf(member.status(), observed), remote: member.facts })),
+      ...observed.processes.map((process) => processFacts(process, observed)),
+    ]),
     ...(clusters.length > 0 && { clusters: unchanged(before.clusters ?? [], clusters) }),
     links: sharing(before.links, linkFacts(before, observed)),
     ...(calls !== undefined && { calls: unchanged(before.calls ?? [], calls) }),
@@ -60,12 +63,16 @@ export function observationOf(before: Observation, observed: Observed): Observat
   return isRecent && sameFields({ ...fresh, atMs: before.atMs }, before) ? before : { ...fresh, atMs };
 }
 
-function processFacts(before: Observation, process: ObservedProcess, observed: Observed): ProcessFacts {
-  const { name, state, ready, paused, tty, pid, port, startedAt, restarts, exit } = process.status(new Date());
+function processFacts(process: ObservedProcess, observed: Observed): ProcessFacts {
+  const proxy = proxyAddress(process.spec.command, process.spec.env);
+  return { ...factsOf(process.status(new Date()), observed), ...(proxy !== null && { proxy }) };
+}
+
+function factsOf(status: ProcessStatus, observed: Observed): ProcessFacts {
+  const { name, state, ready, paused, tty, pid, port, startedAt, restarts, exit } = status;
   const usage = observed.usage.of(name, pid);
   const lastExit = state === 'stopped' || state === 'waiting' ? exit : null;
-  const proxy = proxyAddress(process.spec.command, process.spec.env);
-  const facts: ProcessFacts = {
+  return {
     name,
     colourIndex: observed.colourIndexOf(name),
     state: state === 'running' && (paused || usage?.paused === true) ? 'paused' : state,
@@ -80,11 +87,7 @@ function processFacts(before: Observation, process: ObservedProcess, observed: O
     cpu: usage?.cpu ?? null,
     rssBytes: usage?.rssBytes ?? null,
     member: observed.members.get(name)?.facts ?? null,
-    ...(proxy !== null && { proxy }),
-    ...(process.spec.remote !== undefined && { remote: process.spec.remote }),
   };
-  const known = before.processes.find((one) => one.name === name);
-  return known !== undefined && sameFields(facts, known) ? known : facts;
 }
 
 /** Returns `now` with the objects of `before` for everything that has not changed. */
@@ -95,8 +98,8 @@ function unchanged<T extends object>(before: readonly T[], now: readonly T[]): r
   );
 }
 
-function linkFacts(before: Observation, { processes, members, faults }: Observed): readonly LinkFacts[] {
-  const names = new Set(processes.map((process) => process.spec.name));
+function linkFacts(before: Observation, { processes, remote, members, faults }: Observed): readonly LinkFacts[] {
+  const names = new Set([...remote, ...processes].map(({ spec }) => spec.name));
   const views = [...members]
     .filter(([name]) => names.has(name))
     .map(([name, { facts, links }]) => ({ name, memberId: facts.memberId, clusterId: facts.clusterId, links }));

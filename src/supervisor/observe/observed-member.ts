@@ -32,6 +32,9 @@ export interface Probe {
   close(): void;
 }
 
+/** What is needed to watch an etcd, whether it has a process here or not. */
+export type EtcdSpec = Pick<ProcessSpec, 'name' | 'endpoint'> & { readonly adminSocket?: string | null };
+
 export interface MemberListener extends SourceListener {
   onInput(input: LeadershipInput): void;
   /** The member has exchanged Raft messages with others. */
@@ -53,7 +56,6 @@ const pendingLinesMax = 16;
 export class ObservedMember implements MemberSource {
   readonly name: string;
   readonly #listener: MemberListener;
-  readonly #isRemote: boolean;
   #record: TrackedMember;
   /** Keyed by member id. */
   #links: ReadonlyMap<string, LinkView> = new Map();
@@ -82,10 +84,9 @@ export class ObservedMember implements MemberSource {
   /** Until then, on the monotonic clock, a member that does not answer is left alone. */
   #dueMs = 0;
 
-  constructor(spec: ProcessSpec, listener: MemberListener) {
+  constructor(spec: EtcdSpec, listener: MemberListener) {
     this.name = spec.name;
     this.#listener = listener;
-    this.#isRemote = spec.remote !== undefined;
     this.#endpoint = spec.endpoint ?? plainEndpoint('');
     this.#record = unknownMember(this.#endpoint.url);
   }
@@ -124,7 +125,7 @@ export class ObservedMember implements MemberSource {
     return this.#running;
   }
 
-  started({ adminSocket, endpoint }: ProcessSpec): void {
+  started({ adminSocket = null, endpoint }: EtcdSpec): void {
     this.exited();
     this.#running = true;
     this.#instance++;
@@ -170,9 +171,8 @@ export class ObservedMember implements MemberSource {
     this.#record = ended(this.#record);
   }
 
-  /** A member that runs elsewhere and is silent may have ended, so its role is not known any more. */
-  setPaused(isPaused: boolean): void {
-    if (!isPaused || !this.#isRemote) return;
+  /** Forgets the role and the links, but goes on asking. A silent member that runs elsewhere may have ended. */
+  forgetRole(): void {
     this.#links = new Map();
     this.#record = ended(this.#record);
   }

@@ -16,9 +16,10 @@ import { highestAround, withLag } from './member-facts.ts';
 import type { MemberSource } from './member-source.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
 import { type ObservedProcess, observationOf } from './observation.ts';
-import { ObservedMember, type Probe } from './observed-member.ts';
+import { type EtcdSpec, ObservedMember, type Probe } from './observed-member.ts';
 import { UsageMeter } from './process-usage.ts';
 import { withMessages } from './recent-messages.ts';
+import type { RemoteMember } from './remote-member.ts';
 import { RunEvents } from './run-events.ts';
 
 export interface ObserverOptions {
@@ -54,6 +55,7 @@ const leaseMs = 10_000;
 export class Observer {
   readonly #options: ObserverOptions;
   #processes: () => readonly ObservedProcess[] = () => [];
+  #remote: readonly RemoteMember[] = [];
   readonly #members = new Map<string, MemberSource>();
   readonly #roleListeners = new Set<RoleListener>();
   readonly #usage = new UsageMeter(tickMs);
@@ -84,11 +86,19 @@ export class Observer {
     this.changed();
   }
 
+  /** Watches these members, which run elsewhere, from now on. Call `changed` when one falls silent or answers again. */
+  watchRemote(members: readonly RemoteMember[]): void {
+    this.#remote = members;
+    for (const { spec } of members) this.#expectEtcd(spec).started(spec);
+    this.changed();
+  }
+
   /** Returns the newest observation. As long as nothing has changed, it is the same object for half a second at a time. */
   observation(): Observation {
     if (this.#dirty) {
       this.#observation = observationOf(this.#observation, {
         processes: this.#processes(),
+        remote: this.#remote,
         members: this.#members,
         clusters: this.#events.clusters,
         usage: this.#usage,
@@ -193,14 +203,13 @@ export class Observer {
     return (block) => this.#members.get(name)?.hear(block);
   }
 
-  /** Called when a process of the run has started, and once for each member that runs elsewhere. */
+  /** Called when a process of the run has started. */
   started(spec: ProcessSpec, pid: number): void {
     const { name } = spec;
     this.#noteMemberships();
     if (spec.endpoint !== null) this.#expectEtcd(spec);
     const member = this.#members.get(name);
-    if (member !== undefined && spec.remote === undefined)
-      this.#events.add({ type: 'member-started', atMs: Date.now(), name, pid });
+    if (member !== undefined) this.#events.add({ type: 'member-started', atMs: Date.now(), name, pid });
     member?.started(spec);
     this.changed();
   }
@@ -281,13 +290,16 @@ export class Observer {
     if (this.#members.size === 0) return;
     const isPaused = ({ spec: { name }, pid, paused }: ObservedProcess) =>
       this.#members.has(name) && (paused || this.#usage.of(name, pid)?.paused === true);
-    const now = new Set(this.#processes().flatMap((process) => (isPaused(process) ? [process.spec.name] : [])));
+    // Silence counts as a pause and not as an exit, because a leader that only we cannot reach goes on in the same term.
+    const silent = this.#remote.flatMap(({ spec, isSilent }) => (isSilent ? [spec.name] : []));
+    const now = new Set([...silent, ...this.#processes().flatMap((one) => (isPaused(one) ? [one.spec.name] : []))]);
     const before = this.#paused;
     this.#paused = now;
     const atMs = Date.now();
     for (const process of [...now, ...before].filter((name) => now.has(name) !== before.has(name))) {
       const isPaused = now.has(process);
       this.#members.get(process)?.setPaused?.(isPaused);
+      if (silent.includes(process)) this.#etcd(process)?.forgetRole();
       this.#events.step({ type: isPaused ? 'paused' : 'resumed', process, atMs });
       if (isPaused) this.#asleep(process);
     }
@@ -316,11 +328,17 @@ export class Observer {
   }
 
   /** Gets ready for a new instance of an etcd. */
-  #expectEtcd(spec: ProcessSpec): void {
-    const etcd = this.#etcds().find(({ name }) => name === spec.name) ?? this.#addEtcd(spec);
+  #expectEtcd(spec: EtcdSpec): ObservedMember {
+    const etcd = this.#etcd(spec.name) ?? this.#addEtcd(spec);
     this.#events.step({ type: 'started', process: spec.name });
     etcd.reportMessages(this.#wantsMessages());
     etcd.pushEvery(this.#pushMs());
+    return etcd;
+  }
+
+  #etcd(name: string): ObservedMember | undefined {
+    const member = this.#members.get(name);
+    return member instanceof ObservedMember ? member : undefined;
   }
 
   /** Returns the members that have more to measure than their role. */
@@ -332,7 +350,7 @@ export class Observer {
     return this.#etcds().filter(({ running }) => running);
   }
 
-  #addEtcd(spec: ProcessSpec): ObservedMember {
+  #addEtcd(spec: EtcdSpec): ObservedMember {
     const member = new ObservedMember(spec, {
       onSample: (sample) => this.#sampled(sample),
       onInput: (input) => this.#events.step(input),
@@ -405,8 +423,7 @@ export class Observer {
 
   #openProbe(): Promise<Probe> {
     // A reload may have changed their certificates.
-    const etcds = this.#etcds();
-    for (const { spec } of this.#processes()) etcds.find(({ name }) => name === spec.name)?.reachedAt(spec.endpoint);
+    for (const { spec } of this.#processes()) this.#etcd(spec.name)?.reachedAt(spec.endpoint);
     this.#probe ??= this.#options.openProbe();
     return this.#probe;
   }

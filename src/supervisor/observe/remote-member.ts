@@ -1,14 +1,10 @@
-/** A member that runs elsewhere. It has no process here, so all that is known of it is whether it answers, and what. */
+/** A member that runs elsewhere. It has no process here, so it is known only by its answers. */
 import { err, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { MemberFailure, MemberStatus } from '../../etcd/member-status.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
-import { idle, type State } from '../process/machine.ts';
-import { statusOf } from '../process/process-status.ts';
-import { defaultRestart } from '../process/restart-policy.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import type { RemoteFacts } from './model.ts';
-import type { ObservedProcess } from './observation.ts';
 import type { Probe } from './observed-member.ts';
 
 export interface RemoteIdentity {
@@ -21,10 +17,11 @@ export interface RemoteIdentity {
   readonly endpoint: MemberEndpoint;
 }
 
-export class RemoteMember implements ObservedProcess {
-  readonly spec: ProcessSpec & { readonly endpoint: MemberEndpoint };
+export class RemoteMember {
+  /** How it is named and reached, in the same fields as for a process. */
+  readonly spec: Pick<ProcessSpec, 'name' | 'entry' | 'etcdName'> & { readonly endpoint: MemberEndpoint };
   readonly id: string;
-  readonly pid = 0;
+  readonly facts: RemoteFacts;
   /** Called when it has fallen silent, with the reason, and with null when it answers again. */
   onChanged: (silence: string | null) => void = () => {};
   readonly #probe: Pick<Probe, 'status'>;
@@ -35,18 +32,15 @@ export class RemoteMember implements ObservedProcess {
   /** `last` is its status, or null if it does not answer. */
   constructor(
     { name, id, etcdName, endpoint }: RemoteIdentity,
-    remote: RemoteFacts,
+    facts: RemoteFacts,
     last: MemberStatus | null,
     probe: Pick<Probe, 'status'>,
   ) {
     this.id = id;
+    this.facts = facts;
     this.#last = last;
     this.#probe = probe;
-    this.spec = {
-      ...{ name, entry: name, endpoint, remote, ...(etcdName !== null && { etcdName }) },
-      ...{ command: '', cwd: '', env: {}, graceMs: 0, port: null, adminSocket: null, generated: null, greeting: [] },
-      ...{ ready: { type: 'started' }, dependsOn: [], restart: defaultRestart, tty: false, stopSignal: null },
-    };
+    this.spec = { name, entry: name, endpoint, ...(etcdName !== null && { etcdName }) };
   }
 
   /** Its last answer, or null while it is silent: two requests have failed, one after the other. */
@@ -54,23 +48,22 @@ export class RemoteMember implements ObservedProcess {
     return this.#last;
   }
 
-  /** Silence counts as a pause and not as an exit, because a leader that only we could not reach goes on in the same term. */
-  get paused(): boolean {
+  get isSilent(): boolean {
     return this.#last === null;
   }
 
-  get state(): State {
-    return this.paused ? idle : { type: 'running' };
+  /** Returns its entry in the status of the run, which lists it among the processes. It counts as stopped while it is silent. */
+  status(): ProcessStatus {
+    const { name, entry, endpoint, etcdName } = this.spec;
+    return {
+      ...{ name, entry, state: this.isSilent ? 'stopped' : 'running', ready: (this.#last?.leader ?? '0') !== '0' },
+      ...{ paused: false, tty: false, pid: null, port: null, clientUrl: endpoint.url, endpoint },
+      ...(etcdName !== undefined && { etcdName }),
+      ...{ startedAt: null, uptimeMs: null, restarts: 0, exit: null, outcome: null },
+    };
   }
 
-  status(now: Date): ProcessStatus {
-    const { spec, state, pid } = this;
-    const [over, ready] = [this.paused, (this.#last?.leader ?? '0') !== '0'];
-    const unknown = { paused: false, terminal: { isOpen: false }, starts: 1, startedAt: null, exit: null };
-    return statusOf({ spec, state, pid, over, ready, ...unknown }, now);
-  }
-
-  /** Requests its status. The answer of another member at its address is none. */
+  /** Requests its status. If another member answers at its address, that counts as a failure. */
   async ask(timeoutMs: number): Promise<Result<MemberStatus, MemberFailure>> {
     const askedMs = performance.now();
     const given = await this.#probe.status(this.spec.endpoint, timeoutMs);
@@ -78,11 +71,11 @@ export class RemoteMember implements ObservedProcess {
     const answer = isOther
       ? err<MemberFailure>({ type: 'other', text: `the member ${given.value.memberId} answers there, not ${this.id}` })
       : given;
-    const wasSilent = this.paused;
+    const wasSilent = this.isSilent;
     this.#failedMs = answer.ok ? null : (this.#failedMs ?? performance.now());
     if (answer.ok) this.#last = answer.value;
     else if (askedMs > (this.#failedMs ?? askedMs)) this.#last = null;
-    if (this.paused !== wasSilent) this.onChanged(answer.ok ? null : answer.error.text);
+    if (this.isSilent !== wasSilent) this.onChanged(answer.ok ? null : answer.error.text);
     return answer;
   }
 }

@@ -4,7 +4,6 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { StartInProcess } from '../../base/in-process.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Membership } from '../config/clusters.ts';
-import type { RemoteFacts } from '../observe/model.ts';
 import type { ReadyCheck } from '../ready/check.ts';
 import type { WatchSettings } from '../watch/settings.ts';
 import type { Signal } from './machine.ts';
@@ -33,8 +32,6 @@ export interface ProcessSpec {
   readonly etcdName?: string;
   /** Present if it is a member of a cluster that `clusterctl.yaml` declares. */
   readonly membership?: Membership;
-  /** Present if it is no process, but a member that runs elsewhere. */
-  readonly remote?: RemoteFacts;
   /** Where its admin socket is, if it is an etcd that offers one (etcd/admin-protocol.ts). */
   readonly adminSocket: string | null;
   /** What is known of it if it is a member of a generated cluster: its folder, and the URL by which the others know it. */

@@ -105,7 +105,7 @@ describe('a fault whose target is open', () => {
         return ok(undefined);
       },
       run: {
-        everybody: ['a', 'b'].map((name) => ({ spec: { name }, state: { type: 'running' }, paused: false })),
+        everybody: ['a', 'b'].map((name) => ({ status: () => ({ name, state: 'running', paused: false }) })),
         faults: {
           execute: async (command: FaultCommand) => {
             done.push(formatFault(command));
