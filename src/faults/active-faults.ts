@@ -120,7 +120,7 @@ export class ActiveFaults {
     return new HealTimer(forMs, { heal: () => heal(facts.id), onDelayed, over }, processes);
   }
 
-  /** Takes back a fault, because it could not be applied. Nobody has heard of it. */
+  /** Removes a fault that could not be applied. It has not been announced yet. */
   withdraw({ facts, over, timer, flapping }: ActiveFault): void {
     this.#byId.delete(facts.id);
     if (facts.id === `f${this.#lastId}`) this.#lastId--;

@@ -1,6 +1,6 @@
 /**
- * Passes faults to bundled members, which carry them out themselves. Orders go over their admin sockets, and are also written to files
- * beside the sockets, for members that start later. Both ends of a link get its rules, so a cut holds even while one end is restarting.
+ * Passes faults to bundled members, which carry them out themselves. Commands go over their admin sockets. The faults are also written to
+ * files beside the sockets, for members that start later. Both ends of a link get its rules, so a cut holds even while one end is restarting.
  */
 
 import { renameSync, writeFileSync } from 'node:fs';
@@ -14,7 +14,7 @@ import {
   type AdminStatus,
   adminOrdersSuffix,
 } from '../etcd/admin-protocol.ts';
-import { type AdminOrder, askMember } from '../supervisor/etcd/admin-client.ts';
+import { type AdminCommand, askMember } from '../supervisor/etcd/admin-client.ts';
 import type { Link, LinkBackend, LinkObservation, LinkRule } from './link-backend.ts';
 import type { FaultProcess, FaultProcesses } from './processes.ts';
 import { type DiskRule, firstFailure, type MemberBackend, type Outcome, success } from './tools.ts';
@@ -27,7 +27,7 @@ const transferTimeoutMs = 60_000;
 /** Losing the power takes a moment, in which a member notes what it writes. */
 const powerTimeoutMs = 5_000;
 
-type FaultOrder = Extract<AdminOrder, { op: 'set-links' | 'set-disk' | 'set-clock' }>;
+type FaultCommand = Extract<AdminCommand, { op: 'set-links' | 'set-disk' | 'set-clock' }>;
 
 /** The bundled members are the processes that have an admin socket. This does nothing with the others. */
 export class AdminBackend implements LinkBackend, MemberBackend {
@@ -39,15 +39,15 @@ export class AdminBackend implements LinkBackend, MemberBackend {
   readonly #startsAtId = new Map<string, number>();
   /**
    * The path of each member's admin socket, keyed by process name. A member that a reload has removed stays here: another reload may bring it
-   * back, and then it reads the orders beside its socket.
+   * back, and then it reads the file beside its socket.
    */
   readonly #sockets = new Map<string, string>();
   /** What each member is to do, keyed by process name. */
   #links: ReadonlyMap<string, readonly AdminLinkRule[]> = new Map();
   readonly #disks = new Map<string, AdminDiskRule>();
   readonly #clocks = new Map<string, AdminClockRule>();
-  /** The last orders of each kind that each member was given. A member that has the same ones already is not told again. */
-  readonly #told = new Map<string, string>();
+  /** The last command of each kind that each member was sent. The same command is not sent twice. */
+  readonly #sent = new Map<string, string>();
   /** Counters start again with each process, so what the earlier ones counted is added. */
   readonly #totals = new Map<string, { base: number; last: number }>();
 
@@ -71,13 +71,13 @@ export class AdminBackend implements LinkBackend, MemberBackend {
       const { from, to } = rule;
       const [sends, receives] = [this.#hasAdmin(from), this.#hasAdmin(to)];
       if (!sends && !receives) return err(`${from} and ${to} are no bundled members`);
-      if (sends) push(links, from, orderOf(rule, this.#ids.get(to) ?? '', 'out'));
+      if (sends) push(links, from, adminRuleOf(rule, this.#ids.get(to) ?? '', 'out'));
       // Only the sender delays and loses messages. If both ends did, the effect would be too large.
       const theirs = sends ? { ...rule, delayMs: 0, jitterMs: 0, loss: 0 } : rule;
-      if (receives && (!sends || rule.cut)) push(links, to, orderOf(theirs, this.#ids.get(from) ?? '', 'in'));
+      if (receives && (!sends || rule.cut)) push(links, to, adminRuleOf(theirs, this.#ids.get(from) ?? '', 'in'));
     }
     this.#links = links;
-    return this.#tellAll((name) => ({ op: 'set-links', rules: this.#links.get(name) ?? [] }));
+    return this.#sendAll((name) => ({ op: 'set-links', rules: this.#links.get(name) ?? [] }));
   }
 
   async setDisk(name: string, rule: DiskRule | null): Promise<Outcome> {
@@ -85,7 +85,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     if (!bundled.ok) return err(`${bundled.error}: only bundled members can have disk faults`);
     if (rule === null) this.#disks.delete(name);
     else this.#disks.set(name, { syncDelayMs: rule.slowMs, syncError: rule.error, isFull: rule.isFull });
-    return this.#tellAll((one) => (one === name ? { op: 'set-disk', rule: this.#disks.get(name) ?? null } : null));
+    return this.#sendAll((one) => (one === name ? { op: 'set-disk', rule: this.#disks.get(name) ?? null } : null));
   }
 
   async setClock(name: string, rule: AdminClockRule | null): Promise<Outcome> {
@@ -93,7 +93,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     if (!bundled.ok) return err(`${bundled.error}: other etcds use the clock of this machine, which only root can set`);
     if (rule === null) this.#clocks.delete(name);
     else this.#clocks.set(name, rule);
-    return this.#tellAll((one) => (one === name ? { op: 'set-clock', rule } : null));
+    return this.#sendAll((one) => (one === name ? { op: 'set-clock', rule } : null));
   }
 
   async losePower(name: string): Promise<Result<number, string>> {
@@ -128,10 +128,10 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     if (!known.ok) return known;
     const path = this.#process(from)?.adminSocket ?? null;
     if (path === null) return err(`${from} is not a bundled member`);
-    const order = { op: 'move-leader', to: this.#ids.get(to) ?? '' } as const;
-    const reply = await askMember(path, order, transferTimeoutMs);
+    const command = { op: 'move-leader', to: this.#ids.get(to) ?? '' } as const;
+    const reply = await askMember(path, command, transferTimeoutMs);
     if (reply.type !== 'answer') return err(`${from} does not answer`);
-    return reply.answer.ok ? success : err(reply.answer.error.replaceAll(order.to, to));
+    return reply.answer.ok ? success : err(reply.answer.error.replaceAll(command.to, to));
   }
 
   async observed(among?: ReadonlySet<string>): Promise<readonly LinkObservation[]> {
@@ -208,31 +208,31 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     };
   }
 
-  /** Sends each member its order, and writes all orders to files for members that start later. */
-  async #tellAll(orderFor: (name: string) => FaultOrder | null): Promise<Outcome> {
+  /** Sends each member its command, and writes all its faults to a file in case it starts later. */
+  async #sendAll(commandFor: (name: string) => FaultCommand | null): Promise<Outcome> {
     for (const { name, adminSocket } of this.#processes.all()) {
       if (adminSocket !== null) this.#sockets.set(name, adminSocket);
     }
     const outcomes = await Promise.all(
       [...this.#sockets].map(async ([name, path]) => {
-        const order = orderFor(name);
-        if (order === null) return success;
-        const [kind, text] = [`${order.op} ${name}`, JSON.stringify(order)];
-        if (text === (this.#told.get(kind) ?? JSON.stringify(nothingOf(order.op)))) return success;
-        // The file comes before the order: a member that is not there yet reads it once it listens.
+        const command = commandFor(name);
+        if (command === null) return success;
+        const [kind, text] = [`${command.op} ${name}`, JSON.stringify(command)];
+        if (text === (this.#sent.get(kind) ?? JSON.stringify(withoutFault(command.op)))) return success;
+        // The file comes before the command: a member that is not there yet reads it once it listens.
         const written = writeOrders(path, this.#ordersFor(name));
         if (!written.ok) return err(`${name}: ${written.error}`);
-        this.#told.set(kind, text);
+        this.#sent.set(kind, text);
         const process = this.#process(name);
         if (process === undefined || process.adminSocket === null || process.state === 'stopped') return success;
-        const asked = askMember(path, order, answerTimeoutMs);
-        // A suspended member finds the order when it goes on.
+        const asked = askMember(path, command, answerTimeoutMs);
+        // A suspended member reads the command when it is resumed.
         if (process.paused) return success;
         const reply = await asked;
         const now = this.#process(name);
         const isSure = reply.type === 'absent' || (reply.type === 'answer' && reply.answer.ok);
-        // The member is told again, whatever the next orders are.
-        if (!isSure) this.#told.set(kind, '');
+        // The next command is sent even if it is the same.
+        if (!isSure) this.#sent.set(kind, '');
         if (reply.type === 'silent' && now !== undefined && isAwake(now))
           return err(`${name} did not confirm within ${answerTimeoutMs / 1000} s`);
         return reply.type === 'answer' && !reply.answer.ok ? err(`${name}: ${reply.answer.error}`) : success;
@@ -251,12 +251,12 @@ export class AdminBackend implements LinkBackend, MemberBackend {
   }
 }
 
-/** Returns the order that describes a member without faults. */
-function nothingOf(op: FaultOrder['op']): FaultOrder {
+/** Returns the command that describes a member without faults. */
+function withoutFault(op: FaultCommand['op']): FaultCommand {
   return op === 'set-links' ? { op, rules: [] } : { op, rule: null };
 }
 
-function orderOf(rule: LinkRule, peer: string, direction: 'in' | 'out'): AdminLinkRule {
+function adminRuleOf(rule: LinkRule, peer: string, direction: 'in' | 'out'): AdminLinkRule {
   const { cut, mode, delayMs, jitterMs, loss, messages = null } = rule;
   return { peer, direction, cut: cut ? mode : null, delayMs, jitterMs, loss, messages };
 }

@@ -6,7 +6,7 @@ import type { FaultTools } from './tools.ts';
 
 const timeoutMs = 60_000;
 
-/** Never rejects. What cannot be done is said in the log of the member. */
+/** Never rejects. Failures go to the member's log. */
 export async function settleLeftovers(
   tools: FaultTools,
   replace: (name: string) => Promise<{ readonly ok: boolean }>,

@@ -25,8 +25,8 @@ export function flagsOf(verb: Verb<FaultCommand>): Flags {
 export function parseFault([first, ...rest]: readonly string[]): Result<FaultCommand, string> {
   const verb = verbCalled(first);
   if (verb === undefined) {
-    const said = first === undefined ? 'fault needs a verb' : `fault: there is no ${first}`;
-    return err(`${said}; there are ${faultVerbs.join(', ')}`);
+    const problem = first === undefined ? 'fault needs a verb' : `fault: there is no ${first}`;
+    return err(`${problem}; there are ${faultVerbs.join(', ')}`);
   }
   const words = splitWords(verb.type, flagsOf(verb), rest);
   if (!words.ok) return words;

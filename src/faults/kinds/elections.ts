@@ -44,15 +44,18 @@ function storming(names: readonly string[], everyMs: number, tools: FaultTools):
     if (leader === null) return false;
     const at = names.indexOf(leader);
     const awake = namesOf(tools.processes.all().filter(isAwake));
-    const heirs = [...names.slice(at + 1), ...names.slice(0, at)].filter((name) => awake.includes(name));
+    const successors = [...names.slice(at + 1), ...names.slice(0, at)].filter((name) => awake.includes(name));
     // A member that is cut off costs an election timeout, so it comes last from now on.
-    for (const heir of [...heirs.filter((one) => !failed.has(one)), ...heirs.filter((one) => failed.has(one))]) {
+    for (const successor of [
+      ...successors.filter((one) => !failed.has(one)),
+      ...successors.filter((one) => failed.has(one)),
+    ]) {
       if (over.aborted) return false;
-      if ((await tools.moveLeader(leader, heir)).ok) {
-        failed.delete(heir);
+      if ((await tools.moveLeader(leader, successor)).ok) {
+        failed.delete(successor);
         return true;
       }
-      failed.add(heir);
+      failed.add(successor);
     }
     return false;
   };

@@ -26,12 +26,12 @@ export const moveLeader: FaultKind<{ readonly type: 'move-leader'; readonly to: 
     const leader = running.find(({ member }) => member?.leads === true);
     if (leader === undefined) return err('no member leads now');
     const others = running.filter((one) => one !== leader);
-    const heir = wanted?.value ?? others.find(({ name }) => leader.cutFrom?.has(name) !== true) ?? others[0];
-    if (heir === undefined) return err(`${leader.name} is the only member that runs`);
-    if (heir.name === leader.name) return err(`${leader.name} leads already`);
-    if (!running.includes(heir)) return err(`${heir.name} does not run`);
-    const text = `${leader.name} hands leadership to ${heir.name}`;
-    return ok({ command: { type, to: heir.name }, text, targets: [leader.name, heir.name] });
+    const successor = wanted?.value ?? others.find(({ name }) => leader.cutFrom?.has(name) !== true) ?? others[0];
+    if (successor === undefined) return err(`${leader.name} is the only member that runs`);
+    if (successor.name === leader.name) return err(`${leader.name} leads already`);
+    if (!running.includes(successor)) return err(`${successor.name} does not run`);
+    const text = `${leader.name} hands leadership to ${successor.name}`;
+    return ok({ command: { type, to: successor.name }, text, targets: [leader.name, successor.name] });
   },
   steps: ({ targets: [from = '', to = ''] }, tools) => ({ begin: () => tools.moveLeader(from, to) }),
 };

@@ -50,7 +50,7 @@ export const throttle: FaultKind<ThrottleCommand> = {
 function throttling({ target, share }: ThrottleCommand, tools: FaultTools): Steps {
   /**
    * Sends a signal to the process as it is now, since a restart gives it another group. One that somebody has paused stays paused. One that
-   * has been told to end is not suspended again, but has to go on to hear of it.
+   * has been told to end is not suspended again, and is resumed so that it can handle the signal.
    */
   const send = (signal: 'SIGSTOP' | 'SIGCONT') => {
     const process = findProcess(target, tools);

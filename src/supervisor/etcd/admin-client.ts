@@ -9,8 +9,8 @@ import {
   adminLineBytesMax,
 } from '../../etcd/admin-protocol.ts';
 
-/** An order without its id. The connection adds that. */
-export type AdminOrder = AdminRequest extends infer R ? (R extends AdminRequest ? Omit<R, 'id'> : never) : never;
+/** A command without its id. The connection adds that. */
+export type AdminCommand = AdminRequest extends infer R ? (R extends AdminRequest ? Omit<R, 'id'> : never) : never;
 
 export type AdminReply =
   | { readonly type: 'answer'; readonly answer: AdminAnswer }
@@ -28,7 +28,7 @@ const pendingMax = 64;
  * Sends one order over a connection of its own, so that it reaches whoever listens there now. Resolves after `timeoutMs` at the latest, and
  * never rejects.
  */
-export async function askMember(path: string, order: AdminOrder, timeoutMs: number): Promise<AdminReply> {
+export async function askMember(path: string, order: AdminCommand, timeoutMs: number): Promise<AdminReply> {
   const connection = new Connection(path, { onStatus: () => {}, onConnected: () => {}, onClosed: () => {} });
   const reply = await connection.order(order, timeoutMs);
   connection.end();
@@ -78,7 +78,7 @@ export class AdminClient {
   }
 
   /** Does not wait for the next attempt to connect, because the member may listen by now. */
-  async order(order: AdminOrder, timeoutMs: number): Promise<AdminReply> {
+  async order(order: AdminCommand, timeoutMs: number): Promise<AdminReply> {
     if (this.#open && this.#connection === null) this.#connect();
     return this.#connection?.order(order, timeoutMs) ?? { type: 'absent' };
   }
@@ -131,7 +131,7 @@ class Connection {
     return this.#connected;
   }
 
-  order(order: AdminOrder, timeoutMs: number): Promise<AdminReply> {
+  order(order: AdminCommand, timeoutMs: number): Promise<AdminReply> {
     if (this.#pending.size >= pendingMax) return Promise.resolve({ type: 'silent' });
     const id = ++this.#lastId;
     return new Promise((resolve) => {
