@@ -10,6 +10,7 @@ import { BoltDb } from '../src/server/storage/bolt/db.ts';
 import { PageSums } from '../src/server/storage/bolt/page-sums.ts';
 import { SumsKeeper } from '../src/server/storage/bolt/sums-keeper.ts';
 import { nodeDisk } from '../src/server/storage/node-disk.ts';
+import { snapshotTo } from '../test/support/bolt-snapshot.ts';
 
 const commits = 30;
 const putsPerCommit = 10_000;
@@ -117,7 +118,7 @@ try {
   });
   let copied = 0;
   const copy = () =>
-    db.snapshotTo((chunk) => {
+    snapshotTo(db, (chunk) => {
       copied += chunk.length;
     });
   report('snapshot', [await measured(copy)], 1);

@@ -12,12 +12,8 @@ import { type ClientHttp2Session, connect } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { newPutRequest, newRangeRequest, sortOrder, sortTarget } from '../src/etcd/proto/etcdserverpb-kv.ts';
-import {
-  encodeDeleteRangeRequest,
-  encodeRangeRequest,
-  encodeTxnRequest,
-} from '../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { leaseGrantRequest, leaseRevokeRequest, leaseTimeToLiveRequest } from '../src/etcd/proto/etcdserverpb-lease.ts';
+import { encodeDeleteRangeRequest, encodeRangeRequest, encodeTxnRequest } from '../test/support/kv-requests.ts';
 import { freePorts } from '../test/support/ports.ts';
 
 const open = Uint8Array.of(0);

@@ -195,7 +195,17 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base/files',
     'src/base',
   ],
-  'test/simulator': ['src/server', 'src/etcd/client', 'src/etcd/grpc', 'src/etcd/proto', 'src/base'],
+  'test/support/bolt-check.ts': ['src/server/storage'],
+  'test/support/kv-requests.ts': ['src/etcd/proto'],
+  'test/simulator': [
+    'src/server',
+    'src/etcd/client',
+    'src/etcd/grpc',
+    'src/etcd/proto',
+    'src/base',
+    'test/support/bolt-check.ts',
+    'test/support/kv-requests.ts',
+  ],
   'src/supervisor': [...aboutMembers, 'src/etcd/client/member-probe.ts', 'src/base/files', 'src/base'],
   'src/etcd/client': [
     ...aboutMembers,
@@ -560,7 +570,12 @@ describe('the source tree', () => {
     const files = ['src', 'test', 'scripts', 'bench'].flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((file) => `/${folder}/${file}`),
     );
-    for (const page of ['ARCHITECTURE.md', 'CONTRIBUTING.md', 'docs/internals/invariants.md', 'docs/internals/raft.md']) {
+    for (const page of [
+      'ARCHITECTURE.md',
+      'CONTRIBUTING.md',
+      'docs/internals/invariants.md',
+      'docs/internals/raft.md',
+    ]) {
       const named = readFileSync(join(root, page), 'utf8').match(/[a-z\d./-]+\.(?:tsx?|mjs)\b/g) ?? [];
       expect(named.length).toBeGreaterThan(5);
       expect(named.filter((name) => !files.some((file) => file.endsWith(`/${name}`)))).toEqual([]);

@@ -7,11 +7,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../src/base/prng.ts';
-import { check } from '../../src/server/storage/bolt/check.ts';
 import { BoltDb } from '../../src/server/storage/bolt/db.ts';
 import { lockDirectory } from '../../src/server/storage/directory-lock.ts';
 import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { act, bytes, contentOf, emptyModel, type ModelBucket, printModel } from '../server/storage/bolt/model.ts';
+import { check } from '../support/bolt-check.ts';
+import { snapshotTo } from '../support/bolt-snapshot.ts';
 import { freePorts } from '../support/ports.ts';
 import { realProgram, run } from '../support/real-etcd.ts';
 
@@ -216,7 +217,7 @@ describe.skipIf(etcd === null || etcdctl === null || etcdutl === null)(
       const file = await nodeDisk.open(snapshot, 'create');
       const sha = createHash('sha256');
       let position = 0;
-      await db.snapshotTo(async (chunk) => {
+      await snapshotTo(db, async (chunk) => {
         sha.update(chunk);
         await file.writev([chunk], position);
         position += chunk.length;

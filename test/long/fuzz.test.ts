@@ -7,7 +7,6 @@ import { describe, expect, it } from 'vitest';
 import { finish } from '../../src/base/work.ts';
 import { ProtoError } from '../../src/etcd/proto/codec.ts';
 import { readJson } from '../../src/etcd/proto/json.ts';
-import { printEncoded } from '../../src/etcd/proto/json-printer.ts';
 import { JsonValues } from '../../src/etcd/proto/json-values.ts';
 import { methods } from '../../src/etcd/proto/methods.ts';
 import type { AnyMessageCodec } from '../../src/etcd/proto/table.ts';
@@ -19,6 +18,7 @@ import { isWellFormedRequest } from '../../src/server/http2/request-check.ts';
 import { revokedSerials } from '../../src/server/tls/revocation-list.ts';
 import { startPort } from '../server/http2/port.ts';
 import { frame, RawPeer, requestFields, settings } from '../server/http2/raw-peer.ts';
+import { printEncoded } from '../support/print-encoded.ts';
 
 const seconds = Number(process.env['FUZZ_SECONDS'] ?? 60);
 const seed = Number(process.env['FUZZ_SEED'] ?? 20_261_219);

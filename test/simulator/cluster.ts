@@ -5,13 +5,13 @@
 import type { Random } from '../../src/base/ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
 import { newPutRequest } from '../../src/etcd/proto/etcdserverpb-kv.ts';
-import { encodePutRequest } from '../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { alarmAction, alarmRequest } from '../../src/etcd/proto/etcdserverpb-maintenance.ts';
 import { internalField } from '../../src/etcd/proto/raft-internal.ts';
 import type { Message } from '../../src/etcd/proto/raftpb.ts';
 import type { MemberRecord } from '../../src/server/cluster/member.ts';
 import type { ClusterMember } from '../../src/server/member/api.ts';
 import type { LocalMember } from '../../src/server/member/member.ts';
+import { encodePutRequest } from '../support/kv-requests.ts';
 import { Checks } from './checks/checks.ts';
 import { describeMessage, type TraceEvent } from './diagram.ts';
 import type { Scenario, Target } from './scenario.ts';

@@ -93,14 +93,6 @@ function isList(field: Field<unknown> | null): boolean {
   return field !== null && (field.cardinality === 'repeated' || field.cardinality === 'packed');
 }
 
-/** Returns the whole text of an encoded message. */
-export function printEncoded(table: AnyMessageCodec, bytes: Uint8Array, quote?: Quote): string {
-  const printer = new JsonPrinter(table, bytes, quote);
-  let text = '';
-  for (let piece = printer.next(); piece !== null; piece = printer.next()) text += piece;
-  return text;
-}
-
 /** Quotes a string like Go's encoding/json, which makes it safe within HTML. The gateway prints the messages of streams with it. */
 export function quoteForHtml(text: string): string {
   const quoted = JSON.stringify(text);

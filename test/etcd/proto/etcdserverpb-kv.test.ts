@@ -11,13 +11,6 @@ import {
   txnDepthMax,
 } from '../../../src/etcd/proto/etcdserverpb-kv-decode.ts';
 import {
-  encodeCompactionRequest,
-  encodeDeleteRangeRequest,
-  encodePutRequest,
-  encodeRangeRequest,
-  encodeTxnRequest,
-} from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
-import {
   encodeCompactionResponse,
   encodeDeleteRangeResponse,
   encodeHeaderIds,
@@ -27,6 +20,13 @@ import {
   messageBytesMax,
 } from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
 import { encodeKeyValue } from '../../../src/etcd/proto/mvccpb.ts';
+import {
+  encodeCompactionRequest,
+  encodeDeleteRangeRequest,
+  encodePutRequest,
+  encodeRangeRequest,
+  encodeTxnRequest,
+} from '../../support/kv-requests.ts';
 import {
   deleteRangeRequest,
   plain,

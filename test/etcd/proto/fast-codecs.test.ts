@@ -4,7 +4,6 @@ import { describe, expect, it } from 'vitest';
 import { Reader } from '../../../src/etcd/proto/codec.ts';
 import type { ResponseOp, TxnResponse } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import * as decoders from '../../../src/etcd/proto/etcdserverpb-kv-decode.ts';
-import * as requests from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import * as responses from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
 import * as kv from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { decodeKeyValue, encodeKeyValue, type KeyValue } from '../../../src/etcd/proto/mvccpb.ts';
@@ -22,6 +21,7 @@ import { raftEntry, raftHardState, raftMessage } from '../../../src/etcd/proto/r
 import type { AnyMessageCodec, MessageOf } from '../../../src/etcd/proto/table.ts';
 import { recordType, walRecord } from '../../../src/etcd/proto/walpb.ts';
 import { RecordView } from '../../../src/server/storage/wal/frame.ts';
+import * as requests from '../../support/kv-requests.ts';
 import { arbitraryMessage } from './arbitrary-message.ts';
 
 /** Checks that `rewrite` gives the bytes of the table. It gets these bytes, and the message that they stand for. */

@@ -6,10 +6,11 @@ import { finish } from '../../../src/base/work.ts';
 import { authUserGetRequest } from '../../../src/etcd/proto/etcdserverpb-auth.ts';
 import { putRequest, type TxnRequestMessage, txnRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { messageDepthMax, readJson } from '../../../src/etcd/proto/json.ts';
-import { JsonPrinter, printEncoded, quoteForHtml } from '../../../src/etcd/proto/json-printer.ts';
+import { JsonPrinter, quoteForHtml } from '../../../src/etcd/proto/json-printer.ts';
 import { type JsonText, JsonValues } from '../../../src/etcd/proto/json-values.ts';
 import { methods } from '../../../src/etcd/proto/methods.ts';
 import type { AnyMessageCodec } from '../../../src/etcd/proto/table.ts';
+import { printEncoded } from '../../support/print-encoded.ts';
 import { arbitraryMessage } from './arbitrary-message.ts';
 
 interface Golden {

@@ -7,7 +7,6 @@ import {
   newPutRequest,
   newRangeRequest,
 } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { encodePutRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { v2Request } from '../../../src/etcd/proto/etcdserverpb-v2.ts';
 import { clusterMemberAttrSetRequest } from '../../../src/etcd/proto/membershippb.ts';
 import {
@@ -16,6 +15,7 @@ import {
   internalField,
   requestIdOf,
 } from '../../../src/etcd/proto/raft-internal.ts';
+import { encodePutRequest } from '../../support/kv-requests.ts';
 import { plain, putRequest, schemaFields } from './kv-arbitrary.ts';
 import { schemas } from './schema.ts';
 

@@ -2,12 +2,6 @@ import { describe, expect, it } from 'vitest';
 import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import { newPutRequest, newRangeRequest, type RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import {
-  encodeCompactionRequest,
-  encodeDeleteRangeRequest,
-  encodePutRequest,
-  encodeTxnRequest,
-} from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
-import {
   leaseCheckpointRequest,
   leaseGrantRequest,
   leaseRevokeRequest,
@@ -25,6 +19,12 @@ import {
 } from '../../../src/server/apply/quota.ts';
 import type { FeatureGate } from '../../../src/server/config/feature-gates.ts';
 import { AppliedState, alarm, confChange, request, stateConfig } from '../../support/applied-state.ts';
+import {
+  encodeCompactionRequest,
+  encodeDeleteRangeRequest,
+  encodePutRequest,
+  encodeTxnRequest,
+} from '../../support/kv-requests.ts';
 import { MemoryBackend } from '../../support/memory-backend.ts';
 
 const bytes = (text: string) => Buffer.from(text);

@@ -13,17 +13,17 @@ import {
   internalAuthenticateRequest,
 } from '../../../src/etcd/proto/etcdserverpb-auth.ts';
 import { newPutRequest, newRangeRequest, type RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import {
-  encodeDeleteRangeRequest,
-  encodePutRequest,
-  encodeRangeRequest,
-  encodeTxnRequest,
-} from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { leaseGrantRequest, leaseRevokeRequest } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { type AuthInfo, internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { entryType } from '../../../src/etcd/proto/raftpb.ts';
 import { permissionType } from '../../../src/server/auth/permissions.ts';
 import { AppliedState, request } from '../../support/applied-state.ts';
+import {
+  encodeDeleteRangeRequest,
+  encodePutRequest,
+  encodeRangeRequest,
+  encodeTxnRequest,
+} from '../../support/kv-requests.ts';
 import { MemoryBackend } from '../../support/memory-backend.ts';
 
 const noBytes = Buffer.alloc(0);

@@ -2,7 +2,6 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import { newPutRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { encodePutRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import {
   confChangeType,
@@ -23,6 +22,7 @@ import { saveSnapshotFile } from '../../../src/server/storage/snapshot/snapshot-
 import { Wal } from '../../../src/server/storage/wal/wal.ts';
 import { SimDisk } from '../../simulator/world/disk.ts';
 import { request } from '../../support/applied-state.ts';
+import { encodePutRequest } from '../../support/kv-requests.ts';
 import {
   layOutMember,
   leaderTerm,

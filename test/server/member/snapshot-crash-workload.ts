@@ -4,20 +4,16 @@
  */
 import { seededRandom } from '../../../src/base/prng.ts';
 import { newPutRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import {
-  encodeCompactionRequest,
-  encodeDeleteRangeRequest,
-  encodePutRequest,
-} from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type ConfState, type Entry, emptyConfState, type Snapshot } from '../../../src/etcd/proto/raftpb.ts';
 import type { NewCluster } from '../../../src/server/cluster/bootstrap.ts';
 import { encodeV2Store } from '../../../src/server/cluster/v2-store.ts';
 import type { EtcdConfig } from '../../../src/server/config/config.ts';
-import { check } from '../../../src/server/storage/bolt/check.ts';
 import { BoltDb } from '../../../src/server/storage/bolt/db.ts';
 import { SimDisk, type SimDiskOptions } from '../../simulator/world/disk.ts';
 import { AppliedState, request } from '../../support/applied-state.ts';
+import { check } from '../../support/bolt-check.ts';
+import { encodeCompactionRequest, encodeDeleteRangeRequest, encodePutRequest } from '../../support/kv-requests.ts';
 import { MemoryBackend } from '../../support/memory-backend.ts';
 import { layOutMember, leaderTerm, openSim, SimMember, simCluster, simConfig } from '../../support/sim-member.ts';
 

@@ -2,7 +2,6 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import { newPutRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { encodePutRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type ConfChange, confChangeType, type Entry, entryType } from '../../../src/etcd/proto/raftpb.ts';
 import { confChange } from '../../../src/etcd/proto/raftpb-tables.ts';
@@ -10,6 +9,7 @@ import type { NewCluster } from '../../../src/server/cluster/bootstrap.ts';
 import { type MemberRecord, memberJson } from '../../../src/server/cluster/member.ts';
 import { SimDisk } from '../../simulator/world/disk.ts';
 import { request } from '../../support/applied-state.ts';
+import { encodePutRequest } from '../../support/kv-requests.ts';
 import { layOutMember, leaderTerm, openSim, SimMember, simCluster, simConfig } from '../../support/sim-member.ts';
 
 it('keeps what the database holds, and is alone after it', async () => {

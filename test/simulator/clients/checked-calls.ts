@@ -6,14 +6,14 @@ import {
   type RequestOp,
   type TxnRequest,
 } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import type { ResponseOf } from '../../../src/etcd/proto/methods.ts';
+import type { KeyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import {
   encodeDeleteRangeRequest,
   encodePutRequest,
   encodeRangeRequest,
   encodeTxnRequest,
-} from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
-import type { ResponseOf } from '../../../src/etcd/proto/methods.ts';
-import type { KeyValue } from '../../../src/etcd/proto/mvccpb.ts';
+} from '../../support/kv-requests.ts';
 import type { Cluster } from '../cluster.ts';
 import { answerText, deleteText, putText, rangeText, txnText } from '../model/answers.ts';
 import { flawErrors } from '../model/request-flaws.ts';

@@ -5,10 +5,10 @@
 import type { Random } from '../../../src/base/ports.ts';
 import type { Result } from '../../../src/base/result.ts';
 import { newRangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { encodeCompactionRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
+import { encodeCompactionRequest } from '../../support/kv-requests.ts';
 import type { Asked } from '../checks/client-checks.ts';
 import type { Some } from '../choices.ts';
 import type { Cluster } from '../cluster.ts';

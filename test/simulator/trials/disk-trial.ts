@@ -9,13 +9,9 @@ import {
   type PutRequest,
   type RequestOp,
 } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import {
-  encodeCompactionRequest,
-  encodePutRequest,
-  encodeTxnRequest,
-} from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
+import { encodeCompactionRequest, encodePutRequest, encodeTxnRequest } from '../../support/kv-requests.ts';
 import { hasCompacted } from '../checks/state-checks.ts';
 import type { Some } from '../choices.ts';
 import type { Clients } from '../clients/clients.ts';

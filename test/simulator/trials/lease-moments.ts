@@ -4,9 +4,9 @@
  */
 import type { Random } from '../../../src/base/ports.ts';
 import { newRangeRequest, type RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { encodeTxnRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { decodeLoggedRequest } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Entry, entryType, type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
+import { encodeTxnRequest } from '../../support/kv-requests.ts';
 import { write } from '../clients/checked-calls.ts';
 import { LeaseCalls } from '../clients/lease-calls.ts';
 import type { Cluster } from '../cluster.ts';

@@ -4,12 +4,8 @@
  */
 import type { Random } from '../../../src/base/ports.ts';
 import { newPutRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import {
-  encodeCompactionRequest,
-  encodeDeleteRangeRequest,
-  encodePutRequest,
-} from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
+import { encodeCompactionRequest, encodeDeleteRangeRequest, encodePutRequest } from '../../support/kv-requests.ts';
 import type { Some } from '../choices.ts';
 import type { MaintenanceClients } from '../clients/maintenance-clients.ts';
 import type { Cluster } from '../cluster.ts';

@@ -3,9 +3,9 @@
  * middle of a change, so that the next one finds it in its log, while clients already ask for others.
  */
 import type { Random } from '../../../src/base/ports.ts';
-import { encodeDeleteRangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
+import { encodeDeleteRangeRequest } from '../../support/kv-requests.ts';
 import { readAt } from '../clients/checked-read.ts';
 import type { Cluster } from '../cluster.ts';
 import { carryOut } from '../faults/faults.ts';

@@ -1,7 +1,8 @@
 /** Reads in situations in which a member could easily answer too early, too late, or something wrong. */
-import { encodeCompactionRequest } from '../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
+
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
+import { encodeCompactionRequest } from '../../support/kv-requests.ts';
 import { readAt } from '../clients/checked-read.ts';
 import { MaintenanceClients } from '../clients/maintenance-clients.ts';
 import type { Machine } from '../world/machine.ts';

@@ -2,7 +2,7 @@
 
 import { err, ok, type Result } from '../../../base/result.ts';
 import { rpcErrors } from '../../../etcd/grpc/status.ts';
-import { encodeCompactionRequest } from '../../../etcd/proto/etcdserverpb-kv-requests.ts';
+import { compactionRequest } from '../../../etcd/proto/etcdserverpb-kv-tables.ts';
 import { alarmAction, alarmRequest } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
 import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import type { MemberApi } from '../api.ts';
@@ -17,7 +17,7 @@ export function raiseAlarm(member: Proposing, alarm: number, memberId: bigint, d
 
 /** Compacts to a revision. It is not an error if that revision is compacted already. */
 export function compactTo(member: Proposing, revision: number): Promise<Result<void, string>> {
-  const request = encodeCompactionRequest({ revision, physical: false });
+  const request = compactionRequest.encode({ revision, physical: false });
   return new Promise((done) =>
     member.propose(internalField.compaction, request, (outcome) =>
       done(outcome.ok || outcome.error === rpcErrors.compacted ? ok(undefined) : err(outcome.error.message)),

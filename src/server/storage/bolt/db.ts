@@ -18,7 +18,6 @@ import type { Span } from './node.ts';
 import { PageWriter, type WrittenPage } from './page-writer.ts';
 import { Pager } from './pager.ts';
 import { ReadTx } from './read-tx.ts';
-import { type Sink, writeSnapshot } from './snapshot.ts';
 import type { SumsKeeper } from './sums-keeper.ts';
 import { walkTree } from './walk.ts';
 import { type Committer, WriteTx } from './write-tx.ts';
@@ -143,14 +142,6 @@ export class BoltDb {
     this.#writing = true;
     this.#free.release([...this.#readers.keys()]);
     return new WriteTx(this.#pager, this.#meta, this.#committer);
-  }
-
-  /**
-   * Writes a copy of the database as it is now, exactly `size()` bytes, to a sink, while writes go on. The sink owns each chunk, and the
-   * next one waits until the sink is done. Resolves to the number of bytes written.
-   */
-  snapshotTo(sink: Sink): Promise<number> {
-    return this.read((tx) => writeSnapshot(this.#pager, tx.meta, this.usedPages(), sink));
   }
 
   /** Returns the pages that the state of the last commit uses, even while another commit is in progress. */

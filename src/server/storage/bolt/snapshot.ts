@@ -1,13 +1,6 @@
 /** Copies the database as it was after one commit, like bbolt's Tx.WriteTo. */
-import type { PageSet } from './free-pages.ts';
 import { encodeMetaPage, type Meta } from './meta.ts';
 import { firstDataPage } from './page.ts';
-import { assertPages, type Pager } from './pager.ts';
-
-/** Receives the bytes of a copy, in order. The next chunk waits until the returned promise resolves. */
-export type Sink = (chunk: Uint8Array) => void | Promise<void>;
-
-const chunkBytes = 1024 * 1024;
 
 /** The source of the pages of a copy. */
 export interface PageReader {
@@ -31,17 +24,4 @@ export async function* snapshotChunks(reader: PageReader, meta: Meta, bytesMax: 
     await reader.readFully(chunk, page);
     yield chunk;
   }
-}
-
-/** Writes a copy to a sink. `used` are the pages that belong to its state. Resolves to the size in bytes. */
-export async function writeSnapshot(pager: Pager, meta: Meta, used: PageSet, sink: Sink): Promise<number> {
-  const reader = {
-    pageSize: pager.pageSize,
-    readFully: async (bytes: Uint8Array, page: number) => {
-      await pager.readFully(bytes, page);
-      assertPages(pager, bytes, page, used);
-    },
-  };
-  for await (const chunk of snapshotChunks(reader, meta, chunkBytes)) await sink(chunk);
-  return meta.highWater * meta.pageSize;
 }

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
 import { newPutRequest, newRangeRequest } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { encodePutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { leaseGrantRequest, leaseRevokeRequest } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
 import { type Entry, emptyConfState } from '../../../../src/etcd/proto/raftpb.ts';
@@ -11,6 +10,7 @@ import type { MemberState } from '../../../../src/server/member/state/state.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 import { AppliedState, request } from '../../../support/applied-state.ts';
+import { encodePutRequest } from '../../../support/kv-requests.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { MemoryBackend } from '../../../support/memory-backend.ts';
 

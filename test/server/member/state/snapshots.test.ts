@@ -1,7 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { newPutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { encodePutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
 import {
   confChangeType,
@@ -25,6 +24,7 @@ import { SimDisk } from '../../../simulator/world/disk.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 import { AppliedState, confChange, request } from '../../../support/applied-state.ts';
+import { encodePutRequest } from '../../../support/kv-requests.ts';
 import { notedMaintenance } from '../../../support/maintenance-metrics.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { openOn } from '../../storage/backend/backends.ts';

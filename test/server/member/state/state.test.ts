@@ -2,11 +2,6 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { newPutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
-import {
-  encodeCompactionRequest,
-  encodeDeleteRangeRequest,
-  encodePutRequest,
-} from '../../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { leaseGrantRequest, leaseRevokeRequest } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { clusterMemberAttrSetRequest, clusterVersionSetRequest } from '../../../../src/etcd/proto/membershippb.ts';
 import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
@@ -15,6 +10,7 @@ import { confChange as confChangeTable } from '../../../../src/etcd/proto/raftpb
 import { bucketNames } from '../../../../src/server/storage/backend/backend.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
 import { AppliedState, alarm, confChange, request } from '../../../support/applied-state.ts';
+import { encodeCompactionRequest, encodeDeleteRangeRequest, encodePutRequest } from '../../../support/kv-requests.ts';
 import { MemoryBackend } from '../../../support/memory-backend.ts';
 import { sweep } from '../../../support/sweep.ts';
 import { openOn } from '../../storage/backend/backends.ts';

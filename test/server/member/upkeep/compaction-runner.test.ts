@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { newPutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { encodePutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-requests.ts';
 import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
 import { CompactionRunner } from '../../../../src/server/member/upkeep/compaction-runner.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
 import { unmeasured } from '../../../simulator/world/unmeasured.ts';
 import { AppliedState, request } from '../../../support/applied-state.ts';
+import { encodePutRequest } from '../../../support/kv-requests.ts';
 import { notedMaintenance } from '../../../support/maintenance-metrics.ts';
 import { ManualClock } from '../../../support/manual-clock.ts';
 import { MemoryBackend } from '../../../support/memory-backend.ts';

@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { err, ok } from '../../../../src/base/result.ts';
 import { bucketNames } from '../../../../src/server/storage/backend/backend.ts';
-import { check } from '../../../../src/server/storage/bolt/check.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
+import { check } from '../../../support/bolt-check.ts';
 import { contentOf, copyOf, openOn, put, text } from './backends.ts';
 
 async function freshDisk(): Promise<SimDisk> {

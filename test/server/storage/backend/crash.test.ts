@@ -2,9 +2,9 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { type Backend, type BucketName, bucketNames } from '../../../../src/server/storage/backend/backend.ts';
-import { check } from '../../../../src/server/storage/bolt/check.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
 import { SimDisk, type SimDiskOptions } from '../../../simulator/world/disk.ts';
+import { check } from '../../../support/bolt-check.ts';
 import { seeds } from '../../../support/sweep.ts';
 import { type Content, contentOf, openOn, put } from './backends.ts';
 

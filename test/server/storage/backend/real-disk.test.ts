@@ -7,12 +7,12 @@ import { nodeClock } from '../../../../src/base/node-ports.ts';
 import type { Disk } from '../../../../src/base/ports.ts';
 import type { Backend } from '../../../../src/server/storage/backend/backend.ts';
 import { type BackendOptions, openBackend } from '../../../../src/server/storage/backend/open.ts';
-import { check } from '../../../../src/server/storage/bolt/check.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
 import { isCorruption } from '../../../../src/server/storage/bolt/errors.ts';
 import { lockFile } from '../../../../src/server/storage/directory-lock.ts';
 import { DiskFaults } from '../../../../src/server/storage/disk-faults.ts';
 import { nodeDisk } from '../../../../src/server/storage/node-disk.ts';
+import { check } from '../../../support/bolt-check.ts';
 import { contentOf, copyOf, put, text } from './backends.ts';
 import { buildWriter, revisionsAt, revisionsIn, writeUntilKilled } from './killed-writer.ts';
 

@@ -1,9 +1,9 @@
 /** Bits that flip on the disk. Either the other meta page is used, or the damage is reported with its place. */
 import { describe, expect, it } from 'vitest';
-import { check } from '../../../../src/server/storage/bolt/check.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
 import { CorruptDatabaseError } from '../../../../src/server/storage/bolt/errors.ts';
 import { parsePage } from '../../../../src/server/storage/bolt/page.ts';
+import { check } from '../../../support/bolt-check.ts';
 import { diskWith, golden } from './golden.ts';
 import { bytes, contentOf, printModel } from './model.ts';
 

@@ -2,12 +2,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { check } from '../../../../src/server/storage/bolt/check.ts';
 import { BoltDb, type BoltOptions } from '../../../../src/server/storage/bolt/db.ts';
 import { BoltUsageError } from '../../../../src/server/storage/bolt/errors.ts';
 import { decodeMetaPage } from '../../../../src/server/storage/bolt/meta.ts';
 import { keyBytesMax, type WriteBucket } from '../../../../src/server/storage/bolt/write-bucket.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
+import { check } from '../../../support/bolt-check.ts';
+import { snapshotTo } from '../../../support/bolt-snapshot.ts';
 import { seeds, sweep } from '../../../support/sweep.ts';
 import { act, bytes, contentOf, copyModel, emptyModel, latin1, printModel, smallHabits } from './model.ts';
 
@@ -294,7 +295,7 @@ describe('a database', () => {
     const expected = printModel(model);
     const size = db.size();
     const chunks: Uint8Array[] = [];
-    const copied = await db.snapshotTo(async (chunk) => {
+    const copied = await snapshotTo(db, async (chunk) => {
       chunks.push(chunk);
       const tx = db.beginWrite();
       await act(tx, model, random, 50);

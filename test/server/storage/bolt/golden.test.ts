@@ -1,10 +1,10 @@
 /** Files of real programs are read, written again byte for byte, and changed. */
 import { describe, expect, it } from 'vitest';
-import { check } from '../../../../src/server/storage/bolt/check.ts';
 import { BoltDb } from '../../../../src/server/storage/bolt/db.ts';
 import { decodeMetaPage, encodeMetaPage } from '../../../../src/server/storage/bolt/meta.ts';
 import { Node } from '../../../../src/server/storage/bolt/node.ts';
 import { parsePage } from '../../../../src/server/storage/bolt/page.ts';
+import { check } from '../../../support/bolt-check.ts';
 import { diskWith, golden, goldenNames } from './golden.ts';
 import { bytes, contentOf, type ModelBucket } from './model.ts';
 

@@ -1,8 +1,8 @@
 /** Checks whether a database is consistent, by the same rules as bbolt's own check and `etcdutl snapshot status`. */
-import type { BoltDb } from './db.ts';
-import { PageSet } from './free-pages.ts';
-import type { Page } from './page.ts';
-import { walkTree } from './walk.ts';
+import type { BoltDb } from '../../src/server/storage/bolt/db.ts';
+import { PageSet } from '../../src/server/storage/bolt/free-pages.ts';
+import type { Page } from '../../src/server/storage/bolt/page.ts';
+import { walkTree } from '../../src/server/storage/bolt/walk.ts';
 
 /**
  * Reads the state of the last commit. Resolves to a description of every problem, with its page, or to an empty list if the database is
