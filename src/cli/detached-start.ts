@@ -54,15 +54,15 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
     );
   }
   const file = socketPath(folder.value, source).replace(/\.sock$/, '.said');
-  const said = openSync(file, 'w', 0o600);
+  const output = openSync(file, 'w', 0o600);
   const ofNode = [...process.execArgv, ...closedDebuggerFlags(nodeFlags())];
   const child = spawn(process.execPath, argumentsOfSelf(ofNode, process.argv.slice(2)), {
     cwd: from,
     env: { ...process.env, [detachedVariable]: file },
     detached: true,
-    stdio: [flags.procfile === '-' ? 'inherit' : 'ignore', said, said, 'ipc'],
+    stdio: [flags.procfile === '-' ? 'inherit' : 'ignore', output, output, 'ipc'],
   });
-  closeSync(said);
+  closeSync(output);
   const outcome = await outcomeOf(child);
   process.stderr.write(readIfThere(file));
   if (typeof outcome === 'number') {

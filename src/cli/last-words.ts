@@ -1,4 +1,4 @@
-/** What stays on the screen of the processes that have failed, when the dashboard has closed. */
+/** The last lines of failed processes, which stay on the screen when the dashboard has closed. */
 import { stripVTControlCharacters } from 'node:util';
 import { parseObject } from '../base/json-check.ts';
 import { plainText } from '../base/plain-text.ts';
@@ -9,7 +9,7 @@ import { describeExit, type Exit } from '../supervisor/process/machine.ts';
 
 /** All failed processes share this many lines. */
 const linesMax = 12;
-/** Of further processes that have failed, only the number is told. */
+/** If more processes have failed, the rest are only counted. */
 const processesMax = 3;
 /** A longer line is cut. */
 const lineLengthMax = 300;
@@ -32,19 +32,19 @@ export function watchFailures(run: Pick<Run, 'supervisor' | 'onExit'>): Readonly
 export function lastWords(failures: ReadonlyMap<string, Exit>, history: string | null, sinceMs: number): string {
   const shown = [...failures].slice(0, processesMax);
   const lines = shown.flatMap(([name, exit]) => {
-    const said = history === null ? [] : linesOf(history, name, sinceMs, Math.floor(linesMax / shown.length));
-    return [`clusterctl: ${name} ${describeExit(exit)}`, ...said.map((line) => `  ${readableLine(line)}`)];
+    const output = history === null ? [] : linesOf(history, name, sinceMs, Math.floor(linesMax / shown.length));
+    return [`clusterctl: ${name} ${describeExit(exit)}`, ...output.map((line) => `  ${readableLine(line)}`)];
   });
   if (failures.size > shown.length) lines.push(`clusterctl: ${failures.size - shown.length} more have failed`);
   return plainText(lines.map((line) => `${line}\n`).join(''));
 }
 
 function linesOf(history: string, name: string, sinceMs: number, count: number): string[] {
-  const isSaid = ({ stream, timeMs }: { stream: string; timeMs: number }) => stream !== 'n' && timeMs >= sinceMs;
+  const isOutput = ({ stream, timeMs }: { stream: string; timeMs: number }) => stream !== 'n' && timeMs >= sinceMs;
   const reader = new HistoryReader(history, name);
   try {
-    reader.seekBack(count, sinceMs, (record) => Number(isSaid(record)));
-    const blocks = reader.read().flatMap((record) => (isSaid(record) ? [record.block] : []));
+    reader.seekBack(count, sinceMs, (record) => Number(isOutput(record)));
+    const blocks = reader.read().flatMap((record) => (isOutput(record) ? [record.block] : []));
     const text = lastLines(Buffer.concat(blocks), count).toString().trimEnd();
     return text === '' ? [] : text.split(/\r?\n/);
   } finally {

@@ -22,7 +22,7 @@ import { lastWords, watchFailures } from './last-words.ts';
 /** How many lines of the log are left on the screen if the dashboard closes without anybody having asked for that. */
 const linesLeft = 10;
 /** How many messages on standard error are kept to be shown afterwards. */
-const saidMax = 100;
+const messagesMax = 100;
 
 export interface RunScreen {
   /** Where the lines of processes go. */
@@ -65,7 +65,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
   let dashboard: Pick<Dashboard, 'close' | 'report' | 'lent'> | null = null;
   let load: RunLoad | null = null;
   /** Null until the dashboard is open, and in a tour. */
-  let farewell: Farewell | null = null;
+  let closing: ClosingOutput | null = null;
   let closed = false;
   let hasFailed = false;
   const close = () => {
@@ -74,8 +74,8 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
     load?.close();
     dashboard?.close();
     dashboard = null;
-    // Whoever has quit has seen the lines, and those of a tour's members are of no interest.
-    if (hasFailed || (tour === null && (farewell?.needsLines() ?? true))) held.release();
+    // A user who has quit has seen the lines already, and a tour's members print nothing of interest.
+    if (hasFailed || (tour === null && (closing?.needsLines() ?? true))) held.release();
     // These follow the lines, which take a turn to be written.
     void held.output.flush(1_000).then(() => errors.release());
   };
@@ -87,7 +87,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
       await held.output.flush(timeoutMs);
       errors.release();
       // The log history is complete by now.
-      if (farewell !== null) process.stderr.write(farewell.text());
+      if (closing !== null) process.stderr.write(closing.text());
     },
     async open(run, onQuit) {
       const { supervisor, observer, history } = run;
@@ -104,7 +104,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
       errors.hold((text) => dashboard?.report(text));
       const named = wordsNaming(run.source);
       const logs = history === null ? null : commandText({ words: ['logs'] }, named);
-      if (tour === null) farewell = farewellOf(run, logs);
+      if (tour === null) closing = closingOutputOf(run, logs);
       load = new RunLoad(run);
       dashboard = ui.openDashboard({
         source: {
@@ -152,13 +152,13 @@ function titleOf({ remote, source }: Run): string {
 }
 
 /** What is left on the screen of a run whose dashboard has closed. */
-interface Farewell {
+interface ClosingOutput {
   /** Whether the last lines of all processes are printed: if they have all done their work, or if a failure has no other record. */
   needsLines(): boolean;
   text(): string;
 }
 
-function farewellOf(run: Run, logs: string | null): Farewell {
+function closingOutputOf(run: Run, logs: string | null): ClosingOutput {
   const failures = watchFailures(run);
   const areDone = () => run.remote === null && run.supervisor.processes.every((one) => outcomeOf(one) === 'done');
   return {
@@ -185,10 +185,10 @@ export function summaryOf(
   return `clusterctl: ${parts.join(', ')}\n${logs === null ? '' : `${logs} shows the output of the processes\n`}`;
 }
 
-/** Passes what would be written to standard error to `hear`. */
-function divertErrors(hear: (text: string) => void): void {
+/** Passes what would be written to standard error to `onText`. */
+function divertErrors(onText: (text: string) => void): void {
   process.stderr.write = (chunk: string | Uint8Array, encoding?: unknown, callback?: unknown) => {
-    hear(typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString());
+    onText(typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString());
     for (const done of [encoding, callback]) if (typeof done === 'function') process.nextTick(done);
     return true;
   };
@@ -197,7 +197,7 @@ function divertErrors(hear: (text: string) => void): void {
 /** Standard error while the dashboard has the terminal. Messages are shown in the dashboard, and printed again when it is gone. */
 class HeldErrors {
   readonly #write = process.stderr.write;
-  #said: string[] = [];
+  #messages: string[] = [];
 
   hold(show: (text: string) => void): void {
     divertErrors((text) => {
@@ -207,11 +207,11 @@ class HeldErrors {
   }
 
   add(text: string): void {
-    if (this.#said.length < saidMax) this.#said.push(text);
+    if (this.#messages.length < messagesMax) this.#messages.push(text);
   }
 
   release(): void {
     process.stderr.write = this.#write;
-    for (const text of this.#said.splice(0)) process.stderr.write(text);
+    for (const text of this.#messages.splice(0)) process.stderr.write(text);
   }
 }

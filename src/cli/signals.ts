@@ -1,6 +1,6 @@
 /** What signals mean for a run in this terminal. */
 import { launch } from '../base/launch/handover.ts';
-import type { ApartRun } from '../run/apart.ts';
+import type { IsolatedRun } from '../run/isolated.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
 import { signalCode } from './exit-codes.ts';
 import { hasTerminal } from './terminal-use.ts';
@@ -20,24 +20,24 @@ export function listenForSignals(
 ): (signal: Signal) => void {
   let hadTerminal = hasTerminal();
   let firstMs: number | null = null;
-  const heard = (signal: Signal) => {
+  const onSignal = (signal: Signal) => {
     const nowMs = performance.now();
     if (firstMs === null) {
       firstMs = nowMs;
       stop(signal);
     } else if (nowMs - firstMs > sameSignalMs) kill();
   };
-  for (const signal of endingSignals) process.on(signal, () => heard(signal));
+  for (const signal of endingSignals) process.on(signal, () => onSignal(signal));
   process.on('SIGHUP', () => {
     if (!hadTerminal || hasTerminal()) reload();
     else if (launch().ignoredSignals.includes('SIGHUP')) hadTerminal = false;
-    else heard('SIGHUP');
+    else onSignal('SIGHUP');
   });
-  return heard;
+  return onSignal;
 }
 
 /** Removes the folders of a run if a signal comes before the run has begun. Call the returned function once it handles signals itself. */
-export function removeOnSignal(run: Pick<ApartRun, 'removeFolders'>): () => void {
+export function removeOnSignal(run: Pick<IsolatedRun, 'removeFolders'>): () => void {
   const leave = (signal: Signal) => {
     run.removeFolders();
     process.exit(signalCode(signal));

@@ -154,7 +154,7 @@ export class FaultController {
     return this.#options.standIns?.admit(name) ?? success;
   }
 
-  /** Puts in order what an earlier run has left in the middle of a fault. Call this when the processes have been told to start. */
+  /** Finishes the faults that an earlier run was killed in the middle of. Call this when the processes have been told to start. */
   async settle(): Promise<void> {
     const replace = (target: string) =>
       this.execute({ type: 'replace', target, isLearnerFirst: false, isForced: true });
@@ -205,9 +205,9 @@ export class FaultController {
       if (begun.value.length > 1) await this.#heal(all.map(({ facts }) => facts.id));
       return outcome;
     }
-    const told = all.map((active) => this.#describe(active));
-    const hint = told.find((one) => one.hint !== null)?.hint ?? null;
-    const text = told.map(({ line }) => line).join('\n');
+    const described = all.map((active) => this.#describe(active));
+    const hint = described.find((one) => one.hint !== null)?.hint ?? null;
+    const text = described.map(({ line }) => line).join('\n');
     return ok({ text, faults: all.map(({ facts }) => facts), ...(hint !== null && { hint }) });
   }
 
@@ -379,7 +379,7 @@ export class FaultController {
 
   /** `target` is the name of a paused process, or what `pause` called it, such as `leader`. */
   async #resume(target: string): Promise<Result<FaultOutcome, string>> {
-    // A pause that was ordered before has to be known.
+    // A pause that was requested earlier may not have begun yet.
     await this.#turns.done;
     const paused = this.#active.all.filter(({ request }) => request.type === 'pause');
     const byName = paused.filter(({ facts }) => facts.targets.includes(target));

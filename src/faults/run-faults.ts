@@ -211,18 +211,18 @@ class SupervisedFaultProcesses implements FaultProcesses {
     const process = this.#find(name);
     if (command === 'stop') this.#noteEnd(process);
     const isDoubtful = command === 'restart' && process?.state.type === 'running' && this.#standIns.isSuspect(name);
-    return isDoubtful ? this.#restartSuspect(name) : this.#order(command, name);
+    return isDoubtful ? this.#restartSuspect(name) : this.#execute(command, name);
   }
 
   /** Looks between the end and the start whether the etcd has ended too. */
   async #restartSuspect(name: string): Promise<Outcome> {
     const release = this.hold();
-    await this.#order('stop', name);
+    await this.#execute('stop', name);
     const confirmed = await this.#standIns.confirm(name);
-    return firstFailure([await this.#order('restart', name).finally(release), confirmed]);
+    return firstFailure([await this.#execute('restart', name).finally(release), confirmed]);
   }
 
-  async #order(command: 'start' | 'stop' | 'restart', name: string): Promise<Outcome> {
+  async #execute(command: 'start' | 'stop' | 'restart', name: string): Promise<Outcome> {
     const done = await this.#supervisor.execute({ command, names: [this.#supervisor.nameOfOnly(name)] });
     return done.ok ? success : done;
   }

@@ -71,8 +71,8 @@ export class CheckedLoad implements Load {
     if (!this.#isKept) rmSync(this.#history, { force: true });
     const broken = results.filter(({ outcome }) => outcome === 'failed');
     if (broken.length > 0) {
-      const said = broken.map(({ name, detail, witness }) => [`${name}: ${detail}`, ...timeAxis(witness)].join('\n'));
-      throw new ClusterError('broken-promise', said.join('\n\n'));
+      const texts = broken.map(({ name, detail, witness }) => [`${name}: ${detail}`, ...timeAxis(witness)].join('\n'));
+      throw new ClusterError('broken-promise', texts.join('\n\n'));
     }
     const open = results.find(({ outcome }) => outcome === 'inconclusive');
     if (open !== undefined) throw new ClusterError('inconclusive', `${open.name}: ${open.detail}`);

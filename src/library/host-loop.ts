@@ -68,13 +68,13 @@ async function hostAll(inProcess: StartInProcess | null): Promise<number> {
  */
 function nextRequest(signal?: AbortSignal): Promise<HostRequest | 'gone'> {
   return new Promise((resolve) => {
-    const leave = () => process.off('message', hear).off('disconnect', hear);
-    const hear = (message: unknown = 'gone') => {
+    const leave = () => process.off('message', onMessage).off('disconnect', onMessage);
+    const onMessage = (message: unknown = 'gone') => {
       leave();
       resolve(message as HostRequest | 'gone'); // sent by our own library
     };
     if (!process.connected) return resolve('gone');
-    process.on('message', hear).on('disconnect', hear);
+    process.on('message', onMessage).on('disconnect', onMessage);
     signal?.addEventListener('abort', leave);
   });
 }

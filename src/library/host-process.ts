@@ -16,7 +16,7 @@ import type { ClusterRequest, HostReply, HostRequest } from './host-protocol.ts'
 import { clearTimeout, setTimeout } from './real-time.ts';
 
 /** Only this many characters from the end of the host's standard error are kept. */
-const saidMax = 16 * 1024;
+const outputMax = 16 * 1024;
 /** More hosts without a cluster than this are ended at once. Each takes about 50 MB. */
 const idleMax = 2;
 /** How long a host waits for the next cluster. */
@@ -44,13 +44,13 @@ export class HostProcess {
   /** Its program, and the folder and the environment in which it was started, as text. */
   readonly kind: string;
   readonly #child: ChildProcess;
-  /** Resolves when the process has ended and everything that it said has been read. */
+  /** Resolves when the process has ended and all its output has been read. */
   readonly #exited: Promise<void>;
-  #said = '';
+  #output = '';
   #hasServed = false;
   #holds = 0;
   #lastVerb: 'ref' | 'unref' = 'ref';
-  /** Those who wait for a reply. */
+  /** The callbacks that wait for a reply. */
   readonly #waiting = new Set<(reply: HostReply | null) => void>();
   #hasExited = false;
   #leaving: NodeJS.Timeout | null = null;
@@ -67,12 +67,12 @@ export class HostProcess {
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
     this.#child = child;
-    child.stderr?.setEncoding('utf8').on('data', (said: string) => {
-      this.#said = (this.#said + said).slice(-saidMax);
+    child.stderr?.setEncoding('utf8').on('data', (output: string) => {
+      this.#output = (this.#output + output).slice(-outputMax);
     });
     const ended = new Promise<void>((resolve) => {
       child.once('error', (error) => {
-        this.#said += `cannot start the supervisor: ${messageOf(error)}`;
+        this.#output += `cannot start the supervisor: ${messageOf(error)}`;
         resolve();
       });
       // Node emits no `close` event if this side has closed the channel to the child.
@@ -82,14 +82,14 @@ export class HostProcess {
       .then(() => untilClosed(child.stderr))
       .then(() => {
         this.#hasExited = true;
-        this.#hear(null);
+        this.#onReply(null);
       });
-    child.on('message', (reply) => this.#hear(reply as HostReply)); // sent by our own host
+    child.on('message', (reply) => this.#onReply(reply as HostReply)); // sent by our own host
   }
 
-  /** What the host has said since it was asked for its cluster. */
-  get said(): string {
-    return this.#said.replaceAll(/^host: /gm, '').trim();
+  /** What the host has written to standard error since it was asked for its cluster. */
+  get output(): string {
+    return this.#output.replaceAll(/^host: /gm, '').trim();
   }
 
   /** False once the process has ended or is about to. */
@@ -105,7 +105,7 @@ export class HostProcess {
   /** Asks for a cluster. Resolves to null if the host has ended without an answer. */
   async start(cluster: ClusterRequest): Promise<HostReply | null> {
     clearTimeout(this.#leaving ?? undefined);
-    this.#said = '';
+    this.#output = '';
     this.#hold(true);
     const reply = await this.#ask({ type: 'start', ...cluster });
     if (reply?.type === 'failed') await this.#exited;
@@ -146,19 +146,19 @@ export class HostProcess {
   #ask(request: HostRequest): Promise<HostReply | null> {
     return new Promise((resolve) => {
       if (this.#hasExited) return resolve(null);
-      const hear = (reply: HostReply | null) => {
+      const onReply = (reply: HostReply | null) => {
         // The answer to a reset may cross a `close`.
         if (reply?.type === 'reset' && request.type !== 'reset') return;
-        this.#waiting.delete(hear);
+        this.#waiting.delete(onReply);
         resolve(reply);
       };
-      this.#waiting.add(hear);
+      this.#waiting.add(onReply);
       if (this.#child.connected) this.#child.send(request, () => {}); // if it fails, the host has ended
     });
   }
 
-  #hear(reply: HostReply | null): void {
-    for (const hear of [...this.#waiting]) hear(reply);
+  #onReply(reply: HostReply | null): void {
+    for (const onReply of [...this.#waiting]) onReply(reply);
   }
 
   /** Adds or takes away a reason for the process to keep this program alive. */

@@ -21,7 +21,7 @@ export async function startSupervisor(
   }
   if (reply?.type === 'ready') return new SupervisorProcess(host, reply);
   const code = reply?.type === 'failed' ? reply.code : 'not-ready';
-  throw new ClusterError(code, host.said || 'the supervisor has ended without a message');
+  throw new ClusterError(code, host.output || 'the supervisor has ended without a message');
 }
 
 export class SupervisorProcess {
@@ -59,8 +59,8 @@ export class SupervisorProcess {
   }
 
   #ended(): ClusterError {
-    const { said } = this.#host;
-    return new ClusterError('closed', `the cluster has ended${said === '' ? '' : `: ${said}`}`);
+    const { output } = this.#host;
+    return new ClusterError('closed', `the cluster has ended${output === '' ? '' : `: ${output}`}`);
   }
 }
 

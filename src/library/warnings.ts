@@ -1,7 +1,7 @@
 /** Warns the program that uses the library, in the way that Node offers: on standard error, or through `process.on('warning')`. */
 import { suggest } from '../base/suggest.ts';
 
-/** A test suite starts many clusters with the same mistake, and hears of it once. */
+/** The warnings so far. A test suite may start many clusters with the same mistake, and needs only one warning. */
 const given = new Set<string>();
 
 export function warn(message: string): void {

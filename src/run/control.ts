@@ -141,10 +141,10 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       }
       return request.command === 'status' ? control(request) : requests.track(() => control(request));
     },
-    follow: (sinceMs, hear) => {
+    follow: (sinceMs, listener) => {
       const past = sinceMs === null ? [] : observer.observation().events.filter((event) => event.atMs >= sinceMs);
-      for (const event of past) hear(event);
-      return observer.follow(hear);
+      for (const event of past) listener(event);
+      return observer.follow(listener);
     },
     terminal: (name, viewer) => {
       const [process] = called(name);
@@ -156,13 +156,13 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         close,
       };
     },
-    lines: (names, hear) => {
+    lines: (names, listener) => {
       const isWanted = (name: string) => {
         const entry = supervisor.processes.find((one) => one.spec.name === name)?.spec.entry ?? name;
         return names.length === 0 || names.includes(name) || names.includes(entry);
       };
       return mux.tap((name, records) => {
-        if (isWanted(name)) hear(records);
+        if (isWanted(name)) listener(records);
       });
     },
   };

@@ -2,10 +2,10 @@
 import { type Notice, noticeText } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
+import type { RunFiles } from '../supervisor/commands.ts';
 import { dependenciesOf } from '../supervisor/config/settings.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { countOf } from '../supervisor/formation.ts';
-import type { RunFiles } from '../supervisor/orders.ts';
 import { planProcesses, type Scaled, type Spec } from '../supervisor/plan.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { programText, type ReloadPlan } from '../supervisor/reload-plan.ts';

@@ -2,8 +2,8 @@
 import { ok, type Result } from '../base/result.ts';
 import { Output } from '../supervisor/output/output.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
-import { type ApartRun, apartRun } from './apart.ts';
 import { checkTrust } from './file-trust.ts';
+import { type IsolatedRun, isolatedRun } from './isolated.ts';
 import { defaultOptions, type RunOptions } from './options.ts';
 import { planRun } from './plan.ts';
 import { configFile } from './read-config.ts';
@@ -15,21 +15,21 @@ import { openRun, type Run } from './run.ts';
 export async function withHeadlessRun<T>(
   wanted: Partial<RunOptions>,
   report: Report,
-  use: (run: Run, apart: ApartRun) => Promise<T>,
+  use: (run: Run, isolated: IsolatedRun) => Promise<T>,
 ): Promise<Result<T, Refusal>> {
-  const apart = await apartRun(headlessOptions(wanted));
+  const isolated = await isolatedRun(headlessOptions(wanted));
   let run: Run | null = null;
   try {
     const reader = { report, checkKeys: () => [] };
-    const plan = await planRun(apart.options, reader);
+    const plan = await planRun(isolated.options, reader);
     if (!plan.ok) return plan;
     const style = { colour: false, contained: false, timestamps: true };
     const opened = await openRun(plan.value, { ...reader, output: noOutput(), style });
     if (!opened.ok) return opened;
     run = opened.value;
-    return ok(await use(run, apart));
+    return ok(await use(run, isolated));
   } finally {
-    await Promise.resolve(run?.close()).finally(() => apart.removeFolders());
+    await Promise.resolve(run?.close()).finally(() => isolated.removeFolders());
   }
 }
 

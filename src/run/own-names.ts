@@ -15,7 +15,7 @@ export async function ownNames(
   const own: string[] = [];
   for (const given of names) {
     const isOwn = specs.some(({ name, entry }) => name === given || entry === given);
-    // Whoever has a role runs already, so `start` means an entry of that name which the run has left out.
+    // A process that has a role runs already. So for `start`, such a word names an entry that the run has left out.
     const isOther = specs.some(({ etcdName }) => etcdName === given) || (command !== 'start' && role.test(given));
     const found = !isOwn && isOther ? await faults.processOf(given) : ok(given);
     if (!found.ok) return found;

@@ -18,11 +18,11 @@ import { defaultRestart, type RestartPolicy } from '../supervisor/process/restar
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ReadyCheck } from '../supervisor/ready/check.ts';
 import { keepPorts } from '../supervisor/reload-plan.ts';
-import { dataApart, portStartApart } from './apart.ts';
 import { applicationProcess } from './application.ts';
 import { generatedEnv, makeCertificates } from './certificates.ts';
 import type { Etcds } from './etcds.ts';
 import { asObject } from './in-process.ts';
+import { isolatedData, isolatedPortStart } from './isolated.ts';
 import { withoutFsync } from './no-fsync.ts';
 import { type RunOptions, stateDirOf } from './options.ts';
 import { seenBy, withOwnAddresses } from './own-addresses.ts';
@@ -134,7 +134,7 @@ async function clustersFor(
 ): Promise<Result<ReadonlyMap<string, GeneratedCluster>, string>> {
   const stateDir = stateDirOf(options);
   const portChoice = portOptions(options);
-  const found = options.isIsolated ? { ...portChoice, start: portStartApart(), known: null } : portChoice;
+  const found = options.isIsolated ? { ...portChoice, start: isolatedPortStart(), known: null } : portChoice;
   const links = { route: fabric.route, tls: options.tls };
   const clusters = await clustersOf(specs, stateDir, starting, links, found);
   if (!clusters.ok) return clusters;
@@ -197,7 +197,7 @@ async function processSpec(
     CLUSTERCTL_STATE_DIR: stateDir,
     ...spec.env,
     ...own,
-    ...(options.isIsolated && dataApart(spec.command, { ...environment, ...own }, dataDir, meant)),
+    ...(options.isIsolated && isolatedData(spec.command, { ...environment, ...own }, dataDir, meant)),
     ...told,
     // With a config file, etcd would ignore what it is told here, and perhaps open the data of another one.
     ...(member !== undefined && { ETCD_CONFIG_FILE: undefined }),

@@ -29,20 +29,20 @@ export async function untilReady(
   timeoutMs: number,
   only?: readonly SupervisedProcess[],
 ): Promise<Result<void, NotReady>> {
-  const said = new Map<string, Words>();
+  const outputs = new Map<string, Excerpt>();
   const listening = new AbortController();
   setMaxListeners(0, listening.signal); // one for each process
-  const hear = (name: string, block: Buffer) => {
-    const before = said.get(name);
-    const heard = Buffer.concat([before?.last ?? Buffer.alloc(0), block]).subarray(-lastWordsBytesMax);
-    const last = lastLines(heard, lastWordsLines);
-    said.set(name, {
+  const onOutput = (name: string, block: Buffer) => {
+    const before = outputs.get(name);
+    const recent = Buffer.concat([before?.last ?? Buffer.alloc(0), block]).subarray(-lastWordsBytesMax);
+    const last = lastLines(recent, lastWordsLines);
+    outputs.set(name, {
       first: before?.first ?? Buffer.from(block.subarray(0, block.indexOf('\n') + 1)),
       last,
-      isCut: before?.isCut === true || last.length < heard.length,
+      isCut: before?.isCut === true || last.length < recent.length,
     });
   };
-  run.listen(hear, listening.signal);
+  run.listen(onOutput, listening.signal);
   /** Succeeds with the outcome once there is one. */
   const poll = async (): Promise<Result<Result<void, NotReady>, string>> => {
     const { processes, stopping } = run.supervisor;
@@ -51,7 +51,7 @@ export async function untilReady(
     if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
     if (readiness.type !== 'failed') return err(readiness.reason);
     const reason = `${readiness.reason}, so not everything can be ready`;
-    return ok(err({ type: 'failed', reason, words: textOf(said.get(readiness.name)) }));
+    return ok(err({ type: 'failed', reason, words: textOf(outputs.get(readiness.name)) }));
   };
   try {
     const polled = await pollUntil(poll, { timeoutMs, pause: () => run.changed(pollMs) });
@@ -73,13 +73,13 @@ export function readinessNow(processes: readonly SupervisedProcess[]): RunReadin
 /**
  * The beginning and the end of what a process has printed. Programs that do not like a flag often say so first and then print their manual.
  */
-interface Words {
+interface Excerpt {
   readonly first: Buffer;
   readonly last: Buffer;
   /** True if there was more between the two. */
   readonly isCut: boolean;
 }
 
-function textOf(words: Words | undefined): string {
+function textOf(words: Excerpt | undefined): string {
   return words === undefined ? '' : `${words.isCut ? `${words.first}…\n` : ''}${words.last}`.trimEnd();
 }

@@ -26,7 +26,7 @@ export interface OpenResources extends RunResources {
 }
 
 /** How long to wait for the proxy to close. No process that could need it is running any more. */
-const farewellMs = 1_000;
+const closeTimeoutMs = 1_000;
 
 export async function openResources(plan: RunPlan, report: Report): Promise<Result<OpenResources, string>> {
   const { options, planned } = plan;
@@ -61,7 +61,7 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     ports,
     close: async () => {
       await remote.value?.close();
-      await within(proxy.close(), farewellMs);
+      await within(proxy.close(), closeTimeoutMs);
       links.value?.close();
       await Promise.all([...ports].map(releasePort));
       admin?.close();

@@ -333,9 +333,9 @@ export class Run {
     );
   }
 
-  /** Passes what the processes print to `hear`, in blocks of whole lines, until `signal` aborts. */
-  listen(hear: (name: string, block: Buffer) => void, signal: AbortSignal): void {
-    for (const [name, channel] of this.#channels) channel.listen((block) => hear(name, block), signal);
+  /** Passes what the processes print to `onOutput`, in blocks of whole lines, until `signal` aborts. */
+  listen(onOutput: (name: string, block: Buffer) => void, signal: AbortSignal): void {
+    for (const [name, channel] of this.#channels) channel.listen((block) => onOutput(name, block), signal);
   }
 
   /** Calls `listener` whenever a process exits. Its state is then still `running`, unless it had been told to end. */
@@ -383,7 +383,7 @@ export class Run {
     for (const signal of forwardedSignals) process.off(signal, this.#forward);
   }
 
-  /** Watches the members all the time. They have no output, so their logs tell what is seen of them. */
+  /** Watches the members all the time. They have no output, so their logs show what is observed of them. */
   #follow({ members }: RemoteCluster): void {
     for (const member of members) {
       const { spec } = member;
@@ -463,7 +463,7 @@ export class Run {
     if (known !== undefined) return known;
     const channel = this.#mux.channel(name, this.#colourIndexOf(name));
     this.#keep(name, channel);
-    const observe = this.observer.tap(name);
+    const observe = this.observer.logReader(name);
     const isDeclared = () => this.supervisor.processes.some(({ spec }) => spec.name === name && spec.membership);
     channel.listen(observe, this.#observing.signal);
     // The user's patterns for roles see unfinished lines too. An etcd ends all of its lines.

@@ -117,13 +117,14 @@ export class GeneratedMembers {
   async #shrink(process: SupervisedProcess, client: EtcdClient): Promise<void> {
     const { name, endpoint, generated } = process.spec;
     if (endpoint === null || generated === null) throw new Error(`${name} is not a generated member`);
-    const heir = await insist(
+    const successor = await insist(
       () => memberAt(client, this.#members[0]?.spec.generated?.peerUrl ?? ''),
       this.#run.ending,
     );
     // This fails unless it leads. A leader that is removed would leave the others without one until their election.
     const { moveLeader } = await import('../etcd/client/move-leader.ts');
-    if (heir !== undefined && process.ready) await moveLeader(endpoint, heir.id.toString(16), callOptions.timeoutMs);
+    if (successor !== undefined && process.ready)
+      await moveLeader(endpoint, successor.id.toString(16), callOptions.timeoutMs);
     const wasRunning = process.state.type === 'running';
     writeFaultNote(generated.dataDir, { type: 'removed' });
     const removed = this.#remove(generated.peerUrl, client);

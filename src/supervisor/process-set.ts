@@ -26,10 +26,10 @@ export class ProcessSet {
    */
   readonly #givenUp = new WeakMap<SupervisedProcess, number>();
   /**
-   * Above 0 while orders go to several processes. Held processes are not started or given up meanwhile, because a process that has not got
+   * Above 0 while commands go to several processes. Held processes are not started or given up meanwhile, because a process that has not got
    * its order yet looks as if it had ended for good.
    */
-  #orders = 0;
+  #commands = 0;
   readonly #create: (spec: ProcessSpec) => SupervisedProcess;
   readonly #stopSignal: Signal;
 
@@ -75,12 +75,12 @@ export class ProcessSet {
     const processes = wanted.filter(({ spec }) => !refused.has(spec.name));
     const starting = new Set(wanted.filter((process) => process.over).map(({ spec }) => spec.name));
     const unready = new Map(processes.map((process) => [process, this.#unreadyFor(process, starting)]));
-    this.#orders++;
+    this.#commands++;
     for (const [process, names] of unready) {
       if (names.length > 0) this.#hold(process, names, []);
     }
     for (const [process, names] of unready) if (names.length === 0) process.start();
-    this.#orders--;
+    this.#commands--;
     this.startHeld();
   }
 
@@ -96,7 +96,7 @@ export class ProcessSet {
       return { process, names, others };
     });
     const turns = this.#turnsOf(processes);
-    this.#orders++;
+    this.#commands++;
     for (const { process, names, others } of awaited) {
       if (names.length === 0 || isHeld(process)) process.restart(this.#stopSignal, turns.get(process));
       else {
@@ -104,7 +104,7 @@ export class ProcessSet {
         this.#hold(process, names, others);
       }
     }
-    this.#orders--;
+    this.#commands--;
     this.startHeld();
   }
 
@@ -121,7 +121,7 @@ export class ProcessSet {
 
   /** Call this after changes. Starts the processes that were held and may start now, and gives up those that never will. */
   startHeld(): void {
-    if (this.#orders > 0) return;
+    if (this.#commands > 0) return;
     for (const process of this.#all) {
       if (!isHeld(process)) continue;
       const neededAgain = (this.#neededAgain.get(process) ?? []).filter((name) => this.#stateOf(name) !== 'ready');
@@ -199,7 +199,7 @@ export class ProcessSet {
     );
     const started: SupervisedProcess[] = [];
     const restarted: SupervisedProcess[] = [];
-    this.#orders++;
+    this.#commands++;
     const present = specs.map((spec) => {
       const process = known.get(spec.name) ?? this.#create(spec);
       process.adopt(spec);
@@ -221,7 +221,7 @@ export class ProcessSet {
     this.stop(gone);
     this.restart(restarted, starting);
     this.start(started);
-    this.#orders--;
+    this.#commands--;
     this.startHeld();
     const dormant = present.filter((process) => process.dormant).map(({ spec }) => spec.name);
     return { ...plan, start: plan.start.filter((name) => !refused.has(name) && !dormant.includes(name)) };

@@ -1,8 +1,8 @@
 /** Owns all processes of one run: starts them, applies the exit policy, and ends them together. */
 import { randomBytes } from 'node:crypto';
 import type { Result } from '../base/result.ts';
+import { type Change, Commands, type RunFiles } from './commands.ts';
 import type { ControlRequest } from './control/protocol.ts';
-import { type Change, Orders, type RunFiles } from './orders.ts';
 import type { LogChannel } from './output/log-mux.ts';
 import { portConflicts } from './ports/preflight.ts';
 import { Guard } from './process/guard.ts';
@@ -53,19 +53,19 @@ const slowAfterMs = 2_000;
 /** A timer with this interval does nothing but keep Node from exiting while a run that is meant to stay has no process. */
 const keepAliveMs = 1 << 30;
 
-/** Is told at once what happens to the processes. */
+/** Receives each event of the processes at once. */
 export interface RunWatcher {
   started(spec: ProcessSpec, pid: number): void;
   exited(spec: ProcessSpec, exit: Exit): void;
   /** The state of a process, or whether it is ready, may have changed. */
   changed(): void;
-  /** All processes are to end. They are told when the promise resolves, or at once if it is null. */
+  /** All processes are about to end. They get their signal when the promise resolves, or at once if it is null. */
   ending(): Promise<void> | null;
 }
 
 export class Supervisor {
   readonly #processes: ProcessSet;
-  readonly #orders: Orders;
+  readonly #commands: Commands;
   readonly #log: (spec: ProcessSpec) => LogChannel;
   readonly #watcher: RunWatcher;
   readonly #runTag: string;
@@ -88,11 +88,11 @@ export class Supervisor {
   readonly #wereReady = new WeakSet<SupervisedProcess>();
   readonly #watches = new Watches(
     () => this.processes,
-    (processes, superseded) => this.#orders.renew(processes, superseded),
+    (processes, superseded) => this.#commands.renew(processes, superseded),
   );
-  #vigil: NodeJS.Timeout | null = null;
+  #keepAlive: NodeJS.Timeout | null = null;
 
-  /** `log` returns the log channel of a spec, `files` are read on a reload, and `watcher` hears of everything that happens. */
+  /** `log` returns the log channel of a spec, `files` are read on a reload, and `watcher` receives all events. */
   constructor(
     specs: readonly ProcessSpec[],
     log: (spec: ProcessSpec) => LogChannel,
@@ -108,7 +108,7 @@ export class Supervisor {
     this.#pipes.prepare(specs);
     const { stopSignal } = policy;
     this.#processes = new ProcessSet(specs, (spec) => this.#create(spec), stopSignal);
-    this.#orders = new Orders({
+    this.#commands = new Commands({
       processes: this.#processes,
       files,
       isStopping: () => this.#stopping || this.#isOver,
@@ -175,7 +175,7 @@ export class Supervisor {
   /** Starts these processes with those that they wait for, unless the run has already been told to end. Dormant ones start only for others. */
   run(processes = this.processes): void {
     if (this.#stopping) return;
-    this.#vigil = setInterval(() => {}, keepAliveMs);
+    this.#keepAlive = setInterval(() => {}, keepAliveMs);
     this.#watches.update();
     this.#processes.start(this.#processes.withNeeded(processes.filter((one) => !one.dormant)));
     for (const { dormant, spec } of this.processes)
@@ -243,17 +243,17 @@ export class Supervisor {
 
   /** Carries out a request of the remote control. Resolves when that is done. */
   execute(request: ControlRequest): Promise<Result<null, string>> {
-    return this.#orders.execute(request);
+    return this.#commands.execute(request);
   }
 
   /** Reads the files again and changes what runs. Unless the error says that it reloaded, everything is left as it was. */
   reload(): Promise<Result<ReloadPlan, string>> {
-    return this.#orders.reload();
+    return this.#commands.reload();
   }
 
   /** Lets `work` change which processes there are. Reloads and other such changes wait meanwhile. */
   change(work: Change): Promise<Result<null, string>> {
-    return this.#orders.change(work);
+    return this.#commands.change(work);
   }
 
   /** Kills all processes without waiting for them. Used right before the supervisor itself exits. */
@@ -295,7 +295,7 @@ export class Supervisor {
       return;
     this.#isOver = true;
     this.#watches.close();
-    clearInterval(this.#vigil ?? undefined);
+    clearInterval(this.#keepAlive ?? undefined);
     this.#pipes.close();
     void this.#guard.close().then(() => {
       this.#finish({ failure: this.#failure, ends: [...this.#ends.values()], wasOrdered: this.#wasOrdered });

@@ -22,7 +22,7 @@ import { freeze, initialState } from './view-model/ui-state.ts';
 const tickMs = 250;
 /** When to prepare the first dialog: after everything has started, and before most people want something. */
 const warmUpMs = 2_000;
-const backgroundQuestion = '\x1b]11;?\x07';
+const backgroundQuery = '\x1b]11;?\x07';
 /** When to look for the answer of a terminal to what was typed. An unfinished line shows once nothing has followed it for 50 ms. */
 const echoMs = 80;
 /** How long to wait after an escape character. If nothing follows, it was the Escape key and not a sequence. */
@@ -120,7 +120,7 @@ export class Dashboard {
     const { source, isThemeGuessed } = this.#options;
     this.#guarded(() => {
       this.#terminal.enter();
-      if (isThemeGuessed) this.#terminal.write(backgroundQuestion);
+      if (isThemeGuessed) this.#terminal.write(backgroundQuery);
       this.#unsubscribe = source.subscribe(() => {}); // nothing to do: every tick looks anyway
       this.#ticks = setInterval(() => this.#guarded(() => this.#tick()), tickMs);
       const scene = this.#scene;

@@ -84,10 +84,10 @@ export class Effects {
     const done = await source.act(action);
     guarded(() => {
       scene.poll();
-      const said = done.ok ? done.value : done.error;
+      const result = done.ok ? done.value : done.error;
       scene.notify(
         done.ok ? 'done' : 'failed',
-        said === '' ? commandText(action, source.named) : (said.split('\n')[0] ?? ''),
+        result === '' ? commandText(action, source.named) : (result.split('\n')[0] ?? ''),
       );
       screen.paint();
     });

@@ -196,9 +196,9 @@ export class Frame {
         const able = ability?.text ?? '';
         const both = [hidden, able].filter((text) => text !== '').join(' · ');
         // What the cluster can do is worth more than how many rows there would be.
-        const said = able !== '' && both.length > width - membersFrameColumns ? able : both;
+        const caption = able !== '' && both.length > width - membersFrameColumns ? able : both;
         const lines = view.header === null ? view.rows : [view.header, ...view.rows];
-        return draw(lines, said, view.shown, ability?.style);
+        return draw(lines, caption, view.shown, ability?.style);
       }
       case 'timeline': {
         const { frozen } = state;

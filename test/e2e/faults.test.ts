@@ -60,7 +60,7 @@ describe('a member', () => {
       return { client, pushed };
     });
     await run.until('all are connected', async () => clients.every(({ client }) => client.connected));
-    await Promise.all(clients.map(({ client }) => client.order({ op: 'status', everyMs: 3_600_000 }, 5_000)));
+    await Promise.all(clients.map(({ client }) => client.send({ op: 'status', everyMs: 3_600_000 }, 5_000)));
     const before = (await run.member((await run.leader()) ?? ''))?.memberId;
     await run.inject('move-leader');
     await run.until('all have heard', async () =>
@@ -84,7 +84,7 @@ describe('the messages between members', () => {
       return client;
     });
     await run.until('all are connected', async () => clients.every((client) => client.connected));
-    await Promise.all(clients.map((client) => client.order({ op: 'messages', on: true }, 5_000)));
+    await Promise.all(clients.map((client) => client.send({ op: 'messages', on: true }, 5_000)));
     await run.inject('move-leader');
     const leader = (await run.member((await run.leader()) ?? ''))?.memberId;
     const wasGranted = ({ type, to, seen, reject }: AdminMessage) =>

@@ -12,7 +12,7 @@ import { LineFile } from './line-file.ts';
 export interface RecordingOptions {
   /** The file that gets the recording. What is there is replaced. */
   readonly file: string;
-  readonly observer: Pick<Observer, 'observation' | 'subscribe' | 'follow' | 'hearMessages'>;
+  readonly observer: Pick<Observer, 'observation' | 'subscribe' | 'follow' | 'followMessages'>;
   /** What writes the recording, such as `clusterctl 1.2.0`. */
   readonly program: string;
 }
@@ -46,7 +46,7 @@ export class Recording {
     this.#leave = [
       observer.follow((event) => this.#tell(event)),
       observer.subscribe(() => this.#poll()),
-      observer.hearMessages((messages) => this.#onMessages(messages)),
+      observer.followMessages((messages) => this.#onMessages(messages)),
     ];
     this.#poll();
   }

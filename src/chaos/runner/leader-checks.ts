@@ -22,7 +22,7 @@ export class LeaderChecks {
     this.#expect = expect;
     this.#leave = [
       observer.follow((event) => {
-        this.#timeline.hear(event);
+        this.#timeline.add(event);
         if (isRestore(event)) for (const { tally } of this.#tallies) tally.forgetTerms();
       }),
     ];
@@ -37,7 +37,7 @@ export class LeaderChecks {
     });
     const tallyOf = (process: string) => this.#tallies.find(({ names }) => names.includes(process))?.tally;
     this.#leave.push(
-      this.#observer.hearRoles({
+      this.#observer.followRoles({
         onSample: (sample) => tallyOf(sample.process)?.onSample(sample),
         onAsleep: (process) => tallyOf(process)?.asleep(process, performance.now()),
       }),

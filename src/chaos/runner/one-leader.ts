@@ -35,7 +35,7 @@ export class OneLeaderTally {
     this.#heardMs.set(process, heardMs);
     this.#heard.add(process);
     this.#answers++;
-    this.#claims.hear(sample);
+    this.#claims.add(sample);
     if (!leads) return;
     this.#hasLed = true;
     const rivals = this.#claims.rivalsOf(cluster).map((one) => `${one.process}${inTerm(one.term)}`);

@@ -107,9 +107,9 @@ async function attachLive(
 /** Parses a record of `start --output ndjson` into a line of a process or a note of the supervisor. Returns null for other records. */
 function lineOf(record: string): HistoryLine | null {
   const { time, process: name, stream, line, base64, text }: Readonly<Record<string, unknown>> = JSON.parse(record);
-  const said = line ?? text;
-  if (typeof time !== 'string' || typeof name !== 'string' || typeof said !== 'string') return null;
-  const bytes = typeof base64 === 'string' ? Buffer.from(base64, 'base64') : Buffer.from(said);
+  const content = line ?? text;
+  if (typeof time !== 'string' || typeof name !== 'string' || typeof content !== 'string') return null;
+  const bytes = typeof base64 === 'string' ? Buffer.from(base64, 'base64') : Buffer.from(content);
   const kind = stream === undefined ? 'n' : stream === 'stderr' ? 'e' : 'o';
   return { timeMs: Date.parse(time), name, stream: kind, bytes: Buffer.concat([bytes, Buffer.of(0x0a)]) };
 }

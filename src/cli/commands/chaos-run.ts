@@ -63,8 +63,8 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
   const interrupted = new AbortController();
   let signal: Signal = 'SIGINT';
   listenForSignals(
-    (heard) => {
-      signal = heard;
+    (received) => {
+      signal = received;
       interrupted.abort();
     },
     () => process.exit(signalCode(signal)),

@@ -7,7 +7,7 @@ import { printResult } from '../output.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 
 /** How long a supervisor may take to clean up when nothing runs any more. */
-const farewellMs = 5_000;
+const exitTimeoutMs = 5_000;
 
 export const command = defineCommand({
   summary: 'Stop what runs in this folder',
@@ -22,7 +22,7 @@ export const command = defineCommand({
     const reply = await askSupervisor(target.value.address, { command: 'stop-all', names: [] });
     if (reply?.ok === false) return failed(reply.error);
     // Wait for the supervisor itself, so that the next start finds its files free.
-    await hasEnded(pid, farewellMs);
+    await hasEnded(pid, exitTimeoutMs);
     return printResult(flags, { version: 1, pid, source }, []);
   },
 });

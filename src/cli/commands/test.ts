@@ -3,8 +3,8 @@
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { ok } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { type ApartRun, apartRun } from '../../run/apart.ts';
 import { madeCertificatesEnv } from '../../run/certificates.ts';
+import { type IsolatedRun, isolatedRun } from '../../run/isolated.ts';
 import { defaultGraceMs, procfileOf } from '../../run/options.ts';
 import { readyTimeoutMs } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
@@ -76,7 +76,7 @@ async function test(words: readonly string[], flags: OwnValues): Promise<number>
   const [program = '', ...args] = words;
   // A single word is a line for the shell, as with exec.
   const [file, rest] = args.length === 0 ? ['/bin/sh', ['-c', program]] : [program, args];
-  const run = await apartRun(options);
+  const run = await isolatedRun(options);
   const onBegun = removeOnSignal(run);
   const task = new CommandTask((env) => runInForeground(file, rest, env), run, flags, onBegun);
   try {
@@ -95,7 +95,7 @@ type StartCommand = (env: EnvironmentVariables) => ForegroundCommand;
 
 class CommandTask implements RunTask {
   readonly #start: StartCommand;
-  readonly #run: ApartRun;
+  readonly #run: IsolatedRun;
   readonly #flags: OwnValues;
   readonly #onBegun: () => void;
   #command: ForegroundCommand | null = null;
@@ -106,7 +106,7 @@ class CommandTask implements RunTask {
   #hasFailed = false;
 
   /** `onBegun` is called once the run handles signals itself. */
-  constructor(start: StartCommand, run: ApartRun, flags: OwnValues, onBegun: () => void) {
+  constructor(start: StartCommand, run: IsolatedRun, flags: OwnValues, onBegun: () => void) {
     this.#start = start;
     this.#run = run;
     this.#flags = flags;

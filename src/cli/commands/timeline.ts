@@ -46,12 +46,12 @@ export const command = defineCommand({
 });
 
 /** A cluster keeps no record of its elections, so it has to be watched. Resolves after `durationMs`, or at Ctrl-C. */
-async function watch({ observer }: Run, durationMs: number | null, hear: (event: RunEvent) => void): Promise<void> {
+async function watch({ observer }: Run, durationMs: number | null, onEvent: (event: RunEvent) => void): Promise<void> {
   const over = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => over.abort());
   if (durationMs === null) complain('watching until Ctrl-C');
-  for (const event of observer.observation().events) hear(event);
-  observer.follow(hear);
+  for (const event of observer.observation().events) onEvent(event);
+  observer.follow(onEvent);
   await pause(durationMs ?? timerMaxMs, over.signal);
 }
 

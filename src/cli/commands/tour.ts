@@ -1,6 +1,6 @@
 /** `clusterctl tour` teaches etcd in the dashboard, on a cluster of its own that is gone afterwards. */
 import { err, ok, type Result } from '../../base/result.ts';
-import { apartRun } from '../../run/apart.ts';
+import { isolatedRun } from '../../run/isolated.ts';
 import { defaultOptions } from '../../run/options.ts';
 import { languageOf, languages } from '../../ui/tour/languages.ts';
 import { defineCommand } from '../command.ts';
@@ -39,7 +39,7 @@ async function tour(words: readonly string[], flags: OwnValues): Promise<number>
   if (!wantsDashboard(screen))
     return misused('tour needs a terminal, in the foreground: run clusterctl tour in a shell');
   const language = flags.lang ?? languageOf(process.env);
-  const run = await apartRun({ ...defaultOptions, members: memberCount });
+  const run = await isolatedRun({ ...defaultOptions, members: memberCount });
   // The files of this folder must not affect the tour's cluster.
   process.chdir(run.stateDir);
   const onBegun = removeOnSignal(run);

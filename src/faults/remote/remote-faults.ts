@@ -19,14 +19,14 @@ import { FaultShell } from './shell.ts';
 const askMs = 1_000;
 /** Short enough to see a member that is down only for a restart. */
 const pollMs = 25;
-/** An election takes less than this, and the news of its winner less than that. */
+/** Upper bounds for an election, and for all members to learn its winner. */
 const electionMs = 5_000;
 const newsMs = 250;
 /** A member that is silent for less than this may only be slow. */
 const silenceMs = 5_000;
 
 /** These replace the texts that speak of signals. */
-const deeds: Readonly<Record<string, string>> = { kill: 'killed', pause: 'paused' };
+const actions: Readonly<Record<string, string>> = { kill: 'killed', pause: 'paused' };
 
 export class RemoteFaults {
   readonly #members: readonly RemoteMember[];
@@ -53,8 +53,8 @@ export class RemoteFaults {
     if (!this.#members.some(({ spec }) => hit.includes(spec.name))) return ok(plan);
     const problem = remoteProblem(command, this.#commands);
     if (problem !== null) return err(problem);
-    const deed = deeds[command.type];
-    const text = deed === undefined ? plan.text : withTimes(`${plan.process} is ${deed}`, command);
+    const action = actions[command.type];
+    const text = action === undefined ? plan.text : withTimes(`${plan.process} is ${action}`, command);
     return ok({ ...plan, text, isRemote: true });
   }
 
@@ -142,7 +142,7 @@ class RemoteFault {
     if (this.#stage === 'harmless') return success;
     if (this.#stage !== 'undone' && lines.heal !== undefined) {
       const ran = await this.#shell.run(lines.heal);
-      // What could not be done often cannot be undone either, and need not be.
+      // If the fault's command has failed, the heal often fails too. That is harmless if the member is back.
       const isNeedless = !ran.ok && this.#stage === 'tried' && (await this.#isBack()).ok;
       if (!ran.ok && !isNeedless) return err(`the command that heals ${type} ${ran.error}`);
     }

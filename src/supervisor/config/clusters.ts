@@ -13,7 +13,7 @@ export interface RolePatterns {
 }
 
 /** How to ask a member for its role. */
-export interface RoleQuestion extends Timing {
+export interface RoleQuery extends Timing {
   readonly type: 'exec' | 'http';
   /** The command or the URL. */
   readonly text: string;
@@ -28,7 +28,7 @@ export interface DeclaredCluster {
   /** Names of entries or instances. */
   readonly members: readonly string[];
   /** Null if the roles are read from the members' output. */
-  readonly question: RoleQuestion | null;
+  readonly question: RoleQuery | null;
   readonly patterns: RolePatterns;
 }
 

@@ -9,38 +9,38 @@ import {
   adminLineBytesMax,
 } from '../../etcd/admin-protocol.ts';
 
-/** A command without its id. The connection adds that. */
+/** A request without its id, which the connection adds. */
 export type AdminCommand = AdminRequest extends infer R ? (R extends AdminRequest ? Omit<R, 'id'> : never) : never;
 
 export type AdminReply =
   | { readonly type: 'answer'; readonly answer: AdminAnswer }
   /** Nobody listens there. The member is down, or not ready yet. */
   | { readonly type: 'absent' }
-  /** The member does not answer. It may still carry out the order, for example when it was suspended and goes on. */
+  /** The member does not answer. It may still carry out the command, for example when it was suspended and goes on. */
   | { readonly type: 'silent' };
 
 /** The delay between two attempts to connect. */
 const retryMs = 200;
-/** The most orders that wait for their answers on one connection. Further ones count as unanswered. */
+/** The most commands that wait for their answers on one connection. Further ones count as unanswered. */
 const pendingMax = 64;
 
 /**
- * Sends one order over a connection of its own, so that it reaches whoever listens there now. Resolves after `timeoutMs` at the latest, and
+ * Sends one command over a connection of its own, so that it reaches whoever listens there now. Resolves after `timeoutMs` at the latest, and
  * never rejects.
  */
-export async function askMember(path: string, order: AdminCommand, timeoutMs: number): Promise<AdminReply> {
+export async function askMember(path: string, command: AdminCommand, timeoutMs: number): Promise<AdminReply> {
   const connection = new Connection(path, { onStatus: () => {}, onConnected: () => {}, onClosed: () => {} });
-  const reply = await connection.order(order, timeoutMs);
+  const reply = await connection.send(command, timeoutMs);
   connection.end();
   return reply;
 }
 
 export interface AdminEvents {
-  /** Called for each push, and for the answer to an order for the status. */
+  /** Called for each push, and for the answer to a request for the status. */
   onStatus(status: AdminStatus): void;
-  /** The connection has been made. Pushes have to be ordered again. */
+  /** The connection has been made. Pushes have to be requested again. */
   onConnected(): void;
-  /** Called with Raft messages, if they were ordered. */
+  /** Called with Raft messages, if they were requested. */
   onMessages?(messages: readonly AdminMessage[]): void;
   onGone(): void;
 }
@@ -78,9 +78,9 @@ export class AdminClient {
   }
 
   /** Does not wait for the next attempt to connect, because the member may listen by now. */
-  async order(order: AdminCommand, timeoutMs: number): Promise<AdminReply> {
+  async send(command: AdminCommand, timeoutMs: number): Promise<AdminReply> {
     if (this.#open && this.#connection === null) this.#connect();
-    return this.#connection?.order(order, timeoutMs) ?? { type: 'absent' };
+    return this.#connection?.send(command, timeoutMs) ?? { type: 'absent' };
   }
 
   #connect(): void {
@@ -104,7 +104,7 @@ interface ConnectionEvents extends Pick<AdminEvents, 'onStatus' | 'onConnected' 
   onClosed(wasConnected: boolean): void;
 }
 
-/** One connection. Orders that are given before it is made are sent then. */
+/** One connection. Commands that are sent before it is made wait for it. */
 class Connection {
   readonly #socket: Socket;
   readonly #events: ConnectionEvents;
@@ -131,7 +131,7 @@ class Connection {
     return this.#connected;
   }
 
-  order(order: AdminCommand, timeoutMs: number): Promise<AdminReply> {
+  send(command: AdminCommand, timeoutMs: number): Promise<AdminReply> {
     if (this.#pending.size >= pendingMax) return Promise.resolve({ type: 'silent' });
     const id = ++this.#lastId;
     return new Promise((resolve) => {
@@ -142,7 +142,7 @@ class Connection {
       };
       const timer = setTimeout(() => settle({ type: 'silent' }), timeoutMs);
       this.#pending.set(id, settle);
-      this.#socket.write(`${JSON.stringify({ id, ...order })}\n`);
+      this.#socket.write(`${JSON.stringify({ id, ...command })}\n`);
     });
   }
 
@@ -167,12 +167,12 @@ class Connection {
     for (let end = this.#text.indexOf('\n'); end >= 0; end = this.#text.indexOf('\n')) {
       const line = this.#text.slice(0, end);
       this.#text = this.#text.slice(end + 1);
-      this.#hear(line);
+      this.#onLine(line);
     }
     if (this.#text.length > adminLineBytesMax) this.#socket.destroy();
   }
 
-  #hear(line: string): void {
+  #onLine(line: string): void {
     const message = parse(line);
     if (message === null) return;
     if ('event' in message) {

@@ -4,7 +4,7 @@ import { withDeadline } from '../../base/deadline.ts';
 import { connectUnverified, httpGet } from '../../base/http-get.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { runShell, type ShellPlace } from '../../base/shell.ts';
-import type { RoleQuestion } from '../config/clusters.ts';
+import type { RoleQuery } from '../config/clusters.ts';
 import { describeExit } from '../process/machine.ts';
 import { quoted } from './role-answers.ts';
 
@@ -14,7 +14,7 @@ export const answerBytesMax = 1024 * 1024;
 type Answer = Result<string, string>;
 
 /** Resolves to the answer, or to the reason why there is none. Never rejects. Ends at once when `calledOff` aborts. */
-export function askRole(question: RoleQuestion, place: ShellPlace, calledOff: AbortSignal): Promise<Answer> {
+export function askRole(question: RoleQuery, place: ShellPlace, calledOff: AbortSignal): Promise<Answer> {
   return withDeadline(question.timeoutMs, calledOff, (limit) =>
     question.type === 'exec' ? run(question.text, place, limit) : get(question, limit),
   );
@@ -35,7 +35,7 @@ async function run(command: string, { cwd, env }: ShellPlace, limit: AbortSignal
 }
 
 /** Resolves to the body. Servers answer with 503 and their role in JSON if they do not lead, so that status is no failure with a path. */
-async function get({ text: url, path }: RoleQuestion, signal: AbortSignal): Promise<Answer> {
+async function get({ text: url, path }: RoleQuery, signal: AbortSignal): Promise<Answer> {
   const { status, body } = await httpGet(url, { signal, bodyBytesMax: answerBytesMax, connect: connectUnverified });
   return status < 300 || (status === 503 && path !== null) ? ok(body) : err(`the answer has the status ${status}`);
 }

@@ -26,7 +26,7 @@ export interface Claimant extends RoleSample {
 export class Claims {
   readonly #claimants = new Map<string, Claimant>();
 
-  hear(sample: RoleSample): void {
+  add(sample: RoleSample): void {
     const { process, term, leads, askedMs, heardMs } = sample;
     const known = this.#claimants.get(process);
     if (!leads) this.#claimants.delete(process);

@@ -47,8 +47,8 @@ export function leaderProblem(observation: Observation): string | null {
       ? `there is no leader: ${names} has not elected itself`
       : `there is no leader: ${quorumOf(voters.length)} of the members ${names} must agree on one`;
   }
-  const said = unled.map((one) => `${one.name}: ${isAlive(one) ? roleText(one) : one.state}`);
-  return `${declared.name} has no leader (${said.join('; ')})`;
+  const roles = unled.map((one) => `${one.name}: ${isAlive(one) ? roleText(one) : one.state}`);
+  return `${declared.name} has no leader (${roles.join('; ')})`;
 }
 
 function roleText({ member: { role, clientError } }: Member): string {

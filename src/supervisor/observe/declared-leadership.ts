@@ -52,9 +52,9 @@ export class DeclaredLeadership {
   }
 
   /** Takes in an answer at `atMs`, in Unix time. */
-  hear(sample: RoleSample, atMs: number): void {
+  addSample(sample: RoleSample, atMs: number): void {
     const { process, term, leads } = sample;
-    this.#claims.hear(sample);
+    this.#claims.add(sample);
     if (term !== null) this.#terms.set(process, term);
     if (!leads) this.#claimedMs.delete(process);
     else if (!this.#claimedMs.has(process)) this.#claimedMs.set(process, atMs);

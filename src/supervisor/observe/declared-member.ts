@@ -1,6 +1,6 @@
 /** Watches one member of a cluster that `clusterctl.yaml` declares: asks it for its role again and again, or reads that from its log. */
 import { pause } from '../../base/pause.ts';
-import { type Membership, processVariable, type RoleQuestion } from '../config/clusters.ts';
+import { type Membership, processVariable, type RoleQuery } from '../config/clusters.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import { unknownMember } from './member-facts.ts';
 import type { MemberSource, SourceListener } from './member-source.ts';
@@ -68,21 +68,21 @@ export class DeclaredMember implements MemberSource {
     void (question === null ? this.#keepRepeating(signal) : this.#keepAsking(question, this.#spec, signal));
   }
 
-  hear(block: Buffer): void {
+  readLog(block: Buffer): void {
     if (this.#readLines === null || this.#spec === null) return;
-    for (const said of this.#readLines(block.toString('utf8').split(/\r?\n/).slice(0, -1))) {
-      if (!said.ok) {
-        this.#fallSilent(said.error);
+    for (const reading of this.#readLines(block.toString('utf8').split(/\r?\n/).slice(0, -1))) {
+      if (!reading.ok) {
+        this.#fallSilent(reading.error);
         continue;
       }
-      const { role, term } = said.value;
+      const { role, term } = reading.value;
       // A line without a term leaves a follower in the one that it had.
-      this.#note({ ...said.value, term: role === 'leader' ? term : (term ?? this.#facts.term) });
+      this.#note({ ...reading.value, term: role === 'leader' ? term : (term ?? this.#facts.term) });
       if (!this.#awake.signal.aborted) this.#sample(Number.NEGATIVE_INFINITY);
     }
   }
 
-  async #keepAsking(question: RoleQuestion, { cwd, env, readyEnv }: ProcessSpec, signal: AbortSignal): Promise<void> {
+  async #keepAsking(question: RoleQuery, { cwd, env, readyEnv }: ProcessSpec, signal: AbortSignal): Promise<void> {
     const { askRole } = await import('./ask-role.ts');
     const read = answerReader(question, this.membership.patterns);
     const environment = { cwd, env: { ...env, ...readyEnv, [processVariable]: this.#name } };
@@ -91,12 +91,12 @@ export class DeclaredMember implements MemberSource {
       const askedMs = performance.now();
       const answer = await askRole(question, environment, signal);
       if (signal.aborted) return;
-      const said = answer.ok ? read(answer.value) : answer;
-      failures = said.ok ? 0 : failures + 1;
-      if (said.ok) {
-        this.#note(said.value);
+      const reading = answer.ok ? read(answer.value) : answer;
+      failures = reading.ok ? 0 : failures + 1;
+      if (reading.ok) {
+        this.#note(reading.value);
         this.#sample(askedMs);
-      } else if (failures >= failuresUntilSilent) this.#fallSilent(said.error);
+      } else if (failures >= failuresUntilSilent) this.#fallSilent(reading.error);
       await pause(question.intervalMs, signal);
     }
   }

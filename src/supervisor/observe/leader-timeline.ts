@@ -47,7 +47,7 @@ export function rivalriesOf(events: readonly RunEvent[]): readonly Rivalry[] {
 
 export function timelineOf(events: readonly RunEvent[]): LeaderTimeline {
   const timeline = new LeaderTimeline();
-  for (const event of events) timeline.hear(event);
+  for (const event of events) timeline.add(event);
   return timeline;
 }
 
@@ -64,7 +64,7 @@ export class LeaderTimeline {
     return this.#periods;
   }
 
-  hear(event: RunEvent): void {
+  add(event: RunEvent): void {
     if (event.type !== 'leader-lost' && event.type !== 'leader-changed') return;
     const { cluster, atMs } = event;
     const at = this.#open.get(cluster);

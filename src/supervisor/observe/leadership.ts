@@ -69,7 +69,7 @@ interface Fault {
 
 interface Cluster {
   /** Keyed by the id of the member. */
-  readonly members: ReadonlyMap<string, Standing>;
+  readonly members: ReadonlyMap<string, MemberState>;
   /** The newest term that had a leader. 0 before the first. */
   readonly term: number;
   /** The id of that term's leader. */
@@ -83,7 +83,7 @@ interface Cluster {
 }
 
 /** What a member said last. */
-interface Standing {
+interface MemberState {
   readonly process: string;
   readonly term: number;
   readonly role: Role;
@@ -107,8 +107,8 @@ interface Standing {
 export const faultReachMs = 10_000;
 
 /**
- * A member that asks for votes this soon after an election may not have heard of the outcome. News arrives sooner even on a busy machine,
- * and it takes longer than this to miss a leader.
+ * A member that asks for votes this soon after an election may not have heard of the outcome. The outcome arrives sooner even on a busy
+ * machine, and an election timeout is longer.
  */
 const newsMs = 250;
 
@@ -148,7 +148,7 @@ export function stepLeadership(state: Leadership, input: LeadershipInput): Leade
       const paused = new Set(state.paused);
       paused.delete(input.process);
       const unidentified = new Set(state.unidentified).add(input.process);
-      return { state: { ...withoutVoice(state, input.process), down, paused, unidentified }, events: [] };
+      return { state: { ...withoutClaims(state, input.process), down, paused, unidentified }, events: [] };
     }
     case 'exited': {
       const exited = onExited(state, input.process, input.atMs);
@@ -220,8 +220,8 @@ function withIdentity(
 ): Leadership {
   const cluster = state.clusters.get(id) ?? unknownCluster;
   if (cluster.members.get(member)?.process === process) return state;
-  const standing = cluster.members.get(member) ?? { ...silent, process };
-  const members = withStanding(cluster.members, member, { ...standing, process });
+  const memberState = cluster.members.get(member) ?? { ...silent, process };
+  const members = withMember(cluster.members, member, { ...memberState, process });
   return { ...state, clusters: new Map(state.clusters).set(id, { ...cluster, members }) };
 }
 
@@ -232,22 +232,22 @@ function onClaim(given: Leadership, claim: Claim): LeadershipStep {
   const before = state.clusters.get(claim.cluster) ?? unknownCluster;
   const old = before.members.get(claim.member);
   if (old?.alive === true && old.process === claim.process && claim.term < old.term) return nothing;
-  const standing = standingOf(claim, old);
-  const known: Cluster = { ...before, members: withStanding(before.members, claim.member, standing) };
-  const led = follow(state, known, claim, standing);
+  const memberState = stateAfter(claim, old);
+  const known: Cluster = { ...before, members: withMember(before.members, claim.member, memberState) };
+  const led = follow(state, known, claim, memberState);
   const { cluster, lost } = lose(state, claim.cluster, led.cluster, claim.atMs);
-  const campaigns = standing.wanted > (old?.wanted ?? 0) && standing.wanted > cluster.term;
+  const campaigns = memberState.wanted > (old?.wanted ?? 0) && memberState.wanted > cluster.term;
   const election: LeadershipEvent[] = campaigns
-    ? [{ type: 'election', atMs: claim.atMs, cluster: claim.cluster, member: claim.process, term: standing.wanted }]
+    ? [{ type: 'election', atMs: claim.atMs, cluster: claim.cluster, member: claim.process, term: memberState.wanted }]
     : [];
   const clusters = new Map(state.clusters).set(claim.cluster, cluster);
   return { state: { ...state, clusters }, events: [...led.events, ...lost, ...election] };
 }
 
-/** Sets the standing of a member. A process is only one member: if its id is a new one, it has started from scratch. */
-function withStanding(members: Cluster['members'], id: string, standing: Standing): Cluster['members'] {
-  const others = [...members].filter(([, one]) => one.process !== standing.process);
-  return new Map([...others, [id, standing]]);
+/** Sets the state of a member. A process is only one member: if its id is a new one, it has started from scratch. */
+function withMember(members: Cluster['members'], id: string, memberState: MemberState): Cluster['members'] {
+  const others = [...members].filter(([, one]) => one.process !== memberState.process);
+  return new Map([...others, [id, memberState]]);
 }
 
 interface Followed {
@@ -255,17 +255,17 @@ interface Followed {
   readonly events: readonly LeadershipEvent[];
 }
 
-/** Adopts the leader that the member names, if that is news. */
+/** Adopts the leader that the member names, if it is a new one. */
 function follow(
   state: Leadership,
   known: Cluster,
   { cluster: id, atMs }: Pick<Claim, 'cluster' | 'atMs'>,
-  { term, leader }: Standing,
+  { term, leader }: MemberState,
 ): Followed {
   if (leader === '0') return { cluster: known, events: [] };
   // Its name is about to be known, so it is not reported by its id.
   if (!known.members.has(leader) && state.unidentified.size > 0) return { cluster: known, events: [] };
-  const cluster = isBornAgain(known) ? { ...known, term: 0, leader: null, lostMs: null, ended: false } : known;
+  const cluster = hasNewData(known) ? { ...known, term: 0, leader: null, lostMs: null, ended: false } : known;
   if (term > cluster.term) {
     const from = cluster.leader === null ? null : nameOf(cluster, cluster.leader);
     const to = nameOf(cluster, leader);
@@ -307,7 +307,7 @@ function lose(
   return { cluster: { ...cluster, lostMs: atMs, ended }, lost: [event] };
 }
 
-function standingOf(claim: Claim, old: Standing | undefined): Standing {
+function stateAfter(claim: Claim, old: MemberState | undefined): MemberState {
   const { process, member, term } = claim;
   const same = old?.alive === true && old.term === term ? old : null;
   const role = claim.role ?? roleOf(claim, same);
@@ -322,7 +322,7 @@ function standingOf(claim: Claim, old: Standing | undefined): Standing {
   return { process, term, role, leader, alive: true, wanted: Math.max(wanted, campaigns), candidacy, followed, atMs };
 }
 
-function roleOf({ leader, member }: Claim, same: Standing | null): Role {
+function roleOf({ leader, member }: Claim, same: MemberState | null): Role {
   if (leader === member) return 'leader';
   // A member that campaigns knows of no leader, so this says nothing new about its role.
   if (leader === '0' && same !== null && isCampaign(same.role)) return same.role;
@@ -334,7 +334,7 @@ function isCampaign(role: Role): boolean {
 }
 
 function onExited(state: Leadership, process: string, atMs: number): LeadershipStep {
-  const gone = { ...withoutVoice(identified(state, process), process), down: new Set(state.down).add(process) };
+  const gone = { ...withoutClaims(identified(state, process), process), down: new Set(state.down).add(process) };
   const clusters = new Map(gone.clusters);
   const events: LeadershipEvent[] = [];
   for (const [id, before] of clusters) {
@@ -365,7 +365,7 @@ function onPause(
 }
 
 /** Ignores what the members of a process have said, because that instance has ended. */
-function withoutVoice(state: Leadership, process: string): Leadership {
+function withoutClaims(state: Leadership, process: string): Leadership {
   const clusters = new Map(state.clusters);
   for (const [id, cluster] of clusters) {
     const members = [...cluster.members].map(
@@ -377,16 +377,16 @@ function withoutVoice(state: Leadership, process: string): Leadership {
 }
 
 /** Whether no member has heard of the term on record. All of them have then started with new data. */
-function isBornAgain({ members, term }: Cluster): boolean {
+function hasNewData({ members, term }: Cluster): boolean {
   return [...members.values()].every((one) => one.term < term);
 }
 
 /** Whether the leader itself says that it does not lead, or a majority has turned away from it. */
 function isLost({ members, term, leader, sinceMs }: Cluster): boolean {
   // A member that has not heard of the leader yet has not turned away from it.
-  const misses = (one: Standing) => one.role === 'pre-candidate' && one.atMs > sinceMs + newsMs;
-  const knew = (one: Standing) => one.followed === term || one.term > term || misses(one);
-  const turned = (one: Standing | undefined) =>
+  const misses = (one: MemberState) => one.role === 'pre-candidate' && one.atMs > sinceMs + newsMs;
+  const knew = (one: MemberState) => one.followed === term || one.term > term || misses(one);
+  const turned = (one: MemberState | undefined) =>
     one?.alive === true && one.term >= term && one.leader !== leader && knew(one);
   if (leader !== null && turned(members.get(leader))) return true;
   return [...members.values()].filter(turned).length >= quorumOf(voterCount(members));
@@ -395,7 +395,7 @@ function isLost({ members, term, leader, sinceMs }: Cluster): boolean {
 /** Whether a leader that seemed to be lost still leads in its term. Both the leader and a majority must say so. */
 function isBack({ members, term, leader, lostMs, ended }: Cluster, paused: ReadonlySet<string>): boolean {
   if (leader === null || lostMs === null || ended) return false;
-  const supports = (one: Standing | undefined) =>
+  const supports = (one: MemberState | undefined) =>
     one?.alive === true && one.term === term && one.leader === leader && !paused.has(one.process);
   return (
     supports(members.get(leader)) && [...members.values()].filter(supports).length >= quorumOf(voterCount(members))

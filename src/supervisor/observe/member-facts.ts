@@ -126,8 +126,8 @@ export function withClaim(record: TrackedMember, { member, cluster, term, role, 
   const knownRole = isLeader
     ? 'leader'
     : (role ?? (leader !== '0' && facts.role !== 'learner' ? 'follower' : facts.role));
-  const said = { memberId: member, clusterId: cluster, term, role: knownRole, leader: knownLeader };
-  return { ...record, facts: { ...facts, ...said, updatedMs: atMs } };
+  const claimed = { memberId: member, clusterId: cluster, term, role: knownRole, leader: knownLeader };
+  return { ...record, facts: { ...facts, ...claimed, updatedMs: atMs } };
 }
 
 /** Adds metrics. With `alone`, Status is refused, and metrics have to supply everything else too, except for the term and the leader. */

@@ -21,7 +21,7 @@ export interface MemberSource {
   /** Called when the process is suspended, and when it goes on. */
   setPaused?(isPaused: boolean): void;
   /** Reads a block of whole lines of its output. */
-  hear(block: Buffer): void;
+  readLog(block: Buffer): void;
 }
 
 export interface SourceListener {

@@ -69,10 +69,10 @@ export class ObservedMember implements MemberSource {
   /** Whether the admin socket has to report Raft messages. */
   #wantsMessages = false;
   /** True if this instance has reported its status over the admin socket and is still connected. */
-  #tells = false;
+  #hasAdminStatus = false;
   #identity: { readonly member: string; readonly cluster: string } | null = null;
   /** When the log last mentioned leaders or terms, on the monotonic clock. 0 if the log of this instance never did. */
-  #heardMs = 0;
+  #loggedMs = 0;
   #pending: RaftLine[] = [];
   #polling = false;
   #lastPolled: MemberStatus | null = null;
@@ -108,8 +108,8 @@ export class ObservedMember implements MemberSource {
   }
 
   /** True if the member reports its leader by itself, so that it need not be asked. */
-  get talks(): boolean {
-    return this.#tells || this.#heardMs > 0;
+  get reportsItself(): boolean {
+    return this.#hasAdminStatus || this.#loggedMs > 0;
   }
 
   /** True if the member may be asked for its status again. */
@@ -134,13 +134,13 @@ export class ObservedMember implements MemberSource {
     if (adminSocket === null) return;
     this.#admin = new AdminClient(adminSocket, {
       onConnected: () => {
-        void this.orderStatus();
-        if (this.#wantsMessages) this.#orderMessages();
+        void this.requestStatusIfConnected();
+        if (this.#wantsMessages) this.#requestMessages();
       },
-      onStatus: (status) => this.#told(status),
+      onStatus: (status) => this.#onAdminStatus(status),
       onMessages: (messages) => this.#listener.onMessages(messages),
       onGone: () => {
-        this.#tells = false;
+        this.#hasAdminStatus = false;
       },
     });
     this.#admin.open();
@@ -157,10 +157,10 @@ export class ObservedMember implements MemberSource {
   exited(): void {
     this.#admin?.close();
     this.#admin = null;
-    this.#tells = false;
+    this.#hasAdminStatus = false;
     this.#running = false;
     this.#identity = null;
-    this.#heardMs = 0;
+    this.#loggedMs = 0;
     this.#pending = [];
     this.#lastPolled = null;
     this.#unanswered = 0;
@@ -181,21 +181,21 @@ export class ObservedMember implements MemberSource {
   reportMessages(on: boolean): void {
     if (on === this.#wantsMessages) return;
     this.#wantsMessages = on;
-    if (this.#admin?.connected === true) this.#orderMessages();
+    if (this.#admin?.connected === true) this.#requestMessages();
   }
 
-  #orderMessages(): void {
-    void this.#admin?.order({ op: 'messages', on: this.#wantsMessages }, timeoutMs);
+  #requestMessages(): void {
+    void this.#admin?.send({ op: 'messages', on: this.#wantsMessages }, timeoutMs);
   }
 
   pushEvery(everyMs: number): void {
     if (everyMs === this.#everyMs) return;
     this.#everyMs = everyMs;
-    void this.orderStatus();
+    void this.requestStatusIfConnected();
   }
 
   /** Does the same as `requestStatus`, unless the admin socket is not connected. */
-  async orderStatus(): Promise<void> {
+  async requestStatusIfConnected(): Promise<void> {
     if (this.#admin?.connected === true) await this.requestStatus();
   }
 
@@ -203,17 +203,17 @@ export class ObservedMember implements MemberSource {
   async requestStatus(): Promise<void> {
     if (this.#admin === null) return;
     const askedMs = performance.now();
-    const reply = await this.#admin.order({ op: 'status', everyMs: this.#everyMs }, timeoutMs);
-    if (reply.type === 'answer' && reply.answer.ok && this.#tells) this.#sample(askedMs);
+    const reply = await this.#admin.send({ op: 'status', everyMs: this.#everyMs }, timeoutMs);
+    if (reply.type === 'answer' && reply.answer.ok && this.#hasAdminStatus) this.#sample(askedMs);
   }
 
-  hear(block: Buffer): void {
-    if (this.#tells || !this.#running) return; // its admin socket says the same, and in order
+  readLog(block: Buffer): void {
+    if (this.#hasAdminStatus || !this.#running) return; // its admin socket says the same, and in order
     const identity = this.#identity === null ? identityLine(block) : null;
     if (identity !== null) this.#identify(identity.member, identity.cluster);
     const lines = raftLines(block);
     if (lines.length === 0) return;
-    this.#heardMs = performance.now();
+    this.#loggedMs = performance.now();
     if (this.#identity === null) this.#pending = [...this.#pending, ...lines].slice(-pendingLinesMax);
     else for (const line of lines) this.#read(line, this.#identity.cluster);
     this.#listener.onFacts();
@@ -221,20 +221,20 @@ export class ObservedMember implements MemberSource {
 
   /** Requests the status over the client address. */
   async poll(probe: Probe): Promise<void> {
-    if (this.#polling || !this.#running || this.#tells) return;
+    if (this.#polling || !this.#running || this.#hasAdminStatus) return;
     const instance = this.#instance;
     const sentMs = performance.now();
     this.#polling = true;
     const answer = await probe.status(this.#endpoint, timeoutMs);
     this.#polling = false;
-    if (instance !== this.#instance || !this.#running || this.#tells) return;
+    if (instance !== this.#instance || !this.#running || this.#hasAdminStatus) return;
     this.#statusError = answer.ok ? null : answer.error.text;
     this.#unanswered = answer.ok ? 0 : this.#unanswered + 1;
     this.#dueMs = answer.ok ? 0 : performance.now() + Math.min(backOffMaxMs, backOffMs * 2 ** this.#unanswered);
     if (answer.ok) this.#polled(answer.value, sentMs, probe);
     else {
       this.#lastPolled = null;
-      this.#tellClientError();
+      this.#updateClientError();
     }
   }
 
@@ -253,10 +253,10 @@ export class ObservedMember implements MemberSource {
     const healthMs = health.ok ? Math.round(health.value * 10) / 10 : null;
     this.#record = { ...this.#record, facts: { ...facts, healthMs, version: text ?? facts.version } };
     this.#healthError = health.ok ? null : isLeaderless ? leaderless : health.error;
-    this.#tellClientError();
+    this.#updateClientError();
   }
 
-  #tellClientError(): void {
+  #updateClientError(): void {
     const clientError = this.#statusError ?? this.#healthError;
     this.#record = { ...this.#record, facts: { ...this.#record.facts, clientError } };
     this.#listener.onFacts();
@@ -264,10 +264,10 @@ export class ObservedMember implements MemberSource {
 
   /** Reads what an etcd without an admin socket reports only in its metrics. */
   async readMetrics(probe: Probe): Promise<void> {
-    if (this.#tells || !this.#running) return;
+    if (this.#hasAdminStatus || !this.#running) return;
     const instance = this.#instance;
     const page = await probe.page(this.#endpoint, '/metrics', timeoutMs);
-    if (!page.ok || instance !== this.#instance || !this.#running || this.#tells) return;
+    if (!page.ok || instance !== this.#instance || !this.#running || this.#hasAdminStatus) return;
     const reading = readMetrics(page.value);
     const before = this.#record.metrics;
     this.#links = new Map(
@@ -280,8 +280,8 @@ export class ObservedMember implements MemberSource {
     this.#listener.onFacts();
   }
 
-  #told(status: AdminStatus): void {
-    this.#tells = true;
+  #onAdminStatus(status: AdminStatus): void {
+    this.#hasAdminStatus = true;
     this.#statusError = null;
     this.#record = withAdmin(this.#record, status);
     this.#links = new Map(status.links.map(({ peer, active, rttMs }) => [peer, { up: active, rttMs }]));
@@ -297,19 +297,19 @@ export class ObservedMember implements MemberSource {
     this.#identify(status.memberId, status.clusterId);
     const { facts } = this.#record;
     // The log has said something since the request was sent, so it is more up to date.
-    const isOld = sentMs < this.#heardMs && facts.term !== null && facts.leader !== null;
+    const isOld = sentMs < this.#loggedMs && facts.term !== null && facts.leader !== null;
     const known = isOld ? { ...status, term: facts.term, leader: facts.leader } : status;
     const role = isOld ? facts.role : this.#roleIn(status);
     this.#record = withPolled(this.#record, known, role, Date.now());
     // An etcd sets its leader and its term one after the other. So an answer counts only if it is given twice.
     if (before?.term !== status.term || before.leader !== status.leader) {
-      if (before !== null || !this.talks) setTimeout(() => void this.poll(probe), confirmMs).unref();
+      if (before !== null || !this.reportsItself) setTimeout(() => void this.poll(probe), confirmMs).unref();
     } else if (!isOld) {
       const { term, leader, isLearner } = status;
       this.#claim({ term, leader, role: isLearner ? 'learner' : null, atMs: Date.now() });
       this.#sample(sentMs);
     }
-    this.#tellClientError();
+    this.#updateClientError();
   }
 
   #roleIn({ leader, memberId, isLearner, term }: MemberStatus): Role {

@@ -31,7 +31,7 @@ export interface ObserverOptions {
   openProbe(): Promise<Probe>;
 }
 
-/** Hears what the members of all clusters say about leading. */
+/** Receives the roles that the members of all clusters report. */
 export interface RoleListener {
   onSample(sample: RoleSample): void;
   /** The process has ended, is suspended, or has left its cluster. It says nothing until it is awake again. */
@@ -64,7 +64,7 @@ export class Observer {
   readonly #events = new RunEvents(() => this.changed());
   #observation: Observation;
   #dirty = false;
-  #told = false;
+  #isNotifying = false;
   readonly #listeners = new Set<() => void>();
   #messages: readonly MessageFacts[] = [];
   readonly #messageListeners = new Set<(messages: readonly AdminMessage[]) => void>();
@@ -139,7 +139,7 @@ export class Observer {
    * Passes on the Raft messages that bundled members report, until the returned function is called. Both ends of a link report them, and those
    * of different members arrive in any order.
    */
-  hearMessages(listener: (messages: readonly AdminMessage[]) => void): () => void {
+  followMessages(listener: (messages: readonly AdminMessage[]) => void): () => void {
     this.#messageListeners.add(listener);
     this.#pace();
     return () => {
@@ -149,7 +149,7 @@ export class Observer {
   }
 
   /** Passes on what members say about leading, until the returned function is called. Etcds are asked at every tick meanwhile. */
-  hearRoles(listener: RoleListener): () => void {
+  followRoles(listener: RoleListener): () => void {
     this.#roleListeners.add(listener);
     this.#pace();
     return () => {
@@ -172,7 +172,7 @@ export class Observer {
     if (running.length > 0) {
       const probe = await this.#openProbe();
       const polls = running.flatMap((member) => [
-        member.orderStatus(),
+        member.requestStatusIfConnected(),
         member.poll(probe),
         member.checkHealth(probe),
         member.readMetrics(probe),
@@ -199,8 +199,8 @@ export class Observer {
   }
 
   /** Returns a function that reads the output of the process, in blocks of whole lines. */
-  tap(name: string): (block: Buffer) => void {
-    return (block) => this.#members.get(name)?.hear(block);
+  logReader(name: string): (block: Buffer) => void {
+    return (block) => this.#members.get(name)?.readLog(block);
   }
 
   /** Called when a process of the run has started. */
@@ -232,10 +232,10 @@ export class Observer {
     this.#dirty = true;
     this.#noteMemberships();
     this.#notePauses();
-    if (this.#told || this.#listeners.size === 0 || this.#closed) return;
-    this.#told = true;
+    if (this.#isNotifying || this.#listeners.size === 0 || this.#closed) return;
+    this.#isNotifying = true;
     setImmediate(() => {
-      this.#told = false;
+      this.#isNotifying = false;
       for (const listener of this.#listeners) listener();
     });
   }
@@ -318,7 +318,7 @@ export class Observer {
     const member = new DeclaredMember(name, membership, {
       onFacts: () => this.changed(),
       onSample: (sample) => {
-        this.#events.hear(sample, Date.now());
+        this.#events.addSample(sample, Date.now());
         this.#sampled(sample);
       },
       onSilent: () => this.#events.forget(name, Date.now()),
@@ -402,9 +402,9 @@ export class Observer {
     const tick = this.#ticks++;
     const isWatched = this.#isWatched();
     const running = this.#runningEtcds();
-    const asked = isWatched ? running : running.filter((member) => !member.talks);
+    const asked = isWatched ? running : running.filter((member) => !member.reportsItself);
     if (asked.length > 0) void this.#ask(asked, isWatched, tick);
-    if (this.#roleListeners.size > 0) for (const member of running) void member.orderStatus();
+    if (this.#roleListeners.size > 0) for (const member of running) void member.requestStatusIfConnected();
     if (!isWatched) return;
     if (tick % usageEvery === 0) {
       this.#measure();

@@ -1,7 +1,7 @@
 /** Reads the role of a member of a declared cluster from what it has answered or logged. */
 
 import { err, ok, type Result } from '../../base/result.ts';
-import type { RolePatterns, RoleQuestion } from '../config/clusters.ts';
+import type { RolePatterns, RoleQuery } from '../config/clusters.ts';
 import { LinePattern } from '../output/line-pattern.ts';
 import { withTimeLimit } from '../output/time-limit.ts';
 import type { Role } from './model.ts';
@@ -35,7 +35,7 @@ export function lineReader(patterns: RolePatterns): (lines: readonly string[]) =
  * says why the answer tells nothing at all.
  */
 export function answerReader(
-  { path, termPath }: Pick<RoleQuestion, 'path' | 'termPath'>,
+  { path, termPath }: Pick<RoleQuery, 'path' | 'termPath'>,
   patterns: RolePatterns,
 ): (answer: string) => Reading {
   const match = matcher(patterns, (pattern) => `^(?:${pattern})$`);
@@ -52,11 +52,11 @@ export function answerReader(
     const json = parsed(answer);
     if (json === undefined) return err(`the answer is no JSON: ${quoted(answer)}`);
     const text = textAt(json, path);
-    const said = text === null ? ok(noRole(`the answer has no value at ${path}`)) : roleIn(text);
-    if (termPath === null || !said.ok) return said;
+    const role = text === null ? ok(noRole(`the answer has no value at ${path}`)) : roleIn(text);
+    if (termPath === null || !role.ok) return role;
     const term = termOf(textAt(json, termPath));
-    const problem = said.value.problem ?? (term === null ? `the answer has no term at ${termPath}` : null);
-    return ok({ ...said.value, term, problem });
+    const problem = role.value.problem ?? (term === null ? `the answer has no term at ${termPath}` : null);
+    return ok({ ...role.value, term, problem });
   };
 }
 

@@ -48,9 +48,9 @@ export class RunEvents {
     if (this.#closed) return;
     // Log lines arrive late by the time that they spend in a pipe. Events are kept in the order in which they were heard of.
     const atMs = Math.max(event.atMs, this.#all.at(-1)?.atMs ?? 0);
-    const told = { ...event, atMs };
-    this.#all = [...(this.#all.length < eventsMax ? this.#all : this.#all.slice(1 - eventsMax)), told];
-    for (const follower of this.#followers) follower(told);
+    const ordered = { ...event, atMs };
+    this.#all = [...(this.#all.length < eventsMax ? this.#all : this.#all.slice(1 - eventsMax)), ordered];
+    for (const follower of this.#followers) follower(ordered);
     this.#onChanged();
   }
 
@@ -67,8 +67,8 @@ export class RunEvents {
   }
 
   /** Takes in what a member of a declared cluster says at `atMs`. */
-  hear(sample: RoleSample, atMs: number): void {
-    this.#declared.hear(sample, atMs);
+  addSample(sample: RoleSample, atMs: number): void {
+    this.#declared.addSample(sample, atMs);
     this.#decide(atMs);
   }
 

@@ -119,14 +119,14 @@ export class LogFeed {
   }
 
   #addUnfinished(): void {
-    const said = this.#options.history.unfinished();
+    const lines = this.#options.history.unfinished();
     const before = this.#view.unfinished;
     const isSame = ({ name, bytes }: { readonly name: string; readonly bytes: Buffer }, at: number) =>
       before[at]?.name === name && bytes.equals(before[at].bytes);
-    if (said.length === before.length && said.every(isSame)) return;
+    if (lines.length === before.length && lines.every(isSame)) return;
     const timeMs = this.#options.now();
     const colours = new Map(this.#options.processes().map(({ name, colourIndex }) => [name, colourIndex]));
-    this.#view.unfinished = said.map(({ name, bytes }, at) => {
+    this.#view.unfinished = lines.map(({ name, bytes }, at) => {
       const known = before[at]?.name === name ? before[at] : before.find((one) => one.name === name);
       const isKnown = known !== undefined && continues(known.bytes, bytes);
       const colourIndex = colours.get(name) ?? 0;

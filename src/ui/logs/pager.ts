@@ -67,15 +67,15 @@ async function ignoringInterrupts<T>(run: (interrupted: Promise<void>) => Promis
   const interrupted = new Promise<void>((resolve) => {
     ignore = resolve;
   });
-  const heard = signals.map((signal) => ({ signal, listeners: process.listeners(signal) }));
-  for (const { signal } of heard) {
+  const handled = signals.map((signal) => ({ signal, listeners: process.listeners(signal) }));
+  for (const { signal } of handled) {
     process.removeAllListeners(signal);
     process.on(signal, ignore);
   }
   try {
     return await run(interrupted);
   } finally {
-    for (const { signal, listeners } of heard) {
+    for (const { signal, listeners } of handled) {
       for (const listener of listeners) process.on(signal, listener);
       process.removeListener(signal, ignore);
     }

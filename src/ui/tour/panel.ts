@@ -80,9 +80,9 @@ function pageOf(lesson: Lesson, { page, begun, outcome, answer }: TourState, now
       ];
       const text = texts.line(`${name}.question`, values);
       if (answer === null) return { text, choices, tail: [pointed(texts.line('tour.choose'))] };
-      const said = texts.line(answer.isRight ? 'tour.right' : 'tour.wrong', { answer: answer.text });
-      if (!answer.isRight) return { text, choices, tail: [said] };
-      const because = [...said, span(' '), ...texts.line(`${name}.because`, values)];
+      const verdict = texts.line(answer.isRight ? 'tour.right' : 'tour.wrong', { answer: answer.text });
+      if (!answer.isRight) return { text, choices, tail: [verdict] };
+      const because = [...verdict, span(' '), ...texts.line(`${name}.because`, values)];
       return { text, choices, tail: [because, pointed(texts.line('tour.next'))] };
     }
   }

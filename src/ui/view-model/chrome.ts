@@ -84,19 +84,19 @@ export function statusLine(
   width: number,
   urls: readonly string[] = [],
 ): Line {
-  const said =
+  const spans =
     notice === null
       ? clientsLine(urls, width)
       : [span(`${noticeSigns[notice.level]} ${printable(notice.text)}`, noticeStyles[notice.level])];
-  if (command === null || copyKey === null) return padLine(said, width);
-  if (notice?.text === command) return padLine([...said, span(`  ${copyKey} copies`, 'dim')], width);
-  if (notice?.text.endsWith(command) === true) return padLine(said, width);
+  if (command === null || copyKey === null) return padLine(spans, width);
+  if (notice?.text === command) return padLine([...spans, span(`  ${copyKey} copies`, 'dim')], width);
+  if (notice?.text.endsWith(command) === true) return padLine(spans, width);
   const hints = [
     [span(` ${copyKey} copies: `, 'dim'), span(command, 'accent'), span(' ')],
     [span(` ${copyKey} copies the command `, 'dim')],
   ];
-  const hint = hints.find((one) => lineWidth(said) + lineWidth(one) + 1 <= width);
-  return hint === undefined ? padLine(said, width) : spread(said, hint, width);
+  const hint = hints.find((one) => lineWidth(spans) + lineWidth(one) + 1 <= width);
+  return hint === undefined ? padLine(spans, width) : spread(spans, hint, width);
 }
 
 /** Returns the most complete form of the URLs that fits: as they are, without `http://`, or with their host only once. */

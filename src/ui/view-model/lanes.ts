@@ -20,8 +20,8 @@ export interface TimelineLane {
 /** Returns the lanes, keyed by process name. Processes that no event mentions are missing. */
 export function lanesOf(events: readonly RunEvent[], nameOf: NameOf): ReadonlyMap<string, TimelineLane> {
   const lanes = new Map<string, OpenLane>();
-  const lane = (said: string) => {
-    const name = nameOf(said);
+  const lane = (given: string) => {
+    const name = nameOf(given);
     const known = lanes.get(name) ?? new OpenLane();
     lanes.set(name, known);
     return known;

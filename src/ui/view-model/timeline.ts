@@ -88,13 +88,13 @@ export function timelineView(
   const scale = left > 0 && full ? [axisLine(axis, labelWidth, offsetMinutes, window.endMs === null)] : [];
   left -= scale.length;
   const room = 1 + Math.max(0, left);
-  const said =
+  const captions =
     steps === null
       ? eventLines(observation, shown, { count: room, width }, offsetMinutes)
       : stepLines(steps.all, steps.at, { width, height: room }, observation, offsetMinutes, eventSpans);
   return {
     range,
-    lines: [...drawn, ...marks, ...scale, ...said].slice(0, height).map((line) => clipLine(line, width)),
+    lines: [...drawn, ...marks, ...scale, ...captions].slice(0, height).map((line) => clipLine(line, width)),
   };
 }
 

@@ -112,7 +112,7 @@ export function settle(state: UiState, observation: Observation, layout: Layout)
   const isSettled = selected === state.selected && focus === state.focus && typing === state.typing;
   if (isSettled) return state;
   // Whoever still types must know that keys act on the run again.
-  const settled = typing === state.typing ? state : said(state, `${state.typing} has ended: ${typingEnded}`);
+  const settled = typing === state.typing ? state : withNotice(state, `${state.typing} has ended: ${typingEnded}`);
   return { ...settled, selected, focus, typing };
 }
 
@@ -124,7 +124,7 @@ export function update(state: UiState, event: InputEvent, around: Context): UiTr
       const isElsewhere = sectionAt(around.layout, event.row, event.column) !== 'logs';
       return only(
         event.action === 'press' && isElsewhere
-          ? said({ ...state, typing: null }, `You have left ${typing}: ${typingEnded}`)
+          ? withNotice({ ...state, typing: null }, `You have left ${typing}: ${typingEnded}`)
           : state,
       );
     }
@@ -189,7 +189,7 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
   const { observation, layout } = around;
   switch (binding) {
     case 'quit':
-      // While everything is being stopped, the key ends what is left. Of a recording, nothing runs.
+      // While everything is being stopped, the key ends what is left. A replay has no processes to stop.
       return !around.isOver && around.newest.processes.some(isAlive)
         ? only({ ...state, dialog: { type: 'quit' } })
         : { state, effects: [{ type: 'quit' }] };
@@ -249,9 +249,9 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
       return only(zoomBy(state, 1));
     case 'copy': {
       if (state.lastAction === null)
-        return only(said(state, 'Nothing to copy yet: the command of what you do comes here.'));
+        return only(withNotice(state, 'Nothing to copy yet: the command of what you do comes here.'));
       const text = commandText(state.lastAction, around.named);
-      return { state: said(state, `copied: ${text}`), effects: [{ type: 'copy', text }] };
+      return { state: withNotice(state, `copied: ${text}`), effects: [{ type: 'copy', text }] };
     }
     case 'load':
       return { state, effects: [{ type: 'load' }] };
@@ -282,9 +282,9 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
 function typeInto(state: UiState, around: Context): UiTransition {
   const { newest, layout, isOver, keymap } = around;
   const process = newest.processes.find((one) => one.name === state.selected);
-  if (process === undefined || isOver) return only(said(state, 'Nothing runs here that you could type into.'));
+  if (process === undefined || isOver) return only(withNotice(state, 'Nothing runs here that you could type into.'));
   const { name, pid, tty } = process;
-  if (pid === null) return only(said(state, `${name} does not run.`));
+  if (pid === null) return only(withNotice(state, `${name} does not run.`));
   if (!tty) {
     const action = { words: ['run', 'restart', '--tty', name] };
     const question = `${name} has no terminal to type into. Restart it with one?`;
@@ -294,7 +294,7 @@ function typeInto(state: UiState, around: Context): UiTransition {
   const [end = ''] = keymap.keysOf('type-end');
   const text = `You type into ${name}; ${keyText(end)} comes back`;
   return {
-    state: { ...said(shown, text), typing: name, logsOf: name, frozen: null },
+    state: { ...withNotice(shown, text), typing: name, logsOf: name, frozen: null },
     effects: [{ type: 'show-answered', name }],
   };
 }
@@ -302,14 +302,14 @@ function typeInto(state: UiState, around: Context): UiTransition {
 function openAddress(state: UiState, { newest, isOver }: Context): UiTransition {
   const process = newest.processes.find((one) => one.name === state.selected);
   if (process === undefined || isOver || process.pid === null)
-    return only(said(state, 'Nothing runs here that has an address.'));
+    return only(withNotice(state, 'Nothing runs here that has an address.'));
   const { name, port, member } = process;
   const url = member?.clientUrl ? `${member.clientUrl}/health` : port === null ? null : `http://localhost:${port}/`;
-  if (url === null) return only(said(state, `${name} has no PORT, so its address is not known.`));
-  return { state: said(state, `Opening ${url}`), effects: [{ type: 'open', url }] };
+  if (url === null) return only(withNotice(state, `${name} has no PORT, so its address is not known.`));
+  return { state: withNotice(state, `Opening ${url}`), effects: [{ type: 'open', url }] };
 }
 
-function said(state: UiState, text: string): UiState {
+function withNotice(state: UiState, text: string): UiState {
   return { ...state, notice: { level: 'info', text } };
 }
 
@@ -367,7 +367,7 @@ function stepBy(state: UiState, { newest }: Pick<Context, 'newest'>, by: number)
 function at(state: UiState, steps: readonly { readonly atMs: number }[], wanted: number): UiState {
   const step = Math.max(0, Math.min(wanted, steps.length - 1));
   const atMs = steps[step]?.atMs;
-  return atMs === undefined ? said(state, 'Nothing has happened yet.') : { ...state, frozen: { atMs, step } };
+  return atMs === undefined ? withNotice(state, 'Nothing has happened yet.') : { ...state, frozen: { atMs, step } };
 }
 
 function zoomBy(state: UiState, by: number): UiState {
@@ -380,7 +380,7 @@ function followIntent(state: UiState, binding: ActionBinding, around: Context): 
   const intent = intentOf(binding, process, around.newest);
   switch (intent.type) {
     case 'nothing':
-      return only(said(state, intent.reason));
+      return only(withNotice(state, intent.reason));
     case 'choose':
       return only({ ...state, dialog: { type: 'menu', title: intent.title, choices: intent.choices, index: 0 } });
     case 'do':

@@ -49,7 +49,7 @@ class Observed {
     return () => this.#followers.delete(follower);
   }
 
-  hearMessages(): () => void {
+  followMessages(): () => void {
     return () => {};
   }
 

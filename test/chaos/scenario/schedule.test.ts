@@ -114,7 +114,7 @@ describe('the time without a leader', () => {
 
   const longestMs = (...events: readonly RunEvent[]) => {
     const time = new LeaderTimeline();
-    for (const event of events) time.hear(event);
+    for (const event of events) time.add(event);
     return time.longestLeaderlessMs(900);
   };
 
@@ -127,7 +127,7 @@ describe('the time without a leader', () => {
   it('is still known when the run has forgotten the event', () => {
     const events = new RunEvents(() => {});
     const time = new LeaderTimeline();
-    events.follow((event) => time.hear(event));
+    events.follow((event) => time.add(event));
     events.add(changed(700, 500));
     for (let count = 0; count < eventsMax; count++) events.add(changed(800, 50));
     expect(events.all).not.toContainEqual(changed(700, 500));

@@ -78,7 +78,7 @@ describe('AdminClient', () => {
     start(answered);
     await until(() => client.connected);
     const answer = { id: 1, ok: true, status: adminStatus() };
-    expect(await client.order({ op: 'status', everyMs: 0 }, 5_000)).toEqual({ type: 'answer', answer });
+    expect(await client.send({ op: 'status', everyMs: 0 }, 5_000)).toEqual({ type: 'answer', answer });
     stop();
     await until(() => told.includes('gone'));
     start(answered);
@@ -92,18 +92,18 @@ describe('AdminClient', () => {
     client.open();
     await until(() => client.connected);
     const answer = { id: 1, ok: false, error: 'no' };
-    expect(await client.order({ op: 'probe', peers: [] }, 5_000)).toEqual({ type: 'answer', answer });
+    expect(await client.send({ op: 'probe', peers: [] }, 5_000)).toEqual({ type: 'answer', answer });
     expect(told).toEqual(['connected', 'term 7']);
   });
 
   it('says when there is no answer, for want of a member, of time or of its connection', async () => {
-    const order = () => client.order({ op: 'status', everyMs: 0 }, 50);
+    const order = () => client.send({ op: 'status', everyMs: 0 }, 50);
     expect(await order()).toEqual({ type: 'absent' });
     start(() => null);
     client.open();
     await until(() => client.connected);
     expect(await order()).toEqual({ type: 'silent' });
-    const waiting = client.order({ op: 'status', everyMs: 0 }, 5_000);
+    const waiting = client.send({ op: 'status', everyMs: 0 }, 5_000);
     stop();
     expect(await waiting).toEqual({ type: 'silent' });
   });
@@ -112,8 +112,8 @@ describe('AdminClient', () => {
     start(() => null);
     client.open();
     await until(() => client.connected);
-    const waiting = Array.from({ length: 64 }, () => client.order({ op: 'status', everyMs: 0 }, 5_000));
-    expect(await client.order({ op: 'status', everyMs: 0 }, 5_000)).toEqual({ type: 'silent' });
+    const waiting = Array.from({ length: 64 }, () => client.send({ op: 'status', everyMs: 0 }, 5_000));
+    expect(await client.send({ op: 'status', everyMs: 0 }, 5_000)).toEqual({ type: 'silent' });
     client.close();
     await Promise.all(waiting);
   });
@@ -122,7 +122,7 @@ describe('AdminClient', () => {
     start(() => 'x'.repeat(adminLineBytesMax + 1));
     client.open();
     await until(() => client.connected);
-    expect(await client.order({ op: 'status', everyMs: 0 }, 5_000)).toEqual({ type: 'silent' });
+    expect(await client.send({ op: 'status', everyMs: 0 }, 5_000)).toEqual({ type: 'silent' });
   });
 });
 

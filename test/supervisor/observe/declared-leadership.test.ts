@@ -15,7 +15,7 @@ function cluster(members = ['a', 'b', 'c']) {
     (leads: boolean) =>
     (process: string, term: number | null = null) => {
       nowMs += 100;
-      events.hear({ process, cluster: 'db', leads, term, askedMs: nowMs - 10, heardMs: nowMs }, nowMs);
+      events.addSample({ process, cluster: 'db', leads, term, askedMs: nowMs - 10, heardMs: nowMs }, nowMs);
     };
   return {
     leads: say(true),
@@ -134,7 +134,7 @@ it('never finds two leaders if the lead has only moved, however late the answers
       });
       const claims = new Claims();
       for (const sample of samples.sort((a, b) => a.heardMs - b.heardMs)) {
-        claims.hear(sample);
+        claims.add(sample);
         expect(claims.rivalsOf('db')).toEqual([]);
       }
     }),

@@ -131,14 +131,14 @@ describe('Observer', () => {
     const [a, b] = [spec('a'), spec('b')];
     observer.started(a, 11);
     observer.started(b, 12);
-    observer.tap('a')(identityLine('1'));
-    observer.tap('b')(identityLine('2'));
-    observer.tap('a')(logLine('1 became candidate at term 2'));
-    observer.tap('a')(logLine('1 became leader at term 2'));
-    observer.tap('b')(logLine('raft.node: 2 elected leader 1 at term 2'));
+    observer.logReader('a')(identityLine('1'));
+    observer.logReader('b')(identityLine('2'));
+    observer.logReader('a')(logLine('1 became candidate at term 2'));
+    observer.logReader('a')(logLine('1 became leader at term 2'));
+    observer.logReader('b')(logLine('raft.node: 2 elected leader 1 at term 2'));
     observer.exited(a, { code: null, signal: 'SIGKILL' });
-    observer.tap('b')(logLine('2 became leader at term 3'));
-    observer.tap('nobody')(logLine('3 became leader at term 9'));
+    observer.logReader('b')(logLine('2 became leader at term 3'));
+    observer.logReader('nobody')(logLine('3 became leader at term 9'));
     expect(events.map((event) => event.type)).toEqual([
       'member-started',
       'member-started',
@@ -156,7 +156,7 @@ describe('Observer', () => {
   it('keeps what a log says of a cluster that is not known yet, until a status names it', async () => {
     const { observer, events } = observe(new Map([['http://a', polled]]));
     observer.started(spec('a'), 11);
-    observer.tap('a')(logLine('1 became leader at term 2'));
+    observer.logReader('a')(logLine('1 became leader at term 2'));
     observer.follow((event) => events.push(event));
     expect(events).toEqual([]);
     await observer.poll();
@@ -235,8 +235,8 @@ describe('Observer', () => {
     });
     const before = observer.observation();
     expect(observer.observation()).toBe(before);
-    observer.tap('a')(identityLine('1'));
-    observer.tap('a')(logLine('1 became follower at term 1'));
+    observer.logReader('a')(identityLine('1'));
+    observer.logReader('a')(logLine('1 became follower at term 1'));
     await called;
     const after = observer.observation();
     expect(after).not.toBe(before);
@@ -291,15 +291,15 @@ describe('Observer', () => {
       const { observer } = observe(new Map());
       observer.started(spec('a'), 11);
       observer.started(spec('b'), 12);
-      observer.tap('a')(identityLine('1'));
-      observer.tap('b')(identityLine('2'));
-      observer.tap('a')(logLine('1 became leader at term 2', 1_000));
+      observer.logReader('a')(identityLine('1'));
+      observer.logReader('b')(identityLine('2'));
+      observer.logReader('a')(logLine('1 became leader at term 2', 1_000));
       const injectedMs = Date.now() - 500;
       const [type = ''] = command.split(' ');
       const facts = { id: 'f1', type, delayMs: null, command, text: '', targets: ['a'], links: [] };
       const fault = { ...facts, injectedMs, effectiveMs: null, healsMs: null };
       observer.record({ type: 'fault-injected', atMs: injectedMs, fault });
-      observer.tap('b')(logLine('2 became leader at term 3'));
+      observer.logReader('b')(logLine('2 became leader at term 3'));
       const last = observer.observation().events.at(-1);
       const seen = last?.type === 'leader-changed' ? last.downtimeMs : null;
       expect(seen).toBeGreaterThanOrEqual(downtimeMs - 5);
@@ -406,7 +406,7 @@ describe('Observer of a bundled member', () => {
     observer.started(spec('a', { adminSocket: admin.path }), 11);
     await until('leader-changed', 1);
     expect(admin.asked[0]).toMatchObject({ op: 'status', everyMs: 10_000 });
-    observer.tap('a')(logLine('1 became leader at term 7'));
+    observer.logReader('a')(logLine('1 became leader at term 7'));
     admin.push(adminStatus({ memberId: '1', role: 'follower', leader: '0', term: 2 }));
     await until('leader-lost', 1);
     admin.push(adminStatus({ memberId: '1', role: 'leader', leader: '1', term: 3 }));

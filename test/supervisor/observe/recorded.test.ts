@@ -63,7 +63,7 @@ function replay(steps: readonly Step[]): readonly RunEvent[] {
   for (const { kind, name, text } of steps) {
     if (kind === 'started') observer.started(specOf(name), 1);
     else if (kind === 'ended') observer.exited(specOf(name), { code: null, signal: 'SIGKILL' });
-    else observer.tap(name)(Buffer.from(`${text}\n`));
+    else observer.logReader(name)(Buffer.from(`${text}\n`));
   }
   const { events } = observer.observation();
   observer.close();

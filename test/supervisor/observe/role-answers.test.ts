@@ -1,13 +1,13 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import type { RolePatterns, RoleQuestion } from '../../../src/supervisor/config/clusters.ts';
+import type { RolePatterns, RoleQuery } from '../../../src/supervisor/config/clusters.ts';
 import { answerBytesMax, askRole } from '../../../src/supervisor/observe/ask-role.ts';
 import { answerReader, lineReader } from '../../../src/supervisor/observe/role-answers.ts';
 
 const patterns: RolePatterns = { leader: 'leader(?: (?<term>\\d+))?|true', candidate: null, follower: null };
 
-function read(answer: string, changes: Partial<RolePatterns & RoleQuestion> = {}) {
+function read(answer: string, changes: Partial<RolePatterns & RoleQuery> = {}) {
   const said = answerReader({ path: null, termPath: null, ...changes }, { ...patterns, ...changes })(answer);
   return said.ok ? [said.value.role, said.value.term, said.value.problem] : said.error;
 }
@@ -35,7 +35,7 @@ it('finds the roles in a log, in order', () => {
 });
 
 describe('a question', () => {
-  async function ask(type: RoleQuestion['type'], text: string, changes: Partial<RoleQuestion> = {}) {
+  async function ask(type: RoleQuery['type'], text: string, changes: Partial<RoleQuery> = {}) {
     const question = { type, text, path: null, termPath: null, intervalMs: 0, timeoutMs: 15_000, ...changes };
     const answer = await askRole(question, { cwd: '/', env: process.env }, new AbortController().signal);
     return answer.ok ? answer.value : `failed: ${answer.error}`;

@@ -23,7 +23,7 @@ const attemptsMax = 100;
 /** The ports above the smallest base port that browsers and `fetch` refuse (https://fetch.spec.whatwg.org/#port-blocking). */
 const blockedPorts: ReadonlySet<number> = new Set([6000, 6566, 6665, 6666, 6667, 6668, 6669, 6679, 6697, 10080]);
 
-export interface ApartRun {
+export interface IsolatedRun {
   readonly options: RunOptions;
   /** The state folder of its clusters. It also names the run, because others may run the same Procfile. */
   readonly stateDir: string;
@@ -33,10 +33,10 @@ export interface ApartRun {
 }
 
 /** Returns the options of the run, changed so that it does not get in the way of others. `draw` proposes base ports. */
-export async function apartRun(
+export async function isolatedRun(
   wanted: RunOptions,
   draw = () => randomInt(basePortMin, basePortMax),
-): Promise<ApartRun> {
+): Promise<IsolatedRun> {
   const isNamed = wanted.stateDir !== null;
   const stateDir = wanted.stateDir === null ? newStateDir() : resolve(wanted.stateDir);
   const options: RunOptions = { ...wanted, names: [], stateDir, number: null, exitOnStop: false, isIsolated: true };
@@ -58,7 +58,7 @@ function newStateDir(): string {
 }
 
 /** Returns where new clusters begin to look for ports. */
-export function portStartApart(): number {
+export function isolatedPortStart(): number {
   return 10 * randomInt(portOffsetMax / 100, portOffsetMax / 20);
 }
 
@@ -66,7 +66,7 @@ export function portStartApart(): number {
  * Returns the variables that give an etcd a data folder of its own, unless it names one. By default etcd would use one beside the Procfile,
  * with whatever the last run has left there. Its log is in that folder too, unless `meant`, the variables of this very run, say where.
  */
-export function dataApart(
+export function isolatedData(
   command: string,
   env: EnvironmentVariables,
   dataDir: string,

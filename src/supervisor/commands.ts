@@ -50,9 +50,9 @@ const rollingTimeoutMs = 60_000;
 
 const stopped = err('everything is being stopped already');
 
-export class Orders {
+export class Commands {
   readonly #run: RunToChange;
-  /** Orders that change which processes there are, or need them to stay, are carried out one after the other. */
+  /** Commands that change which processes there are, or need them to stay, are carried out one after the other. */
   readonly #turns = new Turns();
 
   constructor(run: RunToChange) {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { apartRun, dataApart } from '../../src/run/apart.ts';
+import { isolatedData, isolatedRun } from '../../src/run/isolated.ts';
 import { defaultOptions } from '../../src/run/options.ts';
 import { releasePort } from '../../src/supervisor/ports/claims.ts';
 import { freePorts } from '../support/ports.ts';
@@ -13,11 +13,11 @@ it.each([
   ['etcd --name infra1', { ETCD_DATA_DIR: 'mine' }, {}],
   ['node web.js', {}, {}],
 ])('the data of %j with %j is where nobody else finds it, unless the user says where', (command, env, added) => {
-  expect(dataApart(command, env, '/own', { ETCD_WAL_DIR: 'meant' })).toEqual(added);
+  expect(isolatedData(command, env, '/own', { ETCD_WAL_DIR: 'meant' })).toEqual(added);
 });
 
 it('an etcd with data of its own leaves the log of the environment alone', () => {
-  expect(dataApart('etcd', { ETCD_WAL_DIR: 'shared' }, '/own', {})).toStrictEqual({
+  expect(isolatedData('etcd', { ETCD_WAL_DIR: 'shared' }, '/own', {})).toStrictEqual({
     ETCD_DATA_DIR: '/own',
     ETCD_WAL_DIR: undefined,
   });
@@ -30,7 +30,7 @@ it('no process gets a PORT that browsers refuse', async () => {
   const blocked = [6697, 6000, 9980]; // the last one gives web 10080
   const free = await freePorts(5);
   const proposals = [...blocked, ...free];
-  const { options, removeFolders } = await apartRun({ ...defaultOptions, procfile }, () => proposals.shift() ?? 0);
+  const { options, removeFolders } = await isolatedRun({ ...defaultOptions, procfile }, () => proposals.shift() ?? 0);
   removeFolders();
   rmSync(folder, { recursive: true });
   const { basePort } = options;
