@@ -100,7 +100,7 @@ export class Resets {
       }
       if (changed.aborted || over.aborted) continue;
       const sizes = clusterSizes(this.#run.supervisor.processes.map(({ spec }) => spec));
-      const scaled = [...this.#sizes].filter(([entry, size]) => sizes.get(entry) !== size);
+      const scaled = [...this.#sizes].filter(([entry, size]) => sizes.has(entry) && sizes.get(entry) !== size);
       if (scaled.length === 0) return;
       progress.waitsFor = 'the cluster is not scaled back to its first size yet';
       orThrow(await requests.track(() => this.#run.scale(Object.fromEntries(scaled))));
@@ -129,13 +129,15 @@ export class Resets {
         peerUrls: await peerUrlsOf(process.spec),
       })),
     );
-    for (const cluster of await identify(members)) {
+    const clusters = await identify(members);
+    // Nothing is deleted until every cluster has been accepted.
+    for (const cluster of clusters) {
       const calls = cluster.map(({ call }) => call);
       // A changed membership may keep the flush from ever ending, and the flush may commit another change.
       await Promise.all([restoreMembership(cluster), followLeader(calls).then(() => flush(calls))]);
       await Promise.all([restoreMembership(cluster), restoreVersion(cluster, attempt)]);
-      await emptyCluster(calls);
     }
+    for (const cluster of clusters) await emptyCluster(cluster.map(({ call }) => call));
     const dataDirs = etcds.flatMap(({ spec }) => spec.generated?.dataDir ?? []);
     for (const folder of new Set(dataDirs.map(snapshotFolder))) rmSync(folder, { recursive: true, force: true });
   }
