@@ -10,7 +10,7 @@ export interface Registration {
   readonly value: string;
 }
 
-export type Standing =
+export type DiscoveryState =
   | { readonly type: 'unregistered' | 'waiting' | 'full' }
   | { readonly type: 'complete'; readonly initialCluster: string };
 
@@ -29,7 +29,7 @@ export function registrations(kvs: readonly KeyValue[]): readonly Registration[]
     .filter(({ value }) => value.includes('='));
 }
 
-export function standingOf(own: Registration, registered: readonly Registration[], size: number): Standing {
+export function discoveryStateOf(own: Registration, registered: readonly Registration[], size: number): DiscoveryState {
   const founders = registered.slice(0, size);
   const self = founders.find(({ key }) => key === own.key);
   if (self === undefined && founders.length === size) return { type: 'full' };

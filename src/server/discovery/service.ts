@@ -12,7 +12,7 @@ import { formatId, memberId } from '../cluster/ids.ts';
 import { formatInitialCluster, parseInitialCluster } from '../cluster/peer-urls.ts';
 import type { DiscoveryConfig, EtcdConfig } from '../config/config.ts';
 import type { Logger } from '../log/logger.ts';
-import { parseSize, type Registration, registrations, standingOf } from './roster.ts';
+import { parseSize, type Registration, registrations, discoveryStateOf } from './roster.ts';
 
 /** The pause after a failed request. */
 const retryMs = 2_000;
@@ -106,9 +106,9 @@ class Meeting {
       this.#found.add(key);
       this.#logger.info('found peer from discovery service', { memberKey: key, memberInfo: value });
     }
-    const standing = standingOf(own, registered, size);
+    const state = discoveryStateOf(own, registered, size);
     const counts = { clusterSize: size, 'found-peers': registered.length };
-    switch (standing.type) {
+    switch (state.type) {
       case 'full':
         this.#logger.warn('do not reuse discovery token; generate a new one to bootstrap a cluster');
         return err('discovery: cluster is full');
@@ -119,8 +119,8 @@ class Meeting {
         return this.#change((listed.value.header?.revision ?? 0) + 1);
       case 'complete': {
         this.#logger.info('found all needed peers from discovery service', counts);
-        const parsed = parseInitialCluster(standing.initialCluster);
-        return parsed.ok ? ok(standing.initialCluster) : err(`discovery: invalid peer URL: ${parsed.error}`);
+        const parsed = parseInitialCluster(state.initialCluster);
+        return parsed.ok ? ok(state.initialCluster) : err(`discovery: invalid peer URL: ${parsed.error}`);
       }
     }
   }

@@ -1,24 +1,24 @@
 import { expect, it } from 'vitest';
 import { keyValue } from '../../../src/etcd/proto/mvccpb-tables.ts';
-import { parseSize, registrations, standingOf } from '../../../src/server/discovery/roster.ts';
+import { parseSize, registrations, discoveryStateOf } from '../../../src/server/discovery/roster.ts';
 
 const entry = (key: string, createRevision: number, value = `${key}=url`) =>
   keyValue.create({ key: Buffer.from(key), value: Buffer.from(value), createRevision });
 
 it('the founders are the first to register, whatever the order of their keys', () => {
   const registered = registrations([entry('a', 9), entry('b', 7), entry('c', 5), entry('d', 2, 'no member')]);
-  const standings = (size: number) =>
-    ['a', 'b', 'x'].map((key) => standingOf({ key, value: `${key}=url` }, registered, size));
-  expect(standings(2)).toEqual([
+  const states = (size: number) =>
+    ['a', 'b', 'x'].map((key) => discoveryStateOf({ key, value: `${key}=url` }, registered, size));
+  expect(states(2)).toEqual([
     { type: 'full' },
     { type: 'complete', initialCluster: 'c=url,b=url' },
     { type: 'full' },
   ]);
-  expect(standings(4).map(({ type }) => type)).toEqual(['waiting', 'waiting', 'unregistered']);
+  expect(states(4).map(({ type }) => type)).toEqual(['waiting', 'waiting', 'unregistered']);
 });
 
 it('a member that comes back under another name registers again', () => {
-  expect(standingOf({ key: 'a', value: 'new=url' }, registrations([entry('a', 1)]), 1)).toEqual({
+  expect(discoveryStateOf({ key: 'a', value: 'new=url' }, registrations([entry('a', 1)]), 1)).toEqual({
     type: 'unregistered',
   });
 });

@@ -83,8 +83,8 @@ export class LeaseCheckpoints {
   make(): void {
     if (this.#isMaking || !this.#primary.hasCheckpoints(this.#now())) return;
     this.#isMaking = true;
-    this.#ports.leadership.confirm((standing) => {
-      if (standing === 'leads' && this.#primary.isPrimary) this.#propose(entriesPerRound);
+    this.#ports.leadership.confirm((check) => {
+      if (check === 'leads' && this.#primary.isPrimary) this.#propose(entriesPerRound);
       else {
         this.#isMaking = false;
         this.#ports.ignored();

@@ -181,9 +181,9 @@ export class LeaseKeeper {
     this.#whenApplied(done, () => {
       // The client was in time, so the lease must not end while a quorum is being asked.
       if (leadership.overdueMs > 0 && !this.#primary.isExpired(id, this.#now())) this.#primary.renew(id, this.#now());
-      leadership.confirm((standing) => {
-        if (standing === 'leads') this.#renewConfirmed(id, done);
-        else if (standing === 'follows') done({ type: 'notPrimary' });
+      leadership.confirm((check) => {
+        if (check === 'leads') this.#renewConfirmed(id, done);
+        else if (check === 'follows') done({ type: 'notPrimary' });
         // This member does not know whether another one leads, so the client should ask another member.
         else done({ type: 'failed', error: notPrimary });
       });
@@ -200,8 +200,8 @@ export class LeaseKeeper {
         this.#tellLife(request, done);
         return;
       }
-      this.#ports.leadership.confirmAnew((standing) => {
-        if (standing === 'leads') this.#tellLife(request, done);
+      this.#ports.leadership.confirmAnew((check) => {
+        if (check === 'leads') this.#tellLife(request, done);
         else done({ type: 'notPrimary' });
       });
     });
@@ -279,9 +279,9 @@ export class LeaseKeeper {
   #revokeExpired(): void {
     if (this.#isConfirmingExpiry || !this.#primary.hasExpired(this.#now())) return;
     this.#isConfirmingExpiry = true;
-    this.#ports.leadership.confirm((standing) => {
+    this.#ports.leadership.confirm((check) => {
       this.#isConfirmingExpiry = false;
-      if (standing !== 'leads' || !this.#primary.isPrimary) {
+      if (check !== 'leads' || !this.#primary.isPrimary) {
         this.#warnNotLeader('Ignore the lease revoking request because');
         return;
       }
