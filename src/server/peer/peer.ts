@@ -112,6 +112,12 @@ export class Peer {
     } else if (!this.#pipeline.send(message)) this.#drop(message, 'pipeline');
   }
 
+  /** Writes what was sent to the streams. */
+  flush(): void {
+    this.#writers.msgapp.flush();
+    this.#writers.message.flush();
+  }
+
   #drop(message: Message, queue: string): void {
     const context = this.#context;
     context.lost(this.#id);

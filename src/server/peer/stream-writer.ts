@@ -1,6 +1,6 @@
 /**
- * The sending end of a stream. The peer has dialled it, and this side writes frames into an answer that never ends. All messages of one
- * turn of the event loop are sent in one socket write, up to a limit, without waiting for a timer.
+ * The sending end of a stream. The peer has dialled it, and this side writes frames into an answer that never ends. Messages are sent
+ * together in one socket write, up to a limit: at `flush`, or else when the running code has returned.
  */
 import type { Socket } from 'node:net';
 import { microtask } from '../../base/node-ports.ts';
@@ -113,6 +113,11 @@ export class StreamWriter {
     attachment.chunkMessages++;
     this.#scheduleFlush(attachment);
     return true;
+  }
+
+  /** Writes the messages that were sent so far. */
+  flush(): void {
+    if (this.#attachment?.flushScheduled) this.#flush(this.#attachment);
   }
 
   #scheduleFlush(attachment: Attachment): void {

@@ -190,6 +190,8 @@ export class PeerTransport implements PeerLinks {
       if (verdict === 'pass') this.#transmit(message);
       else this.#enforcer.hinderOutgoing(message, verdict);
     }
+    // The caller may answer a client next, and the process may die right after that.
+    for (const peer of this.#peers.values()) peer.flush();
   }
 
   #transmit(message: Message): void {

@@ -1,6 +1,6 @@
 import http from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest';
+import { type AddressInfo, Socket } from 'node:net';
+import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { Reader } from '../../../src/etcd/proto/codec.ts';
 import { emptyConfState, entryType, type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
 import { decodeMessage } from '../../../src/etcd/proto/raftpb-message.ts';
@@ -78,6 +78,13 @@ describe('connected transports', () => {
     await end(a);
     await until(() => b.received.length === 1);
     expect(b.received).toMatchObject([{ commit: 7 }]);
+  });
+
+  it('have written a message when `send` returns, so that no answer to a client overtakes the news of its commit', async () => {
+    const [a, b] = await pair();
+    using write = vi.spyOn(Socket.prototype, 'write');
+    a.transport.send([append(a, b, 1, Buffer.from('first')), append(a, b, 2, Buffer.from('second'))]);
+    expect(write.mock.calls.map(([bytes]) => /first.*second/s.test(String(bytes)))).toEqual([true]);
   });
 
   it('carry messages of three members in order, appends and others on their own streams', async () => {
