@@ -1,6 +1,6 @@
 // Builds dist/, or the new folder whose absolute path is the argument. Everything is bundled, because one file loads faster than many:
 // - clusterctl.js is the command line, host.js runs clusters for other programs, and etcd.js is the member. Each is a launcher (src/base/launch)
-//   that runs its bundle with compiled code, and loads some files only when it needs them. The threads of database, passwords and proxy are
+//   that runs its bundle with compiled code, and loads some files only when it needs them. The threads of passwords and proxy are
 //   separate files.
 // - member-host.js is host.js together with the member, for clusters whose members are objects.
 // - etcdctl.js and etcdutl.js run etcd's tools in the same way.
