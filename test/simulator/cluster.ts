@@ -20,7 +20,7 @@ import { configOf, configsOf } from './world/config.ts';
 import { LateAnswers } from './world/late-answers.ts';
 import { Machine } from './world/machine.ts';
 import { Network } from './world/network.ts';
-import { peersOf } from './world/peers.ts';
+import { peersOf, withHostName } from './world/peers.ts';
 import { silentLogger } from './world/silent-logger.ts';
 import { World } from './world/world.ts';
 
@@ -274,6 +274,7 @@ export class Cluster {
     this.onSnapshot.clear();
     this.sent.clear();
     this.onStart.clear();
+    this.cancelDowngrade();
     for (const machine of this.machines) {
       machine.speed = { syncMinMs: 0.1, syncMaxMs: 1 };
       machine.slowDisks.clear();
@@ -281,6 +282,12 @@ export class Cluster {
       machine.resume();
       if (this.memberMachines().includes(machine)) this.#startAgain(machine);
     }
+  }
+
+  cancelDowngrade(): void {
+    this.leader()?.runMember((member) => {
+      if (member.downgrade().enabled) void member.cancelDowngrade();
+    });
   }
 
   /** Disarms all alarms for lack of space that any member knows. */
@@ -342,7 +349,8 @@ export class Cluster {
     // The member may have been removed again before it could start.
     if (!urls.some(([name]) => name === machine.name)) return;
     const flags = [...this.#scenario.flags, '--initial-cluster-state=existing'];
-    machine.config = await configOf(machine.name, new Map(urls), flags);
+    const named = urls.map(([name, url]) => [name, name === machine.name ? url : withHostName(url)] as const);
+    machine.config = await configOf(machine.name, new Map(this.#scenario.hasHostNames ? named : urls), flags);
     this.#excused.add(machine);
     this.start(machine);
   }

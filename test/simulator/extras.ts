@@ -36,6 +36,12 @@ export interface Extras {
   readonly losesPower: boolean;
   /** Whether the run continues until all leases have ended. */
   readonly outlivesLeases: boolean;
+  /** Whether an operator begins a downgrade, and cancels it later. */
+  readonly downgrades: boolean;
+  /** Whether members that join know the others by the names of their hosts. */
+  readonly hasHostNames: boolean;
+  /** Whether all machines but one are lost at the end, and that one goes on with --force-new-cluster. */
+  readonly losesQuorum: boolean;
   /** Whether clients compete for a lock. */
   readonly hasLocks: boolean;
   /** The kind of tokens that users get, or null if authentication stays off. Trials need it off. */
@@ -79,6 +85,9 @@ export function extrasOf(seed: number, mode: Mode): Extras {
     strands: isFull ? isOneOf(8, 2, 7) : isOneOf(7, 0, 3),
     losesPower: isFull && isOneOf(2, 0),
     outlivesLeases: isFull && isOneOf(4, 1),
+    downgrades: !isFull && isOneOf(7, 1),
+    hasHostNames: !isFull && isOneOf(4, 0, 3),
+    losesQuorum: !isFull && isOneOf(11, 2),
     hasLocks: isOneOf(3, 0),
     logins: isFull || !isOneOf(5, 0) ? null : isOneOf(2, 0) ? 'jwt' : 'simple',
     visitors: isFull ? visitorsOf(number) : null,

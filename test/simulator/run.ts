@@ -10,6 +10,7 @@ import { UserClients } from './clients/user-clients.ts';
 import { WatchClients } from './clients/watch-clients.ts';
 import { Cluster } from './cluster.ts';
 import { planFaults } from './faults/faults.ts';
+import { oneOf } from './one-of.ts';
 import type { Scenario } from './scenario.ts';
 import { tryCrashes } from './trials/disk-trial.ts';
 import { tryLateEffects } from './trials/late-trial.ts';
@@ -112,7 +113,10 @@ async function play(
     if (cluster.checks.violation === null) await agree(cluster, watches, locks, withinMs);
   };
   await settle();
+  if (scenario.losesQuorum) await settle(() => loseQuorum(cluster, seededRandom(scenario.seed + 16)));
   watches.close();
+  // The services of locks watch, too.
+  if (!scenario.hasLocks) cluster.checks.verify(() => watches.checkClosed());
   if (scenario.trial !== null)
     await settle(async () => {
       await tryOut(cluster, clients, scenario);
@@ -167,6 +171,25 @@ async function losePower(cluster: Cluster, random: Random): Promise<void> {
   for (const machine of running) if (machine.isRunning) cluster.kill(machine, true);
 }
 
+/** Ends all machines for good except that of one follower, which starts again as the only member. */
+async function loseQuorum(cluster: Cluster, random: Random): Promise<void> {
+  const members = cluster.memberMachines();
+  const survivor = oneOf(
+    members.filter((machine) => machine !== cluster.leader()),
+    random,
+  );
+  const { appliedIndex } = cluster.checks.raft;
+  // Entries that the survivor does not know to be committed would be lost, against all promises of Raft.
+  if (survivor?.config == null || members.some(({ member }) => member?.raftView().lastIndex !== appliedIndex)) return;
+  for (const machine of cluster.machines.filter((one) => one !== survivor)) {
+    cluster.kill(machine, true);
+    machine.config = null;
+  }
+  survivor.config = { ...survivor.config, forceNewCluster: true };
+  survivor.stop();
+  await cluster.run(cluster.world.nowMs + recoveryMs, () => !survivor.isRunning);
+}
+
 /** Checks liveness after all faults have ended: a write through every member is acknowledged, and then all members have the same state. */
 async function agree(cluster: Cluster, watches: WatchClients, locks: LockClients, withinMs: number): Promise<void> {
   cluster.tell(null, () => 'all is healed');
@@ -181,6 +204,7 @@ async function agree(cluster: Cluster, watches: WatchClients, locks: LockClients
     for (const { name, member, services } of members) {
       if (!written.has(name) || services?.isOpen !== true) return `${name} accepts no write`;
       if (member?.appliedIndex() !== index || !hasCompacted(member)) return `${name} does not catch up`;
+      if (member.watchable.slowWatchers + member.watchable.pendingEvents > 0) return `${name} has slow watchers`;
     }
     if (!locks.areDone()) return 'clients wait for a lock';
     return watches.areDone(members) ? null : 'watchers wait for events or progress';

@@ -115,6 +115,7 @@ export type Fault =
   | { readonly type: 'transfer'; readonly to: Target }
   /** With `again`, the machine loses power during the defragmentation or soon after it, see `kill`. */
   | { readonly type: 'defragment'; readonly target: Target; readonly again: number | null }
+  | { readonly type: 'downgrade'; readonly target: Target; readonly forMs: number }
   | { readonly type: 'addMember'; readonly isLearner: boolean }
   | { readonly type: 'promoteMember' }
   | { readonly type: 'removeMember'; readonly target: Target };
@@ -241,6 +242,10 @@ export function scenarioOf(seed: number, members = 3, mode: Mode = 'quick', dura
       forMs: 50 + random.below(1_000),
     } as const;
     faults.push({ atMs: calmMs + random.below(durationMs - strandMs), fault });
+  }
+  if (extras.downgrades) {
+    const fault = { type: 'downgrade', target: random.below(members), forMs: random.below(durationMs) } as const;
+    faults.push({ atMs: calmMs + random.below(durationMs / 2), fault });
   }
   faults.sort((a, b) => a.atMs - b.atMs);
   const needsSnapshot = faults.some(

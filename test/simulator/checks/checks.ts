@@ -181,6 +181,8 @@ export class Checks implements MachineWatcher {
   opened({ name, lives }: Machine, opened: OpenedMember): void {
     this.verify(() => this.raft.opened(name, lives, opened));
     this.verify(() => this.states.opened(opened.state, name, this.#ports.world.nowMs));
+    const { snapshot } = opened;
+    if (snapshot !== null) this.verify(() => this.states.checkSnapshot(snapshot, name));
   }
 
   saving({ memberId }: Machine, hardState: HardState | null, entries: readonly Entry[]): void {

@@ -221,6 +221,7 @@ export class RaftChecks {
     const { applied } = known;
     const leads = view.role === 'leader';
     const hasOtherVoters = view.voters !== known.view?.voters;
+    const isElected = leads && !this.#leaders.has(view.term);
     if (leads) {
       this.#checkLeader(known, view);
       this.#checkMatches(known, view);
@@ -243,6 +244,8 @@ export class RaftChecks {
     const isNew = committed > Math.max(0, this.committedIndex);
     if (committed > known.committed) this.#commit(known, committed, view.term);
     if (appliedIndex > applied) this.#apply(known, appliedIndex);
+    // A member that is left as the only voter may learn that, and be elected, within one event.
+    if (isElected) this.#checkVotes(known, view.term, [applied, appliedIndex]);
     // A change of the voters is committed by the previous voters, but is already in force now.
     if (hasOtherVoters) this.#checkVoters(known, view, appliedIndex);
     if (isNew && !this.#isDurable(known, committed, applied) && !this.#isDurable(known, committed, appliedIndex))
@@ -250,11 +253,11 @@ export class RaftChecks {
   }
 
   /**
-   * Checks election safety: there is one leader per term, in one of its lives, by the votes of a quorum. Also checks leader completeness:
-   * it has everything that was committed before.
+   * Checks election safety: there is one leader per term, in one of its lives. Also checks leader completeness: it has everything that was
+   * committed before.
    */
   #checkLeader(known: Known, { term, committed }: RaftView): void {
-    const { id, name, log, applied, disk, view } = known;
+    const { name, log, view } = known;
     const leader = this.#leaders.get(term);
     // A leader learns only from entries of its own term what is committed (Raft §5.4.2).
     if (view?.role === 'leader' && committed > view.committed && log.term(committed) !== term)
@@ -264,16 +267,20 @@ export class RaftChecks {
       throw new Violation('election safety', `${name} leads term ${term} after another leader, or another life`);
     this.#leaders.set(term, known.life);
     this.elections++;
-    const hasVote = (voter: bigint) =>
-      voter === id ? disk.hasVoted(term, id) : this.#votes.get(`${term}/${voter}`) === id;
-    if (!isQuorum(this.members.votersAfter(applied), hasVote))
-      throw new Violation('election safety', `${name} leads term ${term} without the votes of a quorum`);
     for (let index = log.firstIndex; index < this.#committedEntries.length; index++) {
       const entry = this.#committedEntries[index];
       if (entry === undefined || (this.#committedBy[index] ?? 0) >= term) continue;
       if (log.term(index) !== entry.term)
         throw new Violation('leader completeness', `${name} leads term ${term} without committed entry ${index}`);
     }
+  }
+
+  /** Checks that a new leader has the votes of a quorum of the voters after one of these entries. */
+  #checkVotes({ id, name, disk }: Known, term: number, indexes: readonly number[]): void {
+    const hasVote = (voter: bigint) =>
+      voter === id ? disk.hasVoted(term, id) : this.#votes.get(`${term}/${voter}`) === id;
+    if (!indexes.some((index) => isQuorum(this.members.votersAfter(index), hasVote)))
+      throw new Violation('election safety', `${name} leads term ${term} without the votes of a quorum`);
   }
 
   /** Checks whom a member tells its clients to be the leader: one that has led its term, and nobody while it campaigns. */

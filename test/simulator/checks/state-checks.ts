@@ -5,10 +5,12 @@
 import { finish } from '../../../src/base/work.ts';
 import { newRangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import { decodeKeyValue } from '../../../src/etcd/proto/mvccpb.ts';
+import type { Snapshot } from '../../../src/etcd/proto/raftpb.ts';
 import { readRange } from '../../../src/server/apply/range.ts';
 import { compareIds, formatId } from '../../../src/server/cluster/ids.ts';
 import { membersJson } from '../../../src/server/cluster/member.ts';
-import type { Membership } from '../../../src/server/cluster/membership.ts';
+import { Membership } from '../../../src/server/cluster/membership.ts';
+import { decodeV2Store } from '../../../src/server/cluster/v2-store.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
 import type { MemberState } from '../../../src/server/member/state/state.ts';
 import type { KvHash } from '../../../src/server/mvcc/store-types.ts';
@@ -44,6 +46,17 @@ export class StateChecks {
   opened(state: MemberState, name: string, nowMs: number): void {
     this.#looks.set(name, { state, index: state.applied.index, atMs: nowMs });
     this.check(state, `${name} at its start`);
+  }
+
+  /** Checks the members and the version in a snapshot. Real members before 3.6 take them from there. */
+  checkSnapshot({ data, metadata: { index } }: Snapshot, name: string): void {
+    const stored = decodeV2Store(data ?? zero);
+    if (!stored.ok) throw new Violation('state', `${name}: ${stored.error}`);
+    const { version } = stored.value;
+    const membership = new Membership({ clusterId: 0n, localId: 0n, ...stored.value });
+    const isRight = version === this.#model.after(index).clusterVersion;
+    const difference = this.#differenceTo(membership, index) ?? (isRight ? null : `has the version ${version}`);
+    if (difference !== null) throw new Violation('state', `the snapshot of ${name} at entry ${index} ${difference}`);
   }
 
   /** Checks that a start from a snapshot of the member's own would find all entries before it in the database. */
@@ -108,6 +121,8 @@ export class StateChecks {
     const raised = alarms.list().map(({ memberId }) => memberId);
     compare('alarms of', idsText(raised), idsText(expected.spaceAlarms));
     compare('cluster version', membership.version(), expected.clusterVersion);
+    const { enabled, targetVersion } = membership.downgrade();
+    compare('downgrade', `${enabled} ${targetVersion}`, `${expected.downgradeTarget !== ''} ${expected.downgradeTarget}`);
     compare(
       'live keys',
       store.index.liveKeys,
@@ -192,8 +207,6 @@ export class StateChecks {
     const others = [
       `members ${membersJson(membership.members()).trimEnd()}`,
       `removed members ${idsText(membership.removed())}`,
-      `version ${membership.version()}`,
-      `downgrade ${JSON.stringify(membership.downgrade())}`,
       `alarms [${alarms.list().map(({ memberId, alarm }) => `${formatId(memberId)} ${alarm}`)}]`,
       `times of leases [${lessor
         .all()

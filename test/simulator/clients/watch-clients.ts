@@ -6,6 +6,7 @@ import type { Random } from '../../../src/base/ports.ts';
 import { type WatchCreateRequest, watchCreateRequest } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
 import type { Cluster } from '../cluster.ts';
 import { oneOf } from '../one-of.ts';
+import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
 import { anyServer } from './channel.ts';
 import { ClientWatch } from './client-watch.ts';
@@ -25,9 +26,11 @@ const reconnectMaxMs = 200;
 const zero = Buffer.from([0]);
 
 export class WatchClients {
+  readonly #cluster: Cluster;
   readonly #clients: readonly WatchClient[];
 
   constructor(cluster: Cluster, random: Random, keys: readonly string[]) {
+    this.#cluster = cluster;
     const texts = new Requests(random, keys);
     this.#clients = Array.from({ length: clients }, () => new WatchClient(cluster, random, texts));
   }
@@ -49,6 +52,15 @@ export class WatchClients {
 
   close(): void {
     for (const client of this.#clients) client.close();
+  }
+
+  /** Checks that members keep nothing for streams that are closed. */
+  checkClosed(): void {
+    for (const { name, member } of this.#cluster.running()) {
+      const { streams = 0, watchers = 0, slowWatchers = 0 } = member?.watchable ?? {};
+      if (streams !== 0 || watchers !== 0 || slowWatchers !== 0)
+        throw new Violation('watches', `${name} keeps ${streams} streams, ${watchers} watchers, ${slowWatchers} slow`);
+    }
   }
 }
 

@@ -141,6 +141,12 @@ export function carryOut(cluster: Cluster, fault: Fault): void {
         if (fault.again !== null) endIn(cluster, machine, fault.again, true);
       });
       return;
+    case 'downgrade':
+      onTarget(cluster, fault, (machine) => {
+        machine.runMember((member) => void member.enableDowngrade(member.release.name === '3.7' ? '3.6' : '3.5'));
+        world.after(fault.forMs, () => cluster.cancelDowngrade());
+      });
+      return;
     case 'addMember':
       void cluster.addMember(fault.isLearner);
       return;

@@ -63,6 +63,8 @@ export interface Moment extends Revisions {
   /** The members that are out of space. */
   readonly spaceAlarms: readonly bigint[];
   readonly clusterVersion: string | null;
+  /** The version to which the cluster is being downgraded, or an empty text. */
+  readonly downgradeTarget: string;
   readonly users: Users;
 }
 
@@ -72,6 +74,7 @@ const beginning = {
   lastOther: 0,
   spaceAlarms: [],
   clusterVersion: null,
+  downgradeTarget: '',
   users: noUsers,
 };
 
@@ -131,6 +134,7 @@ export class StateModel {
       lastOther: changed.lastOther ?? now.lastOther,
       spaceAlarms: changed.spaceAlarms ?? now.spaceAlarms,
       clusterVersion: changed.clusterVersion ?? now.clusterVersion,
+      downgradeTarget: changed.downgradeTarget ?? now.downgradeTarget,
       users: changed.users ?? now.users,
     };
   }
@@ -227,6 +231,9 @@ export class StateModel {
       case 'alarm':
         this.#change({ lastOther: index });
         return this.#alarm(body.request);
+      case 'downgradeInfoSet':
+        this.#change({ lastOther: index, downgradeTarget: body.request.enabled ? body.request.ver : '' });
+        return answerText.empty;
       case 'clusterVersionSet':
       case 'v2': {
         const version = body.type === 'clusterVersionSet' ? body.request.ver : versionIn(body.request);

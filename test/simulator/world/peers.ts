@@ -15,6 +15,13 @@ import { questionsOf } from './questions.ts';
 /** How long members wait for answers. */
 const answerTimeoutMs = 1_000;
 
+const host = { name: 'machines.example', address: '127.0.0.1' };
+
+/** Returns the URL of a machine with a name for its address. */
+export function withHostName(url: string): string {
+  return url.replace(host.address, host.name);
+}
+
 export function peersOf(local: Machine, net: PeerNetwork): Peers {
   const ask = questionsOf(local, net.world, net.network);
   const askMember = <T>(id: bigint, question: (member: LocalMember) => Promise<T>, timeoutMs = answerTimeoutMs) =>
@@ -36,7 +43,7 @@ export function peersOf(local: Machine, net: PeerNetwork): Peers {
     (callback) => net.world.endOfTurn(callback, local),
   );
   const findMembers: FetchMembers = async (peers) => {
-    const asked = net.machines.filter(({ url }) => peers.flat().includes(url));
+    const asked = net.machines.filter(({ url }) => peers.flat().some((one) => one === url || one === withHostName(url)));
     const found = await Promise.all(
       asked.map((machine) =>
         ask(machine, answerTimeoutMs, async ({ clusterId, membership }) => ({
@@ -51,7 +58,7 @@ export function peersOf(local: Machine, net: PeerNetwork): Peers {
     connect: () => new SimLinks(local, net, ask),
     findRunning: findMembers,
     findCluster: findMembers,
-    resolveHost: async () => err('there are no names here'),
+    resolveHost: async (name) => (name === host.name ? ok(host.address) : err('no such host')),
     clusterVersion: ({ id }) => askMember(id, async (member) => member.clusterVersion()),
     isDowngrading: ({ id }) => askMember(id, async (member) => member.downgrade().enabled),
     versions: (members) =>
