@@ -93,7 +93,7 @@ async function play(
   if (scenario.fallsAtFounding)
     fallAtFounding(cluster, seededRandom(scenario.seed + 10), seededRandom(scenario.seed + 12));
   const clients = new Clients(cluster, seededRandom(scenario.seed + 3), scenario);
-  clients.begin();
+  clients.begin(scenario.durationMs);
   const watches = new WatchClients(cluster, seededRandom(scenario.seed + 5), scenario.keys);
   const maintenance = new MaintenanceClients(cluster, seededRandom(scenario.seed + 8));
   if (scenario.hasMaintenance) maintenance.begin(scenario.durationMs, choreGapMaxMs);

@@ -226,6 +226,7 @@ export class Checks implements MachineWatcher {
 
   received(message: Message): void {
     this.#hearing.received(message);
+    this.#leadership.received(message);
     this.#reads.received(message);
   }
 

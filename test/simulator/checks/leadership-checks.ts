@@ -37,6 +37,13 @@ interface Leader {
 /** A leader, since when it has led, and when it had committed an entry of its term, or null. */
 export type NewestLeader = Pick<Leader, 'sinceMs' | 'openedMs'> & { readonly id: bigint };
 
+/** A transfer of leadership, when it began, and where the leader's log ended then. */
+interface Handover {
+  readonly successor: bigint;
+  readonly sinceMs: number;
+  readonly lastIndex: number;
+}
+
 export class LeadershipChecks {
   readonly #ports: LeadershipPorts;
   /** After this time every answer in progress has arrived, and every member knows who leads. */
@@ -47,10 +54,14 @@ export class LeadershipChecks {
   readonly #isCalm: boolean;
   readonly #leaders = new Map<bigint, Leader>();
   readonly #answers = new AnswerTimes();
+  /** The answers to heartbeats that leaders have processed. */
+  readonly #heard = new AnswerTimes();
+  /** A leader that has heard a quorum within this time has no reason to step down. */
+  readonly #patienceMs: number;
   #newestTerm = 0;
   #transferMs = Number.NEGATIVE_INFINITY;
-  /** To whom each leader is transferring its leadership, and since when. */
-  readonly #handovers = new Map<bigint, { readonly successor: bigint; readonly sinceMs: number }>();
+  /** The transfer that each leader is making. */
+  readonly #handovers = new Map<bigint, Handover>();
   readonly #handoverMaxMs: number;
 
   constructor({ elections, links, disks, faults, trial }: Scenario, ports: LeadershipPorts) {
@@ -67,6 +78,7 @@ export class LeadershipChecks {
     const handovers = planned + (trial === 'handovers' ? 2 : 0);
     this.#waitMaxMs = (2 + handovers) * timeoutMs + 3 * heartbeatMs + delayMs;
     this.#handoverMaxMs = timeoutMs + 2 * heartbeatMs;
+    this.#patienceMs = timeoutMs - 2 * heartbeatMs;
     this.#isCalm = preVote && links.lossPerMille <= lossMax;
   }
 
@@ -84,14 +96,19 @@ export class LeadershipChecks {
       this.#answers.note(from, to, this.#ports.nowMs());
   }
 
+  received({ type, from, to, term }: Message): void {
+    if (type === messageType.heartbeatResp && this.#leaders.get(to)?.term === term)
+      this.#heard.note(from, to, this.#ports.nowMs());
+  }
+
   /** Must be called after everything that a member does. `voters` are those that the member knows. */
   observe(
     id: bigint,
     name: string,
-    { role, term, committed, successor, voters: counted }: RaftView,
+    { role, term, committed, successor, lastIndex, voters: counted }: RaftView,
     voters: readonly bigint[],
   ): void {
-    this.#checkHandover(id, name, successor);
+    this.#checkHandover(id, name, successor, lastIndex);
     const known = this.#leaders.get(id);
     if (role === 'leader') {
       const nowMs = this.#ports.nowMs();
@@ -101,7 +118,7 @@ export class LeadershipChecks {
       else if (known.counted === counted) this.#checkHeard(id, name, known, voters);
       else this.#leaders.set(id, { ...known, counted, countedMs: nowMs });
     } else if (known !== undefined) {
-      if (known.term === term && this.#isServing(id, known, voters, this.#waitMaxMs))
+      if (known.term === term && (this.#isServing(id, known, voters, this.#waitMaxMs) || this.#hasHeard(id, known, voters)))
         throw new Violation('leadership', `${name} leads term ${term} no more, though a quorum answers it`);
       this.#leaders.delete(id);
     }
@@ -130,16 +147,28 @@ export class LeadershipChecks {
     return this.#hasRun(leader, forMs) && voters.filter(follows).length * 2 > voters.length;
   }
 
+  /** Returns whether a leader has heard a quorum a moment ago. One that has just started or continued may have counted several ticks at once. */
+  #hasHeard(leader: bigint, { sinceMs }: Leader, voters: readonly bigint[]): boolean {
+    if (!voters.includes(leader) || !this.#hasRun(leader, this.#waitMaxMs)) return false;
+    const fromMs = Math.max(sinceMs, this.#ports.nowMs() - this.#patienceMs);
+    const isHeard = (voter: bigint) => voter === leader || (this.#heard.last(voter, leader) ?? 0) > fromMs;
+    return voters.filter(isHeard).length * 2 > voters.length;
+  }
+
   #hasRun(id: bigint, forMs: number): boolean {
     const sinceMs = this.#ports.runningSince(id);
     return sinceMs !== null && sinceMs <= this.#ports.nowMs() - forMs;
   }
 
-  /** Checks that a leader continues to lead if its successor does not take over within an election time-out (thesis §3.10). */
-  #checkHandover(id: bigint, name: string, successor: bigint): void {
+  /**
+   * Checks that a leader accepts no entries while its successor catches up, and continues to lead if that one does not take over within an
+   * election time-out (thesis §3.10).
+   */
+  #checkHandover(id: bigint, name: string, successor: bigint, lastIndex: number): void {
     const before = this.#handovers.get(id);
     if (successor === 0n) this.#handovers.delete(id);
-    else if (before?.successor !== successor) this.#handovers.set(id, { successor, sinceMs: this.#ports.nowMs() });
+    else if (before?.successor !== successor) this.#handovers.set(id, { successor, sinceMs: this.#ports.nowMs(), lastIndex });
+    else if (lastIndex > before.lastIndex) throw new Violation('leadership', `${name} accepts entries during a transfer`);
     else if (before.sinceMs < this.#ports.nowMs() - this.#handoverMaxMs && this.#hasRun(id, this.#handoverMaxMs))
       throw new Violation('leadership', `${name} waits for its successor for more than an election time-out`);
   }

@@ -119,10 +119,14 @@ export class StateChecks {
       compare(`keys at revision ${revision}`, found, readAnswer(this.#model.keys, request, expected));
     }
     const raised = alarms.list().map(({ memberId }) => memberId);
-    compare('alarms of', idsText(raised), idsText(expected.spaceAlarms));
+    compare('alarms of', `[${raised.map(formatId)}]`, idsText(expected.spaceAlarms));
     compare('cluster version', membership.version(), expected.clusterVersion);
     const { enabled, targetVersion } = membership.downgrade();
-    compare('downgrade', `${enabled} ${targetVersion}`, `${expected.downgradeTarget !== ''} ${expected.downgradeTarget}`);
+    compare(
+      'downgrade',
+      `${enabled} ${targetVersion}`,
+      `${expected.downgradeTarget !== ''} ${expected.downgradeTarget}`,
+    );
     compare(
       'live keys',
       store.index.liveKeys,

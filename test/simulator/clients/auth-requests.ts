@@ -46,6 +46,7 @@ export class AuthRequests {
     if (fits && !users.accounts.has(name)) return this.addUser(name);
     if (fits && !users.roles.has(role)) return auth('RoleAdd', { name: role });
     const { from = '', to = '' } = oneOf(users.roles.get(role) ?? [], this.#random) ?? {};
+    const held = users.accounts.get(name)?.roles ?? [];
     const range = { key: Buffer.from(from, 'latin1'), rangeEnd: Buffer.from(to, 'latin1') };
     return this.#pick<() => AuthRequest>([
       () => auth(this.#pick(['AuthEnable', 'AuthDisable']), {}),
@@ -58,7 +59,8 @@ export class AuthRequests {
       () => ({ ...auth('UserChangePassword', { name, password: this.#newPassword(name) }), key: name }),
       () => auth('UserGrantRole', { user: name, role }),
       () => auth('UserGrantRole', { user: name, role }),
-      () => auth('UserRevokeRole', { name, role }),
+      () => auth('UserRevokeRole', { name, role: oneOf(fits ? held : [], this.#random) ?? role }),
+      () => auth('UserRevokeRole', { name: 'root', role }),
       () => this.grant(role),
       () => this.grant(role),
       () => auth('RoleGrantPermission', { name: role, perm: { ...range, permType: this.#random.below(3) } }),

@@ -22,6 +22,9 @@ const allKeys = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
 const looksAfter = 2;
 const looksMs = 100;
 
+/** The reads that come alone, at any time. No write that follows helps them on. */
+const loneReads = 8;
+
 /** The requests that come while a member stops or installs a snapshot, and within which time. */
 const upheavalRequests = 10;
 const upheavalMs = 200;
@@ -62,12 +65,14 @@ export class Clients {
     );
   }
 
-  /** Starts bursts of simultaneous requests. */
-  begin(): void {
+  /** Starts bursts of simultaneous requests, and a few single ones. */
+  begin(durationMs: number): void {
     const plan = this.#plan;
     const { world, onUpheaval } = this.#cluster;
     if ('bursts' in plan) for (const burst of plan.bursts) world.after(burst.atMs, () => this.#burst(burst));
     else this.#beginEndless(plan);
+    for (let count = loneReads; count > 0; count--)
+      world.after(this.#random.below(durationMs), () => this.#read(this.#anyMachine(), false));
     onUpheaval.add((machine) => {
       for (let count = upheavalRequests; count > 0 && !this.#isStopped; count--)
         world.after(this.#random.below(upheavalMs), () => {
@@ -130,13 +135,12 @@ export class Clients {
       const revision = Math.max(1, known.revision + 1 - this.#random.below(this.#random.below(2) === 0 ? 4 : 20));
       this.#write(machine, '/etcdserverpb.KV/Compact', { revision });
     } else if (action < 180) {
-      // Until this alarm is disarmed, the cluster believes that it is out of space.
-      const alarm = { action: alarmAction.activate, memberId: machine.memberId, alarm: alarmType.noSpace };
-      this.#write(machine, '/etcdserverpb.Maintenance/Alarm', alarm);
-      this.#write(machine, '/etcdserverpb.Maintenance/Alarm', {
-        action: alarmAction.get,
-        alarm: this.#random.below(3),
-      });
+      // Until these alarms are disarmed, the cluster believes that it is out of space.
+      for (const { memberId } of [machine, this.#anyMachine() ?? machine]) {
+        const alarm = { action: alarmAction.activate, memberId, alarm: alarmType.noSpace };
+        this.#write(machine, '/etcdserverpb.Maintenance/Alarm', alarm);
+      }
+      this.#write(machine, '/etcdserverpb.Maintenance/Alarm', { action: alarmAction.get, alarm: this.#random.below(3) });
     } else if (action < 200) this.#leases.act(machine);
     else this.#read(machine, action % 2 === 0);
   }

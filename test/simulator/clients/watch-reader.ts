@@ -12,7 +12,7 @@ import type { Cluster } from '../cluster.ts';
 import type { StateModel } from '../model/state-model.ts';
 import { Violation } from '../violation.ts';
 import type { Machine } from '../world/machine.ts';
-import type { Call, CallListener, Services } from '../world/services.ts';
+import { type Call, type CallListener, progressIntervalMs, type Services } from '../world/services.ts';
 import type { ClientWatch } from './client-watch.ts';
 
 /** How long a slow client takes at most for what it has got. */
@@ -53,6 +53,8 @@ export class WatchReader implements CallListener {
   /** The watches that the member has created, by their ids, and those that it has yet to create. */
   readonly #created = new Map<bigint, ClientWatch>();
   readonly #asked: ClientWatch[] = [];
+  /** When each watcher last got events. */
+  readonly #eventsMs = new Map<bigint, number>();
   /** The start revision of the watcher that the member is creating. */
   #startRevision = 0;
   #unread = 0;
@@ -104,6 +106,7 @@ export class WatchReader implements CallListener {
     const response = watchResponse.decode(message);
     this.#ports.received(response.events.length);
     checks.verify(() => this.#checkCompaction(response));
+    checks.verify(() => this.#checkQuiet(response));
     checks.compare(() => this.#receive(response));
     if (response.fragment && !this.#ports.isIdle() && this.#random.below(lossOneIn) === 0) {
       this.#isClosed = true;
@@ -141,6 +144,16 @@ export class WatchReader implements CallListener {
     if (created) this.#promised.set(watchId, isInTime ? store : null);
     else if (compactRevision > 0 && this.#promised.get(watchId) === store)
       this.#breaks(`a compaction ends watcher ${watchId}, which had come in time`);
+  }
+
+  /** Only a watcher that has had no events for a whole interval is told its progress unasked. After a pause, an interval may be short. */
+  #checkQuiet({ watchId, created, canceled, events }: WatchResponse): void {
+    const { nowMs } = this.#cluster.world;
+    const eventsMs = this.#eventsMs.get(watchId) ?? 0;
+    if (events.length > 0) this.#eventsMs.set(watchId, nowMs);
+    else if (created || canceled) this.#eventsMs.delete(watchId);
+    else if (eventsMs > this.machine.steadySinceMs && nowMs - eventsMs < progressIntervalMs - 1)
+      this.#breaks(`watcher ${watchId} is told its progress ${Math.round(nowMs - eventsMs)} ms after its events`);
   }
 
   #breaks(promise: string): never {

@@ -43,7 +43,9 @@ export function peersOf(local: Machine, net: PeerNetwork): Peers {
     (callback) => net.world.endOfTurn(callback, local),
   );
   const findMembers: FetchMembers = async (peers) => {
-    const asked = net.machines.filter(({ url }) => peers.flat().some((one) => one === url || one === withHostName(url)));
+    const asked = net.machines.filter(({ url }) =>
+      peers.flat().some((one) => one === url || one === withHostName(url)),
+    );
     const found = await Promise.all(
       asked.map((machine) =>
         ask(machine, answerTimeoutMs, async ({ clusterId, membership }) => ({

@@ -22,7 +22,7 @@ const pollMs = 10;
 const lastChangesMax = 3;
 /** Watch responses with at least this many bytes are divided. */
 const fragmentBytesMax = 200;
-const progressIntervalMs = 1_000;
+export const progressIntervalMs = 1_000;
 const hashMaxMs = 60;
 
 export const connectionLost: RpcError = { code: statusCode.unavailable, message: 'the connection is lost' };
