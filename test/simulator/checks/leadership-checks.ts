@@ -118,7 +118,10 @@ export class LeadershipChecks {
       else if (known.counted === counted) this.#checkHeard(id, name, known, voters);
       else this.#leaders.set(id, { ...known, counted, countedMs: nowMs });
     } else if (known !== undefined) {
-      if (known.term === term && (this.#isServing(id, known, voters, this.#waitMaxMs) || this.#hasHeard(id, known, voters)))
+      if (
+        known.term === term &&
+        (this.#isServing(id, known, voters, this.#waitMaxMs) || this.#hasHeard(id, known, voters))
+      )
         throw new Violation('leadership', `${name} leads term ${term} no more, though a quorum answers it`);
       this.#leaders.delete(id);
     }
@@ -167,8 +170,10 @@ export class LeadershipChecks {
   #checkHandover(id: bigint, name: string, successor: bigint, lastIndex: number): void {
     const before = this.#handovers.get(id);
     if (successor === 0n) this.#handovers.delete(id);
-    else if (before?.successor !== successor) this.#handovers.set(id, { successor, sinceMs: this.#ports.nowMs(), lastIndex });
-    else if (lastIndex > before.lastIndex) throw new Violation('leadership', `${name} accepts entries during a transfer`);
+    else if (before?.successor !== successor)
+      this.#handovers.set(id, { successor, sinceMs: this.#ports.nowMs(), lastIndex });
+    else if (lastIndex > before.lastIndex)
+      throw new Violation('leadership', `${name} accepts entries during a transfer`);
     else if (before.sinceMs < this.#ports.nowMs() - this.#handoverMaxMs && this.#hasRun(id, this.#handoverMaxMs))
       throw new Violation('leadership', `${name} waits for its successor for more than an election time-out`);
   }

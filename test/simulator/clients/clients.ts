@@ -140,7 +140,10 @@ export class Clients {
         const alarm = { action: alarmAction.activate, memberId, alarm: alarmType.noSpace };
         this.#write(machine, '/etcdserverpb.Maintenance/Alarm', alarm);
       }
-      this.#write(machine, '/etcdserverpb.Maintenance/Alarm', { action: alarmAction.get, alarm: this.#random.below(3) });
+      this.#write(machine, '/etcdserverpb.Maintenance/Alarm', {
+        action: alarmAction.get,
+        alarm: this.#random.below(3),
+      });
     } else if (action < 200) this.#leases.act(machine);
     else this.#read(machine, action % 2 === 0);
   }
