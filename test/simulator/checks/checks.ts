@@ -86,7 +86,6 @@ export class Checks implements MachineWatcher {
     this.#ports = ports;
     this.model = new StateModel(releases[scenario.release]);
     this.clients = new ClientChecks(this.model, () => this.raft.committedIndex);
-    this.states = new StateChecks(this.model, (membership, index) => this.raft.members.differenceTo(membership, index));
     this.leases = new LeaseChecks(world, elections.timeoutMs, scenario.hasSlowProcessors ? aheadMaxMs : 0);
     this.raft = new RaftChecks({
       nowMs,
@@ -100,6 +99,7 @@ export class Checks implements MachineWatcher {
       appliedIndex,
       membership: (id) => machineOf(id)?.member?.membership ?? null,
     });
+    this.states = new StateChecks(this.model, this.raft.members);
     this.#reads = new ReadChecks({
       nowMs,
       committedIndex: () => this.raft.committedIndex,

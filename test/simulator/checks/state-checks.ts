@@ -17,6 +17,7 @@ import type { KvHash } from '../../../src/server/mvcc/store-types.ts';
 import { answerText, rangeText } from '../model/answers.ts';
 import { historyHash } from '../model/history-hash.ts';
 import { textOf } from '../model/key-history.ts';
+import type { MembershipModel } from '../model/membership-model.ts';
 import { readAnswer } from '../model/request-model.ts';
 import type { StateModel } from '../model/state-model.ts';
 import { grantOf, grantsText } from '../model/users-model.ts';
@@ -29,17 +30,16 @@ const zero = Buffer.from([0]);
 
 export class StateChecks {
   readonly #model: StateModel;
-  readonly #differenceTo: (membership: Membership, index: number) => string | null;
+  readonly #members: MembershipModel;
   /** What was first seen of each part of the state, by everything on which it depends. */
   readonly #seen = new Map<string, { readonly text: string; readonly who: string }>();
   /** The hashes that the model has, by their revisions. */
   readonly #hashes = new Map<string, number>();
   readonly #looks = new Map<string, { readonly state: MemberState; readonly index: number; readonly atMs: number }>();
 
-  /** `differenceTo` returns what is wrong with the membership after an entry, or null. */
-  constructor(model: StateModel, differenceTo: (membership: Membership, index: number) => string | null) {
+  constructor(model: StateModel, members: MembershipModel) {
     this.#model = model;
-    this.#differenceTo = differenceTo;
+    this.#members = members;
   }
 
   /** Checks what a member has found at its start. */
@@ -53,9 +53,13 @@ export class StateChecks {
     const stored = decodeV2Store(data ?? zero);
     if (!stored.ok) throw new Violation('state', `${name}: ${stored.error}`);
     const { version } = stored.value;
-    const membership = new Membership({ clusterId: 0n, localId: 0n, ...stored.value });
+    // As in etcd, a snapshot has the name of a founder only once that has published it.
+    const members = stored.value.members.map((one) =>
+      one.clientUrls.length > 0 ? one : { ...one, name: this.#members.nameAfter(index, one.id) },
+    );
+    const membership = new Membership({ clusterId: 0n, localId: 0n, ...stored.value, members });
     const isRight = version === this.#model.after(index).clusterVersion;
-    const difference = this.#differenceTo(membership, index) ?? (isRight ? null : `has the version ${version}`);
+    const difference = this.#members.differenceTo(membership, index) ?? (isRight ? null : `has the version ${version}`);
     if (difference !== null) throw new Violation('state', `the snapshot of ${name} at entry ${index} ${difference}`);
   }
 
@@ -142,7 +146,7 @@ export class StateChecks {
     const storedRoles = auth.roleNames().map((name) => name + grantsText(auth.permissionsOf(name)?.map(grantOf) ?? []));
     const modelledRoles = [...roles].map(([name, grants]) => name + grantsText(grants)).sort();
     compare('roles', `${storedRoles}`, `${modelledRoles}`);
-    const difference = this.#differenceTo(membership, index);
+    const difference = this.#members.differenceTo(membership, index);
     if (difference !== null) throw new Violation('members', `after entry ${index}, ${who} ${difference}`);
     const leases = (ids: readonly bigint[], keysOf: (id: bigint) => readonly string[]): string =>
       ids

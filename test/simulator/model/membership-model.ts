@@ -40,6 +40,10 @@ export class MembershipModel {
     this.#versions.push({ index, members, removed, voters });
   }
 
+  nameAfter(index: number, id: bigint): string {
+    return this.#after(index).members.find((member) => member.id === id)?.name ?? '';
+  }
+
   /** Returns the voters after an entry. */
   votersAfter(index: number): readonly bigint[] {
     return this.#after(index).voters;
