@@ -10,12 +10,12 @@
 export const adminSocketVariable = 'CLUSTERCTL_ADMIN_SOCKET';
 
 /**
- * Added to the path of the socket, this names a file with `AdminOrders`. A member reads it once it listens and before it talks to its
+ * Added to the path of the socket, this names a file with `AdminCommands`. A member reads it once it listens and before it talks to its
  * peers, so the faults of a run also apply to a member that starts in the middle of it.
  */
 export const adminOrdersSuffix = '.orders';
 
-export interface AdminOrders {
+export interface AdminCommands {
   readonly links: readonly AdminLinkRule[];
   readonly disk: AdminDiskRule | null;
   /** Absent, as null, means that the clock is right. */

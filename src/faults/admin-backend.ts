@@ -8,9 +8,9 @@ import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import {
   type AdminClockRule,
+  type AdminCommands,
   type AdminDiskRule,
   type AdminLinkRule,
-  type AdminOrders,
   type AdminStatus,
   adminOrdersSuffix,
 } from '../etcd/admin-protocol.ts';
@@ -200,7 +200,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     for (const [name, path] of this.#sockets) writeOrders(path, this.#ordersFor(name));
   }
 
-  #ordersFor(name: string): AdminOrders {
+  #ordersFor(name: string): AdminCommands {
     return {
       links: this.#links.get(name) ?? [],
       disk: this.#disks.get(name) ?? null,
@@ -266,7 +266,7 @@ function push<V>(map: Map<string, V[]>, key: string, value: V): void {
 }
 
 /** Writes the whole file or nothing, because a member may read it at any moment. */
-function writeOrders(path: string, orders: AdminOrders): Outcome {
+function writeOrders(path: string, orders: AdminCommands): Outcome {
   const file = path + adminOrdersSuffix;
   try {
     writeFileSync(`${file}.new`, JSON.stringify(orders), { mode: 0o600 });

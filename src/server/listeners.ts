@@ -92,7 +92,7 @@ const handshakeRecord = 0x16;
 const firstByteTimeoutMs = 120_000;
 
 /** The server that gets the connections of one kind of listener. */
-export interface Entrance {
+export interface Acceptor {
   readonly side: 'client' | 'peer';
   /** The protocols to offer over TLS, most preferred first. */
   readonly protocols: readonly string[];
@@ -106,11 +106,11 @@ export interface Entrance {
  */
 export function serveListeners(
   listeners: readonly Listener[],
-  entrance: Entrance,
+  acceptor: Acceptor,
   tls: Pick<MemberTls, 'gate'> | null,
 ): void {
-  const accept = (socket: Duplex) => entrance.accept(socket);
-  const gate = tls?.gate(entrance.side, entrance.protocols, accept) ?? null;
+  const accept = (socket: Duplex) => acceptor.accept(socket);
+  const gate = tls?.gate(acceptor.side, acceptor.protocols, accept) ?? null;
   for (const { address, port, plain, secure } of listeners) {
     if (!secure) {
       port.serve(accept);

@@ -10,7 +10,7 @@ export interface YamlFormat<T> {
   readonly schema: ZodType<T>;
   /** Returns the keys that are known at a path, for the hint on an unknown one. There is no hint if it returns none. */
   keysAt(path: YamlPath): readonly string[];
-  /** Returns what messages call the value at a path, such as `web.grace`. They call the whole file nothing. */
+  /** Returns what messages call the value at a path, such as `web.grace`. The root has an empty name. */
   nameOf(path: YamlPath): string;
   /** Reads values that are neither lists nor maps. By default, YAML decides what they are. */
   readonly readScalar?: ReadScalar;

@@ -4,7 +4,7 @@ import { bindError } from './bind.ts';
 import { claimName, lock } from './linux-locks.ts';
 import { numbersIn, openFile, parseStat, readProc, tcpSockets } from './proc.ts';
 
-/** Each question reads the kernel's present state, so one table serves all looks. */
+/** Each call reads the kernel's present state, so one object serves every poll. */
 const table: ProcessTable & EnvironmentTable = {
   ids: () => numbersIn(''),
   status,

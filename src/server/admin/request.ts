@@ -13,7 +13,7 @@ import {
   parseObject,
 } from '../../base/json-check.ts';
 import { err, type Result } from '../../base/result.ts';
-import { type AdminOrders, type AdminRequest, cutModes } from '../../etcd/admin-protocol.ts';
+import { type AdminCommands, type AdminRequest, cutModes } from '../../etcd/admin-protocol.ts';
 
 const linkRules = anyListOf(
   atLeast({
@@ -56,6 +56,6 @@ export function parseAdminRequest(line: string): Result<AdminRequest, { readonly
 }
 
 /** Parses the file of orders that a member reads at its start. */
-export function parseAdminOrders(text: string): Result<AdminOrders, string> {
+export function parseAdminOrders(text: string): Result<AdminCommands, string> {
   return atLeast({ links: linkRules, disk: diskRule, clock: clockRule })(parseObject(text), 'orders');
 }

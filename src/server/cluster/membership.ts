@@ -5,6 +5,7 @@
  * Invariants: no id is both a member and removed. No two members share a peer URL, except those of a bootstrap.
  */
 import { invariant, unreachable } from '../../base/assert.ts';
+import { quorumOf } from '../../base/quorum.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type ConfChange, confChangeType } from '../../etcd/proto/raftpb.ts';
 import { compareIds, formatId } from './ids.ts';
@@ -275,10 +276,6 @@ export class Membership {
     const voters = this.votingMembers();
     return voters.filter(isStarted).length + 1 >= quorumOf(voters.length + 1);
   }
-}
-
-function quorumOf(voters: number): number {
-  return Math.floor(voters / 2) + 1;
 }
 
 function contextOf(change: ConfChange): string {

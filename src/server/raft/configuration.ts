@@ -1,11 +1,7 @@
 /** The members of a cluster as Raft counts them, and their quorums. Members change one at a time (thesis §4.1). */
 import { unreachable } from '../../base/assert.ts';
+import { quorumOf } from '../../base/quorum.ts';
 import { type ConfChange, type ConfState, confChangeType, emptyConfState } from '../../etcd/proto/raftpb.ts';
-
-/** Returns how many of so many voters are a majority. */
-export function quorumOf(voters: number): number {
-  return Math.floor(voters / 2) + 1;
-}
 
 export class Configuration {
   /** The members that elect leaders and commit entries, in ascending order. */

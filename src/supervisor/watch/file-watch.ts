@@ -10,7 +10,7 @@ import type { WatchSettings } from './settings.ts';
 import { WatchedPaths } from './watched-paths.ts';
 
 /** A burst waits a millisecond longer for each of its files, up to this many. A checkout pauses now and then, but a save must feel quick. */
-const patienceMsMax = 1_000;
+const extraDebounceMsMax = 1_000;
 
 export interface FileEvents {
   /** `files` are relative to the folder of the settings, in the order of their first change. */
@@ -36,7 +36,7 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
     // Events that are already waiting come first, if the event loop was busy for a long time.
     timer = setTimeout(() => {
       timer = setTimeout(report, 1);
-    }, settings.debounceMs + Math.min(changed.size, patienceMsMax));
+    }, settings.debounceMs + Math.min(changed.size, extraDebounceMsMax));
   };
 
   /** The files that count. A folder that is moved or deleted may be reported without what was in it. */

@@ -1,7 +1,8 @@
 /** The members to which this one is connected, and since when. */
+
+import { quorumOf } from '../../../base/quorum.ts';
 import type { MemberRecord } from '../../cluster/member.ts';
 import type { Membership } from '../../cluster/membership.ts';
-import { quorumOf } from '../../raft/configuration.ts';
 import type { PeerLinks } from '../peers.ts';
 
 export class Connections {

@@ -4,10 +4,10 @@
  */
 import { Duration } from '../../../base/duration.ts';
 import type { Timer } from '../../../base/ports.ts';
+import { quorumOf } from '../../../base/quorum.ts';
 import { type Message, messageType } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
 import type { Membership } from '../../cluster/membership.ts';
-import { quorumOf } from '../../raft/configuration.ts';
 import type { Environment } from '../ports.ts';
 import type { Connections } from './connections.ts';
 import type { RaftDriver } from './driver.ts';

@@ -4,6 +4,7 @@
  */
 
 import type { Caller } from '../../../base/caller.ts';
+import { quorumOf } from '../../../base/quorum.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import { type ConfChange, type ConfChangeType, confChangeType } from '../../../etcd/proto/raftpb.ts';
@@ -13,7 +14,6 @@ import { formatId, memberId } from '../../cluster/ids.ts';
 import { type MemberRecord, memberJson, promotionJson } from '../../cluster/member.ts';
 import { type Membership, type MembershipError, membershipErrorText } from '../../cluster/membership.ts';
 import type { EtcdConfig } from '../../config/config.ts';
-import { quorumOf } from '../../raft/configuration.ts';
 import type { Environment } from '../ports.ts';
 import type { Connections } from './connections.ts';
 import type { RaftDriver } from './driver.ts';

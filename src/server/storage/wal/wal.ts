@@ -177,7 +177,7 @@ export class Wal {
     });
   }
 
-  /** Whether half as much waits for the disk as may. Beyond that limit the log fails, so callers should add no more than they must. */
+  /** Whether the write queue is at least half full. The log fails when it is full, so callers should add no more than they must. */
   isCongested(): boolean {
     return 2 * this.#queue.pendingBytes >= this.#settings.pendingBytesMax;
   }
