@@ -29,8 +29,8 @@ const subjects: readonly Subject[] = [
 const rows: readonly (readonly [string, string, string])[] = [
   ['loneWait', 'one client, three new members: wait for a put, µs', '0.9 ×'],
   ['loneCpu', '  CPU, µs', '1.5 ×'],
-  ['calls', '  function calls', '4000'],
-  ['messages', '  messages between members', '4'],
+  ['calls', '  function calls', ''],
+  ['messages', '  messages between members', ''],
   ['firstPut', 'from exec to the first put, three members, ms', '0.8 ×'],
   ['firstPutCpu', '  CPU, ms', ''],
   ...[

@@ -158,7 +158,8 @@ it('Windows gets one sentence, from the command and from the library', async () 
 
 it('etcdctl completes without the features that the bash of macOS lacks', async () => {
   const script = `enable -n mapfile compopt 2> /dev/null; eval "$(etcdctl completion bash)"
-    COMP_LINE='etcdctl member li' COMP_POINT=17; _etcdctl; echo "\${COMPREPLY[*]}"; complete -p etcdctl`;
+    COMP_LINE='etcdctl member li' COMP_POINT=17 COMP_WORDS=(etcdctl member li) COMP_CWORD=2
+    _etcdctl; echo "\${COMPREPLY[*]}"; complete -p etcdctl`;
   const env = { PATH: `${join(root, 'dist/shims')}:${process.env['PATH']}` };
   expect(await execa('bash', ['-c', script], { env })).toMatchObject({
     stdout: 'list\ncomplete -o default -F _etcdctl etcdctl',

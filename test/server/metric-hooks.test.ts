@@ -1,4 +1,5 @@
 /** What the metrics of a member show. The disk is simulated, and the leader is a list of entries. */
+import { setImmediate as turn } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { seededRandom } from '../../src/base/prng.ts';
 import { confChangeType, emptyConfState } from '../../src/etcd/proto/raftpb.ts';
@@ -75,6 +76,7 @@ it('a snapshot of the leader shows while it is put in place', async () => {
   const confState = { ...emptyConfState, voters: members.map(({ id }) => id) };
   const data = encodeV2Store({ members, removed: [], version: null });
   expect(await sim.sendSnapshot({ data, metadata: { confState, index, term: leaderTerm } }, database)).toBe(true);
+  await turn();
   expect(samples('etcd_server_snapshot_apply_in_progress_total')).toEqual(['1']);
   expect(await sim.reaches(index)).toBe(true);
   await sim.settle();

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { keyValue } from '../../../src/etcd/proto/mvccpb-tables.ts';
-import { parseSize, registrations, discoveryStateOf } from '../../../src/server/discovery/roster.ts';
+import { discoveryStateOf, parseSize, registrations } from '../../../src/server/discovery/roster.ts';
 
 const entry = (key: string, createRevision: number, value = `${key}=url`) =>
   keyValue.create({ key: Buffer.from(key), value: Buffer.from(value), createRevision });
@@ -9,11 +9,7 @@ it('the founders are the first to register, whatever the order of their keys', (
   const registered = registrations([entry('a', 9), entry('b', 7), entry('c', 5), entry('d', 2, 'no member')]);
   const states = (size: number) =>
     ['a', 'b', 'x'].map((key) => discoveryStateOf({ key, value: `${key}=url` }, registered, size));
-  expect(states(2)).toEqual([
-    { type: 'full' },
-    { type: 'complete', initialCluster: 'c=url,b=url' },
-    { type: 'full' },
-  ]);
+  expect(states(2)).toEqual([{ type: 'full' }, { type: 'complete', initialCluster: 'c=url,b=url' }, { type: 'full' }]);
   expect(states(4).map(({ type }) => type)).toEqual(['waiting', 'waiting', 'unregistered']);
 });
 
