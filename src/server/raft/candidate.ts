@@ -3,7 +3,7 @@
  * that cannot win then disturbs nobody (thesis §9.6).
  */
 import { type Message, messageType, newMessage } from '../../etcd/proto/raftpb.ts';
-import { ElectionTimer } from './election-timer.ts';
+import type { ElectionTimer } from './election-timer.ts';
 import type { State } from './state.ts';
 
 /** `transfer` is an election that the leader has asked for (thesis §3.10). */
@@ -27,9 +27,9 @@ export class Candidate {
   readonly #votes = new Map<bigint, boolean>();
 
   /** Unless this is a pre-vote, the node has just begun a term and voted for itself. */
-  constructor(state: State, campaign: Campaign) {
+  constructor(state: State, campaign: Campaign, timer: ElectionTimer) {
     this.name = campaign === 'pre-vote' ? 'pre-candidate' : 'candidate';
-    this.timer = new ElectionTimer(state.settings);
+    this.timer = timer;
     this.#state = state;
     this.#campaign = campaign;
     this.#term = campaign === 'pre-vote' ? state.term + 1 : state.term;

@@ -20,7 +20,7 @@ import {
 import { confChange } from '../../etcd/proto/raftpb-tables.ts';
 import { type Campaign, Candidate, isForTransfer } from './candidate.ts';
 import type { Configuration } from './configuration.ts';
-import type { ElectionTimer } from './election-timer.ts';
+import { ElectionTimer } from './election-timer.ts';
 import type { RoleName } from './events.ts';
 import { Follower } from './follower.ts';
 import { Leader } from './leader.ts';
@@ -49,6 +49,8 @@ export class Raft {
   readonly log: LogView;
   readonly #state: State;
   #role: Role;
+  /** The commit index as of the last flush, which has sent it to the followers. */
+  #announced = 0;
 
   constructor(settings: RaftSettings, stored: Stored) {
     const state = new State(settings, stored);
@@ -244,7 +246,10 @@ export class Raft {
       state.term++;
       state.vote = state.id;
     }
-    this.#become(new Candidate(state, campaign)).requestVotes();
+    // An early pre-vote may go unanswered, because the others still protect their leader. It must not delay the regular one.
+    const running = campaign === 'pre-vote' && this.#role.name !== 'leader' ? this.#role.timer : null;
+    const timer = running !== null && running.left > 0 ? running : new ElectionTimer(state.settings);
+    this.#become(new Candidate(state, campaign, timer)).requestVotes();
     this.#decideElection();
   }
 
@@ -316,7 +321,8 @@ export class Raft {
 
   /** Returns what follows from all calls since the last flush. */
   flush(): Output {
-    const { outbox, term, vote, reads } = this.#state;
+    const { log, outbox, term, vote, reads } = this.#state;
+    this.#announced = log.committed;
     if (this.#role.name === 'leader') this.#role.flush();
     const save = outbox.takeSave(term, vote);
     return { messages: outbox.takeMessages(), save, reads: reads.splice(0) };
@@ -334,17 +340,23 @@ export class Raft {
     return this.#state.outbox.takeCommit();
   }
 
-  /** Whether there are entries to apply. They must be on this node's own disk, so that the state machine is never ahead of the log there. */
-  get canApply(): boolean {
+  /**
+   * The last entry that may be applied. It is on this node's own disk, so that the state machine is never ahead of the log there. Its commit
+   * was announced, so that no client learns of it before the followers.
+   */
+  get #applicable(): number {
     const { log } = this.#state;
-    return log.applied < log.committed && log.applied < log.durable && !log.isInstalling;
+    return log.isInstalling ? 0 : Math.min(this.#announced, log.durable);
   }
 
-  /** Returns the next batch of entries to apply. Call this after a flush, so that followers learn of a commit before any client does. */
+  get canApply(): boolean {
+    return this.log.applied < this.#applicable;
+  }
+
+  /** Returns the next batch of entries to apply. */
   toApply(): Entry[] {
     const { log, settings } = this.#state;
-    if (!this.canApply) return [];
-    return log.slice(log.applied + 1, Math.min(log.committed, log.durable), settings.maxSizePerMsg);
+    return this.canApply ? log.slice(log.applied + 1, this.#applicable, settings.maxSizePerMsg) : [];
   }
 
   /** Must be called when an entry that changes the members is applied. */

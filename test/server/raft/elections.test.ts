@@ -15,6 +15,16 @@ describe('a follower that hears no leader', () => {
     expect(cluster.raft(2).electionTimer).toBe(null);
   });
 
+  test('is not held back by early campaigns, which real members ignore while they wait for their leader', () => {
+    const cluster = Cluster.led(3);
+    const left = cluster.raft(2).electionTimer?.left ?? 0;
+    for (let tick = 1; tick < left; tick++) {
+      cluster.campaign(2);
+      cluster.tick(2);
+    }
+    expect(cluster.raft(2).electionTimer?.left).toBe(1);
+  });
+
   test('raises no term while it is cut off, and disturbs nobody when it returns', () => {
     const cluster = Cluster.led(3);
     cluster.isolate(3);

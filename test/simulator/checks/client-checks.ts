@@ -24,14 +24,6 @@ export interface Asked {
   readonly appliedIndex: number;
 }
 
-/** A request, and how far its member was when it answered. */
-export interface Answered {
-  readonly asked: Asked;
-  /** The last entry that the member had applied, and whether it was in the middle of the next. */
-  readonly appliedIndex: number;
-  readonly isChanging: boolean;
-}
-
 /** One attempt of a call. It has no number unless it has reached a member. */
 interface Attempted {
   readonly number: number | null;
@@ -142,18 +134,15 @@ export class ClientChecks {
       );
   }
 
-  /**
-   * Checks a read: it must show the state after one of the entries that its member has applied during the call. An entry that takes long may
-   * be complete a moment before it counts as applied.
-   */
+  /** Checks a read: it must show the state after one of the entries that its member has applied during the call, up to `lastIndex`. */
   read(
-    { asked, appliedIndex, isChanging }: Answered,
+    asked: Asked,
+    lastIndex: number,
     isLinearizable: boolean,
     text: string,
     expected: (now: Revisions) => string,
   ): void {
     const model = this.#model;
-    const lastIndex = Math.min(appliedIndex + Number(isChanging), model.appliedIndex);
     let index = lastIndex;
     while (index >= asked.appliedIndex && expected(model.after(index)) !== text) index--;
     if (index < asked.appliedIndex)

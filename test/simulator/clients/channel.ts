@@ -10,7 +10,7 @@ import {
 import type { RpcError } from '../../../src/etcd/grpc/status.ts';
 import { type MethodPath, messagesOf, type RequestOf, type ResponseOf } from '../../../src/etcd/proto/methods.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
-import type { Answered, Asked } from '../checks/client-checks.ts';
+import type { Asked } from '../checks/client-checks.ts';
 import type { Cluster } from '../cluster.ts';
 import { oneOf } from '../one-of.ts';
 import type { Machine } from '../world/machine.ts';
@@ -41,9 +41,13 @@ export interface Course {
   failure: CallFailure | null;
 }
 
-export interface Reply<Response> extends Answered {
+export interface Reply<Response> {
+  readonly asked: Asked;
   readonly outcome: Result<Readonly<Response>, RpcError>;
   readonly member: LocalMember;
+  /** The last entry that the member had applied when it answered, and whether it was in the middle of the next. */
+  readonly appliedIndex: number;
+  readonly isChanging: boolean;
 }
 
 /** Gets null if the client has given up or lost its connection. It runs as a check, after the model has caught up with the member. */

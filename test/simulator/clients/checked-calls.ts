@@ -147,7 +147,7 @@ export function read(
   const expected = (now: Revisions): string =>
     isTxn ? readTxnAnswer(model.keys, request, now) : readAnswer(model.keys, request, now);
   const check = (reply: Reply<unknown> | null, text: string | null): void => {
-    if (reply !== null && text !== null) clients.read(reply, isLinearizable, text, expected);
+    if (reply !== null && text !== null) clients.read(reply.asked, reply.appliedIndex, isLinearizable, text, expected);
     done(reply);
   };
   const how = { ...options, isLinearizable };
@@ -180,7 +180,9 @@ export function readInChunks(
     const isCut = kvs.length > 0 && reply?.outcome.ok === false;
     const text = textOf(reply, ({ rangeResponse: last }) => (last === null ? 'nothing' : rangeText({ ...last, kvs })));
     if (reply !== null && text !== null && !isCut)
-      clients.read(reply, isLinearizable, text, (now) => readAnswer(model.keys, request, now));
+      clients.read(reply.asked, reply.appliedIndex, isLinearizable, text, (now) =>
+        readAnswer(model.keys, request, now),
+      );
     done(reply);
   });
 }

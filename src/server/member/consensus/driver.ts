@@ -124,7 +124,8 @@ export class RaftDriver {
 
   /** Continues to apply entries. Called when the database has caught up, at least a little, or when an entry that took long is done. */
   resumeApplying(): void {
-    if (this.#isApplyHeld) this.runNow();
+    if (this.#isInPass) this.wake();
+    else if (this.#isApplyHeld) this.#apply();
   }
 
   /** Writes the commit index of the last pass, without a sync. It precedes everything that the WAL is given after this call. */
@@ -153,14 +154,12 @@ export class RaftDriver {
 
   /** Runs a pass without waiting for the end of the turn. */
   readonly runNow = (): void => {
-    if (this.#isInPass) this.wake();
-    if (this.#isInPass || this.#stopped) return;
+    if (this.#stopped) return;
     this.#isInPass = true;
     this.#proposals.tidy();
     if (!this.#proposals.isEmpty && this.#reachesLeader()) this.#proposals.handTo(this.raft);
-    do this.#flush();
-    while (this.#applyBatch());
-    this.#isInPass = false;
+    this.#flush();
+    this.#apply();
   };
 
   /** A proposal to a leader that has just died would be lost, and its client would wait until it times out. So it waits here for the next. */
@@ -208,16 +207,17 @@ export class RaftDriver {
     this.#ports.diskFailed(error instanceof Error ? error : new Error(String(error)));
   };
 
-  /** Applies the next committed entries, as far as the state takes them. Returns whether to go on with more. */
-  #applyBatch(): boolean {
+  /** Applies committed entries, as far as the state takes them. */
+  #apply(): void {
     const { raft } = this;
+    this.#isInPass = true;
+    while (raft.canApply && !this.#stopped && this.#ports.mayApply()) {
+      const entries = raft.toApply();
+      const last = entries[this.#ports.apply(entries) - 1];
+      if (last === undefined) break;
+      raft.applied(last.index);
+    }
     this.#isApplyHeld = raft.canApply;
-    if (!this.#isApplyHeld || this.#stopped || !this.#ports.mayApply()) return false;
-    const entries = raft.toApply();
-    const last = entries[this.#ports.apply(entries) - 1];
-    if (last === undefined) return false;
-    raft.applied(last.index);
-    this.#isApplyHeld = raft.canApply;
-    return this.#isApplyHeld && !this.#stopped;
+    this.#isInPass = false;
   }
 }
