@@ -12,9 +12,15 @@ function post(cluster: Cluster, path: string, request: object): Promise<Response
   return fetch(`${cluster.endpoints[0]}/v3/${path}`, { method: 'POST', body: JSON.stringify(request) });
 }
 
+async function failToWrite(cluster: Cluster): Promise<void> {
+  await cluster.disk('leader', { fail: 'EIO' });
+  // A member notices such a disk at its next write. That may have been one of its own.
+  await post(cluster, 'kv/put', { key: 'Yg==' }).catch(() => undefined);
+}
+
 it.for([
   ['is stopped', (cluster: Cluster) => cluster.stop('leader')],
-  ['cannot write any more', (cluster: Cluster) => cluster.disk('leader', { fail: 'EIO' })],
+  ['cannot write any more', failToWrite],
 ] as const)('a watch ends with an error line and a complete answer when its member %s', async ([, end]) => {
   await using cluster = await startCluster({ members: 1 });
   const watch = await post(cluster, 'watch', { create_request: { key: 'YQ==' } });

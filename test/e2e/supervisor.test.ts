@@ -40,11 +40,12 @@ describe('clusterctl start', () => {
   it('runs all entries, and ends when they have ended', async () => {
     const run = startCase('01-simple');
     expect(await run.ended).toEqual({ code: 0, signal: null });
-    expect(run.lines).toEqual([
+    // Only the lines of one process have an order.
+    expect(run.lines.toSorted((x, y) => x.charCodeAt(0) - y.charCodeAt(0))).toEqual([
       'a | Starting a on port 5000',
-      'bb | Starting bb on port 5100',
       'a | hello from a',
       'a | exited with code 0',
+      'bb | Starting bb on port 5100',
       'bb | hello from bb',
       'bb | exited with code 0',
     ]);

@@ -1,6 +1,5 @@
 /** What the metrics of a member show. The disk is simulated, and the leader is a list of entries. */
-import { setImmediate as turn } from 'node:timers/promises';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { seededRandom } from '../../src/base/prng.ts';
 import { confChangeType, emptyConfState } from '../../src/etcd/proto/raftpb.ts';
 import type { NewCluster } from '../../src/server/cluster/bootstrap.ts';
@@ -75,10 +74,16 @@ it('a snapshot of the leader shows while it is put in place', async () => {
   const { members } = cluster;
   const confState = { ...emptyConfState, voters: members.map(({ id }) => id) };
   const data = encodeV2Store({ members, removed: [], version: null });
+  const { rename } = SimDisk.prototype;
+  let whileRenamed: readonly string[] = [];
+  const spy = vi.spyOn(SimDisk.prototype, 'rename').mockImplementation(function (this: SimDisk, from, to) {
+    if (to.endsWith('/db')) whileRenamed = samples('etcd_server_snapshot_apply_in_progress_total');
+    return rename.call(this, from, to);
+  });
+  onTestFinished(() => spy.mockRestore());
   expect(await sim.sendSnapshot({ data, metadata: { confState, index, term: leaderTerm } }, database)).toBe(true);
-  await turn();
-  expect(samples('etcd_server_snapshot_apply_in_progress_total')).toEqual(['1']);
   expect(await sim.reaches(index)).toBe(true);
+  expect(whileRenamed).toEqual(['1']);
   await sim.settle();
   expect(samples('etcd_server_snapshot_apply_in_progress_total')).toEqual(['0']);
 });

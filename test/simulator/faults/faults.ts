@@ -158,8 +158,9 @@ export function carryOut(cluster: Cluster, fault: Fault): void {
     case 'removeMember':
       onTarget(cluster, fault, ({ memberId }) =>
         cluster.leader()?.runMember((member) => {
-          // Some members must remain when one is down permanently.
-          if (member.membership.votingMembers().length > 2) void member.removeMember(memberId);
+          // Some members must remain when one is down permanently. One that has not started cannot join once the members have changed.
+          const started = member.membership.votingMembers().filter(({ name }) => name !== '');
+          if (started.length > 2) void member.removeMember(memberId);
         }),
       );
       return;
