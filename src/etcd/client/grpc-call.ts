@@ -39,7 +39,8 @@ export class GrpcCall {
       this.#trailers = trailers;
     });
     stream.on('data', (chunk: Buffer) => this.#read(chunk));
-    stream.on('end', () => stream.end()); // once the server has ended the call, it reads nothing more
+    // Once the server has ended the call, it reads nothing more. If that happened during a pause, Node may never close the stream by itself.
+    stream.on('end', () => (stream.closed ? stream.destroy() : stream.end()));
     stream.on('error', () => {}); // `close` follows, and explains it
     stream.on('close', () => {
       if (!this.#isOver) this.#end(this.#failure ?? this.#outcome());

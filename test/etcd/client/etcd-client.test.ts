@@ -485,6 +485,28 @@ describe('a stream of answers', () => {
     expect({ blobs, failure: stream.failure }).toEqual({ blobs: ['key'], failure: null });
   });
 
+  it('ends although the server has finished it while the reader was behind', async () => {
+    let isAnswered = false;
+    const { address } = await serve((stream, path) => {
+      if (path === range) return answerWith(stream, range, {});
+      stream.resume().on('close', () => {
+        isAnswered = true;
+      });
+      answerWith(stream, snapshot, { blob: key });
+    });
+    const client = clientOf([address]);
+    const heard: unknown[] = [];
+    const call = await client.stream(snapshot, { message: () => heard.push('blob'), end: (end) => heard.push(end) });
+    if (!call.ok) throw new Error(call.error.message);
+    call.value.pause();
+    call.value.send({});
+    call.value.finish();
+    await expect.poll(() => isAnswered, { timeout: 10_000 }).toBe(true);
+    await outcomeOf(client, range); // on the same connection, so the end has arrived
+    call.value.resume();
+    await expect.poll(() => heard, { timeout: 10_000 }).toEqual(['blob', null]);
+  });
+
   it('says why it has broken off', async () => {
     const { address } = await serve((stream) => fail(stream, 13, 'broken'));
     const stream = new ServerStream(clientOf([address]), snapshot, {});
