@@ -89,7 +89,7 @@ function change(auth: AuthStore, body: Exclude<AuthBody, ReadingBody>): RpcError
 /** Only root may use this service, except for logging in. Users may ask about themselves and their own roles. */
 function refuse(auth: AuthStore, body: AuthBody, requester: AuthInfo): RpcError | null {
   if (body.type === 'authenticate') return null;
-  const refusal = auth.permissions.refuseAdmin(requester);
+  const refusal = auth.permissions.requireAdmin(requester);
   if (refusal === null) return null;
   const { username } = requester;
   const isOwn =

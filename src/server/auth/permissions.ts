@@ -61,14 +61,14 @@ export class Permissions {
 
   /** Does the same for a set of keys, however large it is. */
   refuseAny(requester: AuthInfo, use: KeyUse, next: NextKey): RpcError | null {
-    if (this.refuseAdmin(requester) === null || next(firstKey) === null) return null;
+    if (this.requireAdmin(requester) === null || next(firstKey) === null) return null;
     const refusal = this.#refuseUnknown(requester);
     if (refusal !== null) return refusal;
     return this.#rightsOf(requester.username)[use].coverAll(next) ? null : rpcErrors.permissionDenied;
   }
 
   /** Returns why a user may not do what only users with the role `root` may do, or null. */
-  refuseAdmin({ username }: AuthInfo): RpcError | null {
+  requireAdmin({ username }: AuthInfo): RpcError | null {
     if (!this.#facts.isEnabled) return null;
     if (username === '') return rpcErrors.userEmpty;
     if (this.#facts.user(username) === null) return rpcErrors.userNotFound;

@@ -19,8 +19,8 @@ export function ownerOf(token: string, auth: AuthStore, tokens: Tokens): Result<
 }
 
 /** Returns why the owner of a token may not do what only root may do, or null. An empty token means that the client has none. */
-export function refuseAdminWith(token: string, auth: AuthStore, tokens: Tokens): RpcError | null {
+export function requireAdminWith(token: string, auth: AuthStore, tokens: Tokens): RpcError | null {
   if (!auth.isEnabled) return null;
   const owner = token === '' ? ok(nobody) : ownerOf(bareToken(token), auth, tokens);
-  return owner.ok ? auth.permissions.refuseAdmin(owner.value) : owner.error;
+  return owner.ok ? auth.permissions.requireAdmin(owner.value) : owner.error;
 }

@@ -12,7 +12,7 @@ import { formatId, memberId } from '../cluster/ids.ts';
 import { formatInitialCluster, parseInitialCluster } from '../cluster/peer-urls.ts';
 import type { DiscoveryConfig, EtcdConfig } from '../config/config.ts';
 import type { Logger } from '../log/logger.ts';
-import { parseSize, type Registration, registrations, discoveryStateOf } from './roster.ts';
+import { discoveryStateOf, parseSize, type Registration, registrations } from './roster.ts';
 
 /** The pause after a failed request. */
 const retryMs = 2_000;

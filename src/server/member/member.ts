@@ -11,7 +11,7 @@ import type { Entry, Message } from '../../etcd/proto/raftpb.ts';
 import type { Release } from '../../etcd/releases.ts';
 import type { AlarmEntry, ApplyResponse } from '../apply/response.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
-import { refuseAdminWith } from '../auth/token-owner.ts';
+import { requireAdminWith } from '../auth/token-owner.ts';
 import type { TokenProvider } from '../auth/token-provider.ts';
 import type { DowngradeInfo, Membership } from '../cluster/membership.ts';
 import type { EtcdConfig } from '../config/config.ts';
@@ -277,7 +277,7 @@ export class LocalMember implements MemberApi {
    * `caller` is that member.
    */
   async promoteHere(id: bigint, token: string, caller: Caller): Promise<Result<readonly ClusterMember[], RpcError>> {
-    const refusal = refuseAdminWith(token, this.auth, this.tokens);
+    const refusal = requireAdminWith(token, this.auth, this.tokens);
     return refusal === null ? this.#consensus.reconfiguration.promote(id, caller) : err(refusal);
   }
 

@@ -124,7 +124,7 @@ export class KeyEntries {
   }
 
   /** Records the deletion of a key, which must exist. */
-  bury(row: number, deleteMain: number, deleteSub: number): void {
+  addTombstone(row: number, deleteMain: number, deleteSub: number): void {
     const numbers = this.#rowSegment(row).numbers;
     const at = (row & (rowsPerSegment - 1)) * rowNumbers;
     const oldFlags = numbers[at + flags] as number;

@@ -93,7 +93,7 @@ export class KeyIndex {
         const row = this.#tree.valueAt(this.#leaf, slot);
         if (!this.#entries.isAlive(row)) continue;
         const leased = this.#entries.isLeased(row);
-        this.#entries.bury(row, main, onDelete(this.#tree.keyAt(this.#leaf, slot), leased));
+        this.#entries.addTombstone(row, main, onDelete(this.#tree.keyAt(this.#leaf, slot), leased));
         deletedHere++;
       }
       deleted += deletedHere;

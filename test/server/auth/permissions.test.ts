@@ -68,17 +68,17 @@ describe('permissions', () => {
 
   it('of administrators come from the role root alone', () => {
     const checked = permissions();
-    expect(checked.refuseAdmin({ username: '', authRevision: 0 })).toBe(rpcErrors.userEmpty);
-    expect(checked.refuseAdmin(now('nobody'))).toBe(rpcErrors.userNotFound);
-    expect(checked.refuseAdmin(now('ann'))).toBe(rpcErrors.permissionDenied);
-    expect(checked.refuseAdmin(now('root'))).toBeNull();
+    expect(checked.requireAdmin({ username: '', authRevision: 0 })).toBe(rpcErrors.userEmpty);
+    expect(checked.requireAdmin(now('nobody'))).toBe(rpcErrors.userNotFound);
+    expect(checked.requireAdmin(now('ann'))).toBe(rpcErrors.permissionDenied);
+    expect(checked.requireAdmin(now('root'))).toBeNull();
   });
 
   it('do not matter while authentication is off', () => {
     const checked = permissions(false);
     const stranger = { username: '', authRevision: 0 };
     expect(checked.refuse(stranger, 'write', bytes('a'), bytes('\0'))).toBeNull();
-    expect(checked.refuseAdmin(stranger)).toBeNull();
+    expect(checked.requireAdmin(stranger)).toBeNull();
     expect(checked.refuseAny(stranger, 'write', () => bytes('a'))).toBeNull();
   });
 

@@ -7,7 +7,7 @@ import { nodeClock } from '../../../src/base/node-ports.ts';
 import { err, ok } from '../../../src/base/result.ts';
 import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import { AuthStore } from '../../../src/server/auth/auth-store.ts';
-import { refuseAdminWith } from '../../../src/server/auth/token-owner.ts';
+import { requireAdminWith } from '../../../src/server/auth/token-owner.ts';
 import { hashLoggedPassword } from '../../../src/server/login/bcrypt.ts';
 import { Promotions } from '../../../src/server/member/consensus/promotions.ts';
 import { answerPromotion, promoteAt } from '../../../src/server/peer/questions/promotion.ts';
@@ -29,7 +29,7 @@ const member = {
       decide(asker);
       return new Promise(() => {});
     }
-    const refusal = refuseAdminWith(token, auth, tokens);
+    const refusal = requireAdminWith(token, auth, tokens);
     return refusal === null ? ok([]) : err(refusal);
   },
 };

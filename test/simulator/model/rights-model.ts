@@ -3,7 +3,7 @@ import { type RpcError, rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import type { RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import type { AuthInfo } from '../../../src/etcd/proto/raft-internal.ts';
 import { textOf } from './key-history.ts';
-import { type Grant, grantType, refuseAdmin, type Users } from './users-model.ts';
+import { type Grant, grantType, requireAdmin, type Users } from './users-model.ts';
 
 type KeysOfLease = (id: bigint) => readonly string[];
 
@@ -26,7 +26,7 @@ export function refuseLeased(
   type: number,
   keys: readonly string[],
 ): RpcError | null {
-  return refuseAdmin(users, requester) === null ? null : refuse(users, requester, singles(type, keys));
+  return requireAdmin(users, requester) === null ? null : refuse(users, requester, singles(type, keys));
 }
 
 /** The user must have been recognised after the last change of users and roles. */

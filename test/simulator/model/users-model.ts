@@ -32,7 +32,7 @@ export const noUsers: Users = { isEnabled: false, revision: 1, accounts: new Map
 export const grantType = { read: 0, write: 1, both: 2 } as const;
 
 /** Returns why somebody may not do what needs the role root, or null. */
-export function refuseAdmin({ isEnabled, accounts }: Users, requester: AuthInfo | null): RpcError | null {
+export function requireAdmin({ isEnabled, accounts }: Users, requester: AuthInfo | null): RpcError | null {
   const name = requester?.username ?? '';
   if (!isEnabled || accounts.get(name)?.roles.includes('root') === true) return null;
   if (name === '') return rpcErrors.userEmpty;
@@ -49,7 +49,7 @@ export function usersAfter(
   const isOwn =
     (body.type === 'authUserGet' && body.request.name === name) ||
     (body.type === 'authRoleGet' && users.accounts.get(name)?.roles.includes(body.request.role) === true);
-  const outcome = (isOwn ? null : refuseAdmin(users, requester)) ?? answerTo(users, body) ?? changed(users, body);
+  const outcome = (isOwn ? null : requireAdmin(users, requester)) ?? answerTo(users, body) ?? changed(users, body);
   if (typeof outcome === 'string') return { users, text: outcome };
   return 'code' in outcome
     ? { users, text: answerText.error(outcome.message) }

@@ -126,7 +126,7 @@ export function registerAuth(
     else call.fail(refusal);
   };
   const refuseStatus: Check = (permissions, requester) =>
-    member.release.authStatusIsFor === 'root' ? permissions.refuseAdmin(requester) : null;
+    member.release.authStatusIsFor === 'root' ? permissions.requireAdmin(requester) : null;
   server.addUnary(
     '/etcdserverpb.Auth/AuthStatus',
     unary(admission, {

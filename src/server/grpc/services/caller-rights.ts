@@ -61,7 +61,7 @@ export class CallerRights {
 
   /** Returns why a call may not be made that is only for users with the role `root`, or null. */
   refuseAllButRoot(call: CallContext): RpcError | null {
-    return this.refuse(call, (permissions, requester) => permissions.refuseAdmin(requester));
+    return this.refuse(call, (permissions, requester) => permissions.requireAdmin(requester));
   }
 
   /** Returns why a call may not be made that any user may make, or null. */

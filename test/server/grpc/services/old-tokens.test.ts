@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { rpcErrors } from '../../../../src/etcd/grpc/status.ts';
 import { AuthStore } from '../../../../src/server/auth/auth-store.ts';
-import { refuseAdminWith } from '../../../../src/server/auth/token-owner.ts';
+import { requireAdminWith } from '../../../../src/server/auth/token-owner.ts';
 import { hashLoggedPassword } from '../../../../src/server/login/bcrypt.ts';
 import { MemoryBackend } from '../../../support/memory-backend.ts';
 import { openCalls, outcomesWith } from '../../../support/open-calls.ts';
@@ -43,7 +43,7 @@ it("root's old token is good for nothing after the password has changed", async 
     'grpc.health.v1.Health/Check',
     'grpc.health.v1.Health/Watch',
   ]);
-  expect(refuseAdminWith(token, auth, served.member.tokens)).toBe(rpcErrors.authOldRevision);
+  expect(requireAdminWith(token, auth, served.member.tokens)).toBe(rpcErrors.authOldRevision);
   expect(await outcomes(tokenOf('root'), [addRole('a')])).toEqual(['ok']);
 });
 
