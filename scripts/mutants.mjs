@@ -61,6 +61,7 @@ function parse(text, file) {
 function editsOf({ name, hunks }, sources) {
   const edits = new Map();
   for (const { path, before, after } of hunks) {
+    if (before.join('\n') === after.join('\n')) throw new Error(`${name}: an edit of ${path} changes nothing`);
     const found = sources.filter((source) => source.endsWith(`/${path}`));
     if (found.length !== 1) throw new Error(`${name}: ${path} is the end of ${found.length} paths`);
     const [source] = found;
