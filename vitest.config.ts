@@ -27,6 +27,7 @@ const e2eWorkers = Math.max(4, availableParallelism() - 1);
 
 /** These end-to-end tests take long, and look at what seldom changes. CI runs them, as does whoever names them. */
 const slow = [
+  '*.slow',
   'chaos-run',
   'client-certificates',
   'client-port',
@@ -82,9 +83,7 @@ const ofSystem = /\/(?:platforms|process-links|supervisor-stopping|supervisor-te
 const areFilesNamed = process.argv.some((word) => word.includes('test/'));
 const areAllWanted = isFull || areFilesNamed;
 const elsewhere = 'the tests with real etcd, the long tests and the simulations (.ci/run, .ci/deep)';
-const leftOut = isFull
-  ? elsewhere
-  : `${slow.length} slow end-to-end files and 7/8 of each sweep (TEST_SWEEPS=full); ${elsewhere}`;
+const leftOut = isFull ? elsewhere : `the slow end-to-end files and 7/8 of each sweep (TEST_SWEEPS=full); ${elsewhere}`;
 
 const onPrograms = ['test/e2e', 'test/interop', 'test/long'];
 const integration = integrationTests(onPrograms);

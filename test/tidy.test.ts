@@ -284,6 +284,15 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'src/base/files',
     'src/base',
   ],
+  'src/chaos/explore': [
+    ...aboutMembers,
+    'src/run',
+    'src/chaos',
+    'src/faults',
+    'src/supervisor',
+    'src/base/files',
+    'src/base',
+  ],
   // Programs import this. It asks a supervisor, as the commands do.
   'src/library': [
     'src/base/launch',
@@ -318,6 +327,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
 };
 
+/** These import no package at all. Any other file whose first comment says "Pure." may import those that only compute. */
 const pureFolders = [
   releases,
   'src/base',
@@ -454,7 +464,8 @@ const impureParts = [
   .map((part) => `src/base/${part}`)
   .concat('src/supervisor/export/yaml-file.ts');
 const impure =
-  /\b(?:setTimeout|setInterval|setImmediate|queueMicrotask|Math\.random|Date\.now|new Date|performance\.now|process\.(?:env|hrtime|nextTick))\b/;
+  /\b(?:setTimeout|setInterval|setImmediate|queueMicrotask|Math\.random|Date\.now|new Date(?!\([^)])|performance\.now|process\.(?:env|hrtime|nextTick))\b/;
+const impureModule = /^(?:execa|node:(?:child_process|dgram|dns|fs|http|net|os|timers|tls|worker_threads))/;
 
 function layerOf(file: string): string {
   const layers = Object.keys(mayImport).filter((layer) => file === layer || file.startsWith(`${layer}/`));
@@ -542,14 +553,19 @@ describe('the source tree', () => {
 
   it('pure folders touch no I/O, clock, randomness or environment', () => {
     const violations: string[] = [];
-    const isPure = (file: string) =>
+    const isCore = (file: string) =>
       pureFolders.some((folder) => within(file, folder)) && !impureParts.some((part) => within(file, part));
-    for (const file of sources.filter(isPure)) {
+    const saysPure = (file: string) => /\bPure[.:]/.test(readFileSync(join(root, file), 'utf8').split('*/', 1).join());
+    for (const file of sources.filter((one) => isCore(one) || saysPure(one))) {
       for (const specifier of importsOf(file)) {
-        if (!specifier.startsWith('.')) violations.push(`${file} imports ${specifier}`);
+        if (isCore(file) ? !specifier.startsWith('.') : impureModule.test(specifier))
+          violations.push(`${file} imports ${specifier}`);
       }
       const code = readFileSync(join(root, file), 'utf8').replace(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, '');
-      const found = impure.exec(code);
+      // A file may have a `process` of its own.
+      const found = impure.exec(
+        /\bprocess[:,)\]]|const process\b/.test(code) ? code.replaceAll('process.env', '') : code,
+      );
       if (found !== null) violations.push(`${file} uses ${found[0]}`);
     }
     expect(violations).toEqual([]);
