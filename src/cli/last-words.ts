@@ -1,7 +1,9 @@
 /** The last lines of failed processes, which stay on the screen when the dashboard has closed. */
+
 import { stripVTControlCharacters } from 'node:util';
 import { parseObject } from '../base/json-check.ts';
 import { plainText } from '../base/plain-text.ts';
+import { abridged } from '../base/shortened.ts';
 import type { Run } from '../run/run.ts';
 import { HistoryReader } from '../supervisor/history/reader.ts';
 import { lastLines } from '../supervisor/output/last-lines.ts';
@@ -57,5 +59,5 @@ export function readableLine(line: string): string {
   const { level, msg, error } = parseObject(line) ?? {};
   const parts = [level, msg, error].filter((part) => typeof part === 'string');
   const text = stripVTControlCharacters(typeof msg === 'string' ? parts.join(': ') : line);
-  return text.length > lineLengthMax ? `${text.slice(0, lineLengthMax)}…` : text;
+  return abridged(text, lineLengthMax);
 }

@@ -1,6 +1,7 @@
 /** Reads the role of a member of a declared cluster from what it has answered or logged. */
 
 import { err, ok, type Result } from '../../base/result.ts';
+import { abridged } from '../../base/shortened.ts';
 import type { RolePatterns, RoleQuery } from '../config/clusters.ts';
 import { LinePattern } from '../output/line-pattern.ts';
 import { withTimeLimit } from '../output/time-limit.ts';
@@ -109,5 +110,5 @@ function textAt(json: unknown, path: string): string | null {
 
 /** Returns the beginning of a text on one line, in quotes. */
 export function quoted(text: string): string {
-  return JSON.stringify(text.length <= quotedCharsMax ? text : `${text.slice(0, quotedCharsMax)}…`);
+  return JSON.stringify(abridged(text, quotedCharsMax));
 }
