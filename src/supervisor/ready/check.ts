@@ -20,6 +20,8 @@ export type ReadyCheck =
       readonly otherUrl?: string;
       /** The status is that of the page where a browser would end up. */
       readonly followsRedirects?: true;
+      /** While the process is ready, the check only connects. Most servers log each request. */
+      readonly isQuiet?: true;
     } & Timing)
   /** A line of its output, on either stream, matches the regular expression. */
   | { readonly type: 'log'; readonly pattern: string }

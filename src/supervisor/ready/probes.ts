@@ -1,5 +1,6 @@
 /** Probes a process from outside, once. Does it listen, does it answer, or does a command succeed? */
 
+import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { unreachable } from '../../base/assert.ts';
 import { withDeadline } from '../../base/deadline.ts';
@@ -14,6 +15,7 @@ import type { ReadyCheck } from './check.ts';
 
 /** The checks that look at the process. The others wait for an event. */
 export type PolledCheck = Exclude<ReadyCheck, { type: 'started' | 'finished' | 'log' }>;
+type HttpCheck = Extract<ReadyCheck, { type: 'http' }>;
 
 /** Makes one attempt. Never rejects. Ends after `timeoutMs`, or at once when `signal` aborts. */
 export function probe(check: PolledCheck, place: ShellPlace, signal: AbortSignal): Promise<Result<void, string>> {
@@ -39,6 +41,26 @@ export function etcdHealth(endpoint: MemberEndpoint, timeoutMs: number): Promise
   return probe(check, { cwd: '/', env: {} }, new AbortController().signal);
 }
 
+/** Resolves to whether the server of an HTTP check accepts a connection. Sends no request. */
+export async function stillListens({ url, otherUrl, timeoutMs }: HttpCheck, signal: AbortSignal): Promise<boolean> {
+  for (const address of otherUrl === undefined ? [url] : [url, otherUrl])
+    if ((await withDeadline(timeoutMs, signal, (limit) => accepts(new URL(address), limit))).ok) return true;
+  return false;
+}
+
+async function accepts(url: URL, signal: AbortSignal): Promise<Result<void, string>> {
+  const socket = connectUnverified(url).on('error', () => {});
+  try {
+    // Servers log a handshake that is broken off.
+    await once(socket, url.protocol === 'https:' ? 'secureConnect' : 'connect', { signal });
+    socket.destroySoon();
+    return ok(undefined);
+  } catch (error) {
+    socket.destroy();
+    return err(messageOf(error));
+  }
+}
+
 function connects(port: number, signal: AbortSignal): Promise<Result<void, string>> {
   return new Promise((resolve) => {
     const socket = createConnection({ port, host: 'localhost', signal });
@@ -51,7 +73,7 @@ function connects(port: number, signal: AbortSignal): Promise<Result<void, strin
 }
 
 async function answers(
-  { url, otherUrl, status, followsRedirects }: Extract<PolledCheck, { type: 'http' }>,
+  { url, otherUrl, status, followsRedirects }: HttpCheck,
   signal: AbortSignal,
 ): Promise<Result<void, string>> {
   /** Resolves to the status, or to the reason why there is none. */

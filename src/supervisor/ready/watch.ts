@@ -3,7 +3,7 @@
 import type { ShellPlace } from '../../base/shell.ts';
 import { LinePattern } from '../output/line-pattern.ts';
 import { describeCheck, type ReadyCheck } from './check.ts';
-import { type PolledCheck, probe } from './probes.ts';
+import { type PolledCheck, probe, stillListens } from './probes.ts';
 
 /** If a process is not ready after this time, the log says what is missing. */
 const slowAfterMs = 10_000;
@@ -81,6 +81,8 @@ export class ReadyWatch {
     for (;;) {
       await pause(failures > 0 ? check.intervalMs : Math.max(check.intervalMs, livenessIntervalMs));
       if (signal.aborted) return;
+      // After a failure, only the right answer shows that the process is back.
+      if (failures === 0 && check.type === 'http' && check.isQuiet && (await stillListens(check, signal))) continue;
       const result = await probe(check, environment, signal);
       if (signal.aborted) return;
       if (result.ok && failures >= failuresUntilLost) this.#events.onRegained();
