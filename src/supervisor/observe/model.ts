@@ -81,6 +81,8 @@ export interface ProcessFacts {
   readonly exit: Exit | null;
   /** The same for people: "exited with code 1". */
   readonly ended: string | null;
+  /** Why it is right that the process does not run: it is a task that has succeeded, or has `autostart: false`. Absent in old recordings. */
+  readonly idle?: 'done' | 'dormant' | null | undefined;
   readonly ready: boolean;
   /** Whether it runs on a pseudo-terminal. */
   readonly tty: boolean;

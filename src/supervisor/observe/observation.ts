@@ -78,6 +78,7 @@ function factsOf(status: ProcessStatus, observed: Observed): ProcessFacts {
     state: state === 'running' && (paused || usage?.paused === true) ? 'paused' : state,
     exit: lastExit,
     ended: lastExit === null ? null : describeExit(lastExit),
+    idle: status.outcome === 'done' ? 'done' : status.dormant ? 'dormant' : null,
     ready,
     tty,
     pid,
