@@ -14,7 +14,7 @@ it.each([
   ['kill', 'stop'],
   ['kill leader', 'fault kill leader'],
   ['partition --isolate leader', 'fault partition --isolate leader'],
-  ['restart web', 'run restart web'],
+  ['restart-all', 'run restart-all'],
   ['put foo bar', 'etcdctl put foo bar'],
   ['strat', 'start'],
   ['constructor', null],

@@ -557,7 +557,7 @@ describe('the launcher', () => {
 describe('other commands', () => {
   it.each([
     [['check', '-f', join(cases, '18-subset/Procfile')], 0, 'valid procfile detected (web, db, x)\n', ''],
-    [['restart'], 2, '', 'clusterctl: unknown command restart\nDid you mean run restart?\n'],
+    [['list'], 2, '', 'clusterctl: unknown command list\nDid you mean run list?\n'],
     [['strat'], 2, '', 'clusterctl: unknown command strat\nDid you mean start?\n'],
     [['start', '--mebmers', '3'], 2, '', 'clusterctl: unknown flag --mebmers: did you mean --members?\n'],
     [['start', '--members', '3', '-f', 'x'], 2, '', 'clusterctl: --members makes a cluster without a Procfile'],

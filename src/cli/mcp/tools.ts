@@ -2,8 +2,10 @@
  * The tools of `clusterctl mcp`. Each is a command of clusterctl, so that agents and people get the same answers and errors. What an agent
  * sends becomes the value of a flag or stands after `--`, where it can never choose another run or another command. Pure.
  */
+
 import { z } from 'zod';
 import { verbs } from '../../faults/table.ts';
+import { instancesMax } from '../../supervisor/formation.ts';
 
 export interface Tool<Input extends z.ZodObject = z.ZodObject> {
   readonly description: string;
@@ -24,7 +26,10 @@ const word = z
   .min(1)
   .max(4_096)
   .refine((text) => !text.includes('\0'), 'must not contain NUL');
-const names = z.array(word).max(100).describe('Names of processes or of Procfile entries, as status lists them');
+const names = z
+  .array(word)
+  .max(100)
+  .describe('Names of processes as status lists them, of Procfile entries, or of groups');
 
 export const tools: Readonly<Record<string, Tool>> = {
   status: tool({
@@ -69,7 +74,30 @@ export const tools: Readonly<Record<string, Tool>> = {
       rolling: z.boolean().default(false).describe('One process at a time, each once the one before is ready'),
     }),
     changes: 'the run',
-    words: ({ names, rolling }) => ['run', ...(rolling ? ['--rolling'] : []), '--', 'restart', ...names],
+    words: ({ names, rolling }) => ['restart', `--rolling=${rolling}`, '--', ...names],
+  }),
+  stop: tool({
+    description:
+      'Stops the named processes, which restart starts again. Without names, ends the whole run, which no tool can start again. ' +
+      'A run also ends with its last process.',
+    input: z.strictObject({ names: names.min(1).optional() }),
+    changes: 'the run',
+    words: ({ names }) => (names === undefined ? ['stop'] : ['run', '--', 'stop', ...names]),
+  }),
+  scale: tool({
+    description: 'Changes how many instances of Procfile entries run, or how many members a generated cluster has.',
+    input: z.strictObject({
+      counts: z.record(word, z.int().min(0).max(instancesMax)).describe('Such as {"web": 3, "worker": 0}'),
+    }),
+    changes: 'the run',
+    words: ({ counts }) => ['scale', '--', ...Object.entries(counts).map(([entry, count]) => `${entry}=${count}`)],
+  }),
+  reload: tool({
+    description:
+      'Reads the Procfile, clusterctl.yaml and the env files again, and starts, stops or restarts what has changed.',
+    input: z.strictObject({}),
+    changes: 'the run',
+    words: () => ['reload'],
   }),
   fault: tool({
     description: [

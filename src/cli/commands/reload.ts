@@ -1,0 +1,15 @@
+/** `clusterctl reload` makes a run follow its files. */
+import { changeRun } from '../change-run.ts';
+import { defineCommand } from '../command.ts';
+import { misused } from '../complain.ts';
+import { outputFlags, targetFlags } from '../shared-flags.ts';
+
+export const command = defineCommand({
+  summary: 'Read the files again, and restart what has changed',
+  example: 'clusterctl reload',
+  flags: { ...targetFlags, ...outputFlags },
+  run: ({ words, flags }) =>
+    words.length > 0
+      ? misused(`reload is for the whole run: clusterctl restart ${words.join(' ')} restarts what you name`)
+      : changeRun({ command: 'reload', names: [] }, flags),
+});

@@ -1,0 +1,13 @@
+/** `clusterctl scale` changes the number of an entry's instances, or of a generated cluster's members. */
+import { scaleEntries } from '../change-run.ts';
+import { defineCommand } from '../command.ts';
+import { outputFlags, targetFlags } from '../shared-flags.ts';
+
+export const command = defineCommand({
+  summary: 'Change how many instances of an entry run',
+  usage: 'NAME=N…',
+  example: 'clusterctl scale web=3 worker=0',
+  operands: [{ type: 'formation' }],
+  flags: { ...targetFlags, ...outputFlags },
+  run: ({ words, flags }) => scaleEntries('scale', words, flags),
+});
