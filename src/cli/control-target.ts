@@ -1,4 +1,5 @@
-/** Finds the supervisor that a command in another terminal means: the one of this folder, or the one that flags name. */
+/** Finds the supervisor that a command in another terminal means: the one of this project, or the one that flags name. */
+
 import { existsSync, statSync } from 'node:fs';
 import { basename, isAbsolute, relative, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -8,16 +9,24 @@ import { shellWord } from '../base/shell-word.ts';
 import { defaultOptions, defaultProcfile, procfileOf, sourceOf, stateDirOf } from '../run/options.ts';
 import { runVariable } from '../run/variables.ts';
 import { askSupervisor, type ControlAddress, mayListen } from '../supervisor/control/client.ts';
-import { type Origin, startedFrom } from '../supervisor/control/origin.ts';
-import { controlFolder, type Source, socketPath, socketsIn, sourceText } from '../supervisor/control/path.ts';
+import { type Origin, readOrigins } from '../supervisor/control/origin.ts';
+import {
+  controlFolder,
+  filesIn,
+  type Source,
+  searchedFolders,
+  socketPath,
+  sourceText,
+} from '../supervisor/control/path.ts';
 import type { ProcessStatus, RunStatus } from '../supervisor/control/protocol.ts';
-import { readToken, tokenFileOf } from '../supervisor/control/token.ts';
+import { readToken, tokenBeside } from '../supervisor/control/token.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
 import { complain } from './complain.ts';
-import { type Values, valuesOf } from './flags.ts';
+import type { Values } from './flags.ts';
+import { projectFolder } from './project-folder.ts';
 import { settingsFiles } from './read-settings.ts';
 import { runOptions } from './run-options.ts';
-import { targetFlags } from './shared-flags.ts';
+import type { targetFlags } from './shared-flags.ts';
 
 export type TargetValues = Values<typeof targetFlags>;
 /** The flags that name a run, without those that reach it over TCP. */
@@ -46,7 +55,8 @@ export async function findSupervisorToShow(flags: TargetValues): Promise<Result<
   const found = await search(flags);
   if (found.type === 'found') return ok(found.target);
   const [only] = found.others;
-  const isClear = !isChosen(flags) && !existsSync(procfileOf(runOptions(flags))) && !(await mayRun(flags));
+  const isClear =
+    !isChosen(flags) && !existsSync(resolve(projectFolder(), procfileOf(runOptions(flags)))) && !(await mayRun(flags));
   if (only === undefined || found.others.length > 1 || !isClear) return err(found.problem);
   complain(`nothing runs here: this is ${only.status.source} (process ${only.status.pid})`);
   return ok(only);
@@ -72,7 +82,7 @@ async function search(flags: TargetValues): Promise<Search> {
   if (here !== null) return { type: 'found', target: here };
   const several = await severalRunsProblem(flags);
   if (several !== null) return missing(several);
-  const all = await Promise.all(socketsIn(folder.value).map(targetAt));
+  const all = await Promise.all(filesIn(folder.value, '.sock').map(targetAt));
   const others = all.filter((target) => target !== null);
   const list = others.map(({ status }) => `\n  ${wordsFor(status.source)}   (process ${status.pid})`).join('');
   const advice = others.length === 0 ? '' : `; to mean one that runs elsewhere, add:${list}`;
@@ -135,8 +145,12 @@ export async function findRunHere(flags: RunName): Promise<ControlTarget | null>
 
 /** Returns the other runs that were started from this folder, also those that have ended. None if the command names a run. */
 function originsHere(flags: RunName): Origin[] {
-  const folder = controlFolder();
-  return isChosen(flags) || !folder.ok ? [] : startedFrom(folder.value, process.cwd());
+  if (isChosen(flags)) return [];
+  const project = projectFolder();
+  const usual = sourcesHere(flags).map(sourceText);
+  return readOrigins().filter(
+    ({ source, folders }) => folders.includes(project) && !usual.includes(sourceText(source)),
+  );
 }
 
 async function livingOrigins(flags: RunName): Promise<Origin[]> {
@@ -150,14 +164,6 @@ export function pastSourcesHere(flags: RunName): Source[] {
   return [...sourcesHere(flags), ...originsHere(flags).map(({ source }) => source)];
 }
 
-/** Returns the folders that a run has to note, so that commands there find it. `from` is where it is started, before `--basedir`. */
-export function foldersToNote(source: Source, from: string): string[] {
-  const usual = sourcesHere(valuesOf(targetFlags, new Map())).map(sourceText);
-  return [...new Set([from, process.cwd()])].filter(
-    (one) => one !== process.cwd() || !usual.includes(sourceText(source)),
-  );
-}
-
 /** Returns whether the run that the command means may be alive, although `findSupervisor` does not find it. */
 export async function mayRun(flags: TargetValues): Promise<boolean> {
   const tcp = flags['control-tcp'];
@@ -166,16 +172,21 @@ export async function mayRun(flags: TargetValues): Promise<boolean> {
 }
 
 async function anyListens(sources: readonly Source[]): Promise<boolean> {
-  const folder = controlFolder();
-  if (!folder.ok) return false;
-  const sockets = sources.map((source) => socketPath(folder.value, source));
-  return (await Promise.all(sockets.map(mayListen))).includes(true);
+  return (await Promise.all(sources.flatMap(socketsOf).map(mayListen))).includes(true);
+}
+
+/** Returns the paths at which the supervisor of a source may listen. */
+function socketsOf(source: Source): string[] {
+  return searchedFolders().map((folder) => socketPath(folder, source));
 }
 
 /** Returns the supervisor of exactly this source, or null if none answers. */
 export async function findRunOf(source: Source): Promise<ControlTarget | null> {
-  const folder = controlFolder();
-  return folder.ok ? targetAt(socketPath(folder.value, source)) : null;
+  for (const socket of socketsOf(source)) {
+    const target = await targetAt(socket);
+    if (target !== null) return target;
+  }
+  return null;
 }
 
 async function targetAt(address: ControlAddress): Promise<ControlTarget | null> {
@@ -203,10 +214,9 @@ function clientToken(flags: TargetValues): Result<string, string> {
   if (!folder.ok) return folder;
   // Tokens outlive their runs: the newest is that of the last run here.
   const [file] = pastSourcesHere(flags)
-    .flatMap((source) => {
-      const file = tokenFileOf(source);
-      return file.ok && existsSync(file.value) ? [file.value] : [];
-    })
+    .flatMap(socketsOf)
+    .map(tokenBeside)
+    .filter((file) => existsSync(file))
     .sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs);
   return file === undefined
     ? err('--control-tcp: the run is not one of this folder: add --control-token-file, as `start` printed it')
@@ -223,7 +233,11 @@ export function sourcesHere(flags: RunName): Source[] {
   }
   const around = process.env[runVariable] ?? '';
   if (around !== '') return [{ type: 'cluster', stateDir: around }];
-  return [sourceOf(run), { type: 'cluster', stateDir: stateDirOf({ ...run, procfile: null }) }];
+  const project = projectFolder();
+  return [
+    sourceOf({ ...run, procfile: resolve(project, procfileOf(run)) }),
+    { type: 'cluster', stateDir: stateDirOf({ ...run, procfile: resolve(project, defaultProcfile) }) },
+  ];
 }
 
 /** Whether flags or the environment name a run. */
@@ -248,13 +262,18 @@ export function isCalled({ name, entry }: ProcessStatus, names: readonly string[
   return names.includes(name) || names.includes(entry);
 }
 
-/** Resolves to the same names, with the process in place of each `leader` or `infra1`. Unknown ones stay as they are. */
+/** Resolves to the same names, with the processes in place of each group, `leader` or `infra1`. Unknown ones stay as they are. */
 export async function processNames(
   { address, status }: ControlTarget,
   names: readonly string[],
 ): Promise<Result<readonly string[], string>> {
   const own: string[] = [];
+  const groups = new Map(Object.entries(status.groups ?? {}));
   for (const name of names) {
+    // A run may have left out a part of a group.
+    const ofGroup = status.processes.filter((one) => isCalled(one, groups.get(name) ?? []));
+    own.push(...ofGroup.map((one) => one.name));
+    if (ofGroup.length > 0) continue;
     const isOwn = status.processes.some((one) => isCalled(one, [name]));
     const reply = isOwn ? null : await askSupervisor(address, { command: 'status', names: [name] });
     if (reply?.ok === false && !reply.error.startsWith('unknown proc')) return reply;

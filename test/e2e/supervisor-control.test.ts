@@ -118,7 +118,7 @@ describe('clusterctl run, from another terminal', () => {
 
   it('shows the only supervisor from anywhere, and says whose it is', async () => {
     const elsewhere = join(cwd, 'elsewhere');
-    mkdirSync(elsewhere);
+    mkdirSync(join(elsewhere, '.git'), { recursive: true }); // another project
     expect((await command(['run', 'status'], elsewhere))[1]).toContain('no supervisor runs');
     const { child } = await started();
     const [output, note, code] = await command(['run', 'status'], elsewhere);
@@ -134,7 +134,7 @@ describe('clusterctl run, from another terminal', () => {
 
   it('changes no run but the one of this folder, or the one that is named', async () => {
     const elsewhere = join(cwd, 'elsewhere');
-    mkdirSync(elsewhere);
+    mkdirSync(join(elsewhere, '.git'), { recursive: true }); // another project
     const supervisor = await started();
     for (const words of [
       ['run', 'stop-all'],

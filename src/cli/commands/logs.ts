@@ -1,6 +1,8 @@
 /** `clusterctl logs` prints what the processes of a run have printed, while it runs and afterwards. */
+
 import { accessSync, constants } from 'node:fs';
 import { err, ok, type Result } from '../../base/result.ts';
+import { stateHomeOf } from '../../supervisor/control/origin.ts';
 import { controlFolder, type Source } from '../../supervisor/control/path.ts';
 import type { ProcessStatus } from '../../supervisor/control/protocol.ts';
 import { historyFolder, historyNames, lastWriteMs } from '../../supervisor/history/files.ts';
@@ -126,7 +128,7 @@ async function folderHere(flags: OwnValues): Promise<Result<HistoryFolder, strin
   if (several !== null) return err(several);
   const [last] = pastSourcesHere(flags)
     .flatMap((source) => {
-      const folder = historyFolder(source, process.env, controlFolder);
+      const folder = historyFolder(source, { XDG_STATE_HOME: stateHomeOf(source), ...process.env }, controlFolder);
       return folder.ok && historyNames(folder.value).length > 0 ? [{ folder: folder.value, source }] : [];
     })
     .sort((a, b) => lastWriteMs(b.folder) - lastWriteMs(a.folder));

@@ -1,11 +1,9 @@
 /** `clusterctl start` runs the Procfile or a generated cluster in this terminal, with the dashboard or with lines. */
 
 import { ok, type Result } from '../../base/result.ts';
-import { sourceOf } from '../../run/options.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { defineCommand } from '../command.ts';
 import { misused } from '../complain.ts';
-import { foldersToNote } from '../control-target.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
 import { detachedTask, startDetached } from '../detached-start.ts';
 import { durationFlag, switchFlag, type Values } from '../flags.ts';
@@ -78,7 +76,7 @@ export const command = defineCommand({
     const task = detachedTask(flags.deadline);
     if (flags.detach && task === null) return startDetached(flags, from);
     const options = runOptions(flags, words);
-    const folders = foldersToNote(sourceOf(options), from);
+    const folders = [...new Set([from, process.cwd()])];
     // Nobody reads the output of a detached run.
     return runHere({
       options: { ...options, control: { ...options.control, folders } },

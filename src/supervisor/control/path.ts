@@ -1,11 +1,12 @@
 /** Decides where the supervisors of this user listen: in one private folder, at one socket for each Procfile or generated cluster. */
 
 import { createHash } from 'node:crypto';
-import { lstatSync, readdirSync, realpathSync } from 'node:fs';
+import { lstatSync, realpathSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
+import { addFolder, listedFolders, namesIn } from '../folder-list.ts';
 import { makeFolder } from '../make-folder.ts';
 
 /** What a supervisor runs. Supervisors with the same source have the same socket. */
@@ -29,13 +30,43 @@ export function controlFolder(): Result<string, string> {
       : join(shared, `clusterctl-${user}`);
   try {
     makeFolder(folder, 0o700);
-    const stat = lstatSync(folder);
-    const isPrivate = stat.isDirectory() && stat.uid === user && (stat.mode & 0o077) === 0;
-    return isPrivate
+    return isPrivate(folder)
       ? ok(folder)
       : err(`${folder} is not a private folder of this user: name one with XDG_RUNTIME_DIR`);
   } catch (error) {
     return err(messageOf(error));
+  }
+}
+
+/**
+ * Returns the folders in which a command looks for a run, its own first. MCP clients and cron pass on neither XDG_RUNTIME_DIR nor TMPDIR, so
+ * a command without the first also looks in those that runs have published.
+ */
+export function searchedFolders(): string[] {
+  const own = controlFolder();
+  const list = publishedList();
+  const others = list === null || process.env['XDG_RUNTIME_DIR'] ? [] : listedFolders(list, isPrivate);
+  return [...new Set([...(own.ok ? [own.value] : []), ...others])];
+}
+
+/** Lets commands that know only HOME find this folder, and forgets the folders that are gone. */
+export function publishControlFolder(folder: string): void {
+  const list = publishedList();
+  if (list !== null && !listedFolders(list, isPrivate).includes(folder)) addFolder(list, folder);
+}
+
+/** The list is not below XDG_STATE_HOME, because its readers lack that variable too. */
+function publishedList(): string | null {
+  const home = process.env['HOME'] ?? '';
+  return home === '' ? null : join(home, '.local/state/clusterctl/sockets');
+}
+
+function isPrivate(folder: string): boolean {
+  try {
+    const stat = lstatSync(folder);
+    return stat.isDirectory() && stat.uid === (process.getuid?.() ?? 0) && (stat.mode & 0o077) === 0;
+  } catch {
+    return false;
   }
 }
 
@@ -44,10 +75,10 @@ export function socketPath(folder: string, source: Source): string {
   return join(folder, `${createHash('sha256').update(keyOf(source)).digest('hex').slice(0, 16)}.sock`);
 }
 
-/** Returns all sockets in the folder, whether their supervisors are alive or not. */
-export function socketsIn(folder: string): string[] {
-  return readdirSync(folder)
-    .filter((name) => name.endsWith('.sock'))
+/** Returns the files in the folder that have this extension, whether their supervisors are alive or not. */
+export function filesIn(folder: string, extension: string): string[] {
+  return namesIn(folder)
+    .filter((name) => name.endsWith(extension))
     .map((name) => join(folder, name));
 }
 
@@ -67,7 +98,8 @@ function keyOf(source: Source): string {
   return `${source.type}:${sourceText(source)}`;
 }
 
-function realPath(path: string): string {
+/** Returns the absolute path without links, or with them if it does not exist. */
+export function realPath(path: string): string {
   try {
     return realpathSync(path);
   } catch {

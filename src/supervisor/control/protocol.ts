@@ -153,6 +153,8 @@ export interface RunStatus {
   /** The active faults, oldest first. */
   readonly faults: readonly FaultFacts[];
   readonly processes: readonly ProcessStatus[];
+  /** The entries and instances in each group of `clusterctl.yaml`. Absent if there is none. */
+  readonly groups?: Readonly<Record<string, readonly string[]>>;
 }
 
 /** `done`: the process was a task, because it exited with code 0 and has no ready check that it could have missed. */
@@ -171,6 +173,8 @@ export interface ProcessStatus {
   readonly tty: boolean;
   readonly pid: number | null;
   readonly port: number | null;
+  /** Its named ports. Absent if it has none. */
+  readonly ports?: Readonly<Record<string, number>>;
   /** Where clients reach it, if it is an etcd. */
   readonly clientUrl: string | null;
   /** The same address, with the certificate files that the supervisor uses for it. */

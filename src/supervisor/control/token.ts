@@ -66,5 +66,9 @@ export function isToken(given: string, token: string): boolean {
 /** Returns the file with the token for the control of a source over TCP, unless another one is named. It is beside the socket. */
 export function tokenFileOf(source: Source): Result<string, string> {
   const folder = controlFolder();
-  return folder.ok ? ok(socketPath(folder.value, source).replace(/\.sock$/, '.token')) : folder;
+  return folder.ok ? ok(tokenBeside(socketPath(folder.value, source))) : folder;
+}
+
+export function tokenBeside(socket: string): string {
+  return socket.replace(/\.sock$/, '.token');
 }
