@@ -1,12 +1,12 @@
 /** The application that a program adds to a run: a process that is neither in the Procfile nor in `clusterctl.yaml`. */
 import { ok, type Result } from '../base/result.ts';
+import { portIn } from '../supervisor/config/ports.ts';
 import { resolveReady } from '../supervisor/config/settings.ts';
 import type { Spec } from '../supervisor/plan.ts';
 import { defaultRestart } from '../supervisor/process/restart-policy.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ReadyCheck } from '../supervisor/ready/check.ts';
 import type { Application } from './options.ts';
-import { portIn } from './process-settings.ts';
 import { type Addressed, besideRunEnv, portVariables, withVariables } from './variables.ts';
 
 /** How long the application may take to end before it is killed. */

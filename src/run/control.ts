@@ -8,6 +8,7 @@ import { messageOf } from '../base/thrown.ts';
 import { checkFaultCommand } from '../faults/check-command.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { parseFault } from '../faults/parse.ts';
+import type { Groups } from '../supervisor/config/settings.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { Handler } from '../supervisor/control/connection.ts';
 import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
@@ -32,6 +33,7 @@ export interface ControlledRun {
   readonly observer: Observer;
   readonly faults: FaultController;
   readonly requests: Activity;
+  readonly groups: Groups;
   /** The folder of the logs, or null if none is kept. */
   readonly history: string | null;
   /** The members that run elsewhere, and the processes. */
@@ -89,6 +91,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     startedAt: startedAt.toISOString(),
     history: run.history,
     faults: faults.faults(),
+    ...(run.groups.size > 0 && { groups: Object.fromEntries(run.groups) }),
     processes: run.everybody.map((one) => one.status(new Date())),
   });
   const executeFault = async (request: FaultRequest): Promise<ControlReply> => {
@@ -117,7 +120,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     const specs = run.everybody.map(({ spec }) => spec);
     if (request.tty === true && supervisor.processes.some(({ spec }) => spec.inProcess !== undefined))
       return { ok: false, error: needsProcess('a terminal') };
-    const names = await ownNames(request, specs, faults);
+    const names = await ownNames(request, specs, run.groups, faults);
     if (!names.ok) return names;
     const reply = replyTo(await run.execute({ ...request, names: names.value }));
     return reply.ok && names.value.length > 0 ? { ...reply, names: names.value } : reply;

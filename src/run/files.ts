@@ -3,7 +3,7 @@ import { type Notice, noticeText } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { RunFiles } from '../supervisor/commands.ts';
-import { dependenciesOf } from '../supervisor/config/settings.ts';
+import { type Config, dependenciesOf, type Groups } from '../supervisor/config/settings.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { countOf } from '../supervisor/formation.ts';
 import { planProcesses, type Scaled, type Spec } from '../supervisor/plan.ts';
@@ -12,21 +12,24 @@ import { programText, type ReloadPlan } from '../supervisor/reload-plan.ts';
 import { procfileOf, type RunOptions } from './options.ts';
 import { planRun, type RunPlan } from './plan.ts';
 import { alsoRunning } from './planned-specs.ts';
-import { type Prepared, prepare, type RunResources } from './process-specs.ts';
+import { type Prepared, prepare, type RunResources, warningsOf } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
 import { readProcfile } from './read-procfile.ts';
-import type { Report } from './report.ts';
+import { type Report, reportAll } from './report.ts';
 
 export class SourceFiles implements RunFiles {
   #options: RunOptions;
+  /** The settings as they were last read without a mistake. */
+  #config: Config;
   #specs: readonly Spec[];
   #scaled: Scaled = new Map();
   readonly #resources: RunResources;
   readonly #reader: Reader;
 
   /** `specs` are what the run begins with. */
-  constructor(options: RunOptions, specs: readonly Spec[], resources: RunResources, reader: Reader) {
+  constructor({ options, config }: RunPlan, specs: readonly Spec[], resources: RunResources, reader: Reader) {
     this.#options = options;
+    this.#config = config;
     this.#specs = specs;
     this.#resources = resources;
     this.#reader = reader;
@@ -37,18 +40,26 @@ export class SourceFiles implements RunFiles {
     return this.#specs;
   }
 
+  get groups(): Groups {
+    return this.#config.groups;
+  }
+
   async read(): Promise<Result<readonly ProcessSpec[], string>> {
-    const read = await this.#readFor(withoutMissing(this.#options), this.#reader.report);
+    const read = await this.#readFor(withoutMissing(this.#options, this.#config), this.#reader.report);
     if (!read.ok) {
       this.#reader.report('reload: nothing has changed, for the reasons above');
       return read;
     }
+    reportAll(warningsOf(read.value), this.#reader.report);
     this.#specs = read.value.map((one) => one.spec);
     return ok(read.value.map((one) => one.process));
   }
 
   async leftOut(names: readonly string[]): Promise<Result<readonly ProcessSpec[], string>> {
-    const whole = await planRun(withAll(withoutMissing(this.#options)), { ...this.#reader, report: silently });
+    const whole = await planRun(withAll(withoutMissing(this.#options, this.#config)), {
+      ...this.#reader,
+      report: silently,
+    });
     let options = alsoRunning(this.#options, names, names);
     let wanted = names;
     if (whole.ok) {
@@ -64,7 +75,7 @@ export class SourceFiles implements RunFiles {
       options = alsoRunning(this.#options, wanted, entries);
     }
     const scaled = new Map([...this.#scaled].filter(([entry, count]) => count > 0 || !wanted.includes(entry)));
-    const read = await this.#readFor(withoutMissing(options), silently, scaled);
+    const read = await this.#readFor(withoutMissing(options, this.#config), silently, scaled);
     if (!read.ok) return read;
     this.#options = options;
     this.#scaled = scaled;
@@ -81,7 +92,7 @@ export class SourceFiles implements RunFiles {
   async entries(): Promise<Result<readonly string[], string>> {
     const notices: Notice[] = [];
     const reader = { ...this.#reader, report: (notice: Notice) => void notices.push(notice) };
-    const plan = await planRun(withoutMissing(this.#options), reader, this.#scaled);
+    const plan = await planRun(withoutMissing(this.#options, this.#config), reader, this.#scaled);
     return plan.ok ? ok(plan.value.planned.entries) : err(notices.map(noticeText).join('\n'));
   }
 
@@ -95,7 +106,7 @@ export class SourceFiles implements RunFiles {
     const options =
       names.length === 0 ? this.#options : { ...this.#options, names: [...names.filter(isOther), ...counts.keys()] };
     const scaled = new Map([...this.#scaled, ...counts]);
-    const read = await this.#readFor(withoutMissing(options), silently, scaled);
+    const read = await this.#readFor(withoutMissing(options, this.#config), silently, scaled);
     if (!read.ok) return read;
     const fresh = new Map(read.value.map((one) => [one.spec.name, one]));
     const staying = this.#specs.flatMap((spec) => {
@@ -117,7 +128,7 @@ export class SourceFiles implements RunFiles {
 
   /** Resolves to the process as it would start now. It must be one that runs. */
   async again(name: string): Promise<Result<ProcessSpec, string>> {
-    const read = await this.#readFor(withoutMissing(this.#options), silently);
+    const read = await this.#readFor(withoutMissing(this.#options, this.#config), silently);
     if (!read.ok) return read;
     const found = read.value.find(({ spec }) => spec.name === name);
     return found === undefined ? err(`the files have no ${name} any more`) : ok(found.process);
@@ -141,6 +152,7 @@ export class SourceFiles implements RunFiles {
     try {
       const plan = await planRun(options, { ...this.#reader, report }, scaled);
       if (!plan.ok) return err(notices.map(noticeText).join('\n'));
+      this.#config = plan.value.config;
       const prepared = await prepare(plan.value, this.#specs, this.#resources);
       if (prepared.ok) return prepared;
       report(prepared.error);
@@ -153,7 +165,7 @@ export class SourceFiles implements RunFiles {
 }
 
 /** Returns the options without names that the Procfile does not have any more, unless no name would be left. */
-function withoutMissing(options: RunOptions): RunOptions {
+function withoutMissing(options: RunOptions, { processes: settings }: Config): RunOptions {
   const { names, formation, members, isIsolated } = options;
   if (members !== null || (names.length === 0 && formation === null)) return options;
   const procfile = readProcfile(procfileOf(options), silently);
@@ -163,7 +175,7 @@ function withoutMissing(options: RunOptions): RunOptions {
     [...(formation?.counts ?? [])].filter(([name]) => entries.some((entry) => entry.name === name)),
   );
   const there = { ...options, formation: formation === null ? null : { ...formation, counts } };
-  const choice = { formation: withAll(there).formation, only: [], basePort: 0, setPorts: false, isIsolated };
+  const choice = { formation: withAll(there).formation, only: [], basePort: 0, setPorts: false, isIsolated, settings };
   const all = planProcesses(entries, choice);
   if (!all.ok) return there;
   const left = names.filter((name) => all.value.some((spec) => spec.name === name || spec.entry === name));

@@ -8,13 +8,18 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { system } from '../base/system/system.ts';
+import { declaredPorts, portsOf } from '../supervisor/config/ports.ts';
+import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
 import { controlFolder } from '../supervisor/control/path.ts';
 import { commandOption, isMember } from '../supervisor/etcd/endpoint.ts';
 import { portOffsetMax } from '../supervisor/etcd/members.ts';
 import { historyFolder } from '../supervisor/history/files.ts';
+import type { Spec } from '../supervisor/plan.ts';
 import { claimPort, releasePort } from '../supervisor/ports/claims.ts';
+import { holderText } from '../supervisor/ports/holder.ts';
 import type { RunOptions } from './options.ts';
 import { planAll } from './planned-specs.ts';
+import { readConfig } from './read-config.ts';
 
 /** The base port is chosen from this range, which is above the default ports and below those of clusters. */
 const basePortMin = 6_000;
@@ -78,15 +83,39 @@ export function isolatedData(
 
 /** Returns a base port with which every entry has a PORT that browsers accept, and that nobody listens on or has claimed. */
 async function freeBasePort(options: RunOptions, draw: () => number): Promise<number> {
+  // Mistakes in the files are reported when they are read for the run itself.
+  const read = await readConfig(options, { report: () => {}, checkKeys: () => [] });
+  const config = read.ok ? read.value.config : emptyConfig;
   for (let attempt = 0; ; attempt++) {
     const basePort = draw();
-    // Mistakes in the files are reported when they are read for the run itself.
-    const planned = planAll({ ...options, basePort }, {}, () => {});
-    const ports = planned.ok ? planned.value.specs.flatMap(({ port }) => port ?? []) : [];
+    const planned = planAll({ ...options, basePort }, {}, () => {}, config);
+    const specs = planned.ok ? planned.value.specs : [];
+    const fixed = specs.flatMap((spec) => fixedPorts(config, spec));
+    const ports = specs.flatMap((spec) => [
+      ...(spec.port === null ? [] : [spec.port]),
+      ...Object.values(portsOf(config, spec).ports).filter((port) => !fixed.includes(port)),
+    ]);
     if (ports.length === 0 || attempt === attemptsMax) return basePort;
-    const isUsable = !ports.some((port) => blockedPorts.has(port)) && (await system.listening(ports)).length === 0;
+    const isUsable =
+      !ports.some((port) => blockedPorts.has(port) || fixed.includes(port)) &&
+      (await system.listening(ports)).length === 0;
     if (isUsable && (await claimAll(ports))) return basePort;
   }
+}
+
+/** Returns the ports of `port` and `ports` that do not depend on the base port. */
+function fixedPorts(config: Config, spec: Spec): readonly number[] {
+  return Object.values(declaredPorts(config, { ...spec, port: null })).map(Number);
+}
+
+/** Resolves to a sentence for each fixed port that is taken. Ready checks and tests would talk to whoever has it, and might pass. */
+export async function takenFixedPorts(config: Config, specs: readonly Spec[]): Promise<readonly string[]> {
+  const owners = new Map(specs.flatMap((spec) => fixedPorts(config, spec).map((port) => [port, spec.name])));
+  const taken = owners.size === 0 ? [] : await system.listening([...owners.keys()]);
+  return taken.map(
+    (port) =>
+      `${owners.get(port)}: its fixed port ${port} is in use${holderText(port)}: stop that, or take the number out of its settings`,
+  );
 }
 
 async function claimAll(ports: readonly number[]): Promise<boolean> {

@@ -2,8 +2,9 @@
 
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import type { Config } from '../supervisor/config/settings.ts';
-import { effective } from '../supervisor/env-file/merge.ts';
+import { portProblems } from '../supervisor/config/ports.ts';
+import { type Config, withoutGroups } from '../supervisor/config/settings.ts';
+import { effective, type Variable } from '../supervisor/env-file/merge.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import type { Scaled } from '../supervisor/plan.ts';
 import { releaseEnvOf } from './etcd-choice.ts';
@@ -11,12 +12,13 @@ import { missingEtcdWarnings } from './missing-etcd.ts';
 import type { RunOptions } from './options.ts';
 import { type Planned, planAll } from './planned-specs.ts';
 import { processSettings } from './process-settings.ts';
-import { type Reader, readConfig } from './read-config.ts';
+import { configFile, type Reader, readConfig, withSharedTemplates } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
 import type { RemoteSettings } from './remote-settings.ts';
 import { type Refusal, reportAll } from './report.ts';
 
 export interface RunPlan {
+  /** Its `names` have the members of each group in place of the group. */
   readonly options: RunOptions;
   /** The environment of this process, with the variables of env files. */
   readonly environment: EnvironmentVariables;
@@ -35,25 +37,46 @@ export async function planRun(options: RunOptions, reader: Reader, scaled?: Scal
     reader.report(release.error);
     return err('usage');
   }
-  const added = { ...effective(variables.value), ...release.value };
-  const planned = planAll(options, added, reader.report, scaled);
-  if (!planned.ok) return planned;
-  const { entries, all } = planned.value;
-  // The settings may name members that have been scaled away.
-  const unscaled = (scaled?.size ?? 0) === 0 ? null : planAll(options, added, () => {});
-  const former = unscaled?.ok === true ? unscaled.value.all.map(({ name }) => name) : [];
-  const hasEntries = options.remote === null || options.procfile !== null;
-  const config = await readConfig(
-    options,
-    hasEntries ? { entries: [...entries, ...former], specs: all } : null,
-    reader,
-  );
-  if (!config.ok) return config;
-  reportAll(missingEtcdWarnings(planned.value.specs, config.value, options), reader.report);
-  const plan = { options, environment: { ...process.env, ...added }, planned: planned.value, config: config.value };
-  const whole = await withRemote(plan);
+  const read = await planWithConfig(options, variables.value, reader, scaled);
+  if (!read.ok) return read;
+  reportAll(missingEtcdWarnings(read.value.planned.specs, read.value.config, options), reader.report);
+  const environment = { ...process.env, ...effective(variables.value), ...release.value };
+  const whole = await withRemote({ ...read.value, environment });
   if (!whole.ok) reader.report(whole.error);
   return whole.ok ? whole : err('usage');
+}
+
+/** Reads the Procfile and `clusterctl.yaml`, which decide together what runs. `shared` are the variables of the shared env files. */
+export async function planWithConfig(
+  wanted: RunOptions,
+  shared: readonly Variable[],
+  reader: Reader,
+  scaled?: Scaled,
+): Promise<Result<Pick<RunPlan, 'options' | 'planned' | 'config'>, Refusal>> {
+  const read = await readConfig(wanted, reader);
+  if (!read.ok) return read;
+  const config = withSharedTemplates(read.value.config, shared);
+  const options = { ...wanted, names: withoutGroups(wanted.names, config.groups) };
+  const added = effective(shared);
+  const planned = planAll(options, added, reader.report, config, scaled);
+  if (!planned.ok) return planned;
+  const { entries, specs, all, application } = planned.value;
+  // The settings may name members that have been scaled away.
+  const unscaled = (scaled?.size ?? 0) === 0 ? null : planAll(options, added, () => {}, config);
+  const former = unscaled?.ok === true ? unscaled.value.all.map(({ name }) => name) : [];
+  const hasEntries = options.remote === null || options.procfile !== null;
+  if (!read.value.fits(hasEntries ? { entries: [...entries, ...former], specs: all } : null)) return err('usage');
+  const problems = [
+    ...portProblems(
+      config,
+      specs.filter((spec) => spec !== application),
+    ),
+  ];
+  reportAll(
+    problems.map((text) => `${configFile(options)}: ${text}`),
+    reader.report,
+  );
+  return problems.length > 0 ? err('usage') : ok({ options, planned: planned.value, config });
 }
 
 async function withRemote(plan: RunPlan): Promise<Result<RunPlan, string>> {

@@ -3,6 +3,7 @@
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
 import { loadOrCreateCluster, type PortOptions, renewCluster } from '../supervisor/etcd/cluster-state.ts';
 import { commandOption, isMember } from '../supervisor/etcd/endpoint.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
@@ -63,12 +64,13 @@ export function planAll(
   options: RunOptions,
   added: Readonly<Record<string, string>>,
   report: Report,
+  { processes: settings }: Config = emptyConfig,
   scaled: Scaled = new Map(),
 ): Result<Planned, Refusal> {
   if (options.remote !== null && options.procfile === null) return ok(withApplication(nothing, options));
   const others =
     options.members === null
-      ? planFile(options, added, scaled, report)
+      ? planFile(options, added, { scaled, settings }, report)
       : planCluster(options, scaled.get('etcd') ?? options.members, report);
   const planned = others.ok ? ok(withApplication(others.value, options)) : others;
   const hasCluster = planned.ok && planned.value.specs.some((spec) => spec.cluster !== null);
@@ -101,7 +103,7 @@ function planCluster(options: RunOptions, members: number, report: Report): Resu
 function planFile(
   options: RunOptions,
   added: Readonly<Record<string, string>>,
-  scaled: Scaled,
+  counts: Pick<PlanOptions, 'scaled' | 'settings'>,
   report: Report,
 ): Result<Planned, Refusal> {
   const procfile = readProcfile(procfileOf(options), report);
@@ -116,7 +118,7 @@ function planFile(
   // Only generated clusters get certificates or the data of a snapshot.
   const isIsolated = options.isIsolated || options.tls || options.snapshot !== null;
   const basePort = options.basePort ?? basePortIn(options, added) ?? defaultBasePort;
-  const choice = { formation, basePort, setPorts, isIsolated, scaled, ...cluster };
+  const choice = { formation, basePort, setPorts, isIsolated, ...counts, ...cluster };
   const planned = planProcesses(entries, { ...choice, only: names.map((name) => entryCalled(name, entries)) });
   if (planned.ok) {
     const all = names.length === 0 ? planned : planProcesses(entries, { ...choice, only: [] });

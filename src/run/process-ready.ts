@@ -2,11 +2,12 @@
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { ok, type Result } from '../base/result.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
+import { portIn } from '../supervisor/config/ports.ts';
 import { resolveReady } from '../supervisor/config/settings.ts';
 import { defaultTiming, type ReadyCheck } from '../supervisor/ready/check.ts';
 import type { RunOptions } from './options.ts';
 import { endpointOf } from './process-endpoint.ts';
-import { type ProcessSettings, portIn } from './process-settings.ts';
+import type { ProcessSettings } from './process-settings.ts';
 
 export interface Checked {
   /** How clients reach the process, or null if it is not an etcd. */
@@ -30,6 +31,7 @@ export async function readyCheckOf(
   const endpoint = found.value;
   if (own.ready === null && endpoint !== null)
     return ok({ endpoint, ready: { type: 'etcd', endpoint, ...defaultTiming } });
-  const ready = all.ready === null ? ok({ type: 'started' } as const) : resolveReady(all.ready, port);
+  const ready =
+    all.ready === null ? ok({ type: 'started' } as const) : resolveReady(all.ready, port, { ...env, ...all.env });
   return ready.ok ? ok({ endpoint, ready: ready.value }) : ready;
 }

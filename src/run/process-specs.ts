@@ -1,5 +1,6 @@
 /** Works out everything that is needed to start the processes of a run: ports, environment, folder and ready check. */
 
+import { type Notice, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { adminSocketVariable } from '../etcd/admin-protocol.ts';
 import type { ClusterFabric } from '../faults/cluster-fabric.ts';
@@ -7,6 +8,7 @@ import type { ProxyThread } from '../faults/proxy/thread.ts';
 import type { Relay } from '../faults/relay.ts';
 import { membershipOf } from '../supervisor/config/clusters.ts';
 import { dependenciesOf, restartPolicy, type Settings } from '../supervisor/config/settings.ts';
+import { filledIn, type Templates, textOf } from '../supervisor/env-file/template.ts';
 import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
 import { endpointsVariable, isMember, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
@@ -30,14 +32,23 @@ import type { RunPlan } from './plan.ts';
 import { clustersOf, portOptions } from './planned-specs.ts';
 import { etcdOptionOf } from './process-endpoint.ts';
 import { readyCheckOf } from './process-ready.ts';
-import { filledIn, lifeOf, processSettings, settingsEnv } from './process-settings.ts';
+import { lifeOf, processSettings, settingsEnv } from './process-settings.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
+import { unsetVariables } from './unset-variables.ts';
 import { certificateVariables, portVariables, unlessSet } from './variables.ts';
 
 /** A spec, and what is needed to spawn it. */
 export interface Prepared {
   readonly spec: Spec;
   readonly process: ProcessSpec;
+  /** A sentence for each of our variables that it mentions in vain. */
+  readonly unset?: readonly string[];
+}
+
+/** Returns what the user should know about these processes, once for each entry. */
+export function warningsOf(prepared: readonly Prepared[]): readonly Notice[] {
+  const texts = prepared.flatMap(({ spec, unset = [] }) => unset.map((text) => `${spec.entry}: ${text}`));
+  return [...new Set(texts)].map((text) => warning(text));
 }
 
 /** What the processes of a run have in common. */
@@ -92,6 +103,7 @@ export async function prepare(
     prepared.push({ spec, process: underTap(adapted.value, resources) });
   }
   const all = prepared.map(({ process }) => process);
+  for (const { ports = {} } of all) for (const port of Object.values(ports)) resources.ports.add(port);
   if (options.fsync === false && all.every(({ endpoint }) => endpoint === null))
     return err('fsync can be turned off only for etcd, and none runs here: leave it on, or add members');
   const added = neighbourEnv(all, process.env[endpointsVariable]);
@@ -105,10 +117,23 @@ export async function prepare(
       : withOwnAddresses(process, all, relay);
   const completed = async ({ spec, process }: Prepared): Promise<Prepared> => {
     const { env, ...rest } = await withAddresses(process);
-    const names = Object.keys(processSettings(spec, plan.config, options).all.env);
-    return { spec, process: { ...rest, env: { ...env, ...filledIn(env, names, env) } } };
+    // What the run has set in place of a variable of the settings stays.
+    const own = Object.entries(templatesOf(spec, plan, resources)).filter(([name, one]) => env[name] === textOf(one));
+    const templates = Object.fromEntries(own);
+    const unset = unsetVariables(spec.command, templates, env);
+    return { spec, process: { ...rest, env: { ...env, ...filledIn(templates, env) } }, unset };
   };
   return ok(await Promise.all(prepared.map(completed)));
+}
+
+function templatesOf(
+  spec: Spec,
+  { config, options, environment }: RunPlan,
+  { etcds }: Pick<RunResources, 'etcds'>,
+): Templates {
+  const { all } = processSettings(spec, config, options);
+  if (Object.keys(all.env).length === 0) return {};
+  return settingsEnv(all, { ...environment, PATH: etcds.of(spec.name).path, ...spec.env });
 }
 
 /** Returns the process without syncs, or as an object, if the options ask for that. */
@@ -167,9 +192,10 @@ interface Surroundings extends RunResources {
 
 async function processSpec(
   spec: Spec,
-  { options, environment, config }: RunPlan,
+  plan: RunPlan,
   { clusters, stateDir, etcds, admin, fabric, specs, remote }: Surroundings,
 ): Promise<Result<ProcessSpec, string>> {
+  const { options, environment, config } = plan;
   const cluster = spec.cluster === null ? undefined : clusters.get(spec.cluster);
   const member = cluster?.members.find((one) => one.name === spec.name);
   const dataDir = memberDataDir(stateDir, spec.name);
@@ -180,13 +206,13 @@ async function processSpec(
   const isBundled = etcd.isBundled && programWord(spec.command) === 'etcd' && isMember(spec.command);
   const adminSocket = isBundled && admin !== null ? admin.socketOf(spec.name) : null;
   const ofProcess = processSettings(spec, config, options);
-  const { all: settings, cwd, port, graceMs, stopSignal } = ofProcess;
+  const { all: settings, cwd, port, ports, graceMs, stopSignal } = ofProcess;
   const told = cluster === undefined || member === undefined ? {} : generatedEnv(cluster, member, stateDir);
   // Its members, or the project's own etcd beside this run, would get the same from the environment.
   const isOneOfSeveral = cluster !== undefined && (cluster.members.length > 1 || options.isIsolated);
   // A port or a folder that the caller names is meant for the member only if there is no other.
   const meant = (cluster?.members.length ?? 1) === 1 ? options.variables : {};
-  const own = settingsEnv(settings, { ...environment, PATH: etcd.path, ...spec.env });
+  const own = filledIn(templatesOf(spec, plan, { etcds }), {});
   const env: Record<string, string | undefined> = {
     ...environment,
     ...remote?.variables,
@@ -223,6 +249,7 @@ async function processSpec(
     env,
     entry: spec.entry,
     port,
+    ...(Object.keys(ports).length > 0 && { ports }),
     endpoint,
     ...(etcdName !== null && { etcdName }),
     ...(membership.value !== null && { membership: membership.value }),

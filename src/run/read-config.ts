@@ -2,11 +2,13 @@
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
+import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
 import { type Config, emptyConfig, overEnv, type Settings } from '../supervisor/config/settings.ts';
-import { effective } from '../supervisor/env-file/merge.ts';
+import { effectiveTemplates, type Variable } from '../supervisor/env-file/merge.ts';
+import { isOurs } from '../supervisor/env-file/template.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
 import { checkTrust } from './file-trust.ts';
 import { procfileOf, type RunOptions } from './options.ts';
@@ -18,12 +20,16 @@ type ConfigChoice = Pick<RunOptions, 'config' | 'members' | 'procfile'>;
 
 /** The file beside the Procfile. It may be missing, but a file that the user names may not. */
 const defaultFile = 'clusterctl.yaml';
+/** This one is read if there is no other. */
+const otherSpelling = 'clusterctl.yml';
 
 /** Returns the path of the file that these options mean, whether it exists or not. */
 export function configFile(options: ConfigChoice): string {
   if (typeof options.config === 'string') return options.config;
   const procfile = procfileOf(options);
-  return options.members !== null || procfile === '-' ? defaultFile : join(dirname(procfile), defaultFile);
+  const folder = options.members !== null || procfile === '-' ? '.' : dirname(procfile);
+  const [usual, other] = [join(folder, defaultFile), join(folder, otherSpelling)];
+  return existsSync(other) && !existsSync(usual) ? other : usual;
 }
 
 /** Who reads the files of a run. */
@@ -32,14 +38,24 @@ export interface Reader {
   readonly checkKeys: CheckKeys;
 }
 
-/** Returns an empty config if there is no file. If `known` is null, the file may name any process. */
+/** The settings decide which processes there are, so the names in them can be checked only afterwards. */
+export interface ReadConfig {
+  readonly config: Config;
+  /** Returns whether the file fits these processes, after saying why not. With null, it may name any process. */
+  fits(known: KnownProcesses | null): boolean;
+}
+
+/** Returns an empty config if there is no file. */
 export async function readConfig(
   options: ConfigChoice & Pick<RunOptions, 'envRules'>,
-  known: KnownProcesses | null,
   { report, checkKeys }: Reader,
-): Promise<Result<Config, Refusal>> {
+): Promise<Result<ReadConfig, Refusal>> {
   const file = configFile(options);
-  if (options.config === false || (options.config === null && !existsSync(file))) return ok(emptyConfig);
+  if (options.config === false || (options.config === null && !existsSync(file)))
+    return ok({ config: emptyConfig, fits: () => true });
+  const other = join(dirname(file), otherSpelling);
+  if (options.config === null && file !== other && existsSync(other))
+    report(warning(`${other} is ignored, because there is ${file}: keep one of them`));
   const trust = options.config === null ? checkTrust(file, options) : null;
   if (trust?.ok === false) {
     report(`${trust.error}, or name the file with --config`);
@@ -54,15 +70,37 @@ export async function readConfig(
   }
   // The parsers are loaded only here, so a run without a config file does not pay for them.
   const { parseConfig } = await import('../supervisor/config/parse.ts');
-  const all = known === null ? null : { ...known, entries: [...new Set([...known.entries, ...entriesBeside(file)])] };
-  const { config, problems } = parseConfig(file, text, all, checkKeys);
+  const { config, problems } = parseConfig(file, text, null);
   reportProblems(problems, report);
-  return problems.length > 0 ? err('usage') : withEnvFiles(config, options, report);
+  if (problems.length > 0) return err('usage');
+  const fits = (known: KnownProcesses | null) => {
+    const all = known && { ...known, entries: [...new Set([...known.entries, ...entriesBeside(file)])] };
+    const found = parseConfig(file, text, all, checkKeys).problems;
+    reportProblems(found, report);
+    return found.length === 0;
+  };
+  const completed = withEnvFiles(config, options, report);
+  return completed.ok ? ok({ config: completed.value, fits }) : completed;
 }
 
-/** Returns the paths of the env files that some settings name. */
+/** Returns the paths of the env files that some settings name, without the optional ones that are missing. */
 export function ownEnvFiles({ envFiles }: Settings, options: ConfigChoice): readonly string[] {
-  return envFiles.map((name) => (isAbsolute(name) ? name : join(dirname(configFile(options)), name)));
+  return envFiles.flatMap(({ path, isOptional }) => {
+    const file = isAbsolute(path) ? path : join(dirname(configFile(options)), path);
+    return isOptional && !existsSync(file) ? [] : [file];
+  });
+}
+
+/** Adds those variables of the shared env files to the defaults that have another value for each process, as `localhost:$PORT` has. */
+export function withSharedTemplates(config: Config, shared: readonly Variable[]): Config {
+  const open = shared.filter(({ key, template }) => template !== undefined && key !== 'PORT' && key !== 'PS');
+  return { ...config, defaults: withFileVariables(config.defaults, open) };
+}
+
+function withFileVariables(settings: Settings, variables: readonly Variable[]): Settings {
+  const added = effectiveTemplates(variables);
+  const fromEnvFiles = [...(settings.fromEnvFiles ?? []), ...Object.keys(added)];
+  return { ...settings, env: overEnv(added, settings.env), fromEnvFiles };
 }
 
 /** Adds the variables of the env files that the settings name to their `env`, which wins. */
@@ -73,10 +111,9 @@ function withEnvFiles(
 ): Result<Config, Refusal> {
   const complete = (settings: Settings): Result<Settings, Refusal> => {
     if (settings.envFiles.length === 0) return ok(settings);
-    const read = readEnvFiles({ ...options, envFiles: ownEnvFiles(settings, options) }, report, {});
-    if (!read.ok) return read;
-    const added = effective(read.value);
-    return ok({ ...settings, env: overEnv(added, settings.env), fromEnvFiles: Object.keys(added) });
+    const envFiles = ownEnvFiles(settings, options);
+    const read = readEnvFiles({ ...options, envFiles }, report, {}, (name, key) => name === key || isOurs(name));
+    return read.ok ? ok(withFileVariables(settings, read.value)) : read;
   };
   const defaults = complete(config.defaults);
   if (!defaults.ok) return defaults;

@@ -9,7 +9,7 @@ import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { mergeEnvFiles, type Variable } from '../supervisor/env-file/merge.ts';
-import { type EnvFile, parseEnvFile } from '../supervisor/env-file/parse.ts';
+import { type EnvFile, type IsDeferred, parseEnvFile } from '../supervisor/env-file/parse.ts';
 import { checkTrust } from './file-trust.ts';
 import type { RunOptions } from './options.ts';
 import { type Refusal, type Report, reportProblems } from './report.ts';
@@ -31,6 +31,7 @@ export function readEnvFiles(
   options: EnvChoice,
   report: Report,
   environment: EnvironmentVariables = process.env,
+  isDeferred?: IsDeferred,
 ): Result<readonly Variable[], Refusal> {
   const rules = options.envRules;
   if (rules !== 'overmind' && options.members === null && options.envFiles === null && existsSync(overmindFile))
@@ -51,7 +52,7 @@ export function readEnvFiles(
       report(`${name}: cannot read this env file: ${reasonOf(error)}`);
       return err('failed');
     }
-    const file = parseEnvFile(name, text, rules, known);
+    const file = parseEnvFile(name, text, rules, known, isDeferred);
     files.push(file);
     for (const { key, value } of file.assignments) known[key] = value;
   }

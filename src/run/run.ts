@@ -12,6 +12,7 @@ import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
+import type { Groups } from '../supervisor/config/settings.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import type { ControlRequest } from '../supervisor/control/protocol.ts';
 import { eventText } from '../supervisor/observe/event-text.ts';
@@ -33,15 +34,16 @@ import { openControl, type RunControl } from './control.ts';
 import { SourceFiles } from './files.ts';
 import { openHistory, type RunHistory } from './history.ts';
 import { needsProcess } from './in-process.ts';
+import { takenFixedPorts } from './isolated.ts';
 import { giveNewAddress } from './move-member.ts';
 import { sourceOf, stateDirOf } from './options.ts';
 import { clientEndpoints } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
 import { beginAnew, portOptions } from './planned-specs.ts';
-import { type Prepared, prepare } from './process-specs.ts';
+import { type Prepared, prepare, warningsOf } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
-import type { Refusal, Report } from './report.ts';
+import { type Refusal, type Report, reportAll } from './report.ts';
 import { type OpenResources, openResources } from './resources.ts';
 
 /** How often a run checks whether others can still reach it. */
@@ -78,7 +80,9 @@ export async function openRun(plan: RunPlan, surroundings: RunSurroundings): Pro
     }
     const prepared = await prepare(plan, [], resources.value);
     if (!prepared.ok) return failed(prepared.error);
-    if (!(await portsAreFree(prepared.value, report))) return err('failed');
+    const taken = plan.options.isIsolated ? await takenFixedPorts(plan.config, plan.planned.specs) : [];
+    reportAll([...warningsOf(prepared.value), ...taken], report);
+    if (taken.length > 0 || !(await portsAreFree(prepared.value, report))) return err('failed');
     run = new Run(plan, prepared.value, resources.value, surroundings);
     return ok(run);
   } finally {
@@ -143,7 +147,7 @@ export class Run {
     this.#report = report;
     this.#resources = resources;
     this.source = sourceOf(options);
-    this.#files = new SourceFiles(options, specs, resources, { report, checkKeys });
+    this.#files = new SourceFiles(plan, specs, resources, { report, checkKeys });
     const { remote } = resources;
     this.remote = remote;
     const nameWidth = Math.max(...[...specs, ...this.#remoteSpecs()].map((spec) => displayWidth(spec.name)));
@@ -211,6 +215,10 @@ export class Run {
   get everybody(): readonly (RemoteMember | SupervisedProcess)[] {
     const { processes } = this.supervisor;
     return this.remote === null ? processes : [...this.remote.members, ...processes];
+  }
+
+  get groups(): Groups {
+    return this.#files.groups;
   }
 
   /** True if other programs can reach the run. */

@@ -1,6 +1,7 @@
 /** The environment variables that tell programs beside a run about it. */
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { releaseVariable } from '../etcd/releases.ts';
+import { variablePart } from '../supervisor/config/ports.ts';
 import { endpointsValue, endpointsVariable } from '../supervisor/etcd/endpoint.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -10,7 +11,7 @@ type Variables = Readonly<Record<string, string>>;
 
 /** What the variables are made of. A member that runs elsewhere has only the required fields. */
 export type Addressed = Pick<ProcessSpec, 'name' | 'entry' | 'endpoint'> &
-  Partial<Pick<ProcessSpec, 'port' | 'adminSocket' | 'env'>>;
+  Partial<Pick<ProcessSpec, 'port' | 'ports' | 'adminSocket' | 'env'>>;
 
 /** Holds the state folder of the run that a program belongs to. Commands mean that run unless flags name another. */
 export const runVariable = 'CLUSTERCTL_RUN';
@@ -49,14 +50,15 @@ function variablesOf(specs: readonly Addressed[], stateDir: string): Variables {
   };
 }
 
-/** Returns CLUSTERCTL_PORT_WEB for `web` and its first instance, and so on. */
-export function portVariables(specs: readonly Pick<Addressed, 'name' | 'entry' | 'port'>[]): Variables {
+/** Returns CLUSTERCTL_PORT_WEB for `web` and its first instance, CLUSTERCTL_PORT_WEB_ADMIN for its port `admin`, and so on. */
+export function portVariables(specs: readonly Pick<Addressed, 'name' | 'entry' | 'port' | 'ports'>[]): Variables {
   const variables: Record<string, string> = {};
-  for (const { name, entry, port = null } of specs) {
-    if (port === null) continue;
-    for (const one of [name, entry])
-      variables[`CLUSTERCTL_PORT_${one.toUpperCase().replace(/[^A-Z0-9]/g, '_')}`] ??= String(port);
-  }
+  const add = (names: readonly string[], port: number) => {
+    for (const name of names) variables[`CLUSTERCTL_PORT_${variablePart(name)}`] ??= String(port);
+  };
+  for (const { name, entry, port = null } of specs) if (port !== null) add([name, entry], port);
+  for (const { name, entry, ports = {} } of specs)
+    for (const [key, port] of Object.entries(ports)) add([`${name}_${key}`, `${entry}_${key}`], port);
   return variables;
 }
 

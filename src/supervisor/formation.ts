@@ -29,7 +29,8 @@ export function parseFormation(text: string): Result<Formation, string> {
   return ok({ others, counts });
 }
 
-/** Returns how many instances of an entry run. Without a formation, each entry has one. */
-export function countOf(formation: Formation | null, entry: string): number {
-  return formation === null ? 1 : (formation.counts.get(entry) ?? formation.others);
+/** Returns how many instances of an entry run. `replicas` is what its settings ask for. If nothing says otherwise, it has one. */
+export function countOf(formation: Formation | null, entry: string, replicas: number | null = null): number {
+  const others = formation?.others ?? 1;
+  return formation?.counts.get(entry) ?? (others === 0 ? 0 : (replicas ?? others));
 }

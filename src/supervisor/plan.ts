@@ -36,6 +36,8 @@ export interface PlanOptions {
   /** Makes one entry a cluster of so many members, and leaves the names of the others alone. It must be one that `isGenerable`. */
   readonly members?: { readonly entry: string; readonly count: number };
   readonly scaled?: Scaled;
+  /** The settings, keyed by entry. Their count applies unless the formation names the entry or leaves it out. */
+  readonly settings?: ReadonlyMap<string, { readonly replicas: number | null }>;
 }
 
 /** The counts that entries have been given while the run lasts, keyed by their names. Instances that are there keep their names. */
@@ -75,9 +77,10 @@ export function planProcesses(entries: readonly Entry[], options: PlanOptions): 
 function instancesOf(entry: Entry, options: PlanOptions, errors: string[]): Spec[] {
   const { formation } = options;
   const size = options.members?.entry === entry.name ? options.members.count : null;
-  const count = options.scaled?.get(entry.name) ?? size ?? countOf(formation, entry.name);
+  const replicas = options.settings?.get(entry.name)?.replicas ?? null;
+  const count = options.scaled?.get(entry.name) ?? size ?? countOf(formation, entry.name, replicas);
   const conflict = conflictingEtcdFlag(entry.command);
-  const isNumbered = formation !== null || size !== null;
+  const isNumbered = formation !== null || size !== null || replicas !== null;
   const generated = (isNumbered || options.isIsolated === true) && isGenerable(entry.command);
   if (conflict !== null && count > 1) {
     errors.push(
@@ -95,7 +98,7 @@ function instancesOf(entry: Entry, options: PlanOptions, errors: string[]): Spec
     const instance = at + 1;
     const port = options.setPorts ? options.basePort + portStep * entry.index + at : null;
     return {
-      name: members[at] ?? (formation === null && at === 0 ? entry.name : `${entry.name}.${instance}`),
+      name: members[at] ?? (!isNumbered && at === 0 ? entry.name : `${entry.name}.${instance}`),
       entry: entry.name,
       instance,
       command: entry.command,

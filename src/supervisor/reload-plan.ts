@@ -57,11 +57,13 @@ const portMax = 65_535;
  * New specs avoid those ports, and also the ports of processes that are about to stop.
  */
 export function keepPorts(before: readonly Spec[], after: readonly Spec[]): Spec[] {
-  const known = new Map(before.map((spec) => [spec.name, spec.port]));
+  // `web` becomes `web.1` when it gets replicas.
+  const keyOf = ({ entry, instance }: Spec) => `${entry} ${instance}`;
+  const known = new Map(before.map((spec) => [keyOf(spec), spec.port]));
   const taken = new Set([...known.values()].filter((port) => port !== null));
   return after.map((spec) => {
     if (spec.port === null) return spec;
-    const kept = known.get(spec.name) ?? null;
+    const kept = known.get(keyOf(spec)) ?? null;
     const port = kept ?? freePort(spec.port, taken);
     taken.add(port);
     return port === spec.port ? spec : { ...spec, port, env: { ...spec.env, PORT: String(port) } };

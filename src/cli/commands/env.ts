@@ -4,11 +4,13 @@
  */
 
 import type { RunOptions } from '../../run/options.ts';
-import { basePortIn, planAll } from '../../run/planned-specs.ts';
+import { planWithConfig } from '../../run/plan.ts';
+import { basePortIn } from '../../run/planned-specs.ts';
 import { processSettings } from '../../run/process-settings.ts';
-import { configFile, readConfig } from '../../run/read-config.ts';
+import { configFile } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { effective, type Variable } from '../../supervisor/env-file/merge.ts';
+import { textOf } from '../../supervisor/env-file/template.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
@@ -74,7 +76,7 @@ function explainSetting({ flag, text, file, line, beatenBy }: ExplainedSetting):
 }
 
 async function explainVariables(options: RunOptions, variables: readonly Variable[]): Promise<Definition[]> {
-  const own = await configured(options, effective(variables));
+  const own = await configured(options);
   const config = configFile(options);
   const ofFiles = variables.map((variable) => {
     const { key, value, file, line } = variable;
@@ -110,18 +112,15 @@ interface Configured {
 }
 
 /** Returns what `clusterctl.yaml` sets. Nothing if it or the Procfile is missing or wrong, which other commands report. */
-async function configured(options: RunOptions, added: Readonly<Record<string, string>>): Promise<Configured[]> {
-  const silently = () => {};
-  const planned = planAll(options, added, silently);
-  if (!planned.ok) return [];
-  const { all, entries } = planned.value;
-  const config = await readConfig(options, { entries, specs: all }, { report: silently, checkKeys: keyProblems });
-  if (!config.ok) return [];
-  return all.flatMap((spec) =>
-    Object.entries(processSettings(spec, config.value, options).all.env).map(([key, value]) => ({
+async function configured(options: RunOptions): Promise<Configured[]> {
+  const plan = await planWithConfig(options, [], { report: () => {}, checkKeys: keyProblems });
+  if (!plan.ok) return [];
+  const { planned, config } = plan.value;
+  return planned.all.flatMap((spec) =>
+    Object.entries(processSettings(spec, config, options).all.env).map(([key, value]) => ({
       process: spec.name,
       key,
-      value: String(value),
+      value: textOf(value),
     })),
   );
 }

@@ -1,18 +1,21 @@
 /** `clusterctl exec CMD…` runs one command in the foreground, in the environment of the Procfile's processes. It is foreman's `run`. */
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { warning } from '../../base/notice.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { suggest } from '../../base/suggest.ts';
 import { madeCertificatesEnv } from '../../run/certificates.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
-import { procfileOf } from '../../run/options.ts';
-import { filledIn, settingsEnv } from '../../run/process-settings.ts';
-import { configFile, readConfig } from '../../run/read-config.ts';
+import { procfileOf, stateDirOf } from '../../run/options.ts';
+import { processSettings, settingsEnv } from '../../run/process-settings.ts';
+import { configFile, readConfig, withSharedTemplates } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfile } from '../../run/read-procfile.ts';
+import { unsetVariables } from '../../run/unset-variables.ts';
 import { portVariables, unlessSet } from '../../run/variables.ts';
-import { emptyConfig, over, ownSettings, variablesMentioned } from '../../supervisor/config/settings.ts';
+import { emptyConfig } from '../../supervisor/config/settings.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
+import { filledIn, mentionedIn } from '../../supervisor/env-file/template.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable, neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
 import { shellWords } from '../../supervisor/process/direct-command.ts';
@@ -57,16 +60,16 @@ export async function exec(
   const wanted = runOptions(flags);
   const variables = readEnvFiles(wanted, complain);
   if (!variables.ok) return exitCode[variables.error];
-  const read = await readConfig(wanted, null, { report: complain, checkKeys: () => [] });
+  const read = await readConfig(wanted, { report: complain, checkKeys: () => [] });
   // A broken file is an error only if the user has named it, because the command may need nothing of it.
   if (!read.ok && wanted.config !== null) return exitCode[read.error];
   if (!read.ok) complain(`${program} runs without the variables of ${configFile(wanted)}`);
-  const config = read.ok ? read.value : emptyConfig;
+  const config = withSharedTemplates(read.ok ? read.value.config : emptyConfig, variables.value);
 
   // A single word is a line for the shell or the name of an entry. Several words are a program and its arguments, unchanged.
   const ofEntry = args.length === 0 ? entryCommand(program, procfileOf(wanted)) : null;
-  const { defaults } = config;
-  const settings = ofEntry === null ? defaults : over(defaults, ownSettings(config, { name: program, entry: program }));
+  const instance = { name: program, entry: program, instance: 1, port: null };
+  const settings = ofEntry === null ? config.defaults : processSettings(instance, config, wanted).all;
   const environment: NodeJS.ProcessEnv = { ...process.env, ...effective(variables.value) };
   const etcd = etcdFor(wanted, environment['PATH'] ?? '', false);
   if (!etcd.ok) return failed(etcd.error);
@@ -76,20 +79,21 @@ export async function exec(
   // PATH, so the one in the file would never count if the user's won.
   const own = Object.entries(settingsEnv(settings, { ...environment, PATH: etcd.value.path })).filter(
     ([key]) =>
-      process.env[key] === undefined || key === 'PATH' || variablesMentioned(settings.env[key] ?? '').includes(key),
+      process.env[key] === undefined ||
+      process.env[key] !== environment[key] ||
+      key === 'PATH' ||
+      mentionedIn(settings.env[key] ?? '').includes(key),
   );
-  const set = { ...environment, PATH: etcd.value.path, ...Object.fromEntries(own) };
+  const templates = Object.fromEntries(own);
+  const set = {
+    CLUSTERCTL_STATE_DIR: stateDirOf(wanted),
+    ...environment,
+    PATH: etcd.value.path,
+    ...filledIn(templates, {}),
+  };
   const added = neighbourEnv(etcds, process.env[endpointsVariable])({ endpoint: null, env: set });
   const told = { ...set, ...added, ...unlessSet(portVariables(run?.status.processes ?? []), set) };
-  const env = {
-    ...madeCertificatesEnv(etcds),
-    ...told,
-    ...filledIn(
-      told,
-      own.map(([key]) => key),
-      told,
-    ),
-  };
+  const env = { ...madeCertificatesEnv(etcds), ...told, ...filledIn(templates, told) };
   if (others.length > 0 && ofEntry === null && isUnknown(program, env.PATH)) {
     etcd.value.close();
     const near = suggest(program, others);
@@ -97,6 +101,8 @@ export async function exec(
     complain(`run ${program}: command not found, and it is none of ${others.join(', ')}${hint}`);
     return exitCode.notFound;
   }
+  for (const text of unsetVariables(args.length > 0 ? '' : (ofEntry ?? program), templates, env))
+    complain(warning(run === null ? `${text} (nothing runs here)` : text));
   const [file, rest] = args.length > 0 ? [program, args] : ['/bin/sh', ['-c', ofEntry ?? program]];
   // An entry runs in its own folder. Any other command runs where the user is.
   const cwd =

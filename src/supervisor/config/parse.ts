@@ -6,6 +6,7 @@ import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import type { ReadScalar } from '../../base/files/yaml-values.ts';
 import { findCycles } from '../dependency-order.ts';
+import { isOurs, templateOf } from '../env-file/template.ts';
 import type { Spec } from '../plan.ts';
 import type { Signal } from '../process/machine.ts';
 import type { RestartPolicy } from '../process/restart-policy.ts';
@@ -116,12 +117,24 @@ function* unknownNames(config: Config, { entries, specs }: KnownProcesses): Gene
   // Another formation may have more instances of an entry.
   const isKnown = (name: string) => names.has(name) || entries.includes(name.replace(/\.[1-9]\d{0,2}$/, ''));
   const hint = `there are ${[...names].join(', ')}`;
-  for (const [name, { dependsOn }] of config.processes) {
+  for (const [name, members] of config.groups) {
+    const path = ['groups', name];
+    if (isKnown(name))
+      yield { path, target: 'key', message: `groups: ${name} is a process`, hint: 'choose another name' };
+    for (const [index, member] of members.entries()) {
+      const message = `groups.${name}: there is no process ${member}`;
+      if (!isKnown(member)) yield { path: [...path, index], target: 'value', message, hint };
+    }
+  }
+  for (const [name, { dependsOn, replicas }] of config.processes) {
     if (!isKnown(name)) {
       yield { path: ['processes', name], target: 'key', message: `there is no process ${name}`, hint };
+    } else if (replicas !== null && !entries.includes(name)) {
+      const message = `${name}.replicas: ${name} is a single instance`;
+      yield { path: ['processes', name, 'replicas'], target: 'key', message, hint: 'put this under its entry' };
     }
     for (const [index, other] of dependsOn.entries()) {
-      if (isKnown(other)) continue;
+      if (isKnown(other) || config.groups.has(other)) continue;
       const path = ['processes', name, 'dependsOn', index];
       yield { path, target: 'value', message: `${name}.dependsOn: there is no process ${other}`, hint };
     }
@@ -168,6 +181,7 @@ function toConfig(raw: RawConfig): Config {
   return {
     defaults: toSettings(raw.defaults ?? {}),
     processes: new Map(processes.map(([name, settings]) => [name, toSettings(settings)])),
+    groups: new Map(Object.entries(raw.groups ?? {})),
     clusters: Object.entries(raw.clusters ?? {}).map(([name, cluster]) => toCluster(name, cluster)),
     dashboard: toDashboardConfig(raw),
   };
@@ -193,12 +207,23 @@ function toSettings(raw: RawSettings): Settings {
   const env = Object.entries(raw.env ?? {});
   return {
     ready: raw.ready === undefined ? null : toReady(raw.ready),
+    replicas: raw.replicas ?? null,
+    port: raw.port ?? null,
+    ports: toPorts(raw.ports ?? []),
     dependsOn: raw.dependsOn ?? [],
     restart: raw.restart === undefined ? null : toRestart(raw.restart),
     stopSignal: raw.stopSignal === undefined ? null : toSignal(raw.stopSignal),
     graceMs: raw.grace === undefined ? null : durationMs(raw.grace),
-    env: Object.fromEntries(env.map(([key, value]) => [key, String(value)])),
-    envFiles: [raw.envFile ?? []].flat(),
+    env: Object.fromEntries(
+      env.map(([key, value]) => [key, templateOf(String(value), (name) => name === key || isOurs(name))]),
+    ),
+    envFiles: [raw.envFile ?? []]
+      .flat()
+      .map((file) =>
+        typeof file === 'string'
+          ? { path: file, isOptional: false }
+          : { path: file.path, isOptional: file.optional === true },
+      ),
     stop: raw.stop ?? null,
     pidFile: raw.pidFile ?? null,
     autostart: raw.autostart ?? null,
@@ -207,6 +232,11 @@ function toSettings(raw: RawSettings): Settings {
     tty: raw.tty ?? null,
     etcd: toEtcd(raw.etcd ?? {}),
   };
+}
+
+function toPorts(raw: NonNullable<RawSettings['ports']>): Settings['ports'] {
+  if (Array.isArray(raw)) return Object.fromEntries(raw.map((name) => [name, null]));
+  return Object.fromEntries(Object.entries(raw).map(([name, port]) => [name, port === 'auto' ? null : port]));
 }
 
 function toWatch(raw: NonNullable<RawSettings['watch']>): Settings['watch'] {

@@ -2,9 +2,11 @@
 
 import * as z from 'zod';
 import { parseDuration } from '../../base/duration.ts';
+import { instancesMax } from '../formation.ts';
 import { maxRestartsMax } from '../process/restart-policy.ts';
 import { etcdCluster, isPattern, isRolePattern } from './clusters.ts';
-import { resolveReady } from './settings.ts';
+import { namedPortsMax } from './ports.ts';
+import { namedPortMention, resolveReady } from './settings.ts';
 
 const durationMaxMs = 24 * 60 * 60 * 1000;
 
@@ -27,9 +29,13 @@ function words(description: string, error: string) {
   return z.string({ error }).min(1, { error }).describe(description);
 }
 
+function wholeNumber(max: number, error: string) {
+  return z.int({ error }).min(1, { error }).max(max, { error });
+}
+
 const portError = 'expected a port from 1 to 65535, or $PORT';
 const port = z
-  .union([z.int().min(1, { error: portError }).max(65_535, { error: portError }), z.literal('$PORT')], {
+  .union([wholeNumber(65_535, portError), z.string().regex(/^\$PORT(?:_\w+)?$/, { error: portError })], {
     error: portError,
   })
   .describe('Ready when this TCP port of the machine accepts connections');
@@ -39,7 +45,9 @@ const url = z
   .string({ error: urlError })
   .regex(/^(?:https?:\/\/[^/\s]|\/)\S*$/, { error: urlError, abort: true })
   // Other variables, such as $WEB_PORT, are not filled in.
-  .refine((text) => resolveReady({ type: 'http', url: text, status: 200 }, 1).ok, { error: urlError })
+  .refine((text) => resolveReady({ type: 'http', url: text.replace(namedPortMention, '1'), status: 200 }, 1).ok, {
+    error: urlError,
+  })
   .describe('Ready when this address answers; a path alone is asked for at the PORT of the process');
 
 const pattern = z
@@ -128,10 +136,40 @@ const env = z
     'Variables for the process, over those of env files and of the supervisor; PATH: ./tools:$PATH extends one',
   );
 
-/** A text, or a list of at least one. */
-function oneOrMore(text: z.ZodString, error: string) {
-  return z.union([text, z.array(text, { error }).min(1, { error, abort: true })], { error });
+/** One item, or a list of at least one. */
+function oneOrMore<Item extends z.ZodType>(item: Item, error: string) {
+  return z.union([item, z.array(item, { error }).min(1, { error, abort: true })], { error });
 }
+
+const fileName = words('Relative to this file', 'expected a file');
+const envFileError = 'expected a file, { path: .env.local, optional: true }, or a list of these';
+const envFile = z.union(
+  [
+    fileName,
+    z.strictObject({
+      path: fileName,
+      optional: z.boolean({ error: 'expected true or false' }).optional().describe('Whether the file may be missing'),
+    }),
+  ],
+  { error: envFileError },
+);
+
+const fixedPort = wholeNumber(65_535, 'expected a port from 1 to 65535');
+const portNameError = 'expected a name of small letters, digits and _, such as peer';
+const portName = z.string({ error: portNameError }).regex(/^[a-z][a-z0-9_]{0,39}$/, { error: portNameError });
+const namedPorts = z
+  .union(
+    [
+      z.array(portName).refine((all) => new Set(all).size === all.length, { error: 'expected each name once' }),
+      z.record(
+        portName,
+        z.union([fixedPort, z.literal('auto')], { error: 'expected a port from 1 to 65535, or auto' }),
+      ),
+    ],
+    { error: 'expected names, as in [peer, admin] or { peer: 2888, admin: auto }' },
+  )
+  .refine((all) => Object.keys(all).length <= namedPortsMax, { error: `expected at most ${namedPortsMax} names` })
+  .describe('Further ports; the process finds the one called peer in PORT_PEER');
 
 const globError = 'expected a file, a folder or a pattern such as "src/**"';
 /** Matching takes long for patterns that are longer still. */
@@ -206,9 +244,7 @@ const common = {
     .describe('Whether it starts with the run (default: true); false leaves that to clusterctl run start'),
   watch: watch.optional(),
   env: env.optional(),
-  envFile: oneOrMore(z.string().min(1, { error: 'expected a file' }), 'expected a file or a list of files')
-    .optional()
-    .describe('Env files for this process, relative to this file'),
+  envFile: oneOrMore(envFile, envFileError).optional().describe('Env files for this process, relative to this file'),
   cwd: words('The folder to run in, relative to this file', 'expected a folder').optional(),
   tty: z
     .boolean({ error: 'expected true or false' })
@@ -226,6 +262,11 @@ const processSchema = z.strictObject(
       })
       .optional()
       .describe('Starts when these are ready'),
+    replicas: wholeNumber(instancesMax, `expected a number from 1 to ${instancesMax}`)
+      .optional()
+      .describe('How many instances of the entry run (default 1)'),
+    port: fixedPort.optional().describe('Its PORT; each further instance gets the next one'),
+    ports: namedPorts.optional(),
   },
   { error: 'expected settings, as in { restart: on-failure }' },
 );
@@ -271,15 +312,17 @@ const answerKeys = {
 };
 const roleSources = ['exec', 'http', 'log'] as const;
 
+const members = z
+  .array(words('The name of a process', 'expected the name of a process'), {
+    error: 'expected names of processes, as in [node1, node2, node3]',
+  })
+  .min(1, { error: 'expected at least one process' })
+  .describe('Entries of the Procfile, or instances');
+
 const clusterSchema = z
   .strictObject(
     {
-      members: z
-        .array(words('The name of a process', 'expected the name of a process'), {
-          error: 'expected names of processes, as in [node1, node2, node3]',
-        })
-        .min(1, { error: 'expected at least one process' })
-        .describe('Entries of the Procfile, or instances'),
+      members,
       exec: words('Prints the role of a member; runs in its folder and environment', 'expected a command').optional(),
       http: z
         .string({ error: roleUrlError })
@@ -304,10 +347,12 @@ const clusterSchema = z
   })
   .meta({ oneOf: roleSources.map((source) => ({ required: [source] })) });
 
-const clusterName = z
+const shortName = z
   .string()
-  .regex(/^[A-Za-z][\w-]{0,39}$/, { error: 'expected a name of at most 40 letters, digits and dashes' })
-  .refine((name) => name !== etcdCluster, { error: `${etcdCluster} means the etcds of a run: choose another name` });
+  .regex(/^[A-Za-z][\w-]{0,39}$/, { error: 'expected a name of at most 40 letters, digits and dashes' });
+const clusterName = shortName.refine((name) => name !== etcdCluster, {
+  error: `${etcdCluster} means the etcds of a run: choose another name`,
+});
 
 const keysError = 'expected a key or a list of keys, as in { kill: k, quit: [q, ctrl-c] }';
 
@@ -341,6 +386,10 @@ export const configSchema = z
         .record(z.string(), processSchema, { error: 'expected processes by their names in the Procfile' })
         .optional()
         .describe('By the name of an entry of the Procfile, or of an instance such as web.2 or etcd1'),
+      groups: z
+        .record(shortName, members, { error: 'expected groups by their names, as in { backend: [api, worker] }' })
+        .optional()
+        .describe('Names for several processes, for commands and for dependsOn'),
       clusters: z
         .record(clusterName, clusterSchema, { error: 'expected clusters by their names' })
         .optional()

@@ -1,7 +1,9 @@
 /** The settings of `clusterctl.yaml`, and what they mean for a single process. Pure. */
 
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shownUrl } from '../../base/shown-url.ts';
+import { substitute, type Templates } from '../env-file/template.ts';
 import type { Spec } from '../plan.ts';
 import type { Signal } from '../process/machine.ts';
 import { defaultRestart, type RestartPolicy } from '../process/restart-policy.ts';
@@ -21,16 +23,22 @@ export type ReadySetting =
 /** The settings of one process or the defaults for all. What the file does not set is null or empty. */
 export interface Settings {
   readonly ready: ReadySetting | null;
-  /** Names of entries or instances. */
+  /** How many instances an entry has. */
+  readonly replicas: number | null;
+  /** A fixed PORT. */
+  readonly port: number | null;
+  /** Further ports, keyed by their names. Null leaves the number to the supervisor. */
+  readonly ports: Readonly<Record<string, number | null>>;
+  /** Names of entries, instances or groups. */
   readonly dependsOn: readonly string[];
   /** Without `when`, the process restarts on failure, unless other settings that apply to it say `always`. */
   readonly restart: Partial<RestartPolicy> | null;
   readonly stopSignal: Signal | null;
   readonly graceMs: number | null;
   /** `$NAME` in the value of NAME stands for the value that it would have otherwise: see `extended`. */
-  readonly env: Readonly<Record<string, string>>;
+  readonly env: Templates;
   /** Relative to the folder of the file. Whoever reads the file adds their variables to `env`. */
-  readonly envFiles: readonly string[];
+  readonly envFiles: readonly { readonly path: string; readonly isOptional: boolean }[];
   /** The names of the variables that these files set, once they are read. */
   readonly fromEnvFiles?: readonly string[];
   readonly stop: string | null;
@@ -58,8 +66,17 @@ export interface Config {
   readonly defaults: Settings;
   /** Keyed by the name of an entry or an instance. */
   readonly processes: ReadonlyMap<string, Settings>;
+  readonly groups: Groups;
   readonly clusters: readonly DeclaredCluster[];
   readonly dashboard: DashboardConfig;
+}
+
+/** The entries and instances of each group. */
+export type Groups = ReadonlyMap<string, readonly string[]>;
+
+/** Returns the names with the members of each group in place of the group. */
+export function withoutGroups(names: readonly string[], groups: Groups): readonly string[] {
+  return names.flatMap((name) => groups.get(name) ?? name);
 }
 
 /** What the user wants of the dashboard. Only the dashboard knows what the keys mean. */
@@ -73,6 +90,9 @@ export interface DashboardConfig {
 
 const nothing: Settings = {
   ready: null,
+  replicas: null,
+  port: null,
+  ports: {},
   dependsOn: [],
   restart: null,
   stopSignal: null,
@@ -91,6 +111,7 @@ const nothing: Settings = {
 export const emptyConfig: Config = {
   defaults: nothing,
   processes: new Map(),
+  groups: new Map(),
   clusters: [],
   dashboard: { tui: null, theme: null, keys: {} },
 };
@@ -107,6 +128,9 @@ export function ownSettings(config: Config, { name, entry }: Named): Settings {
 export function over(less: Settings, more: Settings): Settings {
   return {
     ready: more.ready ?? less.ready,
+    replicas: more.replicas ?? less.replicas,
+    port: more.port ?? less.port,
+    ports: { ...less.ports, ...more.ports },
     dependsOn: [...new Set([...less.dependsOn, ...more.dependsOn])],
     restart: overRestart(less.restart, more.restart),
     stopSignal: more.stopSignal ?? less.stopSignal,
@@ -129,10 +153,8 @@ export function over(less: Settings, more: Settings): Settings {
   };
 }
 
-type Env = Settings['env'];
-
 /** Merges two sets of variables. One that extends itself extends the value in `less`, if there is one. */
-export function overEnv(less: Env, more: Env): Env {
+export function overEnv(less: Templates, more: Templates): Templates {
   return { ...less, ...extended(more, (name) => (Object.hasOwn(less, name) ? less[name] : `\${${name}}`)) };
 }
 
@@ -144,11 +166,9 @@ export function variablesMentioned(text: string): readonly string[] {
   return [...text.matchAll(variableMention)].map(([, bare, braced]) => bare ?? braced ?? '');
 }
 
-/** Returns the variables with each mention of their own name replaced by what `before` returns for it, or by nothing, as in a shell. */
-export function extended(env: Env, before: (name: string) => string | undefined): Env {
-  const extend = (name: string, value: string) =>
-    value.replace(variableMention, (whole, bare, braced) => ((bare ?? braced) === name ? (before(name) ?? '') : whole));
-  return Object.fromEntries(Object.entries(env).map(([name, value]) => [name, extend(name, value)]));
+/** Returns the variables with each mention of their own name replaced by the template that `before` returns for it, or by nothing. */
+export function extended(env: Templates, before: (name: string) => string | undefined): Templates {
+  return substitute(env, (name, owner) => (name === owner ? (before(name) ?? '') : undefined));
 }
 
 function overRestart(less: Settings['restart'], more: Settings['restart']): Settings['restart'] {
@@ -165,27 +185,38 @@ export function restartPolicy({ restart }: Pick<Settings, 'restart'>): RestartPo
 
 /** Returns the names of the instances among `specs` that `spec` depends on. Processes that this run leaves out are not waited for. */
 export function dependenciesOf(config: Config, spec: Named, specs: readonly Named[]): string[] {
-  const { dependsOn } = ownSettings(config, spec);
+  const dependsOn = withoutGroups(ownSettings(config, spec).dependsOn, config.groups);
   return specs.filter((one) => dependsOn.includes(one.name) || dependsOn.includes(one.entry)).map((one) => one.name);
 }
 
-/** Returns the check with the PORT of the instance filled in. The error says that there is no PORT, or that nothing can be asked there. */
-export function resolveReady(setting: ReadySetting, port: number | null): Result<ReadyCheck, string> {
+/**
+ * Returns the check with the ports of the instance filled in. `env` has its named ones. The error says that there is no such port, or that
+ * nothing can be asked there.
+ */
+export function resolveReady(
+  setting: ReadySetting,
+  port: number | null,
+  env: EnvironmentVariables = {},
+): Result<ReadyCheck, string> {
+  const written = setting.type === 'port' ? setting.port : setting.type === 'http' ? setting.url : '';
+  const unknown = variablesMentioned(written).find((name) => name.startsWith('PORT_') && env[name] === undefined);
+  if (unknown !== undefined) return err(`ready: $${unknown} has no value: add its name to ports`);
+  const target = written.replace(namedPortMention, (_, bare, braced) => env[bare ?? braced] ?? '');
   switch (setting.type) {
     case 'started':
     case 'finished':
     case 'log':
       return ok(setting);
     case 'port': {
-      const text = withPort(setting.port, port);
+      const text = withPort(target, port);
       if (text === null) return err(noPort);
       const number = Number(text);
-      if (number < 1 || number > portMax) return err(`ready: the PORT is ${text}, expected 1 to ${portMax}`);
+      if (!(number >= 1 && number <= portMax)) return err(`ready: the PORT is ${text}, expected 1 to ${portMax}`);
       return ok({ ...defaultTiming, ...setting, port: number });
     }
     case 'http': {
       const isPath = setting.url.startsWith('/');
-      const text = withPort(isPath ? `http://127.0.0.1:$PORT${setting.url}` : setting.url, port);
+      const text = withPort(isPath ? `http://127.0.0.1:$PORT${target}` : target, port);
       if (text === null) return err(noPort);
       if (!URL.canParse(text)) return err(`ready: ${shownUrl(text)} is not an address`);
       // Many servers listen on `localhost`, which may be ::1 alone. It comes second, because another program may have the same port there.
@@ -205,6 +236,7 @@ export function resolveEndpoint({ endpoint }: EtcdSettings, port: number | null)
   return text === null ? err('etcd.endpoint: there is no PORT: name the port') : ok(text);
 }
 
+export const namedPortMention = /\$(?:(PORT_\w+)|\{(PORT_\w+)\})/g;
 const portMax = 65_535;
 const noPort = 'ready: there is no PORT to ask at: name the port';
 

@@ -1,13 +1,11 @@
 /** Merges the variables of several `.env` files with the environment. Pure. */
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import type { EnvFile, EnvRules } from './parse.ts';
+import type { Assignment, EnvFile, EnvRules } from './parse.ts';
+import { protect, type Templates } from './template.ts';
 
 /** A variable that a file sets, and whether that value is used. */
-export interface Variable {
-  readonly key: string;
-  readonly value: string;
+export interface Variable extends Assignment {
   readonly file: string;
-  readonly line: number;
   /** What sets the value that is used instead, or null if this one is used. */
   readonly shadowedBy: string | null;
 }
@@ -39,4 +37,9 @@ export function mergeEnvFiles(
 /** Returns the variables that are used, to be added to an environment. */
 export function effective(variables: readonly Variable[]): Record<string, string> {
   return Object.fromEntries(variables.filter((one) => one.shadowedBy === null).map((one) => [one.key, one.value]));
+}
+
+/** Returns the same variables as templates. */
+export function effectiveTemplates(variables: readonly Variable[]): Templates {
+  return effective(variables.map((one) => ({ ...one, value: one.template ?? protect(one.value) })));
 }

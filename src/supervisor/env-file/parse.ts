@@ -7,14 +7,20 @@ import { findUndecoded } from '../../base/decode-text.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import { characters } from '../procfile/lex.ts';
+import { isOurs, mentionedIn, protect, templateOf, textOf } from './template.ts';
 
 export type EnvRules = 'goreman' | 'foreman' | 'overmind';
 
 export interface Assignment {
   readonly key: string;
   readonly value: string;
+  /** Present if the value mentions variables that are filled in later. */
+  readonly template?: string;
   readonly line: number;
 }
+
+/** Whether the variable `name` is filled in later, if the value of `key` mentions it and the file has not set it. */
+export type IsDeferred = (name: string, key: string) => boolean;
 
 export interface EnvFile {
   readonly file: string;
@@ -29,15 +35,21 @@ const valuesLengthMax = 4 * 1024 * 1024;
 const nameShownMax = 40;
 
 /** Parses the text of a file. By overmind's rules, its values may refer to the variables `around` it. Never throws on user input. */
-export function parseEnvFile(file: string, text: string, rules: EnvRules, around: EnvironmentVariables = {}): EnvFile {
+export function parseEnvFile(
+  file: string,
+  text: string,
+  rules: EnvRules,
+  around: EnvironmentVariables = {},
+  isDeferred: IsDeferred = isOurs,
+): EnvFile {
   const body = (text.startsWith('\ufeff') ? text.slice(1) : text).replaceAll('\r\n', '\n');
   switch (rules) {
     case 'goreman':
-      return new GoremanParser(file, body, null).parse();
+      return new GoremanParser(file, body, null, isDeferred).parse();
     case 'overmind':
-      return new GoremanParser(file, body, around).parse();
+      return new GoremanParser(file, body, around, isDeferred).parse();
     case 'foreman':
-      return parseForeman(file, body);
+      return parseForeman(file, body, isDeferred);
     default:
       return unreachable(rules);
   }
@@ -57,13 +69,15 @@ class GoremanParser {
   #length = 0;
   readonly #assignments: Assignment[] = [];
   readonly #problems: Problem[] = [];
-  readonly #values = new Map<string, string>();
+  readonly #templates = new Map<string, string>();
+  readonly #isDeferred: IsDeferred;
   readonly #around: EnvironmentVariables | null;
   /** The first reference in the current value that has no value itself. */
   #vanished: string | null = null;
 
   /** `around` has the variables that count besides those of the file. Null if none do. */
-  constructor(file: string, text: string, around: EnvironmentVariables | null) {
+  constructor(file: string, text: string, around: EnvironmentVariables | null, isDeferred: IsDeferred) {
+    this.#isDeferred = isDeferred;
     this.#around = around;
     this.#file = file;
     this.#text = text;
@@ -90,8 +104,9 @@ class GoremanParser {
       return;
     }
     this.#at = start + head[0].length;
-    const value = this.#value(key);
-    if (value === null) return;
+    const template = this.#value(key);
+    if (template === null) return;
+    const value = textOf(template);
     this.#warnOfVanished(start, key);
     const defect = defectOf(value);
     if (defect !== null) this.#report(start, defect.code, `${key}: ${defect.message}`, defect.hint);
@@ -101,8 +116,8 @@ class GoremanParser {
       this.#report(start, 'too-long', message, 'no process could be given them: let fewer values refer to each other');
       return;
     }
-    this.#values.set(key, value);
-    this.#assignments.push({ key, value, line: this.#lineOf(start).number });
+    this.#templates.set(key, template);
+    this.#assignments.push(assignment(key, template, this.#lineOf(start).number, this.#isDeferred));
   }
 
   #warnOfVanished(position: number, key: string): void {
@@ -113,14 +128,14 @@ class GoremanParser {
     this.#vanished = null;
   }
 
-  /** Reads a value up to the end of its line. If something is wrong with it, reports that and returns null. */
+  /** Reads a value up to the end of its line, as a template. If something is wrong with it, reports that and returns null. */
   #value(key: string): string | null {
     const raw = this.#restOfLine();
     const text = raw.trimStart();
     const quote = text[0];
     if (quote !== '"' && quote !== "'") {
       this.#skipLine();
-      return this.#expand(withoutComment(raw).trim());
+      return this.#expand(key, withoutComment(raw).trim());
     }
     const start = this.#at + raw.length - text.length;
     const end = this.#closingQuote(quote, start);
@@ -138,7 +153,7 @@ class GoremanParser {
       return null;
     }
     this.#skipLine();
-    return quote === "'" ? inner : this.#expand(unescapeGoreman(inner));
+    return quote === "'" ? protect(inner) : this.#expand(key, unescapeGoreman(inner));
   }
 
   #closingQuote(quote: string, start: number): number {
@@ -153,11 +168,14 @@ class GoremanParser {
    * Replaces `$KEY` and `${KEY}`. As in goreman, names consist of capitals, digits and _. The result may be cut if it is longer than all
    * values may be.
    */
-  #expand(value: string): string {
+  #expand(key: string, value: string): string {
     let length = this.#length;
-    return value.replace(/\\\$|\$(?:\{([A-Z0-9_]+)\}|([A-Z0-9_]+))/g, (all: string, braced, bare) => {
-      if (all === '\\$') return '$';
-      const found = this.#values.get(braced ?? bare) ?? this.#around?.[braced ?? bare];
+    return value.replace(/\\\$|\$(?:\{([A-Z0-9_]+)\}|([A-Z0-9_]+))?/g, (all: string, braced, bare) => {
+      const name: string | undefined = braced ?? bare;
+      if (name === undefined) return protect('$');
+      const outer = this.#around?.[name];
+      const found = this.#templates.get(name) ?? (outer && protect(outer));
+      if (found === undefined && this.#isDeferred(name, key)) return `\${${name}}`;
       if (found === undefined) this.#vanished ??= all.slice(0, nameShownMax);
       const known = found ?? '';
       length += known.length;
@@ -199,6 +217,11 @@ class GoremanParser {
   }
 }
 
+function assignment(key: string, template: string, line: number, isDeferred: IsDeferred): Assignment {
+  const isOpen = mentionedIn(template).some((name) => isDeferred(name, key));
+  return { key, value: textOf(template), ...(isOpen && { template }), line };
+}
+
 /** Removes a comment. A `#` begins one only after a blank: #ff0000 is a colour. */
 function withoutComment(raw: string): string {
   const comment = /\s#/.exec(raw);
@@ -224,15 +247,15 @@ function unescapeGoreman(text: string): string {
 /**
  * Parses `KEY=value` without blanks before it or around the `=`, and drops other lines with a warning. Only a whole value can be quoted.
  */
-function parseForeman(file: string, text: string): EnvFile {
+function parseForeman(file: string, text: string, isDeferred: IsDeferred): EnvFile {
   const assignments: Assignment[] = [];
   const problems: Problem[] = [];
   for (const [index, line] of text.split('\n').entries()) {
     if (/^\s*(?:#|$)/.test(line)) continue;
     const [, key, raw] = /^(\w+)=(.*)$/.exec(line) ?? [];
     if (key !== undefined && raw !== undefined) {
-      const value = foremanValue(raw);
-      const defect = defectOf(value);
+      const template = foremanTemplate(raw, (name) => isDeferred(name, key));
+      const defect = defectOf(template);
       if (defect !== null) {
         const { code, hint } = defect;
         problems.push({
@@ -245,7 +268,7 @@ function parseForeman(file: string, text: string): EnvFile {
           hint,
         });
       }
-      assignments.push({ key, value, line: index + 1 });
+      assignments.push(assignment(key, template, index + 1, isDeferred));
       continue;
     }
     const message = 'ignored: not KEY=value from the start of the line on';
@@ -254,13 +277,14 @@ function parseForeman(file: string, text: string): EnvFile {
   return { file, assignments, problems };
 }
 
-function foremanValue(raw: string): string {
+function foremanTemplate(raw: string, isFilled: (name: string) => boolean): string {
   const single = /^'(.*)'$/.exec(raw)?.[1];
-  if (single !== undefined) return single;
+  if (single !== undefined) return protect(single);
   const double = /^"(.*)"$/.exec(raw)?.[1];
-  return double === undefined ? raw : unescapeForeman(double);
+  return double === undefined ? templateOf(raw, isFilled) : unescapeForeman(double);
 }
 
+/** Returns the template of what is between double quotes. */
 function unescapeForeman(text: string): string {
-  return text.replaceAll('\\n', '\n').replace(/\\(.)/g, '$1');
+  return text.replaceAll('\\n', '\n').replace(/\\(\\\$|.)/g, (_, escaped: string) => protect(escaped));
 }

@@ -1,6 +1,7 @@
 /** The application that is exported: instances, each a command in an environment. The wording that all formats share is here too. Pure. */
 
 import type { ReadySetting } from '../config/settings.ts';
+import type { Templates } from '../env-file/template.ts';
 import type { Signal } from '../process/machine.ts';
 import type { RestartPolicy } from '../process/restart-policy.ts';
 
@@ -13,8 +14,12 @@ export interface Unit {
   readonly command: string;
   /** All variables that the init system does not set itself, including PORT and PS. */
   readonly env: Readonly<Record<string, string>>;
+  /** Those of them that mention addresses which depend on where the application runs. */
+  readonly templates?: Templates;
   /** The names of those whose values come from env files. */
   readonly fromEnvFiles: readonly string[];
+  /** Its named ports. */
+  readonly ports?: Readonly<Record<string, number>>;
   /** An absolute path. */
   readonly cwd: string;
   readonly stopSignal: Signal;

@@ -14,6 +14,7 @@ import {
   seedCommand,
   shellCopy,
   volumePath,
+  withAddresses,
 } from './engine.ts';
 import { yamlFile } from './yaml-file.ts';
 
@@ -87,7 +88,7 @@ function memberServices(deployment: Deployment, cluster: Cluster): (readonly [st
 
 function entryService(deployment: Deployment, service: Service): object {
   const { unit, script, ready, port, replicas } = service;
-  const addresses = addressVariables(deployment, deployment.clusters.flatMap(membersOf), (name) => name);
+  const addresses = addressesOf(deployment);
   const healthcheck = healthcheckOf(ready);
   return {
     image: literal(deployment.image),
@@ -160,4 +161,8 @@ function envLines({ secrets }: Workload): string[] {
   return Object.entries(secrets).map(
     ([key, text]) => `${key}="${text.replace(/[\\"$\n\r]/g, (one) => escapes[one] ?? one)}"`,
   );
+}
+
+function addressesOf(deployment: Deployment): Record<string, string> {
+  return addressVariables(deployment, deployment.clusters.flatMap(membersOf), (name) => name);
 }

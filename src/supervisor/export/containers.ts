@@ -143,7 +143,7 @@ function serviceOf(workload: Workload, root: string): Result<Service, string> {
   if (!`${cwd}/`.startsWith(prefix)) return err(`its cwd ${cwd} is not below ${root}, so the image would not have it`);
   const folder = cwd.slice(prefix.length);
   const own = Number(env['PORT']) || null;
-  const resolved = resolveReady(workload.unit.ready ?? { type: 'started' }, own);
+  const resolved = resolveReady(workload.unit.ready ?? { type: 'started' }, own, env);
   if (!resolved.ok) return resolved;
   const check = resolved.value;
   const asked = check.type === 'port' ? check.port : check.type === 'http' ? localPort(check.url) : null;
@@ -190,6 +190,8 @@ function differences(workload: Cluster | Service, group: readonly Unit[]): strin
       `localhost (in ${local.map(([key]) => key).join(', ')}) will be its own container: ` +
         'listen on 0.0.0.0, and reach others at $CLUSTERCTL_HOST_NAME',
     replicas > 1 && /\$\{?PS\b/.test(unit.command) && 'replicas are alike, so they get no PS: use $HOSTNAME',
+    /\$\{?CLUSTERCTL_PORT_\w+_\d+(?:_|\b)/.test(unit.command) &&
+      'replicas are alike, so it cannot reach a single one by its port: give each an entry of its own',
     'PATH' in unit.env && 'its PATH replaces that of the image',
     workload.ready.type === 'log' && 'no engine reads log lines, so it counts as ready at once: check a port or a URL',
     !unit.finishes && withExec(unit.command) === null && 'only its shell will get the stop signal: use a script',
@@ -200,7 +202,7 @@ function differences(workload: Cluster | Service, group: readonly Unit[]): strin
 /** Returns what replicas must have in common, as a text. */
 function shapeOf(unit: Unit): string {
   const { command, cwd, graceMs, stopSignal, restart, tty, ready } = unit;
-  const { PORT: _, PS: __, ...env } = unit.env;
+  const env = Object.fromEntries(Object.entries(unit.env).filter(([key]) => !/^(?:PS$|PORT$|PORT_)/.test(key)));
   if (!isMember(command)) return JSON.stringify([env, cwd, graceMs, stopSignal, restart, tty, ready]);
   const made = clusterOf({ name: '', unit, replicas: 1, env, secrets: {}, dependsOn: [] });
   return JSON.stringify(made.ok ? [made.value.flags, made.value.env] : made.error);

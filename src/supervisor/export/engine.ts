@@ -1,4 +1,6 @@
 /** What the files for Docker Compose and for Kubernetes share: images, addresses, and the command lines of members. Pure. */
+import { variablePart } from '../config/ports.ts';
+import { filledIn } from '../env-file/template.ts';
 import { endpointsValue, endpointsVariable } from '../etcd/endpoint.ts';
 import type { Containers, Workload } from './containers.ts';
 
@@ -65,12 +67,13 @@ export function addressVariables(
   hostOf: (name: string) => string,
 ): Record<string, string> {
   const urls = members.map(({ host }) => `http://${host}:${clientPort}`);
-  const others = services.flatMap(({ name, unit: { entry, env, finishes }, port }) => {
+  const others = services.flatMap(({ name, unit: { entry, env, finishes, ports = {} }, port }) => {
     if (port === null || finishes) return [];
-    const suffix = entry.toUpperCase().replace(/[^A-Z0-9]/g, '_');
+    const suffix = variablePart(entry);
     return [
       [`CLUSTERCTL_HOST_${suffix}`, hostOf(name)],
       [`CLUSTERCTL_PORT_${suffix}`, env['PORT'] ?? String(port)],
+      ...Object.entries(ports).map(([key, one]) => [`CLUSTERCTL_PORT_${suffix}_${variablePart(key)}`, String(one)]),
     ];
   });
   return { ...(urls.length > 0 && { [endpointsVariable]: endpointsValue(urls) }), ...Object.fromEntries(others) };
@@ -78,17 +81,23 @@ export function addressVariables(
 
 /** Returns the variables that are no secrets: the addresses, unless the user has set them, and the user's own with addresses filled in. */
 export function plainVariables(
-  { env, secrets }: Workload,
+  { env, secrets, unit }: Workload,
   addresses: Readonly<Record<string, string>>,
 ): Record<string, string> {
-  const filled = mapValues(env, (text) =>
-    text.replace(
-      /\$(?:(CLUSTERCTL_\w+)|\{(CLUSTERCTL_\w+)\})/g,
-      (whole, bare, braced) => addresses[bare ?? braced] ?? whole,
-    ),
+  const all = Object.entries({ ...addresses, ...withAddresses(env, unit, addresses) }).filter(
+    ([key]) => !Object.hasOwn(secrets, key),
   );
-  const all = Object.entries({ ...addresses, ...filled }).filter(([key]) => !Object.hasOwn(secrets, key));
   return mapValues(Object.fromEntries(all), literal);
+}
+
+/** Returns some variables of a unit, with the addresses that they mention filled in. */
+export function withAddresses(
+  variables: Workload['env'],
+  { templates = {} }: Workload['unit'],
+  addresses: Readonly<Record<string, string>>,
+): Workload['env'] {
+  const filled = Object.entries(filledIn(templates, addresses)).filter(([key]) => Object.hasOwn(variables, key));
+  return { ...variables, ...Object.fromEntries(filled) };
 }
 
 /** Protects a text from both engines, which replace `${NAME}` or `$(NAME)`, and read `$$` as `$`. */

@@ -1,6 +1,7 @@
 /** Finds out, before processes start, who already holds the ports that they are going to listen on. */
 
 import { system } from '../../base/system/system.ts';
+import { ownPortVariables } from '../config/ports.ts';
 import { type ListenUrl, listenUrlsOf } from '../etcd/members.ts';
 import { programOf } from '../plan.ts';
 import type { ProcessSpec } from '../process/spec.ts';
@@ -16,17 +17,23 @@ export interface PortConflicts {
 }
 
 export async function portConflicts(
-  specs: readonly Pick<ProcessSpec, 'name' | 'command' | 'env' | 'port'>[],
+  specs: readonly Pick<ProcessSpec, 'name' | 'command' | 'env' | 'port' | 'ports'>[],
 ): Promise<PortConflicts> {
   if (specs.length === 0) return { refused: new Map(), warnings: [] };
   const etcds = specs.filter((spec) => programOf(spec.command) === 'etcd');
   // etcd itself does not read the variable.
   const users = specs.filter((spec) => !etcds.includes(spec) || /\$\{?PORT\b/.test(spec.command));
-  const listening = new Set(await system.listening(users.flatMap(({ port }) => port ?? [])));
-  const warnings = users.flatMap(({ name, port }) => {
-    if (port === null || !listening.has(port)) return [];
-    return [`port ${port}, the PORT of ${name}, is in use${holderText(port)}`];
-  });
+  const wanted = users.flatMap(({ name, port, ports = {} }) =>
+    Object.entries(ownPortVariables({ port, ports })).map(([variable, text]) => ({
+      name,
+      variable,
+      port: Number(text),
+    })),
+  );
+  const listening = new Set(await system.listening(wanted.map(({ port }) => port)));
+  const warnings = wanted
+    .filter(({ port }) => listening.has(port))
+    .map(({ name, variable, port }) => `port ${port}, the ${variable} of ${name}, is in use${holderText(port)}`);
   const busy = await Promise.all(
     etcds.map(async ({ name, command, env }) => [name, await busyUrls(command, env)] as const),
   );

@@ -35,6 +35,7 @@ export function statusOf(process: Described, now: Date): ProcessStatus {
     tty: terminal.isOpen,
     pid: isUp && pid !== 0 ? pid : null,
     port: spec.port,
+    ...(spec.ports !== undefined && { ports: spec.ports }),
     clientUrl: spec.endpoint?.url ?? null,
     endpoint: spec.endpoint,
     ...(spec.etcdName !== undefined && { etcdName: spec.etcdName }),

@@ -26,6 +26,8 @@ export interface ProcessSpec {
   readonly entry: string;
   /** Its PORT, if it has one. */
   readonly port: number | null;
+  /** Its further ports, keyed by their names. Absent if it has none. */
+  readonly ports?: Readonly<Record<string, number>>;
   /** How clients reach it, if it is an etcd. */
   readonly endpoint: MemberEndpoint | null;
   /** Its name in its cluster, if it is an etcd that is given one. */

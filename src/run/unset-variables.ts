@@ -1,0 +1,27 @@
+/** Finds the variables of clusterctl that a process mentions although they have no value, which usually means a misspelt name. */
+import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { suggest } from '../base/suggest.ts';
+import { isOurs, mentionedIn, type Templates } from '../supervisor/env-file/template.ts';
+import { tagVariable } from '../supervisor/process/scan.ts';
+
+/** Returns a sentence for each of them. `line` is what the shell runs, and `env` is the whole environment of the process. */
+export function unsetVariables(line: string, templates: Templates, env: EnvironmentVariables): readonly string[] {
+  const mentions = [
+    ...readByShell(line).map((name) => ({ name, place: 'the command' })),
+    ...Object.entries(templates).flatMap(([place, template]) => mentionedIn(template).map((name) => ({ name, place }))),
+  ];
+  const sentences = mentions
+    .filter(({ name }) => isOurs(name) && env[name] === undefined && name !== tagVariable)
+    .map(({ name, place }) => {
+      const near = suggest(name, Object.keys(env).filter(isOurs));
+      return `$${name} in ${place} has no value${near === null ? '' : `: did you mean $${near}?`}`;
+    });
+  return [...new Set(sentences)];
+}
+
+/** Returns the variables that the shell takes from its environment: not those in single quotes or comments, or that the line sets. */
+function readByShell(line: string): readonly string[] {
+  const open = line.replace(/\\.|'[^']*'|\s#.*|("(?:\\.|[^"\\])*"?)/g, (_, doubleQuoted = ' ') => doubleQuoted);
+  const assigned = new Set(open.match(/(?<![^\s;&|(])\w+(?==)/g));
+  return mentionedIn(open).filter((name) => !assigned.has(name));
+}

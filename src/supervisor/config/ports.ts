@@ -1,0 +1,76 @@
+/** Works out the ports that `clusterctl.yaml` gives an instance. Pure. */
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import type { Spec } from '../plan.ts';
+import { type Config, over, ownSettings } from './settings.ts';
+
+/** The distance between the named ports of an instance. With the most names, they still end below the PORT of the next entry. */
+const namedPortStep = 10;
+export const namedPortsMax = 9;
+const portMax = 65_535;
+
+export interface Ports {
+  /** The PORT that the settings give it, or else that of the spec. */
+  readonly port: number | null;
+  /** Its further ports, keyed by their names. */
+  readonly ports: Readonly<Record<string, number>>;
+}
+
+export type Instance = Pick<Spec, 'name' | 'entry' | 'instance' | 'port'>;
+
+/** A number under an entry is that of its first instance, and each further one adds 1. A number under an instance is its own. */
+export function portsOf(config: Config, spec: Instance): Ports {
+  const all = over(config.defaults, ownSettings(config, spec));
+  const own = config.processes.get(spec.name);
+  const offset = spec.instance - 1;
+  const port = own?.port ?? (all.port === null ? (portIn(all.env) ?? spec.port) : all.port + offset);
+  const named = Object.entries(all.ports).flatMap(([name, fixed], at) => {
+    if (fixed !== null) return [[name, own?.ports[name] === fixed ? fixed : fixed + offset] as const];
+    return port === null ? [] : [[name, port + namedPortStep * (at + 1)] as const];
+  });
+  return { port, ports: Object.fromEntries(named) };
+}
+
+/** Returns the variables in which a process finds its own ports: PORT, and PORT_PEER for the name `peer`. */
+export function ownPortVariables({ port, ports }: Ports): Readonly<Record<string, string>> {
+  const named = Object.entries(ports).map(([name, number]) => [`PORT_${variablePart(name)}`, String(number)]);
+  return { ...(port !== null && { PORT: String(port) }), ...Object.fromEntries(named) };
+}
+
+/** Returns a name as it appears in the name of a variable: `web.2` becomes `WEB_2`. */
+export function variablePart(name: string): string {
+  return name.toUpperCase().replace(/[^A-Z0-9]/g, '_');
+}
+
+/** Returns the PORT in an environment, or null if there is none or it is no number. */
+export function portIn(env: EnvironmentVariables): number | null {
+  const text = env['PORT'] ?? '';
+  return /^\d{1,5}$/.test(text) ? Number(text) : null;
+}
+
+/** Returns the ports that `port` and `ports` give an instance, keyed by their variables. */
+export function declaredPorts(config: Config, spec: Instance): Readonly<Record<string, string>> {
+  const { port, ports } = portsOf(config, spec);
+  return ownPortVariables({ port: ownSettings(config, spec).port === null ? null : port, ports });
+}
+
+/** Yields a sentence for each port of `port` and `ports` that these instances cannot have. */
+export function* portProblems(config: Config, specs: readonly Instance[]): Generator<string> {
+  const owners = new Map<string, string>();
+  for (const spec of specs) {
+    const { ports } = portsOf(config, spec);
+    const lacking = Object.keys(ownSettings(config, spec).ports).find((name) => !Object.hasOwn(ports, name));
+    if (lacking !== undefined) yield `${spec.name}.ports: there is no PORT to count from: give ${lacking} a number`;
+    for (const [variable, port] of Object.entries(declaredPorts(config, spec))) {
+      const [owner, other] = [`${variable} of ${spec.name}`, owners.get(port)];
+      if (Number(port) > portMax) yield `${owner} would be ${port}: choose a smaller port`;
+      if (other !== undefined) yield `${other} and ${owner} would both be ${port}: give one of them another number`;
+      owners.set(port, owner);
+    }
+  }
+  for (const spec of specs.filter((one) => ownSettings(config, one).port === null)) {
+    const { port } = portsOf(config, spec);
+    const other = owners.get(String(port));
+    if (other !== undefined)
+      yield `${other} and PORT of ${spec.name} would both be ${port}: give one of them another number`;
+  }
+}
