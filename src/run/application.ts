@@ -53,6 +53,7 @@ export function applicationProcess(
   const { name, entry, command, port } = spec;
   const variablesFor = (specs: readonly Addressed[]) => ({
     ...besideRunEnv(specs, stateDir),
+    CLUSTERCTL_STATE_DIR: stateDir,
     ...portVariables([spec]),
     ...spec.env,
   });

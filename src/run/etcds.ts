@@ -38,6 +38,11 @@ export class Etcds {
     return ok(etcds);
   }
 
+  /** The etcd of every process for which no other was chosen. */
+  get usual(): EtcdChoice {
+    return this.#usual;
+  }
+
   of(name: string): EtcdChoice {
     return this.#chosen.get(name) ?? this.#usual;
   }

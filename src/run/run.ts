@@ -6,6 +6,7 @@
 import { setMaxListeners } from 'node:events';
 import { Activity } from '../base/activity.ts';
 import { displayWidth } from '../base/display-width.ts';
+import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { launch } from '../base/launch/handover.ts';
 import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
@@ -15,6 +16,7 @@ import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
 import type { Groups } from '../supervisor/config/settings.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import type { ControlRequest } from '../supervisor/control/protocol.ts';
+import { filledIn } from '../supervisor/env-file/template.ts';
 import { eventText } from '../supervisor/observe/event-text.ts';
 import { Observer } from '../supervisor/observe/observer.ts';
 import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
@@ -40,6 +42,7 @@ import { sourceOf, stateDirOf } from './options.ts';
 import { clientEndpoints } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
 import { beginAnew, portOptions } from './planned-specs.ts';
+import { settingsEnv } from './process-settings.ts';
 import { type Prepared, prepare, warningsOf } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
@@ -119,6 +122,8 @@ export class Run {
   readonly #mux: LogMux;
   #history: RunHistory;
   readonly #channels = new Map<string, LogChannel>();
+  /** Each of these subscribes a caller of `listen` to the channel of a process that is added later. */
+  readonly #listeners = new Set<(channel: LogChannel, name: string) => void>();
   /** Aborted when nobody observes the run any more. */
   readonly #observing = new AbortController();
   readonly #ending = new AbortController();
@@ -343,7 +348,23 @@ export class Run {
 
   /** Passes what the processes print to `onOutput`, in blocks of whole lines, until `signal` aborts. */
   listen(onOutput: (name: string, block: Buffer) => void, signal: AbortSignal): void {
-    for (const [name, channel] of this.#channels) channel.listen((block) => onOutput(name, block), signal);
+    if (signal.aborted) return;
+    const subscribe = (channel: LogChannel, name: string) => channel.listen((block) => onOutput(name, block), signal);
+    this.#channels.forEach(subscribe);
+    this.#listeners.add(subscribe);
+    signal.addEventListener('abort', () => this.#listeners.delete(subscribe));
+  }
+
+  /** Returns the environment that all processes share, with these variables, for a command beside them. */
+  sharedEnvironment(variables: EnvironmentVariables): EnvironmentVariables {
+    const { environment, config, options } = this.#plan;
+    const { path } = this.#resources.etcds.usual;
+    const ofRun = { ...this.remote?.variables, PATH: path, ...variables };
+    // Without a Procfile, the files of the project apply only to the members.
+    if (options.procfile === null) return { ...process.env, ...ofRun };
+    const base = { ...environment, ...ofRun };
+    const settings = settingsEnv(config.defaults, base);
+    return { ...base, ...filledIn(settings, base), ...variables };
   }
 
   /** Calls `listener` whenever a process exits. Its state is then still `running`, unless it had been told to end. */
@@ -477,6 +498,7 @@ export class Run {
     // The user's patterns for roles see unfinished lines too. An etcd ends all of its lines.
     channel.listenToUnfinished((block) => isDeclared() && observe(block), this.#observing.signal);
     this.#channels.set(name, channel);
+    for (const subscribe of this.#listeners) subscribe(channel, name);
     return channel;
   }
 }

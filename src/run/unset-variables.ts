@@ -4,6 +4,9 @@ import { suggest } from '../base/suggest.ts';
 import { isOurs, mentionedIn, type Templates } from '../supervisor/env-file/template.ts';
 import { tagVariable } from '../supervisor/process/scan.ts';
 
+/** An instance gets these only when it starts, the second one only in a scenario. */
+const givenAtStart = [tagVariable, 'CLUSTERCTL_HISTORY'];
+
 /** Returns a sentence for each of them. `line` is what the shell runs, and `env` is the whole environment of the process. */
 export function unsetVariables(line: string, templates: Templates, env: EnvironmentVariables): readonly string[] {
   const mentions = [
@@ -11,7 +14,7 @@ export function unsetVariables(line: string, templates: Templates, env: Environm
     ...Object.entries(templates).flatMap(([place, template]) => mentionedIn(template).map((name) => ({ name, place }))),
   ];
   const sentences = mentions
-    .filter(({ name }) => isOurs(name) && env[name] === undefined && name !== tagVariable)
+    .filter(({ name }) => isOurs(name) && env[name] === undefined && !givenAtStart.includes(name))
     .map(({ name, place }) => {
       const near = suggest(name, Object.keys(env).filter(isOurs));
       return `$${name} in ${place} has no value${near === null ? '' : `: did you mean $${near}?`}`;
@@ -22,6 +25,6 @@ export function unsetVariables(line: string, templates: Templates, env: Environm
 /** Returns the variables that the shell takes from its environment: not those in single quotes or comments, or that the line sets. */
 function readByShell(line: string): readonly string[] {
   const open = line.replace(/\\.|'[^']*'|\s#.*|("(?:\\.|[^"\\])*"?)/g, (_, doubleQuoted = ' ') => doubleQuoted);
-  const assigned = new Set(open.match(/(?<![^\s;&|(])\w+(?==)/g));
+  const assigned = new Set(open.match(/(?<![^\s;&|(])(\w+)(?==(?!\$\{?\1\b))/g));
   return mentionedIn(open).filter((name) => !assigned.has(name));
 }

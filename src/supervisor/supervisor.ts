@@ -1,5 +1,7 @@
 /** Owns all processes of one run: starts them, applies the exit policy, and ends them together. */
+
 import { randomBytes } from 'node:crypto';
+import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Result } from '../base/result.ts';
 import { type Change, Commands, type RunFiles } from './commands.ts';
 import type { ControlRequest } from './control/protocol.ts';
@@ -64,6 +66,8 @@ export interface RunWatcher {
 }
 
 export class Supervisor {
+  /** Called at each start of a process. Returns variables for this instance alone. */
+  instanceVariables: (spec: ProcessSpec) => EnvironmentVariables = () => ({});
   readonly #processes: ProcessSet;
   readonly #commands: Commands;
   readonly #log: (spec: ProcessSpec) => LogChannel;
@@ -156,6 +160,7 @@ export class Supervisor {
   #create(spec: ProcessSpec): SupervisedProcess {
     const tag = this.newTag();
     const created: SupervisedProcess = new SupervisedProcess(spec, tag, this.#log(spec), this.#scan, this.#pipes, {
+      onStarting: () => this.instanceVariables(created.spec),
       onStarted: (groupId, outputs) => {
         if (groupId !== noGroup) this.#guard.groupStarted(groupId, outputs);
         this.#watcher.started(created.spec, groupId === noGroup ? process.pid : groupId);

@@ -3,7 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { type Notice, noticeText } from '../../src/base/notice.ts';
-import { readConfig } from '../../src/run/read-config.ts';
+import { type Reader, readConfig } from '../../src/run/read-config.ts';
+import type { KnownProcesses } from '../../src/supervisor/config/parse.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -11,17 +12,26 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
+async function fits(
+  options: Parameters<typeof readConfig>[0],
+  known: KnownProcesses,
+  reader: Reader,
+): Promise<boolean> {
+  const read = await readConfig(options, reader);
+  return read.ok && read.value.fits(known);
+}
+
 it('lets a cluster run in the folder of a project whose settings are for its Procfile', async () => {
   const config = join(folder, 'clusterctl.yaml');
   writeFileSync(config, 'processes: { web: { grace: 1s }, wbe: {} }\n');
   const said: string[] = [];
   const reader = { report: (notice: Notice) => void said.push(noticeText(notice)), checkKeys: () => [] };
   const known = { entries: ['etcd'], specs: [{ name: 'etcd1', entry: 'etcd' }] };
-  const read = () => readConfig({ config, members: 1, procfile: null, envRules: 'goreman' }, known, reader);
-  expect((await read()).ok).toBe(false);
+  const read = () => fits({ config, members: 1, procfile: null, envRules: 'goreman' }, known, reader);
+  expect(await read()).toBe(false);
   expect(said).toHaveLength(2);
   writeFileSync(join(folder, 'Procfile'), 'web: true\nwbe: true\n');
-  expect((await read()).ok).toBe(true);
+  expect(await read()).toBe(true);
 });
 
 it('is one file for all Procfiles of a folder', async () => {
@@ -33,19 +43,19 @@ it('is one file for all Procfiles of a folder', async () => {
   const reader = { report: (notice: Notice) => void said.push(noticeText(notice)), checkKeys: () => [] };
   const read = (...names: readonly string[]) => {
     const known = { entries: names, specs: names.map((name) => ({ name, entry: name })) };
-    return readConfig(
+    return fits(
       { config: null, members: null, procfile: join(folder, 'Procfile'), envRules: 'goreman' },
       known,
       reader,
     );
   };
-  expect((await read('web', 'worker')).ok).toBe(false);
+  expect(await read('web', 'worker')).toBe(false);
   expect(said[0]).toContain('there is no process css (there are web, worker)');
   for (const backup of ['Procfile~', 'Procfile.bak', 'Procfile.dev.orig']) {
     writeFileSync(join(folder, backup), 'css: true\n');
-    expect((await read('web', 'worker')).ok).toBe(false);
+    expect(await read('web', 'worker')).toBe(false);
   }
   writeFileSync(join(folder, 'Procfile.dev'), 'web: true\ncss: true\n');
-  expect((await read('web', 'worker')).ok).toBe(true);
-  expect((await read('web', 'css')).ok).toBe(true);
+  expect(await read('web', 'worker')).toBe(true);
+  expect(await read('web', 'css')).toBe(true);
 });

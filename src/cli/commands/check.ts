@@ -2,16 +2,18 @@
 
 import { isWarning, warning } from '../../base/notice.ts';
 import { missingEtcdWarnings } from '../../run/missing-etcd.ts';
-import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
+import { type RunOptions, stateDirOf } from '../../run/options.ts';
+import { planWithConfig, type RunPlan } from '../../run/plan.ts';
 import { readyCheckOf } from '../../run/process-ready.ts';
-import { leftAsText, processSettings } from '../../run/process-settings.ts';
-import { configFile, readConfig } from '../../run/read-config.ts';
+import { leftAsText, processSettings, settingsEnv } from '../../run/process-settings.ts';
+import { configFile } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
-import { readProcfile } from '../../run/read-procfile.ts';
 import { reportAll } from '../../run/report.ts';
+import { unsetVariables } from '../../run/unset-variables.ts';
+import { portVariables } from '../../run/variables.ts';
 import { membershipOf } from '../../supervisor/config/clusters.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
-import { planProcesses } from '../../supervisor/plan.ts';
+import { endpointsVariable, isMember } from '../../supervisor/etcd/endpoint.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
@@ -39,31 +41,25 @@ export const command = defineCommand({
 });
 
 async function check(run: RunOptions, flags: OutputValues): Promise<number> {
-  const procfile = readProcfile(procfileOf(run), complain);
-  if (!procfile.ok) return exitCode[procfile.error];
-  const { entries } = procfile.value;
-  const names = entries.map((entry) => entry.name);
-  const { formation, setPorts } = run;
-  const planned = planProcesses(entries, { formation, only: [], basePort: run.basePort ?? defaultBasePort, setPorts });
-  if (!planned.ok) {
-    reportAll(planned.error, complain);
-    return exitCode.failed;
-  }
-  const reader = { report: complain, checkKeys: keyProblems };
-  const config = await readConfig(run, { entries: names, specs: planned.value }, reader);
-  if (!config.ok) return exitCode[config.error];
-  reportAll(missingEtcdWarnings(planned.value, config.value, run), complain);
   // Only `start` reports errors in env files, because they do not make the Procfile invalid.
-  const variables = readEnvFiles(run, (notice) => isWarning(notice) && complain(notice));
-  const env = { ...process.env, ...(variables.ok && effective(variables.value)) };
-  for (const text of leftAsText(config.value, env)) complain(warning(text, configFile(run)));
+  const read = readEnvFiles(run, (notice) => isWarning(notice) && complain(notice));
+  const variables = read.ok ? read.value : [];
+  // Nothing starts, so the state folder does not have to be trusted.
+  const plan = await planWithConfig({ ...run, stateDir: '' }, variables, { report: complain, checkKeys: keyProblems });
+  if (!plan.ok) return exitCode[plan.error];
+  const { config } = plan.value;
+  const { specs, entries: names } = plan.value.planned;
+  reportAll(missingEtcdWarnings(specs, config, run), complain);
+  const env = { ...process.env, ...effective(variables) };
+  for (const text of leftAsText(config, env)) complain(warning(text, configFile(run)));
+  for (const text of unsetIn({ ...plan.value, environment: env })) complain(warning(text));
   const unready: string[] = [];
-  for (const spec of planned.value) {
-    const settings = processSettings(spec, config.value, run);
+  for (const spec of specs) {
+    const settings = processSettings(spec, config, run);
     const checked = await readyCheckOf(spec.command, env, settings, run);
     const own = { ...spec, env: { ...env, ...spec.env, ...settings.all.env } };
     const asked = checked.ok
-      ? membershipOf(config.value.clusters, { ...own, isEtcd: checked.value.endpoint !== null })
+      ? membershipOf(config.clusters, { ...own, isEtcd: checked.value.endpoint !== null })
       : checked;
     if (!asked.ok) unready.push(`${spec.name}.${asked.error}`);
   }
@@ -72,4 +68,22 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
     return exitCode.failed;
   }
   return printResult(flags, { version: 1, entries: names }, [`valid procfile detected (${names.join(', ')})`]);
+}
+
+/** Returns a sentence for each of our variables that an entry mentions, and that a run would not give it. */
+function unsetIn({ planned, config, options, environment }: RunPlan): ReadonlySet<string> {
+  const specs = planned.specs.map((spec) => ({ ...spec, ...processSettings(spec, config, options) }));
+  const hasEtcd = specs.some(({ command, all }) => isMember(command) || all.etcd.endpoint !== null);
+  const ofRun = {
+    ...portVariables(specs),
+    ...(hasEtcd && { [endpointsVariable]: '' }),
+    CLUSTERCTL_STATE_DIR: stateDirOf(options),
+  };
+  return new Set(
+    specs.flatMap(({ entry, command, env, all }) => {
+      const base = { ...environment, ...ofRun, ...env };
+      const templates = settingsEnv(all, base);
+      return unsetVariables(command, templates, { ...base, ...templates }).map((text) => `${entry}: ${text}`);
+    }),
+  );
 }

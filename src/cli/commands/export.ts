@@ -9,9 +9,9 @@ import { messageOf } from '../../base/thrown.ts';
 import { defaultRelease, releases } from '../../etcd/releases.ts';
 import { releaseEnvOf } from '../../run/etcd-choice.ts';
 import { procfileOf } from '../../run/options.ts';
-import { planAll } from '../../run/planned-specs.ts';
+import { planWithConfig } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
-import { configFile, ownEnvFiles, readConfig } from '../../run/read-config.ts';
+import { configFile, ownEnvFiles } from '../../run/read-config.ts';
 import { envFilesOf, readEnvFiles } from '../../run/read-env.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { applicationName, type ExportFile, exportMode, systemPath } from '../../supervisor/export/application.ts';
@@ -114,12 +114,11 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   const release = releaseEnvOf(options);
   if (!release.ok) return misused(release.error);
   const added = { ...effective(variables.value), ...(!isEngine(format) && release.value) };
-  const planned = planAll(options, added, complain);
-  if (!planned.ok) return exitCode[planned.error];
-  const { entries, specs, all } = planned.value;
-  const config = await readConfig(options, { entries, specs: all }, { report: complain, checkKeys: keyProblems });
-  if (!config.ok) return exitCode[config.error];
-  const exported = { specs, config: config.value, added, options };
+  const plan = await planWithConfig(options, variables.value, { report: complain, checkKeys: keyProblems });
+  if (!plan.ok) return exitCode[plan.error];
+  const { config } = plan.value;
+  const { specs } = plan.value.planned;
+  const exported = { specs, config, added, options };
   const folder = resolve(from, location);
   const generated = await (isEngine(format)
     ? forEngine(format, app, exported, invocation)
@@ -127,7 +126,7 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   if (!generated.ok) return failedAll(generated.error);
   for (const message of [...generated.value.warnings, ...settingsLeftOut(exported)]) complain(warning(message));
 
-  const ofProcesses = specs.flatMap((spec) => ownEnvFiles(processSettings(spec, config.value, options).all, options));
+  const ofProcesses = specs.flatMap((spec) => ownEnvFiles(processSettings(spec, config, options).all, options));
   const mode = exportMode(
     [...envFilesOf(options), ...ofProcesses, procfileOf(options), configFile(options)].flatMap(modeOf),
   );

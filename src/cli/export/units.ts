@@ -9,8 +9,9 @@ import { etcdFolder } from '../../run/etcd-choice.ts';
 import { type RunOptions, stateDirOf } from '../../run/options.ts';
 import { clustersOf, portOptions } from '../../run/planned-specs.ts';
 import { endpointOf } from '../../run/process-endpoint.ts';
-import { filledIn, processSettings, settingsEnv } from '../../run/process-settings.ts';
+import { processSettings, settingsEnv } from '../../run/process-settings.ts';
 import { portVariables } from '../../run/variables.ts';
+import { portsOf } from '../../supervisor/config/ports.ts';
 import {
   type Config,
   dependenciesOf,
@@ -18,9 +19,11 @@ import {
   type Settings,
   variablesMentioned,
 } from '../../supervisor/config/settings.ts';
+import { filledIn, isOurs, mentionedIn, withValues } from '../../supervisor/env-file/template.ts';
 import { neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
 import type { GeneratedCluster } from '../../supervisor/etcd/members.ts';
 import { systemPath, type Unit } from '../../supervisor/export/application.ts';
+import { withAddresses } from '../../supervisor/export/engine.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import { isProgram } from '../../supervisor/process/direct-command.ts';
 
@@ -39,22 +42,24 @@ export function portableUnit(
   { specs, config, added, options }: Exported,
   path = added['PATH'] ?? systemPath,
 ): Unit {
-  const { all, cwd, graceMs, stopSignal } = processSettings(spec, config, options);
+  const { all, cwd, ports: named, graceMs, stopSignal } = processSettings(spec, config, options);
   // An init system has no signal of its own that could be passed on.
   const ofAll = options.stopSignal === null || options.stopSignal === 'same' ? 'SIGTERM' : options.stopSignal;
   const finishes = (one: Spec) => processSettings(one, config, options).all.ready?.type === 'finished';
   const needed = dependenciesOf(config, spec, specs);
-  const ports = portVariables(specs.map((one) => ({ ...one, port: processSettings(one, config, options).port })));
+  const ports = portVariables(specs.map((one) => ({ ...one, ...portsOf(config, one) })));
   // It gets only the ports that its command mentions. Otherwise every new entry would change the files of all others.
   const used = Object.entries(ports).filter(([name]) => variablesMentioned(spec.command).includes(name));
-  const set = settingsEnv(all, { ...added, PATH: path, ...spec.env });
-  const own = { ...Object.fromEntries(used), ...spec.env, ...filledIn(set, Object.keys(set), ports) };
-  const keepsValue = (key: string) => !Object.hasOwn(own, key) || variablesMentioned(all.env[key] ?? '').includes(key);
+  const templates = withValues(settingsEnv(all, { ...added, PATH: path, ...spec.env }), ports);
+  const own = { ...Object.fromEntries(used), ...spec.env, ...filledIn(templates, {}) };
+  const keepsValue = (key: string) => !Object.hasOwn(own, key) || mentionedIn(all.env[key] ?? '').includes(key);
   return {
     entry: spec.entry,
     instance: spec.instance,
     command: spec.command,
     env: { ...added, ...own },
+    templates: Object.fromEntries(Object.entries(templates).filter(([, one]) => mentionedIn(one).some(isOurs))),
+    ports: named,
     fromEnvFiles: [...Object.keys(added).filter(keepsValue), ...(all.fromEnvFiles ?? [])],
     cwd,
     stopSignal: stopSignal ?? ofAll,
@@ -99,7 +104,7 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
   const units: Unit[] = [];
   const endpoints: (MemberEndpoint | null)[] = [];
   for (const spec of specs) {
-    const { all } = processSettings(spec, config, options);
+    const { all, port } = processSettings(spec, config, options);
     const path = pathFor(spec);
     const unit = portableUnit(spec, exported, path ?? systemPath);
     const env = {
@@ -108,7 +113,7 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
       ...(path !== null && all.env['PATH'] === undefined && { PATH: path }),
       ...(spec.cluster !== null && memberOf(clusters.value, spec.name, stateDir)),
     };
-    const source = { command: spec.command, env, cwd: unit.cwd, port: spec.port, settings: all.etcd };
+    const source = { command: spec.command, env, cwd: unit.cwd, port, settings: all.etcd };
     const endpoint = await endpointOf(source, options);
     if (!endpoint.ok) return err(`${spec.name}.${endpoint.error}`);
     endpoints.push(endpoint.value);
@@ -121,8 +126,8 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
   return ok(
     units.map((unit, at) => {
       const addresses = told({ endpoint: endpoints[at] ?? null, env: unit.env });
-      const own = Object.keys(unit.env).filter((name) => unit.env[name] !== added[name]);
-      return { ...unit, env: { ...unit.env, ...filledIn(unit.env, own, addresses), ...addresses } };
+      const env = withAddresses(unit.env, unit, { CLUSTERCTL_STATE_DIR: stateDir, ...addresses });
+      return { ...unit, env: { ...env, ...addresses } };
     }),
   );
 }
@@ -137,6 +142,9 @@ export function settingsLeftOut({ specs, config, options }: Exported): readonly 
   return [
     ...(['watch', 'stop', 'pidFile'] as const).flatMap((key) => warning((all) => Boolean(all[key]), leftOut(key))),
     ...warning(({ autostart }) => autostart === false, leftOut('autostart')),
+    ...(config.groups.size === 0
+      ? []
+      : [`the exported files have no names for the groups ${[...config.groups.keys()].join(', ')}`]),
   ];
 }
 

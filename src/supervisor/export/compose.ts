@@ -43,7 +43,7 @@ export function compose(deployment: Deployment): readonly ExportFile[] {
     isSecret: true,
   });
   return [
-    ...[...clusters, ...services].filter(hasSecrets).map((one) => secret(envFile(app, one), envLines(one))),
+    ...[...clusters, ...services].filter(hasSecrets).map((one) => secret(envFile(app, one), envLines(deployment, one))),
     ...(snapshot === null ? [] : [secret(`${app}.snapshot`, snapshot.match(/.{1,76}/g) ?? [])]),
     { name: 'compose.yaml', text: yamlFile('compose', app, [file]) },
   ];
@@ -90,6 +90,9 @@ function entryService(deployment: Deployment, service: Service): object {
   const { unit, script, ready, port, replicas } = service;
   const addresses = addressesOf(deployment);
   const healthcheck = healthcheckOf(ready);
+  const named = Object.values(unit.ports ?? {});
+  const first = port !== null && named.includes(port) ? Number(unit.env['PORT']) : (port ?? 0);
+  const numbers = new Set([first, ...named].filter((one) => one > 0));
   return {
     image: literal(deployment.image),
     entrypoint: ['/bin/sh', '-c', literal(script)],
@@ -99,7 +102,8 @@ function entryService(deployment: Deployment, service: Service): object {
     stop_signal: unit.stopSignal,
     ...(unit.tty && { tty: true, stdin_open: true }),
     // Replicas cannot share a port of the host, so the engine chooses theirs.
-    ...(port !== null && !unit.finishes && { ports: [`127.0.0.1:${replicas > 1 ? '' : port}:${port}`] }),
+    ...(numbers.size > 0 &&
+      !unit.finishes && { ports: [...numbers].map((one) => `127.0.0.1:${replicas > 1 ? '' : one}:${one}`) }),
     ...(healthcheck !== null && { healthcheck }),
   };
 }
@@ -156,9 +160,9 @@ function envFile(app: string, { name }: Workload): string {
   return `${app}-${name}.env`;
 }
 
-function envLines({ secrets }: Workload): string[] {
+function envLines(deployment: Deployment, { secrets, unit }: Workload): string[] {
   const escapes: Readonly<Record<string, string>> = { '\\': '\\\\', '"': '\\"', $: '$$', '\n': '\\n', '\r': '\\r' };
-  return Object.entries(secrets).map(
+  return Object.entries(withAddresses(secrets, unit, addressesOf(deployment))).map(
     ([key, text]) => `${key}="${text.replace(/[\\"$\n\r]/g, (one) => escapes[one] ?? one)}"`,
   );
 }

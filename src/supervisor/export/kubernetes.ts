@@ -15,6 +15,7 @@ import {
   seedCommand,
   shellCopy,
   volumePath,
+  withAddresses,
 } from './engine.ts';
 import { yamlFile } from './yaml-file.ts';
 
@@ -30,11 +31,12 @@ export function kubernetes(deployment: Deployment): readonly ExportFile[] {
   const { app, clusters, services } = deployment;
   const file = (name: string, objects: readonly object[], isSecret = false): ExportFile[] =>
     objects.length === 0 ? [] : [{ name: `${app}${name}.yaml`, text: yamlFile('kubernetes', app, objects), isSecret }];
+  const secretsOf = ({ secrets, unit }: Workload) => withAddresses(secrets, unit, addressesOf(deployment));
   const parts = snapshotParts(deployment).map(({ name, text }) => secret(name, { [name]: text }));
   return [
     ...file('.snapshot', parts, true),
     ...[...clusters, ...services].flatMap((one) => [
-      ...file(`-${one.name}.secret`, hasSecrets(one) ? [secret(fullName(app, one.name), one.secrets)] : [], true),
+      ...file(`-${one.name}.secret`, hasSecrets(one) ? [secret(fullName(app, one.name), secretsOf(one))] : [], true),
       ...file(`-${one.name}`, [
         ...rightsToWait(deployment, one),
         ...('flags' in one ? clusterObjects(deployment, one) : serviceObjects(deployment, one)),
@@ -145,20 +147,14 @@ function clusterObjects(deployment: Deployment, cluster: Cluster): object[] {
 }
 
 function serviceObjects(deployment: Deployment, service: Service): object[] {
-  const { app, image, clusters } = deployment;
+  const { app, image } = deployment;
   const { unit, script, port, replicas } = service;
-  const members = clusters.flatMap((cluster) => membersOf(app, cluster));
   const readinessProbe = probeOf(service.ready, port);
   const container = {
     name: service.name,
     image,
     command: ['/bin/sh', '-c', literal(script)],
-    ...variablesOf(
-      app,
-      service,
-      addressVariables(deployment, members, (name) => fullName(app, name)),
-      [],
-    ),
+    ...variablesOf(app, service, addressesOf(deployment), []),
     ...(unit.tty && { tty: true, stdin: true }),
     ...(readinessProbe !== null && { readinessProbe }),
   };
@@ -172,7 +168,9 @@ function serviceObjects(deployment: Deployment, service: Service): object[] {
     ];
   }
   const matchLabels = labelsOf(app, service);
-  const numbers = [...new Set([Number(unit.env['PORT']), port ?? 0])].filter((one) => one > 0);
+  const numbers = [...new Set([Number(unit.env['PORT']), port ?? 0, ...Object.values(unit.ports ?? {})])].filter(
+    (one) => one > 0,
+  );
   const ports = numbers.map((one) => ({ name: `port-${one}`, port: one }));
   return [
     object('apps/v1', 'Deployment', app, service, {
@@ -299,4 +297,10 @@ function labelsOf(app: string, { name }: Workload): Record<string, string> {
 
 function fullName(app: string, name: string): string {
   return `${dnsLabel(app)}-${name}`;
+}
+
+function addressesOf(deployment: Deployment): Record<string, string> {
+  const { app, clusters } = deployment;
+  const members = clusters.flatMap((cluster) => membersOf(app, cluster));
+  return addressVariables(deployment, members, (name) => fullName(app, name));
 }

@@ -1,5 +1,7 @@
 /** Supervises one process through all of its instances: carries out what the state machine decides, and tells it what happened. */
+
 import { unreachable } from '../../base/assert.ts';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
 import type { LogChannel } from '../output/log-mux.ts';
 import { Readiness } from '../ready/readiness.ts';
@@ -16,6 +18,8 @@ import type { ProcessSpec } from './spec.ts';
 import { Waiters } from './waiters.ts';
 
 export interface ProcessEvents {
+  /** An instance is about to start. Returns the variables that it gets in addition to those of its spec. */
+  onStarting(): EnvironmentVariables;
   /** The process runs as the leader of this process group. `outputs` are what it writes to, as `outputsOf` returns them. */
   onStarted(groupId: number, outputs: readonly string[]): void;
   /** The process itself has ended. Other processes of its group may still be alive. */
@@ -337,7 +341,7 @@ export class SupervisedProcess {
     this.#startedAt = new Date();
     const { greeting, cwd, ready, inProcess } = this.#spec;
     for (const line of greeting) this.#log.note(line, { type: 'starting' });
-    const env = taggedEnvironment(this.#spec.env, this.#tag);
+    const env = taggedEnvironment({ ...this.#spec.env, ...this.#events.onStarting() }, this.#tag);
     const stalePidFile = Daemon.stampOf(this.#spec);
     this.#daemon = null;
     const group =

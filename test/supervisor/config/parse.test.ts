@@ -54,6 +54,9 @@ processes:
       stopSignal: 'SIGINT',
       graceMs: null,
       env: { LOG: 'debug', LEVEL: '3', ON: 'true' },
+      replicas: null,
+      port: null,
+      ports: {},
       envFiles: [],
       stop: null,
       pidFile: null,
@@ -134,9 +137,9 @@ processes:
     ['processes:\n  web: {ready: {prot: 80}}', '2:17: web.ready: unknown key prot'],
     [
       'processes:\n  web:\n    retsart: always',
-      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, tty, etcd, dependsOn)',
+      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, tty, etcd, dependsOn, replicas, port, ports)',
     ],
-    ['proceses: {}', '1:1: unknown key proceses (known are defaults, processes, clusters, tui, theme, keys)'],
+    ['proceses: {}', '1:1: unknown key proceses (known are defaults, processes, groups, clusters, tui, theme, keys)'],
     [
       'processes:\n  web: {restart: sometimes}',
       '2:18: web.restart: expected no, on-failure or always, or how: { when: on-failure, initial: 100ms }',
@@ -213,7 +216,10 @@ processes:
       '1s',
       '"',
       ', ',
+      'port',
+      'ports',
       'ready',
+      'replicas',
       '<<',
     );
     fc.assert(
@@ -238,7 +244,10 @@ processes:
       'etcd',
       'grace',
       'pidFile',
+      'port',
+      'ports',
       'ready',
+      'replicas',
       'restart',
       'stop',
       'stopSignal',

@@ -18,6 +18,13 @@ it.each([
   ['watch: { paths: src, debounce: 5 }', 'a.watch.debounce: expected a duration'],
   ['watch: { paths: src, ignores: x }', 'a.watch: unknown key ignores'],
   ['envFile: 5', 'a.envFile: expected a file'],
+  ['envFile: [{ optional: true }]', 'a.envFile'],
+  ['replicas: 0', 'a.replicas: expected a number from 1 to 100'],
+  ['port: 65536', 'a.port: expected a port'],
+  ['ports: [a, a]', 'a.ports: expected each name once'],
+  ['ports: [8080]', 'expected a name'],
+  ['ports: { a: any }', 'expected a port'],
+  ['ports: [a, b, c, d, e, f, g, h, i, j]', 'a.ports: expected at most 9 names'],
   ['autostart: never', 'a.autostart: expected true or false'],
   ['stop: ""', 'a.stop: expected a command'],
 ])('refuses %s', (setting, message) => {

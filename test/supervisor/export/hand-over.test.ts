@@ -57,7 +57,7 @@ describe.each(engineNames)('%s', (engine) => {
   it('fills in the addresses that the variables of an entry mention', () => {
     const { files } = exported(engine, [
       { entry: 'etcd', command: 'etcd' },
-      { env: { STORE: 'at $CLUSTERCTL_ENDPOINTS' } },
+      { env: { STORE: 'at $CLUSTERCTL_ENDPOINTS' }, templates: { STORE: 'at $CLUSTERCTL_ENDPOINTS' } },
     ]);
     expect(files.map(({ text }) => text).join()).toMatch(/"at http:\/\/[\w.-]*etcd[\w.-]*:2379"/);
   });
