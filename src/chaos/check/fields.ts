@@ -150,7 +150,8 @@ export function isObject(value: unknown): value is JsonObject {
 
 const shownMax = 40;
 
-function shown(value: unknown): string {
+/** Returns a value as JSON, shortened if it is long. */
+export function shown(value: unknown): string {
   const text = JSON.stringify(value);
   return text.length > shownMax ? `${text.slice(0, shownMax)}…` : text;
 }

@@ -1,0 +1,113 @@
+/** The history of a workload: what clients asked of any store, and what it answered. docs/reference/chaos-history.md has the format. */
+
+export const workloads = ['register', 'set', 'counter', 'queue', 'lock'] as const;
+export type Workload = (typeof workloads)[number];
+
+export const operationsOf = {
+  register: ['read', 'write', 'cas'],
+  set: ['read', 'add', 'remove'],
+  counter: ['read', 'add'],
+  queue: ['enqueue', 'dequeue'],
+  lock: ['acquire', 'release'],
+} as const;
+export type OperationType = (typeof operationsOf)[Workload][number];
+
+export interface Request {
+  readonly type: OperationType;
+  readonly key: string;
+  /** What is written, added, removed or enqueued, or the owner of a lock. Only the amount for a counter is a number. */
+  readonly value?: string | number | undefined;
+  /** The value that a `cas` replaces. Null stands for a key without a value. */
+  readonly expected?: string | null | undefined;
+  /** The fencing token that a `release` gives back. */
+  readonly token?: string | undefined;
+}
+
+/** What an operation has returned. `answerOf` says which operation returns what. */
+export type Answer = string | number | boolean | null | readonly string[];
+
+/** `first` is the pass that tests the client, and `final` are the reads after the last fault. */
+export type Phase = 'first' | 'steps' | 'final';
+
+export interface Operation extends Request {
+  readonly line: number;
+  /** A client asks for one operation at a time. */
+  readonly client: string;
+  /** The node that the client uses. Empty if the history does not say. */
+  readonly node: string;
+  readonly phase: Phase;
+  readonly callMs: number;
+  /** Infinity if the outcome is unknown, because the operation may still take effect at any time. */
+  readonly returnMs: number;
+  readonly outcome: 'ok' | 'failed' | 'unknown';
+  /** Null unless the outcome is `ok`. */
+  readonly answer: Answer;
+  /** Why the outcome is not `ok`. May be empty. */
+  readonly error: string;
+}
+
+export const consistencies = ['linearizable', 'sequential', 'eventual'] as const;
+export type Consistency = (typeof consistencies)[number];
+
+export const anomalies = ['lost', 'repeated', 'reordered', 'expired'] as const;
+export type Anomaly = (typeof anomalies)[number];
+
+/** What the store promises. */
+export interface Guarantees {
+  readonly consistency: Consistency;
+  readonly allow: readonly Anomaly[];
+}
+
+export interface WorkloadHistory {
+  readonly workload: Workload;
+  readonly guarantees: Guarantees;
+  /** In the order of their calls. */
+  readonly operations: readonly Operation[];
+  /** Answers that could not be understood. With any of these, the history cannot pass. */
+  readonly mistakes: readonly string[];
+}
+
+/** Returns what does not fit the workload, and why, or null. */
+export function guaranteesProblem(
+  workload: Workload,
+  { consistency, allow }: Guarantees,
+): { readonly key: keyof Guarantees; readonly message: string } | null {
+  const allowable: readonly string[] = {
+    register: consistency === 'linearizable' ? [] : ['lost'],
+    set: [],
+    counter: [],
+    queue: ['lost', 'repeated', 'reordered'],
+    lock: ['expired'],
+  }[workload];
+  const hasLevels = workload !== 'queue' && workload !== 'lock';
+  if (!hasLevels && consistency !== 'linearizable')
+    return { key: 'consistency', message: `a ${workload} has no weaker level, but can allow ${allowable.join(', ')}` };
+  if (workload !== 'register' && consistency === 'sequential')
+    return { key: 'consistency', message: `a ${workload} is linearizable or eventual` };
+  if (allow.every((anomaly) => allowable.includes(anomaly))) return null;
+  const subject = workload === 'register' ? `a register that is ${consistency}` : `a ${workload}`;
+  const rest = allowable.length === 0 ? 'nothing' : `only ${allowable.join(', ')}`;
+  return { key: 'allow', message: `${subject} can allow ${rest}` };
+}
+
+/** Whether the store has acknowledged a change. */
+export function hasChanged({ type, outcome, answer }: Pick<Operation, 'type' | 'outcome' | 'answer'>): boolean {
+  return outcome === 'ok' && isWrite(type) && answer !== false;
+}
+
+/** Whether an operation puts something into the store. Taking from a queue and giving back a lock do not. */
+export function isWrite(type: OperationType): boolean {
+  return type !== 'read' && type !== 'dequeue' && type !== 'release';
+}
+
+/** Returns the items by their names, each group in the order of the list. */
+export function groupBy<T, Name>(items: Iterable<T>, nameOf: (item: T) => Name): Map<Name, T[]> {
+  const groups = new Map<Name, T[]>();
+  for (const item of items) {
+    const name = nameOf(item);
+    const group = groups.get(name);
+    if (group === undefined) groups.set(name, [item]);
+    else group.push(item);
+  }
+  return groups;
+}

@@ -1,0 +1,149 @@
+/**
+ * Tries each operation before the first fault, one after the other. What goes wrong here is most likely a mistake in the client, which would
+ * otherwise look like a bug of the store. Reads may lag, so each is repeated until it shows the write before it.
+ */
+import { pause } from '../../../base/pause.ts';
+import { shown } from '../../check/fields.ts';
+import { fingerprint } from '../../check/workloads/answer.ts';
+import { requestText } from '../../check/workloads/describe.ts';
+import type { Answer, OperationType, Request } from '../../check/workloads/history.ts';
+import type { Attempt, Client, ClientContext } from './client.ts';
+import { keyAt, type Requests, releaseAfter } from './requests.ts';
+
+const retryMs = 200;
+/** A program that has ended this often over one operation is taken to be broken. */
+const endsMax = 5;
+const key = keyAt(0);
+const emptyAnswers = { register: null, set: [], counter: 0, queue: null, lock: null };
+
+export class FirstPass {
+  readonly #clients: readonly Client[];
+  readonly #requests: Requests;
+  readonly #context: ClientContext;
+  /** The place of the client that has succeeded last. Only a leader may take operations. */
+  #turn = 0;
+  /** The values that may be in the store, because their writes got no answer. */
+  readonly #unsure: unknown[] = [];
+
+  constructor(clients: readonly Client[], requests: Requests, context: ClientContext) {
+    this.#clients = clients;
+    this.#requests = requests;
+    this.#context = context;
+  }
+
+  /** Rejects with the mistake. */
+  async run(): Promise<void> {
+    const { workload } = this.#context.plan;
+    await Promise.all(this.#clients.map((client) => this.#greet(client)));
+    if (workload === 'lock') return this.#lock();
+    const type = workload === 'register' ? 'write' : workload === 'queue' ? 'enqueue' : 'add';
+    const written = await this.#change(type);
+    if (this.#context.plan.keys !== 1) {
+      const other = await this.#insist(() => this.#question(keyAt(1)));
+      if (!this.#isEmpty(other.answer)) throw mistake(other, `only ${key} was written: use the key, or set keys: 1`);
+    }
+    await this.#expectShown(written);
+    if (this.#context.plan.operations.includes('cas')) await this.#swap(String(written.value));
+    if (this.#context.plan.operations.includes('remove')) await this.#remove();
+  }
+
+  /** Waits until the client gets any answer from its node. */
+  async #greet(client: Client): Promise<void> {
+    const isLock = this.#context.plan.workload === 'lock';
+    const next = () => (isLock ? this.#requests.fresh('acquire', key) : this.#question(key));
+    const done = await this.#repeat([client], next, ({ outcome }) => outcome !== 'unknown');
+    if (done.outcome === 'unknown') throw mistake(done, this.#hintOn(done));
+    if (!isLock && done.outcome === 'ok' && !this.#isEmpty(done.answer))
+      throw mistake(done, 'nothing was written yet: answer null or 404, and keep data in $CLUSTERCTL_STATE_DIR');
+  }
+
+  async #expectShown(written: Attempt, before?: string): Promise<void> {
+    const isNew = (answer: Answer) => !this.#isEmpty(answer) && answer !== before;
+    const read = await this.#insist(() => this.#question(key), isNew);
+    const { answer } = read;
+    const possible = [written.value, ...this.#unsure];
+    const fits =
+      typeof answer === 'number'
+        ? answer > 0 && answer <= possible.length
+        : [answer].flat().every((one) => possible.includes(one));
+    if (!isNew(answer) || !fits) throw mistake(read, `expected the effect of ${requestText(written)}`);
+  }
+
+  async #swap(current: string): Promise<void> {
+    const wrong = await this.#change('cas', { expected: '0' });
+    if (wrong.answer === true) throw mistake(wrong, 'the key has another value: answer false, 409 or 412');
+    const right = await this.#change('cas', { expected: current });
+    if (right.answer === true) await this.#expectShown(right, current);
+    else if (this.#unsure.length === 0) throw mistake(right, 'the key has that value: answer true or 200');
+  }
+
+  async #remove(): Promise<void> {
+    const removed = await this.#insist(async () => ({ type: 'remove', key, value: (await this.#change('add')).value }));
+    const isGone = (answer: Answer) => ![answer].flat().includes(String(removed.value));
+    const read = await this.#insist(() => this.#question(key), isGone);
+    if (!isGone(read.answer)) throw mistake(read, `expected the effect of ${requestText(removed)}`);
+  }
+
+  /** The greetings have taken and released the lock, so it has to be free. */
+  async #lock(): Promise<void> {
+    const taken = await this.#insist(() => this.#requests.fresh('acquire', key), Boolean);
+    if (taken.answer === false) throw mistake(taken, 'every holder has released the lock');
+  }
+
+  #change(type: OperationType, fields: Partial<Request> = {}): Promise<Attempt> {
+    return this.#insist(() => ({ ...this.#requests.fresh(type, key), ...fields }));
+  }
+
+  /** Resolves to the first answer that is wanted, or to the last one when the time is up. Rejects if there is none. */
+  async #insist(next: () => Request | Promise<Request>, isWanted = (_: Answer) => true, clients = this.#clients) {
+    const done = await this.#repeat(clients, next, ({ outcome, answer }) => outcome === 'ok' && isWanted(answer));
+    if (done.outcome !== 'ok') throw mistake(done, this.#hintOn(done));
+    return done;
+  }
+
+  async #repeat(
+    clients: readonly Client[],
+    next: () => Request | Promise<Request>,
+    isEnough: (done: Attempt) => boolean,
+  ): Promise<Attempt> {
+    const { plan, signal } = this.#context;
+    const endMs = performance.now() + plan.settleWithinMs;
+    for (let ends = 0; ; await pause(retryMs, signal)) {
+      const request = await next();
+      const client = clients[this.#turn % clients.length] as Client; // there is at least one
+      const done = await client.ask(request, 'first');
+      if (done.isMistake) throw mistake(done, '');
+      if (plan.client.type === 'program' && !client.isConnected && ++ends === endsMax) return done;
+      if (done.outcome === 'unknown' && done.value !== undefined) this.#unsure.push(done.value);
+      if (done.outcome !== 'ok') this.#turn++;
+      const release = done.type === 'acquire' ? releaseAfter(done) : null;
+      if (release !== null && done.outcome === 'ok') await this.#insist(() => release, undefined, [client]);
+      else if (release !== null) await client.ask(release, 'first');
+      if (isEnough(done) || performance.now() >= endMs) return done;
+    }
+  }
+
+  #question(about: string): Request {
+    return { type: this.#context.plan.workload === 'queue' ? 'dequeue' : 'read', key: about };
+  }
+
+  #isEmpty(answer: Answer): boolean {
+    return fingerprint(answer) === fingerprint(emptyAnswers[this.#context.plan.workload]);
+  }
+
+  #hintOn({ type, error, outcome }: Attempt): string {
+    const { client, settleWithinMs } = this.#context.plan;
+    const tried = `tried for ${settleWithinMs / 1_000} s, which load.settleWithin sets`;
+    if (client.type === 'http')
+      return outcome === 'unknown' && error.startsWith('status')
+        ? `${tried}; failed lists the statuses of refusals`
+        : tried;
+    if (error.startsWith('no answer')) return 'the client has to end each answer with a line feed, and flush it';
+    return type === 'cas' ? 'for a store without cas, set operations: [read, write]' : '';
+  }
+}
+
+function mistake(done: Attempt, hint: string): Error {
+  const result = done.outcome === 'ok' ? ` returned ${shown(done.answer)}` : `: ${done.error}`;
+  return new Error(`before any fault, ${requestText(done)} at ${done.node}${result}${hint === '' ? '' : ` (${hint})`}`);
+}

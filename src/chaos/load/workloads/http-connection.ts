@@ -1,0 +1,84 @@
+/** Carries out the operations of a workload as HTTP requests. */
+import { once } from 'node:events';
+import http from 'node:http';
+import https from 'node:https';
+import { errnoCode } from '../../../base/go/errno.ts';
+import type { Result } from '../../../base/result.ts';
+import { messageOf } from '../../../base/thrown.ts';
+import type { Request, Workload } from '../../check/workloads/history.ts';
+import { filled, type HttpRequest, type HttpResponse, replyOf } from './http-messages.ts';
+import { answerBytesMax, type Connection, type HttpPlan, type Reply } from './plan.ts';
+
+export interface HttpTarget extends Pick<HttpPlan, 'requests'> {
+  readonly workload: Workload;
+  /** The values of all variables but those of an operation. */
+  readonly variables: Readonly<Record<string, string>>;
+  /** Returns the port at which this client reaches the server with that port, or why it cannot. */
+  route(port: number): Result<number, string>;
+}
+
+/** Nodes that disagree about the leader may send a client in circles. */
+const redirectsMax = 5;
+const redirects = [301, 302, 303, 307, 308];
+const seeOther = 303;
+const loopback = /^(?:localhost|127(?:\.\d+){3}|0\.0\.0\.0|\[::1\])$/;
+
+export class HttpConnection implements Connection {
+  readonly #target: HttpTarget;
+  readonly #plain = new http.Agent({ keepAlive: true });
+  /** The certificates of a run's processes are often made for the test. */
+  readonly #secure = new https.Agent({ keepAlive: true, rejectUnauthorized: false });
+
+  constructor(target: HttpTarget) {
+    this.#target = target;
+  }
+
+  async ask(operation: Request): Promise<Reply> {
+    const { workload, requests, variables, route } = this.#target;
+    const first = filled(requests, operation, variables);
+    if (!first.ok) return { type: 'mistake', reason: first.error };
+    let request = first.value;
+    for (let hops = 0; hops <= redirectsMax; hops++) {
+      const { url } = request;
+      if (url.hostname !== first.value.url.hostname && !loopback.test(url.hostname))
+        return { type: 'mistake', reason: `a redirect leads to another machine, ${url.host}` };
+      const port = route(Number(url.port || (url.protocol === 'https:' ? 443 : 80)));
+      if (!port.ok) return { type: 'mistake', reason: port.error };
+      try {
+        const response = await this.#send(request, port.value);
+        const { status, location } = response;
+        if (location === undefined || !redirects.includes(status) || request.failed.includes(status))
+          return replyOf(workload, operation.type, request, response);
+        const next = status === seeOther ? { ...request, method: 'GET', body: '', failed: [] } : request;
+        request = { ...next, url: new URL(location, url) };
+      } catch (error) {
+        const isUnsent = hops === 0 && errnoCode(error) === 'ECONNREFUSED';
+        return { type: isUnsent ? 'unsent' : 'unknown', reason: `${url.host}: ${messageOf(error)}` };
+      }
+    }
+    return { type: 'unknown', reason: `more than ${redirectsMax} redirects` };
+  }
+
+  async close(): Promise<void> {
+    this.#plain.destroy();
+    this.#secure.destroy();
+  }
+
+  /** Never repeats a request, because the store would then see an operation twice. */
+  async #send({ method, url, headers, body }: HttpRequest, port: number): Promise<HttpResponse> {
+    const length = method === 'GET' && body === '' ? {} : { 'Content-Length': Buffer.byteLength(body) };
+    const options = { method, port, headers: { Host: url.host, ...headers, ...length } };
+    const request =
+      url.protocol === 'https:'
+        ? https.request(url, { ...options, agent: this.#secure })
+        : http.request(url, { ...options, agent: this.#plain });
+    request.on('error', () => {}).end(body); // after the headers, the response reports the error too
+    const response: http.IncomingMessage = (await once(request, 'response'))[0];
+    let text = '';
+    for await (const chunk of response.setEncoding('utf8')) {
+      text += chunk;
+      if (text.length > answerBytesMax) throw new Error(`the answer is longer than ${answerBytesMax} bytes`);
+    }
+    return { status: response.statusCode ?? 0, location: response.headers.location, body: text };
+  }
+}

@@ -1,0 +1,87 @@
+/** Carries out the operations of a workload through a program of the user: one JSON line in, one out. */
+import type { Readable, Writable } from 'node:stream';
+import { parseObject } from '../../../base/json-check.ts';
+import { shortened } from '../../../base/shortened.ts';
+import { shown } from '../../check/fields.ts';
+import type { Request } from '../../check/workloads/history.ts';
+import { answerBytesMax, type Connection, type Reply } from './plan.ts';
+
+export interface ClientProgram {
+  readonly input: Writable;
+  readonly output: Readable;
+  /** Resolves to how it has ended, in words, after its last output. */
+  readonly ended: Promise<string>;
+  kill(): Promise<void>;
+}
+
+export class LineConnection implements Connection {
+  readonly #program: ClientProgram;
+  /** The output that is no whole line yet. */
+  #text = '';
+  #answer: ((reply: Reply) => void) | null = null;
+  /** The reply to everything, once the program has ended or is out of step. */
+  #broken: Reply | null = null;
+
+  constructor(program: ClientProgram) {
+    this.#program = program;
+    program.output.setEncoding('utf8').on('data', (text: string) => this.#read(text));
+    void program.ended.then((reason) => this.#break({ type: 'gone', reason }));
+  }
+
+  ask({ type, ...fields }: Request): Promise<Reply> {
+    return new Promise((resolve) => {
+      if (this.#broken !== null) return resolve(this.#broken);
+      this.#answer = resolve;
+      this.#program.input.write(`${JSON.stringify({ op: type, ...fields })}\n`);
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#program.kill();
+  }
+
+  #read(text: string): void {
+    if (this.#broken !== null) return;
+    this.#text += text;
+    if (this.#text.length > answerBytesMax)
+      this.#break({ type: 'mistake', reason: `the answer is longer than ${answerBytesMax} bytes` });
+    else if (text.includes('\n')) {
+      const lines = this.#text.split('\n');
+      this.#text = lines.pop() ?? '';
+      for (const line of lines) if (line.trim() !== '') this.#take(line);
+    }
+  }
+
+  #take(line: string): void {
+    if (this.#answer === null)
+      this.#break({
+        type: 'mistake',
+        reason: `the client wrote ${shown(line)} unasked: write one line for each operation`,
+      });
+    else this.#answer(replyIn(line));
+    this.#answer = null;
+  }
+
+  #break(reply: Reply): void {
+    this.#broken ??= reply;
+    this.#answer?.(this.#broken);
+  }
+}
+
+function replyIn(line: string): Reply {
+  const object = parseObject(line);
+  if (object === null)
+    return { type: 'mistake', reason: `expected a JSON object, not ${shown(line)}: write other output to stderr` };
+  const { value, error, failed, ...rest } = object;
+  const [other] = Object.keys(rest);
+  if (other !== undefined)
+    return { type: 'mistake', reason: `an answer has no field ${shown(other)}: there are value, error and failed` };
+  // The text of an exception may be empty, so that counts as an error too.
+  const has = (name: string) => (object[name] ?? false) !== false;
+  if (has('error')) return { type: 'unknown', reason: reasonIn(error) };
+  return has('failed') ? { type: 'failed', reason: reasonIn(failed) } : { type: 'ok', value };
+}
+
+function reasonIn(field: unknown): string {
+  return typeof field === 'string' && field !== '' ? shortened(field) : `the client reports ${shown(field)}`;
+}

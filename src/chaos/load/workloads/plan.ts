@@ -1,0 +1,65 @@
+/** What a scenario asks of a workload, and what a workload needs of its clients. Pure. */
+import type { Guarantees, OperationType, Request, Workload } from '../../check/workloads/history.ts';
+
+export interface WorkloadPlan {
+  readonly workload: Workload;
+  readonly guarantees: Guarantees;
+  readonly operations: readonly OperationType[];
+  /** Names of clusters, entries or processes. Null means the members of the only declared cluster. */
+  readonly nodes: readonly string[] | null;
+  readonly client: { readonly type: 'program'; readonly command: string } | HttpPlan;
+  /** Whether the faults on the links of a node hit its clients too (`inside`), or half of them (`both`). */
+  readonly from: 'outside' | 'inside' | 'both';
+  /** Null means two at each node and side. */
+  readonly clients: number | null;
+  /** Null means that new keys keep replacing the old ones. */
+  readonly keys: number | null;
+  /** For all clients together. A client that waits for an answer falls behind. */
+  readonly perSecond: number;
+  readonly timeoutMs: number;
+  /** How long the first pass waits for each result, and the final reads for agreement. */
+  readonly settleWithinMs: number;
+}
+
+export interface HttpPlan {
+  readonly type: 'http';
+  readonly requests: ReadonlyMap<OperationType, HttpTemplate>;
+}
+
+/** A request whose texts still contain their variables. */
+export interface HttpTemplate {
+  readonly method: string;
+  readonly url: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+  /** Where the result is in a JSON answer, as keys with dots between them. Null if it is the whole body. */
+  readonly path: string | null;
+  /** The statuses with which the store says that it has certainly done nothing. */
+  readonly failed: readonly number[];
+}
+
+/** Matches `$NAME` and `${NAME}` in a template, and `$$`, which stands for a dollar sign. Names have no small letters, so `$set` is text. */
+export const mention = /\$(?:([A-Z][A-Z0-9_]*)|\{([A-Z][A-Z0-9_]*)\}|\$)/g;
+
+export type Reply =
+  | { readonly type: 'ok'; readonly value: unknown }
+  /**
+   * `failed`: the store has refused. `unsent`: nothing listens. `unknown`: the operation may have taken effect. `gone`: the same, and the
+   * connection is of no more use. `mistake`: the same again, because the answer makes no sense.
+   */
+  | { readonly type: 'failed' | 'unsent' | 'unknown' | 'gone' | 'mistake'; readonly reason: string };
+
+/** The way of one client to the store. It carries one operation at a time. */
+export interface Connection {
+  ask(request: Request): Promise<Reply>;
+  /** Resolves when nothing of it is left, also while an operation waits. */
+  close(): Promise<void>;
+}
+
+export interface StoreNode {
+  readonly name: string;
+  connect(side: 'outside' | 'inside'): Connection;
+}
+
+/** A longer answer is not read. It would not fit into a line of the history. */
+export const answerBytesMax = 8 * 1024 * 1024;

@@ -1,0 +1,42 @@
+/** Finds where a workload refers to a node or a variable that its run will not have. Pure. */
+import type { Complaint } from '../../base/files/checked-yaml.ts';
+import { etcdCluster } from '../../supervisor/config/clusters.ts';
+import { type HttpTemplate, mention, type WorkloadPlan } from '../load/workloads/plan.ts';
+
+/** The part of `RunContents` that a workload can refer to. */
+interface Contents extends Readonly<Record<'names' | 'entries' | 'declared' | 'variables', readonly string[]>> {
+  readonly hasEtcd: boolean;
+}
+
+export function* workloadReferences({ nodes, client }: WorkloadPlan, run: Contents): Generator<Complaint> {
+  const known = [...new Set([...run.declared, ...(run.hasEtcd ? [etcdCluster] : []), ...run.entries, ...run.names])];
+  const hint = `there are ${known.join(', ')}`;
+  if (nodes === null && run.declared.length !== 1)
+    yield { path: ['load'], target: 'key', message: 'load: add nodes, to say which processes the clients use', hint };
+  for (const name of nodes?.filter((one) => !known.includes(one)) ?? [])
+    yield { path: ['load', 'nodes'], target: 'value', message: `there is no cluster or process ${name}`, hint };
+  for (const [type, template] of client.type === 'http' ? client.requests : []) {
+    const given = [
+      ...['NODE', 'NODE_PORT', 'KEY'],
+      ...(type === 'read' || type === 'dequeue' ? [] : ['VALUE']),
+      ...(type === 'cas' ? ['EXPECTED'] : []),
+      ...(type === 'release' ? ['TOKEN'] : []),
+      ...run.variables,
+    ];
+    const isNamedPort = (name: string) =>
+      name.startsWith('NODE_PORT_') && run.variables.some((one) => one.endsWith(name.slice('NODE_PORT'.length)));
+    for (const name of variablesOf(template).filter((one) => !given.includes(one) && !isNamedPort(one)))
+      yield {
+        path: ['load', 'http', type],
+        target: 'key',
+        message: `$${name} has no value in ${type}`,
+        hint: `there are ${given.map((one) => `$${one}`).join(', ')}; $$ is a dollar sign`,
+      };
+  }
+}
+
+/** Returns the names of the variables in a request. */
+export function variablesOf({ url, body, headers }: HttpTemplate): readonly string[] {
+  const mentions = [url, body, ...Object.values(headers)].join('\n').matchAll(mention);
+  return [...new Set([...mentions].flatMap(([, bare, braced]) => bare ?? braced ?? []))];
+}
