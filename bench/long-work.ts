@@ -6,18 +6,20 @@
  * Prints how long the long request took, and the longest wait of a client that read one key meanwhile. `idle` shows the longest wait with
  * no long request, which is the machine's own noise.
  */
+
 import { type ChildProcess, fork, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { newPutRequest, newRangeRequest, sortOrder, sortTarget } from '../src/etcd/proto/etcdserverpb-kv.ts';
+import { sortOrder, sortTarget } from '../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest, rangeRequest } from '../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { leaseGrantRequest, leaseRevokeRequest, leaseTimeToLiveRequest } from '../src/etcd/proto/etcdserverpb-lease.ts';
 import { encodeDeleteRangeRequest, encodeRangeRequest, encodeTxnRequest } from '../test/support/kv-requests.ts';
 import { freePorts } from '../test/support/ports.ts';
 
 const open = Uint8Array.of(0);
-const all = newRangeRequest({ key: open, rangeEnd: open });
+const all = rangeRequest.create({ key: open, rangeEnd: open });
 const lease = 7n;
 const putsPerTxn = 128;
 
@@ -84,7 +86,7 @@ async function fill(session: ClientHttp2Session, keys: number): Promise<void> {
       const success = [];
       for (let end = Math.min(keys, from + putsPerTxn); from < end; from++) {
         const key = Buffer.from(`key/${(from * 7919) % keys}`);
-        success.push({ type: 'put' as const, request: newPutRequest({ key, value, lease }) });
+        success.push({ type: 'put' as const, request: putRequest.create({ key, value, lease }) });
       }
       txns.push(call(session, 'KV/Txn', encodeTxnRequest({ compare: [], success, failure: [] })));
     }
@@ -98,7 +100,7 @@ async function longestWait(session: ClientHttp2Session, work: Promise<unknown>):
   const over = work.finally(() => {
     isOver = true;
   });
-  const one = encodeRangeRequest(newRangeRequest({ key: Buffer.from('key/1'), serializable: true }));
+  const one = encodeRangeRequest(rangeRequest.create({ key: Buffer.from('key/1'), serializable: true }));
   let longest = 0;
   while (!isOver) {
     const begun = performance.now();

@@ -453,6 +453,7 @@ const impureParts = [
   'system',
   'deadline.ts',
   'display-width.ts',
+  'evaluate.ts',
   'http-get.ts',
   'node-ports.ts',
   'own-files.ts',

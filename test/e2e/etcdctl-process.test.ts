@@ -7,7 +7,7 @@ import { execa, execaSync } from 'execa';
 import { afterAll, afterEach, describe, expect, it } from 'vitest';
 import { rangeResponse } from '../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { leaseKeepAliveResponse } from '../../src/etcd/proto/etcdserverpb-lease.ts';
-import { keyValue } from '../../src/etcd/proto/mvccpb-tables.ts';
+import { keyValue } from '../../src/etcd/proto/mvccpb.ts';
 import { createAuthority } from '../support/certificates.ts';
 import { answerWith, framed, grpcServer } from '../support/grpc-answers.ts';
 import { isLinux } from '../support/processes.ts';

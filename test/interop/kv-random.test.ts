@@ -2,28 +2,28 @@
  * Sends random KV requests to real etcd and to our store. Every answer, error and checksum must be equal, and so must be the records in the
  * databases at the end.
  */
+
 import { describe, expect, it } from 'vitest';
 import type { Random } from '../../src/base/ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
 import type { Result } from '../../src/base/result.ts';
 import type { RpcError } from '../../src/etcd/grpc/status.ts';
-import {
-  type Compare,
-  type CompareOperand,
-  type DeleteRangeRequest,
-  type DeleteRangeResponse,
-  newPutRequest,
-  newRangeRequest,
-  type PutRequest,
-  type PutResponse,
-  type RangeRequest,
-  type RangeResponse,
-  type RequestOp,
-  type ResponseOp,
-  type TxnRequest,
-  type TxnResponse,
+import type {
+  Compare,
+  CompareOperand,
+  DeleteRangeRequest,
+  DeleteRangeResponse,
+  PutRequest,
+  PutResponse,
+  RangeRequest,
+  RangeResponse,
+  RequestOp,
+  ResponseOp,
+  TxnRequest,
+  TxnResponse,
 } from '../../src/etcd/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue } from '../../src/etcd/proto/mvccpb.ts';
+import { putRequest, rangeRequest } from '../../src/etcd/proto/etcdserverpb-kv-tables.ts';
+import { keyValue } from '../../src/etcd/proto/mvccpb.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from '../../src/server/apply/check-request.ts';
 import { applyCompaction, applyPut } from '../../src/server/apply/kv.ts';
 import { revisionErrors } from '../../src/server/apply/range.ts';
@@ -71,7 +71,7 @@ class Generator {
   }
 
   #range(revision: number): RangeRequest {
-    return newRangeRequest({
+    return rangeRequest.create({
       key: this.#key(),
       rangeEnd: this.#rangeEnd(),
       limit: this.#oneIn(3) ? this.#below(5) - 1 : 0,
@@ -91,7 +91,7 @@ class Generator {
   #put(): PutRequest {
     const ignoreValue = this.#oneIn(8);
     const ignoreLease = this.#oneIn(8);
-    return newPutRequest({
+    return putRequest.create({
       key: this.#key(),
       value: ignoreValue && !this.#oneIn(8) ? bytes('') : bytes('v'.repeat(this.#below(4)) + this.#below(4)),
       lease: this.#oneIn(4) ? ([...leases, 99n][this.#below(3)] ?? 0n) : 0n,
@@ -240,7 +240,7 @@ function plainError({ code, message }: RpcError): unknown {
 }
 
 function plainKv(encoded: Uint8Array): unknown {
-  const kv = decodeKeyValue(encoded);
+  const kv = keyValue.decode(encoded);
   return {
     key: Buffer.from(kv.key).toString('latin1'),
     create_revision: String(kv.createRevision),

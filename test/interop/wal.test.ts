@@ -1,4 +1,5 @@
 /** Real etcd and our WAL take turns on one data directory. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, open, readdir, rm } from 'node:fs/promises';
@@ -7,8 +8,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Reader } from '../../src/etcd/proto/codec.ts';
 import type { Entry, HardState } from '../../src/etcd/proto/raftpb.ts';
-import { decodeEntry } from '../../src/etcd/proto/raftpb-entry.ts';
-import { decodeHardState } from '../../src/etcd/proto/raftpb-hard-state.ts';
+import { raftEntry, raftHardState } from '../../src/etcd/proto/raftpb-tables.ts';
 import { recordType } from '../../src/etcd/proto/walpb.ts';
 import { nodeDisk } from '../../src/server/storage/node-disk.ts';
 import { readLog, scanLog } from '../../src/server/storage/wal/read.ts';
@@ -83,8 +83,8 @@ async function rewrite(options: WalOptions): Promise<void> {
   const steps: (Entry | HardState)[] = [];
   await scanLog(nodeDisk, walDir(), 0, (record) => {
     const reader = new Reader(Buffer.from(record.bytes.subarray(record.dataStart, record.dataEnd)));
-    if (record.type === recordType.entry) steps.push(decodeEntry(reader));
-    if (record.type === recordType.state) steps.push(decodeHardState(reader));
+    if (record.type === recordType.entry) steps.push(raftEntry.decodeFrom(reader));
+    if (record.type === recordType.state) steps.push(raftHardState.decodeFrom(reader));
     return null;
   });
   await rm(walDir(), { recursive: true });

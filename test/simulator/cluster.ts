@@ -2,9 +2,10 @@
  * A simulated cluster: the machines that run members, the network between them, and the checks after every step. Machines beyond the
  * founders are spares, which join when a member is added.
  */
+
 import type { Random } from '../../src/base/ports.ts';
 import { seededRandom } from '../../src/base/prng.ts';
-import { newPutRequest } from '../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest } from '../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { alarmAction, alarmRequest } from '../../src/etcd/proto/etcdserverpb-maintenance.ts';
 import { internalField } from '../../src/etcd/proto/raft-internal.ts';
 import type { Message } from '../../src/etcd/proto/raftpb.ts';
@@ -304,7 +305,7 @@ export class Cluster {
 
   /** Writes as root at the member of a machine, if it is running. `done` is called while the entry is applied, if that succeeds. */
   put(machine: Machine, key: string | Uint8Array, value: string, done: () => void = () => undefined): void {
-    const request = encodePutRequest(newPutRequest({ key: Buffer.from(key), value: Buffer.from(value) }));
+    const request = encodePutRequest(putRequest.create({ key: Buffer.from(key), value: Buffer.from(value) }));
     machine.runMember((member) => {
       const root = member.auth.isEnabled ? { username: 'root', authRevision: member.auth.revision } : undefined;
       member.propose(internalField.put, request, (outcome) => outcome.ok && done(), undefined, root);

@@ -91,7 +91,7 @@ export class Reader {
 
   /** Reads a signed 64-bit varint (two's complement, as int64) within ±2^53. */
   int53(): number {
-    const short = this.#shortVarint();
+    const short = this.shortVarint();
     if (short >= 0) return short;
     const value = this.int64();
     const number = Number(value);
@@ -100,7 +100,7 @@ export class Reader {
   }
 
   /** Reads a short varint. Returns -1, and reads nothing, if it is longer. */
-  #shortVarint(): number {
+  shortVarint(): number {
     const bytes = this.bytes;
     const end = this.pos + shortVarintBytes < this.end ? this.pos + shortVarintBytes : this.end;
     let value = 0;
@@ -212,7 +212,7 @@ export class Reader {
   skip(tag: number): void {
     switch (tag & 7) {
       case wireType.varint:
-        if (this.#shortVarint() < 0) this.uint64();
+        if (this.shortVarint() < 0) this.uint64();
         return;
       case wireType.fixed64:
         this.#advance(8);

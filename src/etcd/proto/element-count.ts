@@ -2,13 +2,14 @@
  * Counts what a message has any number of: the elements of its lists, fields that it repeats, and unknown fields. Two megabytes can hold a
  * million of them, and decoding makes an object of each. Counting makes none, and stops at a limit.
  */
+
 import { ProtoError, Reader, wireType } from './codec.ts';
-import { txnDepthMax } from './etcdserverpb-kv-decode.ts';
+import { nestingMax } from './decoder.ts';
 import { nextTag, skipGroup, unexpectedField } from './go-rules.ts';
 import type { AnyMessageCodec } from './table.ts';
 
 /** Decoders refuse what is deeper. Each transaction is within an operation. */
-const depthMax = 2 * txnDepthMax + 1;
+const depthMax = 2 * nestingMax + 1;
 /** The wire type with which a group begins. Only unknown fields can be groups. */
 const groupStart = 3;
 

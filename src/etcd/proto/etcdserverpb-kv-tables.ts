@@ -1,6 +1,6 @@
 /**
- * The tables of the KV service. The server decodes and encodes these messages with the faster codecs of `etcdserverpb-kv-*.ts`, which write
- * the same bytes. The two forms of a message differ where the server's is made for speed: here, KeyValues are decoded, and each member of a
+ * The tables of the KV service. The server encodes responses with `etcdserverpb-kv-responses.ts`, which copies key-values as they are
+ * stored. The two forms of a message differ where the server's is made for speed: here, KeyValues are decoded, and each member of a
  * oneof is a property.
  */
 import { headerField } from './etcdserverpb-header.ts';
@@ -11,7 +11,7 @@ import type {
   RangeRequest,
   ResponseHeader,
 } from './etcdserverpb-kv.ts';
-import { keyValue } from './mvccpb-tables.ts';
+import { keyValue } from './mvccpb.ts';
 import {
   bool,
   bytes,

@@ -141,35 +141,3 @@ export interface CompactionRequest {
 export interface CompactionResponse {
   readonly header: ResponseHeader | null;
 }
-
-const noBytes = new Uint8Array(0);
-
-/** Returns a range request with the given fields. By default it is linearizable and reads one key at the current revision. */
-export function newRangeRequest(fields: Partial<RangeRequest>): RangeRequest {
-  return {
-    key: fields.key ?? noBytes,
-    rangeEnd: fields.rangeEnd ?? noBytes,
-    limit: fields.limit ?? 0,
-    revision: fields.revision ?? 0,
-    sortOrder: fields.sortOrder ?? 0,
-    sortTarget: fields.sortTarget ?? 0,
-    serializable: fields.serializable ?? false,
-    keysOnly: fields.keysOnly ?? false,
-    countOnly: fields.countOnly ?? false,
-    minModRevision: fields.minModRevision ?? 0,
-    maxModRevision: fields.maxModRevision ?? 0,
-    minCreateRevision: fields.minCreateRevision ?? 0,
-    maxCreateRevision: fields.maxCreateRevision ?? 0,
-  };
-}
-
-export function newPutRequest(fields: Partial<PutRequest>): PutRequest {
-  return {
-    key: fields.key ?? noBytes,
-    value: fields.value ?? noBytes,
-    lease: fields.lease ?? 0n,
-    prevKv: fields.prevKv ?? false,
-    ignoreValue: fields.ignoreValue ?? false,
-    ignoreLease: fields.ignoreLease ?? false,
-  };
-}

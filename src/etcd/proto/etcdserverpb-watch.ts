@@ -3,7 +3,7 @@
  * instead, which copies what the store has.
  */
 import { headerField } from './etcdserverpb-header.ts';
-import { event } from './mvccpb-tables.ts';
+import { event } from './mvccpb.ts';
 import {
   bool,
   bytes,

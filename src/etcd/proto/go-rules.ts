@@ -71,12 +71,8 @@ const safeMax = BigInt(Number.MAX_SAFE_INTEGER);
  * revisions are far below that, so a clamped value compares like the original.
  */
 export function clampedInt64(reader: Reader): number {
-  const first = reader.pos < reader.end ? (reader.bytes[reader.pos] as number) : 0x80;
-  if (first < 0x80) {
-    reader.pos++;
-    return first;
-  }
-  return clamp(reader.int64());
+  const short = reader.shortVarint();
+  return short >= 0 ? short : clamp(reader.int64());
 }
 
 /** Returns the number nearest to a 64-bit value within ±(2^53 - 1). */

@@ -70,11 +70,10 @@ export class JsonPrinter {
     if (codec.message !== undefined) {
       this.#text += '{';
       this.#open.push({ table: codec.message(), reader: reader.message(), last: null });
-    } else if (field.cardinality === 'packed')
-      this.#text += (field.read(reader, tag & 7, []) as readonly unknown[])
-        .map((value) => this.#scalar(field, value))
-        .join();
-    else this.#text += this.#scalar(field, codec.read(reader));
+    } else if ((tag & 7) !== codec.wire) {
+      for (const packed = reader.message(); packed.more(); )
+        this.#text += this.#scalar(field, codec.read(packed)) + (packed.more() ? ',' : '');
+    } else this.#text += this.#scalar(field, codec.read(reader));
   }
 
   #scalar({ codec }: Field<unknown>, value: unknown): string {

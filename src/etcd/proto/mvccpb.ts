@@ -15,6 +15,7 @@ import {
   wireType,
   wrongWireType,
 } from './codec.ts';
+import { bytes, enumOf, int53, int64, message, nested, optional, single } from './table.ts';
 
 export interface KeyValue {
   readonly key: Uint8Array;
@@ -41,6 +42,23 @@ export interface Event {
   /** What the key had before, if it existed and that is wanted. */
   readonly prevKv: EncodedKeyValue | null;
 }
+
+export const keyValue = message<KeyValue>('KeyValue', {
+  key: single(1, 'key', bytes),
+  createRevision: single(2, 'create_revision', int53),
+  modRevision: single(3, 'mod_revision', int53),
+  version: single(4, 'version', int53),
+  value: single(5, 'value', bytes),
+  lease: single(6, 'lease', int64),
+});
+
+export const event = message('Event', {
+  /** One of `eventType`. */
+  type: single(1, 'type', enumOf('PUT', 'DELETE')),
+  /** For a deletion only `key` and `modRevision` are set. */
+  kv: optional(2, 'kv', nested(keyValue)),
+  prevKv: optional(3, 'prev_kv', nested(keyValue)),
+});
 
 const noBytes = new Uint8Array(0);
 
@@ -106,49 +124,6 @@ export function encodeKeyValue(kv: KeyValue): EncodedKeyValue {
   return writer.bytes;
 }
 
-/** Decodes one message. `key` and `value` are views of the input. Throws ProtoError. */
-export function decodeKeyValue(bytes: EncodedKeyValue): KeyValue {
-  const reader = new Reader(bytes);
-  let key: Uint8Array = noBytes;
-  let createRevision = 0;
-  let modRevision = 0;
-  let version = 0;
-  let value: Uint8Array = noBytes;
-  let lease = 0n;
-  while (reader.more()) {
-    const tag = reader.tag();
-    switch (tag >>> 3) {
-      case 1:
-        if ((tag & 7) !== wireType.bytes) wrongWireType(tag, 'Key');
-        key = reader.bytesView();
-        break;
-      case 2:
-        if ((tag & 7) !== wireType.varint) wrongWireType(tag, 'CreateRevision');
-        createRevision = reader.int53();
-        break;
-      case 3:
-        if ((tag & 7) !== wireType.varint) wrongWireType(tag, 'ModRevision');
-        modRevision = reader.int53();
-        break;
-      case 4:
-        if ((tag & 7) !== wireType.varint) wrongWireType(tag, 'Version');
-        version = reader.int53();
-        break;
-      case 5:
-        if ((tag & 7) !== wireType.bytes) wrongWireType(tag, 'Value');
-        value = reader.bytesView();
-        break;
-      case 6:
-        if ((tag & 7) !== wireType.varint) wrongWireType(tag, 'Lease');
-        lease = reader.int64();
-        break;
-      default:
-        reader.skip(tag);
-    }
-  }
-  return { key, createRevision, modRevision, version, value, lease };
-}
-
 /**
  * The parts of a stored KeyValue that a start and a sort need. The object is reused for each of them, so that neither objects nor views are created.
  */
@@ -209,17 +184,17 @@ export function keyOf(bytes: EncodedKeyValue): Uint8Array {
     const length = bytes[1] as number;
     if (length < 0x80 && length + 2 <= bytes.length) return bytes.subarray(2, 2 + length);
   }
-  return decodeKeyValue(bytes).key;
+  return keyValue.decode(bytes).key;
 }
 
 /** Returns the same KeyValue without its value, for reads of keys only. */
 export function withoutValue(bytes: EncodedKeyValue): EncodedKeyValue {
-  const kv = decodeKeyValue(bytes);
+  const kv = keyValue.decode(bytes);
   return kv.value.length === 0 ? bytes : encodeKeyValue({ ...kv, value: noBytes });
 }
 
 export function withoutValueAndLease(bytes: EncodedKeyValue): EncodedKeyValue {
-  return encodeKeyValue({ ...decodeKeyValue(bytes), value: noBytes, lease: 0n });
+  return encodeKeyValue({ ...keyValue.decode(bytes), value: noBytes, lease: 0n });
 }
 
 /** Encodes the KeyValue of a deletion for watchers. The store's tombstone record contains only the key. */

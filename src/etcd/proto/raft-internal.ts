@@ -5,17 +5,12 @@
 
 import { ProtoError, Reader, sizeDelimited, sizeVarint, sizeVarint64, Writer } from './codec.ts';
 import type { TxnRequest } from './etcdserverpb-kv.ts';
-import {
-  readCompactionRequest,
-  readDeleteRangeRequest,
-  readPutRequest,
-  readRangeRequest,
-  readTxnRequest,
-} from './etcdserverpb-kv-decode.ts';
+import { putRequest, txnRequest } from './etcdserverpb-kv-tables.ts';
 import { v2Request } from './etcdserverpb-v2.ts';
 import { nextTag } from './go-rules.ts';
 import { internalRaftRequest, type RequestHeader, requestHeader } from './raft-internal-tables.ts';
 import type { MessageOf } from './table.ts';
+import { txnRequestOf } from './txn-request.ts';
 
 const headerNumber = 100;
 
@@ -30,9 +25,11 @@ export const internalField = Object.fromEntries(
   bodyRows.map(({ property, field }) => [property, field.number]),
 ) as Readonly<Record<BodyName, number>>; // the rows have these names
 
+const putTag = internalField.put * 8 + 2;
+
 interface Body<Name extends BodyName> {
   readonly type: Name;
-  /** Only a transaction has another form than in its table, because that is faster. */
+  /** Only a transaction has another form than in its table. */
   readonly request: Name extends 'txn' ? TxnRequest : NonNullable<RequestFields[Name]>;
 }
 
@@ -124,47 +121,24 @@ export function decodeInternalRequest(data: Uint8Array): InternalRaftRequest {
   let body: InternalBody = { type: 'none' };
   while (reader.more()) {
     const tag = nextTag(reader, 'InternalRaftRequest');
-    if (tag === 0x22) body = { type: 'put', request: readPutRequest(reader.message()) };
-    else if (tag === headerNumber * 8 + 2) header = readHeader(reader.message());
+    if (tag === putTag) body = { type: 'put', request: putRequest.decodeFrom(reader.message()) };
+    else if (tag === headerNumber * 8 + 2) header = requestHeader.decodeFrom(reader.message());
     else if (tag === 0x08) id = reader.uint64();
     else body = readBody(reader, tag) ?? body;
   }
   return { id, header, body };
 }
 
-function readHeader(reader: Reader): RequestHeader {
-  let id = 0n;
-  let username = '';
-  let authRevision = 0;
-  while (reader.more()) {
-    const tag = nextTag(reader, 'RequestHeader');
-    if (tag === 0x08) id = reader.uint64();
-    else if (tag === 0x12) username = reader.string();
-    else if (tag === 0x18) authRevision = reader.varint53();
-    else requestHeader.skipField(reader, tag);
-  }
-  return { id, username, authRevision };
-}
-
 const bodyRowsByTag = new Map(bodyRows.map((row) => [row.field.number * 8 + 2, row]));
 
 /** Reads any request. Returns null if this version does not know the field. */
 function readBody(reader: Reader, tag: number): InternalBody | null {
-  switch (tag) {
-    case 0x1a:
-      return { type: 'range', request: readRangeRequest(reader.message()) };
-    case 0x2a:
-      return { type: 'deleteRange', request: readDeleteRangeRequest(reader.message()) };
-    case 0x32:
-      return { type: 'txn', request: readTxnRequest(reader.message()) };
-    case 0x3a:
-      return { type: 'compaction', request: readCompactionRequest(reader.message()) };
-  }
   const row = bodyRowsByTag.get(tag);
   if (row === undefined) {
     internalRaftRequest.skipField(reader, tag);
     return null;
   }
+  if (row.property === 'txn') return { type: 'txn', request: txnRequestOf(txnRequest.decodeFrom(reader.message())) };
   // The row has the name of the request together with its type.
   return { type: row.property, request: row.field.codec.read(reader) } as InternalBody;
 }

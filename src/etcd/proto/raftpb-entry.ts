@@ -1,7 +1,6 @@
-/** The codec of an Entry. Hot path: every entry is written to the WAL and sent to the followers, and a start reads the whole log. */
-import { type Reader, sizeDelimited, sizeVarint, Writer } from './codec.ts';
-import type { Entry, EntryType } from './raftpb.ts';
-import { raftEntry } from './raftpb-tables.ts';
+/** Encodes an Entry. Hot path: every entry is written to the WAL and sent to the followers. */
+import { sizeDelimited, sizeVarint, Writer } from './codec.ts';
+import type { Entry } from './raftpb.ts';
 
 /** Returns the encoded size of an entry, without a length prefix. Raft's limits count this size, too. */
 export function sizeEntry(entry: Entry): number {
@@ -32,32 +31,4 @@ export function encodeEntry(entry: Entry): Buffer {
   const writer = Writer.sized(sizeEntry(entry));
   writeEntry(writer, entry);
   return writer.bytes;
-}
-
-/** Decodes an entry. Its `data` is a view of the input. */
-export function decodeEntry(reader: Reader): Entry {
-  let type = 0;
-  let term = 0;
-  let index = 0;
-  let data: Uint8Array | null = null;
-  while (reader.more()) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        type = reader.varint53();
-        break;
-      case 0x10:
-        term = reader.varint53();
-        break;
-      case 0x18:
-        index = reader.varint53();
-        break;
-      case 0x22:
-        data = reader.bytesView();
-        break;
-      default:
-        raftEntry.skipField(reader, tag);
-    }
-  }
-  return { type: type as EntryType, term, index, data };
 }

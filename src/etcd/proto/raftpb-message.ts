@@ -1,8 +1,8 @@
-/** The codec of a Message. Hot path: everything that members tell each other goes through it. */
-import { type Reader, sizeDelimited, sizeVarint, sizeVarint64, Writer } from './codec.ts';
-import type { Entry, Message, MessageType, Snapshot } from './raftpb.ts';
-import { decodeEntry, sizeEntry, writeEntry } from './raftpb-entry.ts';
-import { raftMessage, raftSnapshot } from './raftpb-tables.ts';
+/** Encodes a Message. Hot path: everything that members tell each other goes through it. */
+import { sizeDelimited, sizeVarint, sizeVarint64, Writer } from './codec.ts';
+import type { Message } from './raftpb.ts';
+import { sizeEntry, writeEntry } from './raftpb-entry.ts';
+import { raftSnapshot } from './raftpb-tables.ts';
 
 /** Returns the encoded size of a message, without a length prefix. `responses` are not encoded, because they never cross the network. */
 export function sizeMessage(message: Message): number {
@@ -66,87 +66,4 @@ export function encodeMessage(message: Message): Buffer {
   const writer = Writer.sized(sizeMessage(message));
   writeMessage(writer, message);
   return writer.bytes;
-}
-
-/** Decodes a message. The data of entries, the context and the snapshot's data are views of the input. */
-export function decodeMessage(reader: Reader): Message {
-  let type = 0;
-  let to = 0n;
-  let from = 0n;
-  let term = 0;
-  let logTerm = 0;
-  let index = 0;
-  const entries: Entry[] = [];
-  let commit = 0;
-  let vote = 0n;
-  let snapshot: Snapshot | null = null;
-  let reject = false;
-  let rejectHint = 0;
-  let context: Uint8Array | null = null;
-  while (reader.more()) {
-    const tag = reader.tag();
-    switch (tag) {
-      case 0x08:
-        type = reader.varint53();
-        break;
-      case 0x10:
-        to = reader.uint64();
-        break;
-      case 0x18:
-        from = reader.uint64();
-        break;
-      case 0x20:
-        term = reader.varint53();
-        break;
-      case 0x28:
-        logTerm = reader.varint53();
-        break;
-      case 0x30:
-        index = reader.varint53();
-        break;
-      case 0x3a:
-        entries.push(decodeEntry(reader.message()));
-        break;
-      case 0x40:
-        commit = reader.varint53();
-        break;
-      case 0x4a:
-        snapshot = raftSnapshot.decodeFrom(reader.message());
-        break;
-      case 0x50:
-        reject = reader.bool();
-        break;
-      case 0x58:
-        rejectHint = reader.varint53();
-        break;
-      case 0x62:
-        context = reader.bytesView();
-        break;
-      case 0x68:
-        vote = reader.uint64();
-        break;
-      case 0x72:
-        // The responses. Members send none, and a peer could nest them until the stack overflows.
-        reader.skip(tag);
-        break;
-      default:
-        raftMessage.skipField(reader, tag);
-    }
-  }
-  return {
-    type: type as MessageType,
-    to,
-    from,
-    term,
-    logTerm,
-    index,
-    entries,
-    commit,
-    vote,
-    snapshot,
-    reject,
-    rejectHint,
-    context,
-    responses: [],
-  };
 }

@@ -1,6 +1,6 @@
 /**
- * The tables of raftpb (proto2, gogo). The files `raftpb-*.ts` beside this one have faster codecs for entries, messages and hard states,
- * which read and write the same bytes.
+ * The tables of raftpb (proto2, gogo). The files `raftpb-*.ts` beside this one have faster encoders for entries, messages and hard states,
+ * which write the same bytes.
  */
 import type {
   ConfChange,
@@ -72,11 +72,15 @@ const confChangeTransitionNames = [
   'ConfChangeTransitionJointExplicit',
 ] as const;
 
-// Members send only values that have a name, and Raft checks what arrives.
-const entryType = enumOf('EntryNormal', 'EntryConfChange', 'EntryConfChangeV2') as ValueCodec<EntryType>;
-const messageType = enumOf(...messageTypeNames) as ValueCodec<MessageType>;
-const confChangeType = enumOf(...confChangeTypeNames) as ValueCodec<ConfChangeType>;
-const confChangeTransition = enumOf(...confChangeTransitionNames) as ValueCodec<ConfChangeTransition>;
+/** Members send only values that have a name, and Raft checks what arrives. Negative ones are malformed: the encoders cannot write them. */
+function raftEnum<T extends number>(...names: readonly string[]): ValueCodec<T> {
+  return { ...enumOf(...names), read: uint53.read } as ValueCodec<T>;
+}
+
+const entryType = raftEnum<EntryType>('EntryNormal', 'EntryConfChange', 'EntryConfChangeV2');
+const messageType = raftEnum<MessageType>(...messageTypeNames);
+const confChangeType = raftEnum<ConfChangeType>(...confChangeTypeNames);
+const confChangeTransition = raftEnum<ConfChangeTransition>(...confChangeTransitionNames);
 
 export const raftEntry = message<Entry>('Entry', {
   type: required(1, 'Type', entryType),

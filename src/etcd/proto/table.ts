@@ -1,10 +1,11 @@
 /**
- * A table-driven codec for messages whose speed does not matter. A message is a table of fields, from which its TypeScript type is derived.
+ * A message is a table of fields, from which its TypeScript type, its decoder and its encoder are derived.
  * The encoding is gogo's: fields are in the order of their numbers, proto3 zeros are omitted, and repeated scalars are packed.
  */
 import { bytesOfText, textOfBytes } from '../../base/byte-text.ts';
 import { Reader, sizeDelimited, sizeVarint, sizeVarint64, Writer, wireType } from './codec.ts';
-import { clampedInt64, nextTag, unexpectedField } from './go-rules.ts';
+import { type Decoder, generateDecoder } from './decoder.ts';
+import { clampedInt64, unexpectedField } from './go-rules.ts';
 
 /** The encoding of one value. Sizes are in bytes, without the tag. */
 export interface ValueCodec<T> {
@@ -13,6 +14,8 @@ export interface ValueCodec<T> {
   readonly names?: readonly string[];
   /** Returns the table of a nested message. */
   readonly message?: () => AnyMessageCodec;
+  /** Whether the nested message may contain the one that has this field. */
+  readonly isRecursive?: boolean;
   readonly wire: number;
   readonly zero: T;
   isZero(value: T): boolean;
@@ -34,7 +37,6 @@ export interface Field<T> {
   readonly codec: ValueCodec<unknown>;
   readonly initial: T;
   readonly wires: readonly number[];
-  read(reader: Reader, wire: number, previous: T): T;
   size(value: T): number;
   write(writer: Writer, value: T): void;
 }
@@ -57,7 +59,7 @@ export interface MessageCodec<M> {
   readonly rows: readonly Row[];
   /** Returns a message in which every field that is not given is zero. */
   create(given?: Partial<M>): Readonly<M>;
-  decodeFrom(reader: Reader): Readonly<M>;
+  readonly decodeFrom: Decoder<M>;
   /** Throws ProtoError. Bytes fields are views of the input. */
   decode(bytes: Uint8Array): Readonly<M>;
   /**
@@ -166,7 +168,7 @@ export const bytes: ValueCodec<Uint8Array> = {
 
 /** A nested message. */
 export function nested<M>(message: MessageCodec<M>): ValueCodec<Readonly<M>> {
-  return nestedCodec(message.name, () => message, message.size);
+  return nestedCodec(message.name, () => message, false, message.size);
 }
 
 /**
@@ -175,7 +177,7 @@ export function nested<M>(message: MessageCodec<M>): ValueCodec<Readonly<M>> {
  */
 export function nestedLater<M extends object>(name: string, message: () => MessageCodec<M>): ValueCodec<Readonly<M>> {
   const sizes = new WeakMap<Readonly<M>, number>();
-  return nestedCodec(name, message, (value) => {
+  return nestedCodec(name, message, true, (value) => {
     const size = sizes.get(value) ?? message().size(value);
     sizes.set(value, size);
     return size;
@@ -185,11 +187,13 @@ export function nestedLater<M extends object>(name: string, message: () => Messa
 function nestedCodec<M>(
   name: string,
   message: () => MessageCodec<M>,
+  isRecursive: boolean,
   size: (value: Readonly<M>) => number,
 ): ValueCodec<Readonly<M>> {
   return {
     kind: name,
     message,
+    isRecursive,
     wire: wireType.bytes,
     get zero() {
       return message().create();
@@ -232,7 +236,6 @@ export function required<T>(number: number, name: string, codec: ValueCodec<T>):
     codec,
     initial: codec.zero,
     wires: [codec.wire],
-    read: (reader) => codec.read(reader),
     size: (value) => sizeTag(number) + codec.size(value),
     write: (writer, value) => {
       writer.varint(number * 8 + codec.wire);
@@ -251,7 +254,6 @@ export function optional<T>(number: number, name: string, codec: ValueCodec<T>):
     codec,
     initial: null,
     wires: [codec.wire],
-    read: (reader) => codec.read(reader),
     size: (value) => (value === null ? 0 : sizeTag(number) + codec.size(value)),
     write: (writer, value) => {
       if (value === null) return;
@@ -266,27 +268,9 @@ export function oneof<T>(group: string, number: number, name: string, codec: Val
   return { ...optional(number, name, codec), oneof: group };
 }
 
-/** Appends to a list that only the current decoding uses. The initial empty list is shared, so it is replaced. */
-function appended<T>(list: readonly T[], value: T): readonly T[] {
-  if (list.length === 0) return [value];
-  (list as T[]).push(value); // this function created it during the same decoding
-  return list;
-}
-
-/** Returns how a list is read. As in Go, that takes scalars in both forms, however they are written. */
-function listReader<T>(codec: ValueCodec<T>): Pick<Field<readonly T[]>, 'wires' | 'read'> {
-  if (codec.wire === wireType.bytes)
-    return { wires: [codec.wire], read: (reader, _wire, previous) => appended(previous, codec.read(reader)) };
-  return {
-    wires: [codec.wire, wireType.bytes],
-    read: (reader, wire, previous) => {
-      if (wire === codec.wire) return appended(previous, codec.read(reader));
-      const body = reader.message();
-      let values = previous;
-      while (body.more()) values = appended(values, codec.read(body));
-      return values;
-    },
-  };
+/** Returns the wire types of a list. As in Go, scalars are read both packed and one by one, however they are written. */
+function listWires({ wire }: ValueCodec<unknown>): readonly number[] {
+  return wire === wireType.bytes ? [wire] : [wire, wireType.bytes];
 }
 
 /** Repeated strings, bytes, messages or proto2 scalars, with one field per element. */
@@ -298,7 +282,7 @@ export function repeated<T>(number: number, name: string, codec: ValueCodec<T>):
     kind: codec.kind,
     codec,
     initial: [],
-    ...listReader(codec),
+    wires: listWires(codec),
     size: (values) => values.reduce((sum, value) => sum + sizeTag(number) + codec.size(value), 0),
     write: (writer, values) => {
       for (const value of values) {
@@ -319,7 +303,7 @@ export function packed<T>(number: number, name: string, codec: ValueCodec<T>): F
     kind: codec.kind,
     codec,
     initial: [],
-    ...listReader(codec),
+    wires: listWires(codec),
     size: (values) => (values.length === 0 ? 0 : sizeTag(number) + sizeDelimited(sizeBody(values))),
     write: (writer, values) => {
       if (values.length === 0) return;
@@ -344,9 +328,9 @@ export function message<M>(name: string, fields: Fields<M>): MessageCodec<M> {
   const rows = Object.entries<Field<unknown>>(fields)
     .map(([property, field]) => ({ property, jsonName: jsonName(field.name), field }))
     .sort((a, b) => a.field.number - b.field.number);
-  const byNumber = new Map(rows.map((row) => [row.field.number, row]));
   // Made when they are needed, because a starting member declares more than a hundred messages.
   let names: { readonly [number: number]: string } | null = null;
+  let decoder: Decoder<M> | null = null;
 
   const create = (given: Partial<M> = {}): Readonly<M> => {
     const value: Record<string, unknown> = {};
@@ -358,23 +342,6 @@ export function message<M>(name: string, fields: Fields<M>): MessageCodec<M> {
     names ??= Object.fromEntries(rows.map(({ field }) => [field.number, goName(field.name)]));
     unexpectedField(reader, tag, name, names);
   };
-  const decodeFrom = (reader: Reader): Readonly<M> => {
-    const value = create() as Record<string, unknown>;
-    while (reader.more()) {
-      const tag = nextTag(reader, name);
-      const row = byNumber.get(Math.floor(tag / 8));
-      if (row === undefined || !row.field.wires.includes(tag % 8)) {
-        skipField(reader, tag);
-        continue;
-      }
-      const { property, field } = row;
-      const read = field.read(reader, tag % 8, value[property]);
-      if (field.oneof !== undefined)
-        for (const other of rows) if (other.field.oneof === field.oneof) value[other.property] = null;
-      value[property] = read;
-    }
-    return value as M;
-  };
   const size = (value: Readonly<M>): number =>
     rows.reduce((sum, { property, field }) => sum + field.size(value[property as keyof M]), 0);
   const write = (writer: Writer, value: Readonly<M>): void => {
@@ -385,16 +352,22 @@ export function message<M>(name: string, fields: Fields<M>): MessageCodec<M> {
     write(writer, value);
     return writer.bytes;
   };
-  return {
+  const codec = {
     name,
     fields,
     rows,
     create,
-    decodeFrom,
-    decode: (input) => decodeFrom(new Reader(input)),
+    // The first call replaces this function, so that callers reach the decoder directly.
+    decodeFrom: (reader: Reader, depth?: number): Readonly<M> => {
+      decoder ??= generateDecoder<M>(name, rows, skipField);
+      codec.decodeFrom = decoder;
+      return decoder(reader, depth);
+    },
+    decode: (input: Uint8Array): Readonly<M> => codec.decodeFrom(new Reader(input)),
     skipField,
     size,
     write,
     encode,
   };
+  return codec;
 }

@@ -1,6 +1,6 @@
 /** v3electionpb: the messages of the Election service. */
 import { headerField } from './etcdserverpb-header.ts';
-import { keyValue } from './mvccpb-tables.ts';
+import { keyValue } from './mvccpb.ts';
 import { bytes, int53, int64, type MessageOf, message, nested, optional, single } from './table.ts';
 
 /** What a winner of an election shows to proclaim or resign. */

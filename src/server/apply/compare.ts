@@ -1,4 +1,5 @@
 /** The comparisons of transactions (etcd server/etcdserver/txn/txn.go, applyCompare). */
+
 import type { Work } from '../../base/work.ts';
 import {
   type Compare,
@@ -7,7 +8,7 @@ import {
   compareTarget,
   type TxnRequest,
 } from '../../etcd/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, type KeyValue } from '../../etcd/proto/mvccpb.ts';
+import { type KeyValue, keyValue } from '../../etcd/proto/mvccpb.ts';
 import { compareKeys } from '../mvcc/key-range.ts';
 import type { RangeOptions } from '../mvcc/store-types.ts';
 import { ReadingPace } from './long-range.ts';
@@ -56,7 +57,7 @@ function holds(source: RangeSource, compare: Compare): boolean | null {
   const { kvs } = read.value;
   // A missing key compares like zeros. But a missing value equals nothing, not even the empty value.
   if (kvs.length === 0) return compare.target !== compareTarget.value && passes(compare, noKeyValue);
-  return kvs.every((kv) => passes(compare, decodeKeyValue(kv)));
+  return kvs.every((kv) => passes(compare, keyValue.decode(kv)));
 }
 
 function* holdsForMany(source: RangeSource, compare: Compare): Work<boolean> {
@@ -68,7 +69,7 @@ function* holdsForMany(source: RangeSource, compare: Compare): Work<boolean> {
     const pace = new ReadingPace(scan.keysAtOnce);
     for (let place = 0; place < scan.length; place++) {
       const kv = scan.read(place);
-      if (!passes(compare, decodeKeyValue(kv))) return false;
+      if (!passes(compare, keyValue.decode(kv))) return false;
       if (pace.isDue(kv.length)) yield;
     }
     // An empty range is treated in the same way as in `holds`.

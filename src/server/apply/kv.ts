@@ -22,7 +22,7 @@ import {
   type TxnRequest,
   type TxnResponse,
 } from '../../etcd/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, type EncodedKeyValue } from '../../etcd/proto/mvccpb.ts';
+import { type EncodedKeyValue, keyValue } from '../../etcd/proto/mvccpb.ts';
 import { keyValueTag } from '../../etcd/proto/packed-field.ts';
 import { defaultRelease, type Release } from '../../etcd/releases.ts';
 import { isOpenEnd } from '../mvcc/key-range.ts';
@@ -138,7 +138,7 @@ function put(txn: WriteTxn, request: PutRequest): Result<PutResponse, RpcError> 
   }
   const previous = readKey(txn, key);
   if (previous === null && (ignoreValue || ignoreLease)) return err(rpcErrors.keyNotFound);
-  const kept = previous === null ? null : decodeKeyValue(previous);
+  const kept = previous === null ? null : keyValue.decode(previous);
   const value = ignoreValue && kept !== null ? kept.value : request.value;
   const lease = ignoreLease && kept !== null ? kept.lease : request.lease;
   const revision = txn.put(key, value, lease);

@@ -11,7 +11,7 @@ import {
   sortOrder,
   sortTarget,
 } from '../../etcd/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, type EncodedKeyValue, KeyValueHead } from '../../etcd/proto/mvccpb.ts';
+import { type EncodedKeyValue, KeyValueHead, keyValue } from '../../etcd/proto/mvccpb.ts';
 import { type KeyValueTag, keyValueTag, PackedField } from '../../etcd/proto/packed-field.ts';
 import { defaultRelease, type Release } from '../../etcd/releases.ts';
 import type { Scan } from '../mvcc/scan.ts';
@@ -183,7 +183,7 @@ class ValueColumn implements Column {
   readonly #ends: number[] = [];
 
   add(_: KeyValueHead, encoded: EncodedKeyValue): void {
-    const { value } = decodeKeyValue(encoded);
+    const { value } = keyValue.decode(encoded);
     if (this.#chunks.length === 0 || this.#used + value.length > valueChunkBytes) {
       this.#chunks.push(Buffer.allocUnsafeSlow(Math.max(value.length, valueChunkBytes)));
       this.#used = 0;

@@ -4,7 +4,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
 import type { RpcError } from '../../etcd/grpc/status.ts';
 import { type RangeRequest, type RangeResponse, revisionHeader, sortTarget } from '../../etcd/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue } from '../../etcd/proto/mvccpb.ts';
+import { keyValue } from '../../etcd/proto/mvccpb.ts';
 import { keyValueTag } from '../../etcd/proto/packed-field.ts';
 import type { Release } from '../../etcd/releases.ts';
 import { applyRange } from './kv.ts';
@@ -55,7 +55,7 @@ export class RangeChunks {
       const packed = yield* pack(scan, null, Math.min(scan.length, keys), keyValueTag.kvs, shape);
       if (!more || keys === left)
         return ok({ header: revisionHeader(this.#began), kvs: [], packed, more, count: this.#sent + scan.count });
-      this.#from = Uint8Array.from(decodeKeyValue(scan.read(keys)).key);
+      this.#from = Uint8Array.from(keyValue.decode(scan.read(keys)).key);
       this.#sent += keys;
       this.#keys = nextChunkKeys(keys, packed.bytes, this.#wantedBytes);
       return ok({ header: null, kvs: [], packed, more: false, count: 0 });

@@ -10,9 +10,9 @@ import {
   sortTarget,
 } from '../../etcd/proto/etcdserverpb-kv.ts';
 import {
-  decodeKeyValue,
   type EncodedKeyValue,
   type KeyValue,
+  keyValue,
   withoutValue,
   withoutValueAndLease,
 } from '../../etcd/proto/mvccpb.ts';
@@ -92,7 +92,7 @@ export function hasFilter(request: RangeRequest): boolean {
 
 function filter(kvs: EncodedKeyValue[], request: RangeRequest): EncodedKeyValue[] {
   if (!hasFilter(request)) return kvs;
-  return kvs.filter((encoded) => passesFilter(request, decodeKeyValue(encoded)));
+  return kvs.filter((encoded) => passesFilter(request, keyValue.decode(encoded)));
 }
 
 export function passesFilter(
@@ -117,7 +117,7 @@ function sort(kvs: EncodedKeyValue[], request: RangeRequest): EncodedKeyValue[] 
   if (order === undefined) return descends ? kvs.reverse() : kvs;
   const sign = descends ? -1 : 1;
   return kvs
-    .map((encoded) => ({ encoded, decoded: decodeKeyValue(encoded) }))
+    .map((encoded) => ({ encoded, decoded: keyValue.decode(encoded) }))
     .sort((a, b) => sign * order(a.decoded, b.decoded))
     .map(({ encoded }) => encoded);
 }

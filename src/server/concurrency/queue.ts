@@ -8,13 +8,12 @@
  * - A request deletes the place only if it was the last to write to it, and the place was not first at that write.
  * - A request reports the place as won only if it was the last to write to it, or if the place was first from its creation on.
  */
+
 import { err, ok, type Result } from '../../base/result.ts';
 import { statusCode } from '../../etcd/grpc/status.ts';
 import {
   compareResult,
   compareTarget,
-  newPutRequest,
-  newRangeRequest,
   type PutRequest,
   type RangeRequest,
   type ResponseHeader,
@@ -26,6 +25,7 @@ import type {
   TxnRequestMessage,
   TxnResponseMessage,
 } from '../../etcd/proto/etcdserverpb-kv-tables.ts';
+import { putRequest, rangeRequest } from '../../etcd/proto/etcdserverpb-kv-tables.ts';
 import { eventType, type KeyValue } from '../../etcd/proto/mvccpb.ts';
 import type { ApiError, EtcdApi } from './etcd-api.ts';
 
@@ -87,7 +87,12 @@ export function placesOf(name: Uint8Array): Pick<RangeRequest, 'key' | 'rangeEnd
 
 /** Returns the request for the first place of a queue. */
 export function firstOf(name: Uint8Array): RangeRequest {
-  return newRangeRequest({ ...placesOf(name), sortOrder: sortOrder.ascend, sortTarget: sortTarget.create, limit: 1 });
+  return rangeRequest.create({
+    ...placesOf(name),
+    sortOrder: sortOrder.ascend,
+    sortTarget: sortTarget.create,
+    limit: 1,
+  });
 }
 
 /** Enters a queue, and resolves when the lease is first in it. If the signal aborts before that, or waiting fails, it leaves the queue. */
@@ -125,7 +130,7 @@ async function enter(
     const answer = await api.call('/etcdserverpb.KV/Txn', {
       ...ifWrittenAt({ key, createRevision: 0 }),
       success: [put({ key, value: value ?? noBytes, lease }), first],
-      failure: [operation({ requestRange: newRangeRequest({ key }) }), first],
+      failure: [operation({ requestRange: rangeRequest.create({ key }) }), first],
     });
     if (!answer.ok) return answer;
     const { header, succeeded } = answer.value;
@@ -293,7 +298,7 @@ function ifWrittenAt({
 }
 
 function put(fields: Partial<PutRequest>): RequestOpMessage {
-  return operation({ requestPut: newPutRequest(fields) });
+  return operation({ requestPut: putRequest.create(fields) });
 }
 
 function operation(given: Partial<RequestOpMessage>): RequestOpMessage {

@@ -5,10 +5,11 @@
  * Only committed entries are applied, so the database is as good as a snapshot from the leader. It is saved as a snapshot, and the log
  * continues after it.
  */
+
 import type { Disk } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { Reader } from '../../etcd/proto/codec.ts';
-import { decodeEntry } from '../../etcd/proto/raftpb-entry.ts';
+import { raftEntry } from '../../etcd/proto/raftpb-tables.ts';
 import { recordType } from '../../etcd/proto/walpb.ts';
 import type { Logger } from '../log/logger.ts';
 import { saveSnapshotFile } from '../storage/snapshot/snapshot-files.ts';
@@ -54,7 +55,7 @@ async function isFromLeader(disk: Disk, walDirectory: string, { index, term }: L
   let hasEntry = false;
   const scanned = await scanLog(disk, walDirectory, index, ({ type, bytes, dataStart, dataEnd }) => {
     if (type !== recordType.entry) return null;
-    const entry = decodeEntry(new Reader(bytes, dataStart, dataEnd));
+    const entry = raftEntry.decodeFrom(new Reader(bytes, dataStart, dataEnd));
     hasEntry ||= entry.index === index && entry.term === term;
     return null;
   });

@@ -2,10 +2,10 @@
  * Handles the requests of other members at the peer port, over HTTP/1.1 (rafthttp/http.go, etcdhttp/peer.go). The checks are in etcd's
  * order, because the answers tell a peer what is wrong: method, version, cluster id, then those of the route.
  */
+
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { Reader } from '../../etcd/proto/codec.ts';
 import { type Message, messageType } from '../../etcd/proto/raftpb.ts';
-import { decodeMessage } from '../../etcd/proto/raftpb-message.ts';
+import { raftMessage } from '../../etcd/proto/raftpb-tables.ts';
 import { formatId, parseId } from '../cluster/ids.ts';
 import type { PeerContext } from './context.ts';
 import { allowMethod, answer, answerError, answerNotFound, headerOf } from './http-answers.ts';
@@ -98,7 +98,7 @@ function servePipeline(options: PeerHandlerOptions, request: IncomingMessage, re
 
 function decoded(context: PeerContext, bytes: Buffer): Message | null {
   try {
-    return decodeMessage(new Reader(bytes));
+    return raftMessage.decode(bytes);
   } catch (problem) {
     if (!(problem instanceof Error) || problem.name !== 'ProtoError') throw problem;
     context.logger.warn('failed to unmarshal Raft message', {

@@ -1,8 +1,8 @@
 /** Receives a leader's database. The MsgSnap before it is decoded here. The storage decides where the rest goes. */
+
 import type { Readable } from 'node:stream';
-import { Reader } from '../../etcd/proto/codec.ts';
 import type { Message } from '../../etcd/proto/raftpb.ts';
-import { decodeMessage } from '../../etcd/proto/raftpb-message.ts';
+import { raftMessage } from '../../etcd/proto/raftpb-tables.ts';
 import { ByteQueue } from './byte-queue.ts';
 import { snapshotMessageBytesMax } from './limits.ts';
 import { detached } from './stream-codec.ts';
@@ -60,7 +60,7 @@ export async function readSnapshotMessage(
 
 function decodeSnapshotMessage(bytes: Buffer): Message {
   try {
-    return detached(decodeMessage(new Reader(Buffer.from(bytes))));
+    return detached(raftMessage.decode(Buffer.from(bytes)));
   } catch (problem) {
     if (!(problem instanceof Error) || problem.name !== 'ProtoError') throw problem;
     throw new SnapshotRefused(400, `failed to decode raft message (${problem.message})`);

@@ -6,10 +6,12 @@
  * `msgapp` (msgappv2): frames that begin with a type byte. An append that continues the previous one contains only entries and the commit
  * index. The rest follows from what both sides remember: the term, and the index of the last entry.
  */
-import { Reader, type Writer } from '../../etcd/proto/codec.ts';
+
+import type { Writer } from '../../etcd/proto/codec.ts';
 import { type Entry, type Message, messageType, newMessage } from '../../etcd/proto/raftpb.ts';
-import { decodeEntry, sizeEntry, writeEntry, writeEntryHead } from '../../etcd/proto/raftpb-entry.ts';
-import { decodeMessage, encodeMessage, sizeMessage, writeMessage } from '../../etcd/proto/raftpb-message.ts';
+import { sizeEntry, writeEntry, writeEntryHead } from '../../etcd/proto/raftpb-entry.ts';
+import { encodeMessage, sizeMessage, writeMessage } from '../../etcd/proto/raftpb-message.ts';
+import { raftEntry, raftMessage } from '../../etcd/proto/raftpb-tables.ts';
 import { ByteQueue } from './byte-queue.ts';
 import { type ChunkBuffer, referencedBytesMin } from './chunk-buffer.ts';
 import { frameBytesMax } from './limits.ts';
@@ -94,7 +96,7 @@ class MessageDecoder implements StreamDecoder {
       if (this.#queue.length < this.#frameLength) return;
       const bytes = this.#queue.take(this.#frameLength);
       this.#frameLength = null;
-      const message = decodeMessage(new Reader(bytes));
+      const message = raftMessage.decode(bytes);
       if (!isLinkHeartbeat(message)) deliver(detached(message));
     }
   }
@@ -218,7 +220,7 @@ class MsgAppDecoder implements StreamDecoder {
         this.#expected = 'entry';
         return null;
       case 'entry':
-        this.#entries.push(decodeEntry(new Reader(this.#queue.take(this.#itemLength))));
+        this.#entries.push(raftEntry.decode(this.#queue.take(this.#itemLength)));
         this.#entriesLeft--;
         this.#expected = this.#entriesLeft === 0 ? 'commit' : 'entryLength';
         return null;
@@ -229,7 +231,7 @@ class MsgAppDecoder implements StreamDecoder {
         this.#expected = 'message';
         return null;
       case 'message':
-        return this.#endMessage(decodeMessage(new Reader(this.#queue.take(this.#itemLength))));
+        return this.#endMessage(raftMessage.decode(this.#queue.take(this.#itemLength)));
     }
   }
 

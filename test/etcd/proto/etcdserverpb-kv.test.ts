@@ -1,15 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ProtoError } from '../../../src/etcd/proto/codec.ts';
+import { nestingMax } from '../../../src/etcd/proto/decoder.ts';
 import { type RangeResponse, revisionHeader, type TxnResponse } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import {
-  decodeCompactionRequest,
-  decodeDeleteRangeRequest,
-  decodePutRequest,
-  decodeRangeRequest,
-  decodeTxnRequest,
-  txnDepthMax,
-} from '../../../src/etcd/proto/etcdserverpb-kv-decode.ts';
 import {
   encodeCompactionResponse,
   encodeDeleteRangeResponse,
@@ -19,7 +12,9 @@ import {
   encodeTxnResponse,
   messageBytesMax,
 } from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
+import * as tables from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { encodeKeyValue } from '../../../src/etcd/proto/mvccpb.ts';
+import { decodeTxnRequest } from '../../../src/etcd/proto/txn-request.ts';
 import {
   encodeCompactionRequest,
   encodeDeleteRangeRequest,
@@ -54,7 +49,7 @@ describe('requests have the bytes that protobufjs writes and read back as they w
       fc.property(rangeRequest, (request) => {
         const bytes = encodeRangeRequest(request);
         expect(hex(bytes)).toBe(theirs('RangeRequest', schemaFields(request)));
-        expect(plain(decodeRangeRequest(bytes))).toEqual(plain(request));
+        expect(plain(tables.rangeRequest.decode(bytes))).toEqual(plain(request));
       }),
     );
   });
@@ -64,7 +59,7 @@ describe('requests have the bytes that protobufjs writes and read back as they w
       fc.property(putRequest, (request) => {
         const bytes = encodePutRequest(request);
         expect(hex(bytes)).toBe(theirs('PutRequest', schemaFields(request)));
-        expect(plain(decodePutRequest(bytes))).toEqual(plain(request));
+        expect(plain(tables.putRequest.decode(bytes))).toEqual(plain(request));
       }),
     );
   });
@@ -74,7 +69,7 @@ describe('requests have the bytes that protobufjs writes and read back as they w
       fc.property(deleteRangeRequest, (request) => {
         const bytes = encodeDeleteRangeRequest(request);
         expect(hex(bytes)).toBe(theirs('DeleteRangeRequest', schemaFields(request)));
-        expect(plain(decodeDeleteRangeRequest(bytes))).toEqual(plain(request));
+        expect(plain(tables.deleteRangeRequest.decode(bytes))).toEqual(plain(request));
       }),
     );
   });
@@ -94,7 +89,7 @@ describe('requests have the bytes that protobufjs writes and read back as they w
       fc.property(fc.maxSafeInteger(), fc.boolean(), (revision, physical) => {
         const bytes = encodeCompactionRequest({ revision, physical });
         expect(hex(bytes)).toBe(theirs('CompactionRequest', schemaFields({ revision, physical })));
-        expect(decodeCompactionRequest(bytes)).toEqual({ revision, physical });
+        expect(tables.compactionRequest.decode(bytes)).toEqual({ revision, physical });
       }),
     );
   });
@@ -204,23 +199,23 @@ describe('malformed requests', () => {
   };
 
   it('are refused in the words of Go', () => {
-    expect(refusal(decodeRangeRequest, '0a')).toBe('unexpected EOF');
-    expect(refusal(decodeRangeRequest, '0a0561')).toBe('unexpected EOF');
-    expect(refusal(decodeRangeRequest, '08')).toBe('proto: wrong wireType = 0 for field Key');
-    expect(refusal(decodePutRequest, '1a00')).toBe('proto: wrong wireType = 2 for field Lease');
-    expect(refusal(decodePutRequest, '0700')).toBe('proto: PutRequest: illegal tag 0 (wire type 7)');
+    expect(refusal(tables.rangeRequest.decode, '0a')).toBe('unexpected EOF');
+    expect(refusal(tables.rangeRequest.decode, '0a0561')).toBe('unexpected EOF');
+    expect(refusal(tables.rangeRequest.decode, '08')).toBe('proto: wrong wireType = 0 for field Key');
+    expect(refusal(tables.putRequest.decode, '1a00')).toBe('proto: wrong wireType = 2 for field Lease');
+    expect(refusal(tables.putRequest.decode, '0700')).toBe('proto: PutRequest: illegal tag 0 (wire type 7)');
     expect(refusal(decodeTxnRequest, '0a02800400')).toBe('proto: wrong wireType = 0 for field RangeEnd');
     expect(refusal(decodeTxnRequest, '0a050a')).toBe('unexpected EOF');
   });
 
   it('a value beyond 2^53 is clamped, so that it still compares as a future revision', () => {
-    expect(decodeRangeRequest(Buffer.from('20ffffffffffffffff7f', 'hex')).revision).toBe(2 ** 53 - 1);
+    expect(tables.rangeRequest.decode(Buffer.from('20ffffffffffffffff7f', 'hex')).revision).toBe(2 ** 53 - 1);
   });
 
   it('any bytes are either decoded or refused with a ProtoError', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
-        for (const decode of [decodeRangeRequest, decodePutRequest, decodeTxnRequest])
+        for (const decode of [tables.rangeRequest.decode, tables.putRequest.decode, decodeTxnRequest])
           expect(refusal(decode, hex(bytes))).not.toContain('not a ProtoError');
       }),
       { numRuns: 300 },
@@ -228,12 +223,12 @@ describe('malformed requests', () => {
   });
 
   it('transactions nested too deep are refused, not a stack overflow', () => {
-    expect(refusal(decodeTxnRequest, hex(nestedTxn(txnDepthMax)))).toBe('accepted');
-    expect(refusal(decodeTxnRequest, hex(nestedTxn(txnDepthMax + 1)))).toBe(
-      `proto: TxnRequest: nested deeper than ${txnDepthMax}`,
+    expect(refusal(decodeTxnRequest, hex(nestedTxn(nestingMax)))).toBe('accepted');
+    expect(refusal(decodeTxnRequest, hex(nestedTxn(nestingMax + 1)))).toBe(
+      `proto: TxnRequest: nested deeper than ${nestingMax}`,
     );
     expect(refusal(decodeTxnRequest, hex(nestedTxn(100_000)))).toBe(
-      `proto: TxnRequest: nested deeper than ${txnDepthMax}`,
+      `proto: TxnRequest: nested deeper than ${nestingMax}`,
     );
   });
 });

@@ -1,24 +1,22 @@
 /** The codecs of the hot paths write and read the same bytes as the tables. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { Reader } from '../../../src/etcd/proto/codec.ts';
 import type { ResponseOp, TxnResponse } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import * as decoders from '../../../src/etcd/proto/etcdserverpb-kv-decode.ts';
 import * as responses from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
 import * as kv from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
-import { decodeKeyValue, encodeKeyValue, type KeyValue } from '../../../src/etcd/proto/mvccpb.ts';
-import { keyValue } from '../../../src/etcd/proto/mvccpb-tables.ts';
+import { encodeKeyValue, type KeyValue, keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import {
   decodeInternalRequest,
   encodeInternalRequest,
   type InternalBody,
 } from '../../../src/etcd/proto/raft-internal.ts';
 import { internalRaftRequest } from '../../../src/etcd/proto/raft-internal-tables.ts';
-import { decodeEntry, encodeEntry } from '../../../src/etcd/proto/raftpb-entry.ts';
-import { decodeHardState, encodeHardState } from '../../../src/etcd/proto/raftpb-hard-state.ts';
-import { decodeMessage, encodeMessage } from '../../../src/etcd/proto/raftpb-message.ts';
+import { encodeEntry } from '../../../src/etcd/proto/raftpb-entry.ts';
+import { encodeHardState } from '../../../src/etcd/proto/raftpb-hard-state.ts';
+import { encodeMessage } from '../../../src/etcd/proto/raftpb-message.ts';
 import { raftEntry, raftHardState, raftMessage } from '../../../src/etcd/proto/raftpb-tables.ts';
 import type { AnyMessageCodec, MessageOf } from '../../../src/etcd/proto/table.ts';
+import { decodeTxnRequest } from '../../../src/etcd/proto/txn-request.ts';
 import { recordType, walRecord } from '../../../src/etcd/proto/walpb.ts';
 import { RecordView } from '../../../src/server/storage/wal/frame.ts';
 import * as requests from '../../support/kv-requests.ts';
@@ -35,15 +33,9 @@ function agrees<M>(table: AnyMessageCodec, rewrite: (bytes: Buffer, value: M) =>
   );
 }
 
-describe('requests of the KV service', () => {
+describe('transactions', () => {
   it('are read and written as by their tables', () => {
-    agrees(kv.rangeRequest, (bytes) => requests.encodeRangeRequest(decoders.decodeRangeRequest(bytes)));
-    agrees(kv.putRequest, (bytes) => requests.encodePutRequest(decoders.decodePutRequest(bytes)));
-    agrees(kv.deleteRangeRequest, (bytes) =>
-      requests.encodeDeleteRangeRequest(decoders.decodeDeleteRangeRequest(bytes)),
-    );
-    agrees(kv.txnRequest, (bytes) => requests.encodeTxnRequest(decoders.decodeTxnRequest(bytes)));
-    agrees(kv.compactionRequest, (bytes) => requests.encodeCompactionRequest(decoders.decodeCompactionRequest(bytes)));
+    agrees(kv.txnRequest, (bytes) => requests.encodeTxnRequest(decodeTxnRequest(bytes)));
   });
 });
 
@@ -98,31 +90,31 @@ describe('a KeyValue', () => {
   it('is read and written as by its table', () => {
     agrees<KeyValue>(keyValue, (bytes, value) => {
       expect(Buffer.from(encodeKeyValue(value)).equals(bytes)).toBe(true);
-      return encodeKeyValue(decodeKeyValue(bytes));
+      return encodeKeyValue(keyValue.decode(bytes));
     });
   });
 });
 
 describe('the messages of Raft', () => {
   it('are read and written as by their tables', () => {
-    agrees(raftEntry, (bytes) => encodeEntry(decodeEntry(new Reader(bytes))));
-    agrees(raftHardState, (bytes) => encodeHardState(decodeHardState(new Reader(bytes))));
+    agrees(raftEntry, (bytes) => encodeEntry(raftEntry.decode(bytes)));
+    agrees(raftHardState, (bytes) => encodeHardState(raftHardState.decode(bytes)));
   });
 
-  it('have no responses in them when they are sent or received, so they do not nest', () => {
+  it('have no responses in them when they are sent', () => {
     const table: AnyMessageCodec = raftMessage;
     fc.assert(
       fc.property(arbitraryMessage(table), (value) => {
         const sent = table.encode({ ...value, responses: [] }).toString('hex');
-        expect(encodeMessage(decodeMessage(new Reader(table.encode(value)))).toString('hex')).toBe(sent);
+        expect(encodeMessage(raftMessage.decode(table.encode(value))).toString('hex')).toBe(sent);
       }),
       { numRuns: 50 },
     );
   });
 
   it('refuse a known field with another wire type, and skip unknown fields', () => {
-    expect(() => decodeEntry(new Reader(Buffer.from('1201', 'hex')))).toThrow('wrong wireType = 2 for field Term');
-    expect(decodeEntry(new Reader(Buffer.from('2b08012c1005', 'hex'))).term).toBe(5);
+    expect(() => raftEntry.decode(Buffer.from('1201', 'hex'))).toThrow('wrong wireType = 2 for field Term');
+    expect(raftEntry.decode(Buffer.from('2b08012c1005', 'hex')).term).toBe(5);
   });
 });
 

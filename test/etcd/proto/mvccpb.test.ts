@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
-  decodeKeyValue,
   encodeDeletedKeyValue,
   encodeEventField,
   encodeKeyValue,
   eventType,
   type KeyValue,
   keyOf,
+  keyValue,
   withoutValue,
 } from '../../../src/etcd/proto/mvccpb.ts';
 import { schemas } from './schema.ts';
@@ -50,7 +50,7 @@ describe('a KeyValue', () => {
       fc.property(keyValues, (kv) => {
         const expected = keyValueType.encode(keyValueType.create(schemaFields(kv))).finish();
         expect(hex(encodeKeyValue(kv))).toBe(hex(expected));
-        expect(hex(encodeKeyValue(decodeKeyValue(expected)))).toBe(hex(expected));
+        expect(hex(encodeKeyValue(keyValue.decode(expected)))).toBe(hex(expected));
         expect(hex(keyOf(expected))).toBe(hex(kv.key));
         expect(hex(withoutValue(expected))).toBe(hex(encodeKeyValue({ ...kv, value: new Uint8Array(0) })));
       }),
@@ -67,8 +67,8 @@ describe('a KeyValue', () => {
   });
 
   it('that is cut short is refused', () => {
-    expect(() => decodeKeyValue(Buffer.from('0a0561', 'hex'))).toThrow('unexpected EOF');
-    expect(() => decodeKeyValue(Buffer.from('0801', 'hex'))).toThrow('wrong wireType');
+    expect(() => keyValue.decode(Buffer.from('0a0561', 'hex'))).toThrow('unexpected EOF');
+    expect(() => keyValue.decode(Buffer.from('0801', 'hex'))).toThrow('wrong wireType');
   });
 });
 

@@ -12,7 +12,7 @@ import * as watch from '../../../src/etcd/proto/etcdserverpb-watch.ts';
 import * as healthpb from '../../../src/etcd/proto/healthpb.ts';
 import * as membershippb from '../../../src/etcd/proto/membershippb.ts';
 import { methods } from '../../../src/etcd/proto/methods.ts';
-import * as mvccpb from '../../../src/etcd/proto/mvccpb-tables.ts';
+import * as mvccpb from '../../../src/etcd/proto/mvccpb.ts';
 import * as raftInternal from '../../../src/etcd/proto/raft-internal-tables.ts';
 import * as raftpb from '../../../src/etcd/proto/raftpb-tables.ts';
 import * as snappb from '../../../src/etcd/proto/snappb.ts';

@@ -1,12 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { ProtoError } from '../../../src/etcd/proto/codec.ts';
-import {
-  compareResult,
-  compareTarget,
-  newPutRequest,
-  newRangeRequest,
-} from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { compareResult, compareTarget } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import * as tables from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { v2Request } from '../../../src/etcd/proto/etcdserverpb-v2.ts';
 import { clusterMemberAttrSetRequest } from '../../../src/etcd/proto/membershippb.ts';
 import {
@@ -100,8 +96,10 @@ describe('InternalRaftRequest', () => {
               rangeEnd: new Uint8Array(0),
             },
           ],
-          success: [{ type: 'put', request: newPutRequest({ key: Buffer.from('a'), value: Buffer.from('1') }) }],
-          failure: [{ type: 'range', request: newRangeRequest({ key: Buffer.from('a') }) }],
+          success: [
+            { type: 'put', request: tables.putRequest.create({ key: Buffer.from('a'), value: Buffer.from('1') }) },
+          ],
+          failure: [{ type: 'range', request: tables.rangeRequest.create({ key: Buffer.from('a') }) }],
         },
       }),
     );

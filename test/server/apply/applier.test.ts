@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
-import { newPutRequest, newRangeRequest, type RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import type { RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import * as tables from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import {
   leaseCheckpointRequest,
   leaseGrantRequest,
@@ -28,7 +29,7 @@ import {
 import { MemoryBackend } from '../../support/memory-backend.ts';
 
 const bytes = (text: string) => Buffer.from(text);
-const putRequest = (key: string, value = 'v') => newPutRequest({ key: bytes(key), value: bytes(value) });
+const putRequest = (key: string, value = 'v') => tables.putRequest.create({ key: bytes(key), value: bytes(value) });
 const put = (key: string, value?: string) => request(internalField.put, encodePutRequest(putRequest(key, value)));
 const putOp = (key: string): RequestOp => ({ type: 'put', request: putRequest(key) });
 const deleteOp = (key: string): RequestOp => ({
@@ -106,7 +107,7 @@ describe('an alarm', () => {
     }
     expect(outcomeOf(member, version('3.6.0'))).toBe('empty');
     expect(member.state.store.revision).toBe(1);
-    expect(member.state.store.range(newRangeRequest({ key: bytes('a') })).ok).toBe(true);
+    expect(member.state.store.range(tables.rangeRequest.create({ key: bytes('a') })).ok).toBe(true);
   });
 
   it('is in the database until it is disarmed', async () => {

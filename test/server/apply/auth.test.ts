@@ -1,4 +1,5 @@
 /** Users and roles as a function of the log, and the second check: what a user may do is decided when his request is applied. */
+
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { type RpcError, rpcErrors } from '../../../src/etcd/grpc/status.ts';
@@ -12,7 +13,8 @@ import {
   authUserListRequest,
   internalAuthenticateRequest,
 } from '../../../src/etcd/proto/etcdserverpb-auth.ts';
-import { newPutRequest, newRangeRequest, type RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import type { RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest, rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { leaseGrantRequest, leaseRevokeRequest } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { type AuthInfo, internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { entryType } from '../../../src/etcd/proto/raftpb.ts';
@@ -103,7 +105,7 @@ async function secured(): Promise<{ member: AppliedState; now: (username: string
     [8n, 'x'],
   ] as const) {
     must(internalField.leaseGrant, leaseGrantRequest.encode({ id, ttl: 60 }));
-    must(internalField.put, encodePutRequest(newPutRequest({ key: bytes(key), lease: id })));
+    must(internalField.put, encodePutRequest(putRequest.create({ key: bytes(key), lease: id })));
   }
   for (const name of ['root', 'ann']) {
     const user = { name, password: '', hashedPassword: '', options: { noPassword: true } };
@@ -119,14 +121,14 @@ async function secured(): Promise<{ member: AppliedState; now: (username: string
 }
 
 describe('a request in the log', () => {
-  const putOf = (key: string, fields = {}) => newPutRequest({ key: bytes(key), ...fields });
+  const putOf = (key: string, fields = {}) => putRequest.create({ key: bytes(key), ...fields });
   const txn = (op: RequestOp, branch: 'success' | 'failure' = 'success') =>
     encodeTxnRequest({ compare: [], success: [], failure: [], [branch]: [op] });
   const compare = { result: 0, target: 0, operand: { type: 'version', value: 1 }, rangeEnd: noBytes } as const;
 
   /** Requests about the key a. Ann may make them, until she loses her role. */
   const own: readonly (readonly [name: string, field: number, raw: Uint8Array])[] = [
-    ['range', internalField.range, encodeRangeRequest(newRangeRequest({ key: bytes('a') }))],
+    ['range', internalField.range, encodeRangeRequest(rangeRequest.create({ key: bytes('a') }))],
     ['put', internalField.put, encodePutRequest(putOf('a'))],
     ['put with a lease', internalField.put, encodePutRequest(putOf('b', { lease: 7n }))],
     ['txn', internalField.txn, txn({ type: 'put', request: putOf('a') })],
@@ -139,7 +141,7 @@ describe('a request in the log', () => {
 
   /** Requests that need more than what Ann may do. */
   const foreign: typeof own = [
-    ['range', internalField.range, encodeRangeRequest(newRangeRequest({ key: bytes('x') }))],
+    ['range', internalField.range, encodeRangeRequest(rangeRequest.create({ key: bytes('x') }))],
     ['put', internalField.put, encodePutRequest(putOf('x'))],
     ['put with a lease of others', internalField.put, encodePutRequest(putOf('a', { lease: 8n }))],
     ['the revocation of a lease', internalField.leaseRevoke, leaseRevokeRequest.encode({ id: 8n })],

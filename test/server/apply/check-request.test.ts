@@ -1,23 +1,19 @@
 import { describe, expect, it } from 'vitest';
 import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
-import {
-  newPutRequest,
-  newRangeRequest,
-  type RequestOp,
-  type TxnRequest,
-} from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import type { RequestOp, TxnRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest, rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from '../../../src/server/apply/check-request.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, 'latin1');
 const put = (key: string, ignoreValue = false): RequestOp => ({
   type: 'put',
-  request: newPutRequest({ key: bytes(key), ignoreValue }),
+  request: putRequest.create({ key: bytes(key), ignoreValue }),
 });
 const del = (key: string, end = ''): RequestOp => ({
   type: 'deleteRange',
   request: { key: bytes(key), rangeEnd: bytes(end), prevKv: false },
 });
-const get = (key: string): RequestOp => ({ type: 'range', request: newRangeRequest({ key: bytes(key) }) });
+const get = (key: string): RequestOp => ({ type: 'range', request: rangeRequest.create({ key: bytes(key) }) });
 const nest = (success: RequestOp[], failure: RequestOp[] = []): RequestOp => ({
   type: 'txn',
   request: txn(success, failure),
@@ -29,24 +25,24 @@ function txn(success: RequestOp[], failure: RequestOp[] = []): TxnRequest {
 
 describe('a request', () => {
   it('needs a key', () => {
-    expect(checkRange(newRangeRequest({}))).toBe(rpcErrors.emptyKey);
-    expect(checkPut(newPutRequest({}))).toBe(rpcErrors.emptyKey);
+    expect(checkRange(rangeRequest.create({}))).toBe(rpcErrors.emptyKey);
+    expect(checkPut(putRequest.create({}))).toBe(rpcErrors.emptyKey);
     expect(checkDeleteRange({ key: bytes(''), rangeEnd: bytes(''), prevKv: false })).toBe(rpcErrors.emptyKey);
   });
 
   it('to read needs a known order and target', () => {
     const key = bytes('a');
-    expect(checkRange(newRangeRequest({ key, sortOrder: 2, sortTarget: 4 }))).toBeNull();
-    expect(checkRange(newRangeRequest({ key, sortOrder: 3 }))).toBe(rpcErrors.invalidSortOption);
-    expect(checkRange(newRangeRequest({ key, sortTarget: 5 }))).toBe(rpcErrors.invalidSortOption);
-    expect(checkRange(newRangeRequest({ key, sortTarget: -1 }))).toBe(rpcErrors.invalidSortOption);
+    expect(checkRange(rangeRequest.create({ key, sortOrder: 2, sortTarget: 4 }))).toBeNull();
+    expect(checkRange(rangeRequest.create({ key, sortOrder: 3 }))).toBe(rpcErrors.invalidSortOption);
+    expect(checkRange(rangeRequest.create({ key, sortTarget: 5 }))).toBe(rpcErrors.invalidSortOption);
+    expect(checkRange(rangeRequest.create({ key, sortTarget: -1 }))).toBe(rpcErrors.invalidSortOption);
   });
 
   it('to put may not give what it asks to keep', () => {
     const key = bytes('a');
-    expect(checkPut(newPutRequest({ key, value: bytes('v'), ignoreValue: true }))).toBe(rpcErrors.valueProvided);
-    expect(checkPut(newPutRequest({ key, lease: 5n, ignoreLease: true }))).toBe(rpcErrors.leaseProvided);
-    expect(checkPut(newPutRequest({ key, ignoreValue: true, ignoreLease: true }))).toBeNull();
+    expect(checkPut(putRequest.create({ key, value: bytes('v'), ignoreValue: true }))).toBe(rpcErrors.valueProvided);
+    expect(checkPut(putRequest.create({ key, lease: 5n, ignoreLease: true }))).toBe(rpcErrors.leaseProvided);
+    expect(checkPut(putRequest.create({ key, ignoreValue: true, ignoreLease: true }))).toBeNull();
   });
 });
 

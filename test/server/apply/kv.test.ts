@@ -3,14 +3,13 @@ import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
 import {
   type Compare,
   compareResult,
-  newPutRequest,
-  newRangeRequest,
   type PutRequest,
   type RangeRequest,
   type RequestOp,
   type TxnRequest,
 } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue, keyOf } from '../../../src/etcd/proto/mvccpb.ts';
+import { putRequest, rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
+import { keyOf, keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import { applyCompaction, applyPut, isReadOnly, isSerializable } from '../../../src/server/apply/kv.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
 import { applyDeleteRange, applyRange, applyTxn } from '../../support/kv-at-once.ts';
@@ -32,11 +31,11 @@ function withBytes<T>(fields: Texts<T>): Partial<T> {
 
 const rangeOp = (fields: Texts<RangeRequest>): RequestOp => ({
   type: 'range',
-  request: newRangeRequest(withBytes<RangeRequest>(fields)),
+  request: rangeRequest.create(withBytes<RangeRequest>(fields)),
 });
 const putOp = (fields: Texts<PutRequest>): RequestOp => ({
   type: 'put',
-  request: newPutRequest(withBytes<PutRequest>(fields)),
+  request: putRequest.create(withBytes<PutRequest>(fields)),
 });
 const deleteOp = (key: string, rangeEnd = ''): RequestOp => ({
   type: 'deleteRange',
@@ -69,14 +68,14 @@ class Kv {
   readonly store = memoryStore().store;
 
   put(key: string, value: string, fields: Texts<PutRequest> = {}) {
-    return applyPut(this.store, newPutRequest(withBytes<PutRequest>({ key, value, ...fields })), known);
+    return applyPut(this.store, putRequest.create(withBytes<PutRequest>({ key, value, ...fields })), known);
   }
 
   range(fields: Texts<RangeRequest>) {
-    const result = applyRange(this.store, newRangeRequest(withBytes<RangeRequest>(fields)));
+    const result = applyRange(this.store, rangeRequest.create(withBytes<RangeRequest>(fields)));
     if (!result.ok) throw new Error(result.error.message);
     const { kvs, count, more } = result.value;
-    return { keys: kvs.map((kv) => text(decodeKeyValue(kv).key)).join(' '), count, more };
+    return { keys: kvs.map((kv) => text(keyValue.decode(kv).key)).join(' '), count, more };
   }
 
   txn(compare: Compare[], success: RequestOp[], failure: RequestOp[] = []) {
@@ -84,10 +83,10 @@ class Kv {
   }
 
   get(key: string): string | null {
-    const result = applyRange(this.store, newRangeRequest({ key: bytes(key) }));
+    const result = applyRange(this.store, rangeRequest.create({ key: bytes(key) }));
     if (!result.ok) throw new Error(result.error.message);
     const kv = result.value.kvs[0];
-    return kv === undefined ? null : text(decodeKeyValue(kv).value);
+    return kv === undefined ? null : text(keyValue.decode(kv).value);
   }
 }
 
@@ -141,16 +140,16 @@ describe('a range', () => {
 
   it('of keys only leaves the values out', () => {
     const kv = filled();
-    const result = applyRange(kv.store, newRangeRequest({ key: bytes('a'), keysOnly: true }));
+    const result = applyRange(kv.store, rangeRequest.create({ key: bytes('a'), keysOnly: true }));
     const encoded = result.ok ? result.value.kvs[0] : undefined;
-    expect(encoded === undefined ? null : decodeKeyValue(encoded)).toMatchObject({ version: 3, modRevision: 7 });
-    expect(encoded === undefined ? null : decodeKeyValue(encoded).value.length).toBe(0);
+    expect(encoded === undefined ? null : keyValue.decode(encoded)).toMatchObject({ version: 3, modRevision: 7 });
+    expect(encoded === undefined ? null : keyValue.decode(encoded).value.length).toBe(0);
   });
 
   it('fails at revisions that are compacted or to come', () => {
     const kv = filled();
     applyCompaction(kv.store, { revision: 5, physical: false });
-    const at = (revision: number) => applyRange(kv.store, newRangeRequest({ key: bytes('a'), revision }));
+    const at = (revision: number) => applyRange(kv.store, rangeRequest.create({ key: bytes('a'), revision }));
     expect(at(4)).toEqual({ ok: false, error: rpcErrors.compacted });
     expect(at(8)).toEqual({ ok: false, error: rpcErrors.futureRevision });
     expect(at(5).ok).toBe(true);
@@ -163,7 +162,7 @@ describe('a put', () => {
     kv.put('a', '1');
     const result = kv.put('a', '2', { prevKv: true });
     const previous = result.ok ? result.value.prevKv : null;
-    expect(previous === null ? null : text(decodeKeyValue(previous).value)).toBe('1');
+    expect(previous === null ? null : text(keyValue.decode(previous).value)).toBe('1');
     const first = kv.put('b', '1', { prevKv: true });
     expect(first.ok ? first.value.prevKv : 'failed').toBeNull();
   });
@@ -174,9 +173,9 @@ describe('a put', () => {
     kv.put('a', '1', { lease: 7n });
     kv.put('a', '2', { ignoreLease: true });
     kv.put('a', '', { ignoreValue: true, ignoreLease: true });
-    const result = applyRange(kv.store, newRangeRequest({ key: bytes('a') }));
+    const result = applyRange(kv.store, rangeRequest.create({ key: bytes('a') }));
     const encoded = result.ok ? result.value.kvs[0] : undefined;
-    const kept = encoded === undefined ? null : decodeKeyValue(encoded);
+    const kept = encoded === undefined ? null : keyValue.decode(encoded);
     expect(kept).toMatchObject({ lease: 7n, version: 3 });
     expect(kv.get('a')).toBe('2');
   });
@@ -198,7 +197,7 @@ describe('a deletion', () => {
   it('gives what it deleted if asked for', () => {
     const kv = filled();
     const result = applyDeleteRange(kv.store, { key: bytes('b'), rangeEnd: bytes('\0'), prevKv: true });
-    const deleted = result.ok ? result.value.prevKvs.map((encoded) => text(decodeKeyValue(encoded).value)) : [];
+    const deleted = result.ok ? result.value.prevKvs.map((encoded) => text(keyValue.decode(encoded).value)) : [];
     expect(deleted).toEqual(['x', 'y']);
     expect(kv.range({ key: '\0', rangeEnd: '\0' }).keys).toBe('a');
   });

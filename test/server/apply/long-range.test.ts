@@ -1,18 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import { finish, type Work } from '../../../src/base/work.ts';
-import {
-  newRangeRequest,
-  type RangeRequest,
-  type RangeResponse,
-  type TxnResponse,
-} from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import type { RangeRequest, RangeResponse, TxnResponse } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
 import {
   encodeHeaderIds,
   encodePackedResponse,
   encodeRangeResponse,
   encodeTxnResponse,
 } from '../../../src/etcd/proto/etcdserverpb-kv-responses.ts';
+import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { applyTxn } from '../../../src/server/apply/kv.ts';
 import { readMany } from '../../../src/server/apply/long-range.ts';
 import { readRange } from '../../../src/server/apply/range.ts';
@@ -20,7 +16,7 @@ import type { KvStore } from '../../../src/server/mvcc/store.ts';
 import { commit, finishCompactions, type MemoryStore, memoryStore } from '../../support/memory-store.ts';
 
 const open = Uint8Array.of(0);
-const all = newRangeRequest({ key: open, rangeEnd: open });
+const all = rangeRequest.create({ key: open, rangeEnd: open });
 
 function put(store: KvStore, key: string, value: string): void {
   const txn = store.beginWrite();
@@ -48,20 +44,20 @@ describe('a read of many keys', () => {
     const requests: RangeRequest[] = [];
     for (const sortTarget of [0, 1, 2, 3, 4, 9])
       for (const sortOrder of [0, 1, 2])
-        for (const limit of [0, 70]) requests.push(newRangeRequest({ ...all, sortTarget, sortOrder, limit }));
+        for (const limit of [0, 70]) requests.push(rangeRequest.create({ ...all, sortTarget, sortOrder, limit }));
     requests.push(
-      newRangeRequest({ ...all, keysOnly: true }),
-      newRangeRequest({ ...all, countOnly: true }),
-      newRangeRequest({ ...all, revision: 300 }),
-      newRangeRequest({ ...all, minModRevision: 300, maxCreateRevision: 600, sortTarget: 4, sortOrder: 2 }),
-      newRangeRequest({ key: Buffer.from('k2'), rangeEnd: Buffer.from('k4'), limit: 3 }),
+      rangeRequest.create({ ...all, keysOnly: true }),
+      rangeRequest.create({ ...all, countOnly: true }),
+      rangeRequest.create({ ...all, revision: 300 }),
+      rangeRequest.create({ ...all, minModRevision: 300, maxCreateRevision: 600, sortTarget: 4, sortOrder: 2 }),
+      rangeRequest.create({ key: Buffer.from('k2'), rangeEnd: Buffer.from('k4'), limit: 3 }),
     );
     for (const request of requests) {
       const once = readRange(store, request);
       const parts = finish(readMany(store, request));
       expect(parts.ok && plain(parts.value)).toEqual(once.ok && plain(once.value));
     }
-    expect(finish(readMany(store, newRangeRequest({ ...all, revision: 5000 }))).ok).toBe(false);
+    expect(finish(readMany(store, rangeRequest.create({ ...all, revision: 5000 }))).ok).toBe(false);
   });
 
   it('is sent as the same bytes', () => {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { keyValue } from '../../../src/etcd/proto/mvccpb-tables.ts';
+import { keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import { discoveryStateOf, parseSize, registrations } from '../../../src/server/discovery/roster.ts';
 
 const entry = (key: string, createRevision: number, value = `${key}=url`) =>

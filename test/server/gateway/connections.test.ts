@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { afterEach, describe, expect, it } from 'vitest';
 import { rangeResponse } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { leaseKeepAliveResponse } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
-import { keyValue } from '../../../src/etcd/proto/mvccpb-tables.ts';
+import { keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import type { Exchange } from '../../../src/server/gateway/exchange.ts';
 import { answerClient } from '../../../src/server/gateway/http.ts';
 import { http1Pages } from '../../../src/server/gateway/http1-exchange.ts';

@@ -117,7 +117,8 @@ export const whole: Readonly<Record<string, Input>> = {
   'much metadata': (n) => greeting + open(1, 'KV/Range', fill('ab', n / 20).split('')),
   'a long time-out': (n) => post('kv/range', '{}', `Grpc-Timeout: ${fill('0', n)}x\r\n`),
   'deep unknown groups': (n) => call('KV/Put', fill('\x7b', n / 2) + fill('\x7c', n / 2)),
-  'a field that is repeated': (n) => call('Watch/Watch', fill(field(1, ''), n / 4)),
+  // Both sizes are too small for their elements to be counted, which is more work than decoding these.
+  'a field that is repeated': (n) => call('Watch/Watch', fill(field(1, ''), n / 8)),
   'a wide transaction in JSON': (n) => post('kv/txn', `{"compare":[${fill('{},', n / 4)}{}]}`),
   'a deep transaction in JSON': (n) =>
     post('kv/txn', `${'{"success":[{"request_txn":'.repeat(n / 500)}{}${'}]}'.repeat(n / 500)}`),

@@ -28,7 +28,10 @@ export class WorkMeter {
     const built = buildSync({ entryPoints: [file], bundle: true, platform: 'node', write: false, supported });
     const module = { exports: {} };
     const run = new Function('module', 'require', 'performance', 'meter', counted(built.outputFiles[0]?.text ?? ''));
-    run(module, createRequire(file), { now: () => this.work / workPerMs }, this);
+    // The code that the module generates counts, too.
+    const vm = { runInThisContext: (code: string) => new Function('meter', `return ${counted(code)}`)(this) };
+    const load = createRequire(file);
+    run(module, (name: string) => (name === 'node:vm' ? vm : load(name)), { now: () => this.work / workPerMs }, this);
     return module.exports;
   }
 

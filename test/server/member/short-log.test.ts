@@ -1,7 +1,8 @@
 /** A leader sends a follower a database that has more entries than the snapshot that it names. */
+
 import { beforeAll, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { newPutRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import {
   confChangeType,
@@ -64,7 +65,7 @@ beforeAll(async () => {
 
 function put(number: number): Entry {
   const key = Buffer.from(`key ${number}`);
-  return request(internalField.put, encodePutRequest(newPutRequest({ key, value: Buffer.from('value') })));
+  return request(internalField.put, encodePutRequest(putRequest.create({ key, value: Buffer.from('value') })));
 }
 
 /** Makes the entry of a `member add` with a peer URL that another member already has. */

@@ -2,8 +2,9 @@
  * Runs a follower that takes snapshots, purges, and receives and installs its leader's databases, on a disk that fails. Reports what is
  * wrong with the state that a restart finds.
  */
+
 import { seededRandom } from '../../../src/base/prng.ts';
-import { newPutRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type ConfState, type Entry, emptyConfState, type Snapshot } from '../../../src/etcd/proto/raftpb.ts';
 import type { NewCluster } from '../../../src/server/cluster/bootstrap.ts';
@@ -79,7 +80,7 @@ function operation(number: number): Entry {
   if (number === 30 || number === 60)
     return request(internalField.compaction, encodeCompactionRequest({ revision: number - 12, physical: false }));
   const value = Buffer.alloc(number % 7 === 0 ? 1500 : 40, 65 + (number % 26));
-  return request(internalField.put, encodePutRequest(newPutRequest({ key, value })));
+  return request(internalField.put, encodePutRequest(putRequest.create({ key, value })));
 }
 
 async function hashesOf(log: readonly Entry[]): Promise<number[]> {

@@ -1,7 +1,8 @@
 /** --force-new-cluster with a database that is ahead of the entries that the log knows to be committed, and on a learner. */
+
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
-import { newPutRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type ConfChange, confChangeType, type Entry, entryType } from '../../../src/etcd/proto/raftpb.ts';
 import { confChange } from '../../../src/etcd/proto/raftpb-tables.ts';
@@ -16,7 +17,7 @@ it('keeps what the database holds, and is alone after it', async () => {
   const cluster = await simCluster();
   const log: Entry[] = [...cluster.entries];
   while (log.length < 12) {
-    const put = newPutRequest({ key: Buffer.from(`k${log.length}`), value: Buffer.from('v') });
+    const put = putRequest.create({ key: Buffer.from(`k${log.length}`), value: Buffer.from('v') });
     log.push({ ...request(internalField.put, encodePutRequest(put)), term: leaderTerm, index: log.length + 1 });
   }
   const disk = new SimDisk(seededRandom(1));

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { decodeKeyValue, type KeyValue } from '../../../src/etcd/proto/mvccpb.ts';
+import { type KeyValue, keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import { KeyIndex } from '../../../src/server/mvcc/key-index.ts';
 import { RevisionList } from '../../../src/server/mvcc/revision-list.ts';
 import type { KvStore } from '../../../src/server/mvcc/store.ts';
@@ -240,7 +240,7 @@ class Tester {
     const records: { main: number; sub: number; key: string; isTombstone: boolean }[] = [];
     const cursor = this.store.log.cursor(from, 0);
     while (cursor.next()) {
-      const { key } = decodeKeyValue(cursor.bytes.subarray(cursor.start, cursor.end));
+      const { key } = keyValue.decode(cursor.bytes.subarray(cursor.start, cursor.end));
       records.push({ main: cursor.main, sub: cursor.sub, key: textOf(key), isTombstone: cursor.tombstone });
     }
     return records;
@@ -255,7 +255,7 @@ function expectSameRange(
   expect(got.ok ? 'ok' : got.error).toBe(expected.ok ? 'ok' : expected.error);
   if (!got.ok || !expected.ok) return;
   expect(got.value.count).toBe(expected.value.count);
-  expect(got.value.kvs.map(decodeKeyValue).map(plain)).toEqual(countOnly ? [] : expected.value.kvs.map(plain));
+  expect(got.value.kvs.map(keyValue.decode).map(plain)).toEqual(countOnly ? [] : expected.value.kvs.map(plain));
 }
 
 function plain(kv: KeyValue): object {
@@ -358,7 +358,7 @@ function indexOf(store: KvStore): KeyIndex {
   const cursor = store.log.cursor(0, 0);
   while (cursor.next()) {
     const { main, sub } = cursor;
-    const kv = decodeKeyValue(cursor.bytes.subarray(cursor.start, cursor.end));
+    const kv = keyValue.decode(cursor.bytes.subarray(cursor.start, cursor.end));
     const row = index.restoreRow(kv.key);
     if (cursor.tombstone) index.restoreTombstone(row, main, sub);
     else index.restorePut(row, main, sub, kv.createRevision, kv.version, kv.lease !== 0n);
@@ -577,7 +577,7 @@ describe('a change', () => {
     putAll(store, ['a'], '2');
     const view = store.view();
     const previous = store.previous(bytesOf('a'), 3, view);
-    expect(previous === null ? null : textOf(decodeKeyValue(previous).value)).toBe('1');
+    expect(previous === null ? null : textOf(keyValue.decode(previous).value)).toBe('1');
     expect(store.previous(bytesOf('a'), 2, view)).toBeNull();
     store.compact(3);
     for (let i = 0; i < 10; i++) store.compactionStep();

@@ -1,9 +1,8 @@
 import http from 'node:http';
 import { type AddressInfo, Socket } from 'node:net';
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { Reader } from '../../../src/etcd/proto/codec.ts';
 import { emptyConfState, entryType, type Message, messageType, newMessage } from '../../../src/etcd/proto/raftpb.ts';
-import { decodeMessage } from '../../../src/etcd/proto/raftpb-message.ts';
+import { raftMessage } from '../../../src/etcd/proto/raftpb-tables.ts';
 import {
   pipelineAgeMaxMs,
   pipelineMessagesMax,
@@ -227,7 +226,7 @@ describe('messages without streams', () => {
       if (request.method !== 'POST') return;
       const chunks: Buffer[] = [];
       request.on('data', (chunk: Buffer) => chunks.push(chunk));
-      request.on('end', () => posts.push(decodeMessage(new Reader(Buffer.concat(chunks)))));
+      request.on('end', () => posts.push(raftMessage.decode(Buffer.concat(chunks))));
     });
     await new Promise<void>((done) => silent.listen(0, '127.0.0.1', done));
     const clock = new ManualClock();

@@ -11,7 +11,7 @@ import {
   watchCreateRequest,
   watchResponse,
 } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
-import { keyValue } from '../../../src/etcd/proto/mvccpb-tables.ts';
+import { keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import { reopenMs } from '../../../src/server/proxy/forward.ts';
 import { progressRetryMs, sharedWatchStreams } from '../../../src/server/proxy/watch-streams.ts';
 import { ManualClock } from '../../support/manual-clock.ts';

@@ -11,7 +11,7 @@ import {
   watchRequest,
   watchResponse,
 } from '../../../src/etcd/proto/etcdserverpb-watch.ts';
-import { keyValue } from '../../../src/etcd/proto/mvccpb-tables.ts';
+import { keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import type { Credentials } from '../../../src/server/proxy/credentials.ts';
 import { fragmentBytesMax, queuedBytesMax, WatchCall } from '../../../src/server/proxy/watch-call.ts';
 import { type SourceListener, WatchFeeds } from '../../../src/server/proxy/watch-feeds.ts';

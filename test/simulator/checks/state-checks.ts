@@ -2,9 +2,10 @@
  * Compares the whole state of a member with what its log leads to. Keys, hashes, leases, users and compactions are compared with the model, everything
  * else with what other members had after the same entries.
  */
+
 import { finish } from '../../../src/base/work.ts';
-import { newRangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
-import { decodeKeyValue } from '../../../src/etcd/proto/mvccpb.ts';
+import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
+import { keyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import type { Snapshot } from '../../../src/etcd/proto/raftpb.ts';
 import { readRange } from '../../../src/server/apply/range.ts';
 import { compareIds, formatId } from '../../../src/server/cluster/ids.ts';
@@ -115,10 +116,10 @@ export class StateChecks {
     compare('revision', store.revision, expected.revision);
     compare('compact revision', store.compactRevision, expected.compactRevision);
     for (const revision of new Set([0, Math.max(0, expected.compactRevision)])) {
-      const request = newRangeRequest({ key: zero, rangeEnd: zero, revision });
+      const request = rangeRequest.create({ key: zero, rangeEnd: zero, revision });
       const read = readRange(store, request);
       const found = read.ok
-        ? rangeText({ ...read.value, kvs: (read.value.packed?.unpack() ?? read.value.kvs).map(decodeKeyValue) })
+        ? rangeText({ ...read.value, kvs: (read.value.packed?.unpack() ?? read.value.kvs).map(keyValue.decode) })
         : answerText.error(read.error.message);
       compare(`keys at revision ${revision}`, found, readAnswer(this.#model.keys, request, expected));
     }

@@ -1,11 +1,8 @@
 /** Writes and reads whose answers are compared with the model. */
+
 import { type RpcError, rpcErrors } from '../../../src/etcd/grpc/status.ts';
-import {
-  newRangeRequest,
-  type RangeRequest,
-  type RequestOp,
-  type TxnRequest,
-} from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import type { RangeRequest, RequestOp, TxnRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import type { ResponseOf } from '../../../src/etcd/proto/methods.ts';
 import type { KeyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import {
@@ -168,7 +165,7 @@ export function readInChunks(
   done: (reply: Reply<unknown> | null) => void,
 ): void {
   const { clients, model } = cluster.checks;
-  const request = newRangeRequest({ key, rangeEnd, limit, revision, serializable, keysOnly, countOnly });
+  const request = rangeRequest.create({ key, rangeEnd, limit, revision, serializable, keysOnly, countOnly });
   const isLinearizable = !serializable;
   const kvs: KeyValue[] = [];
   const isLast = ({ rangeResponse }: ResponseOf<'/etcdserverpb.KV/RangeStream'>): boolean => {

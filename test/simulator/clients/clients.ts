@@ -2,8 +2,10 @@
  * The clients of a simulated cluster. They write, read, and compare and swap a few keys, hold and release leases, and compact, at any
  * member that accepts calls. Some give up, and try again at another member. Every answer is checked.
  */
+
 import type { Random } from '../../../src/base/ports.ts';
-import { newRangeRequest, type RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import type { RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { alarmAction, alarmType } from '../../../src/etcd/proto/etcdserverpb-maintenance.ts';
 import type { Burst, ClientHabits, RequestPlan } from '../choices.ts';
 import type { Cluster } from '../cluster.ts';
@@ -153,7 +155,7 @@ export class Clients {
     if (machine.member === null) return;
     const { revision, compactRevision } = machine.member.store;
     const earlier = Math.max(1, compactRevision, revision - revisions);
-    read(this.#cluster, machine, newRangeRequest({ ...allKeys, revision: earlier, serializable: true }));
+    read(this.#cluster, machine, rangeRequest.create({ ...allKeys, revision: earlier, serializable: true }));
   }
 
   #known({ services }: Machine): KnownCluster {

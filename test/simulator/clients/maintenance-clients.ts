@@ -2,9 +2,10 @@
  * Operators and their scripts. They compact and wait until that is done, compare hashes, save and defragment databases, and give up reading
  * many keys. Every such request must be answered, also if the member gets another database from its leader meanwhile. Only then may it fail.
  */
+
 import type { Random } from '../../../src/base/ports.ts';
 import type { Result } from '../../../src/base/result.ts';
-import { newRangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
@@ -171,7 +172,7 @@ export class MaintenanceClients {
     if (member === null) return;
     const failed = this.#failed(machine, member);
     const timeoutMs = this.#random.below(2) === 0 ? this.#random.below(waitMaxMs) : undefined;
-    read(this.#cluster, machine, newRangeRequest({ ...allKeys, serializable: true }), { timeoutMs }, (reply) => {
+    read(this.#cluster, machine, rangeRequest.create({ ...allKeys, serializable: true }), { timeoutMs }, (reply) => {
       if (reply?.outcome.ok === false) failed(reply.outcome.error.message);
     });
   }

@@ -1,17 +1,17 @@
 /** Random requests of clients for a few keys. They use every feature of requests, and some have a flaw for which members must refuse them. [pure] */
+
 import type { Random } from '../../../src/base/ports.ts';
 import {
   type Compare,
   type CompareOperand,
   compareTarget,
   type DeleteRangeRequest,
-  newPutRequest,
-  newRangeRequest,
   type PutRequest,
   type RangeRequest,
   type RequestOp,
   type TxnRequest,
 } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest, rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { type KeyVersion, textOf } from '../model/key-history.ts';
 
 const noBytes = new Uint8Array(0);
@@ -40,7 +40,7 @@ export class Requests {
     const keeps = this.#chance(6);
     const ignoreValue = keeps && this.#chance(2);
     const ignoreLease = keeps && (!ignoreValue || this.#chance(2));
-    return newPutRequest({
+    return putRequest.create({
       key: this.#askedKey(),
       value: (ignoreValue ? !this.#chance(8) : this.#chance(24)) ? noBytes : this.#value(),
       lease: this.#chance(ignoreLease ? 8 : 3) ? this.#pick(leases, 0n) : 0n,
@@ -59,7 +59,7 @@ export class Requests {
     const bound = (): number => (this.#chance(12) ? earlier() : 0);
     const limit = this.#chance(3) ? this.#random.below(this.#chance(2) ? 4 : 12) : 0;
     const isSorted = this.#chance(4);
-    return newRangeRequest({
+    return rangeRequest.create({
       ...(this.#chance(8) ? { key: zero, rangeEnd: zero } : this.#someKeys()),
       limit,
       revision: this.#chance(3) ? earlier() : 0,

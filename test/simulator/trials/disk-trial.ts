@@ -2,13 +2,10 @@
  * Tries crashes at the moments that matter to the files of a member: when something is about to become durable, has just become durable, or
  * gets its name. Meanwhile the member does what changes these files.
  */
+
 import type { Random } from '../../../src/base/ports.ts';
-import {
-  newPutRequest,
-  newRangeRequest,
-  type PutRequest,
-  type RequestOp,
-} from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import type { PutRequest, RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest, rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
 import { encodeCompactionRequest, encodePutRequest, encodeTxnRequest } from '../../support/kv-requests.ts';
@@ -301,14 +298,14 @@ class Crash {
   #newPut(): PutRequest {
     const key = Buffer.from(`k${this.#random.below(keysMax)}`);
     const value = Buffer.alloc(this.#random.below(4) === 0 ? 1_500 : 10, 'v');
-    return newPutRequest({ key, value });
+    return putRequest.create({ key, value });
   }
 
   /** Puts several keys in a transaction that pauses after each, because it also reads many. */
   #putSlowly(): void {
     const ops = Array.from({ length: 5 }, (): RequestOp[] => [
       { type: 'put', request: this.#newPut() },
-      { type: 'range', request: newRangeRequest({ key: allKeys, rangeEnd: allKeys }) },
+      { type: 'range', request: rangeRequest.create({ key: allKeys, rangeEnd: allKeys }) },
     ]);
     this.#write(internalField.txn, encodeTxnRequest({ compare: [], success: ops.flat(), failure: [] }));
   }

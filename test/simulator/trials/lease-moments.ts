@@ -2,8 +2,10 @@
  * Tries renewals at moments that last for milliseconds: while the leader has yet to apply the grant, and while a checkpoint of the lease is on
  * its way through the log.
  */
+
 import type { Random } from '../../../src/base/ports.ts';
-import { newRangeRequest, type RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import type { RequestOp } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { rangeRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { decodeLoggedRequest } from '../../../src/etcd/proto/raft-internal.ts';
 import { type Entry, entryType, type Message, messageType } from '../../../src/etcd/proto/raftpb.ts';
 import { encodeTxnRequest } from '../../support/kv-requests.ts';
@@ -100,7 +102,7 @@ function isCheckpoint({ type, data }: Entry, lease: bigint | null): boolean {
 
 /** Returns a transaction that takes a while, because it reads all keys again and again. */
 function slowTxn(): Uint8Array {
-  const request = newRangeRequest({ key: allKeys, rangeEnd: allKeys });
+  const request = rangeRequest.create({ key: allKeys, rangeEnd: allKeys });
   const success = Array.from({ length: readsAtOnce }, (): RequestOp => ({ type: 'range', request }));
   // The branch that is not taken makes it go through the log.
   const failure: RequestOp[] = [{ type: 'deleteRange', request: { key: allKeys, rangeEnd: allKeys, prevKv: false } }];

@@ -2,8 +2,9 @@
  * Maintains the databases of a healthy cluster at the moments that matter to them: while the leader replaces one, while clients write, and
  * again after a crash. The databases are larger than in other runs, and have free pages everywhere.
  */
+
 import type { Random } from '../../../src/base/ports.ts';
-import { newPutRequest } from '../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest } from '../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../src/etcd/proto/raft-internal.ts';
 import { encodeCompactionRequest, encodeDeleteRangeRequest, encodePutRequest } from '../../support/kv-requests.ts';
 import type { Some } from '../choices.ts';
@@ -185,7 +186,7 @@ class Round {
 
   #put(): void {
     const value = Buffer.alloc(this.#random.below(valueBytesMax), 'v');
-    this.#propose(internalField.put, encodePutRequest(newPutRequest({ key: this.#key(), value })));
+    this.#propose(internalField.put, encodePutRequest(putRequest.create({ key: this.#key(), value })));
   }
 
   #delete(): void {

@@ -4,7 +4,7 @@ import { crc32c } from '../../../base/crc32c.ts';
 import { errnoCode } from '../../../base/go/errno.ts';
 import { goQuote } from '../../../base/go/quote.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';
-import { keyValue } from '../../../etcd/proto/mvccpb-tables.ts';
+import { keyValue } from '../../../etcd/proto/mvccpb.ts';
 import { isBucketKey, isTombstoneKey, mainOf } from '../../../server/mvcc/revision.ts';
 import { namesOf } from '../../../server/storage/backend/hash.ts';
 import { BoltDb } from '../../../server/storage/bolt/db.ts';

@@ -2,19 +2,13 @@
  * etcdserverpb.KV. Reads are answered from the store; linearizable ones first wait until the member has applied a read index. Writes go
  * through the log with the client's original bytes. Hot path: one closure per call, and no promise.
  */
+
 import { invariant, unreachable } from '../../../base/assert.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { Work } from '../../../base/work.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';
 import type { PutRequest, RangeRequest, RangeResponse, TxnRequest } from '../../../etcd/proto/etcdserverpb-kv.ts';
-import {
-  decodeCompactionRequest,
-  decodeDeleteRangeRequest,
-  decodePutRequest,
-  decodeRangeRequest,
-  decodeTxnRequest,
-} from '../../../etcd/proto/etcdserverpb-kv-decode.ts';
 import {
   encodeCompactionResponse,
   encodeDeleteRangeResponse,
@@ -23,7 +17,14 @@ import {
   encodeRangeResponse,
   encodeTxnResponse,
 } from '../../../etcd/proto/etcdserverpb-kv-responses.ts';
+import {
+  compactionRequest,
+  deleteRangeRequest,
+  putRequest,
+  rangeRequest,
+} from '../../../etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../etcd/proto/raft-internal.ts';
+import { decodeTxnRequest } from '../../../etcd/proto/txn-request.ts';
 import { checkDeleteRange, checkPut, checkRange, checkTxn, checkTxnInSteps } from '../../apply/check-request.ts';
 import { isReadOnly, isSerializable, readTxn } from '../../apply/kv.ts';
 import { readMany } from '../../apply/long-range.ts';
@@ -54,7 +55,7 @@ export function registerKv(server: MethodRegistry, member: MemberApi, admission:
     '/etcdserverpb.KV/Range',
     unary(admission, {
       // Most reads wait for a read index, but the bytes of a request are valid only while its handler runs. So they are copied.
-      decode: (raw) => decodeRangeRequest(Buffer.from(raw)),
+      decode: (raw) => rangeRequest.decode(Buffer.from(raw)),
       learnerMayAnswer: (request) => request.serializable,
       answer: (request, call) => kv.range(request, call),
     }),
@@ -62,14 +63,14 @@ export function registerKv(server: MethodRegistry, member: MemberApi, admission:
   server.addUnary(
     '/etcdserverpb.KV/Put',
     unary(admission, {
-      decode: decodePutRequest,
+      decode: putRequest.decode,
       answer: (request, call, raw) => kv.put(request, call, raw),
     }),
   );
   server.addUnary(
     '/etcdserverpb.KV/DeleteRange',
     unary(admission, {
-      decode: decodeDeleteRangeRequest,
+      decode: deleteRangeRequest.decode,
       answer: (request, call, raw) => kv.write(checkDeleteRange(request), internalField.deleteRange, raw, call),
     }),
   );
@@ -80,7 +81,7 @@ export function registerKv(server: MethodRegistry, member: MemberApi, admission:
   server.addUnary(
     '/etcdserverpb.KV/Compact',
     unary(admission, {
-      decode: decodeCompactionRequest,
+      decode: compactionRequest.decode,
       needsLatestUsers: always,
       answer: (request, call, raw) => kv.compact(request.physical, call, raw),
     }),

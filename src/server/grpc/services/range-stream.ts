@@ -4,14 +4,15 @@
  *
  * The store keeps nothing for a client that does not read: a compaction past the call's revision ends it with an error, as in etcd.
  */
+
 import { RevocableCaller } from '../../../base/caller.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import type { Work } from '../../../base/work.ts';
 import { type RpcError, statusCode } from '../../../etcd/grpc/status.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';
 import { type RangeRequest, sortOrder, sortTarget } from '../../../etcd/proto/etcdserverpb-kv.ts';
-import { decodeRangeRequest } from '../../../etcd/proto/etcdserverpb-kv-decode.ts';
 import { encodeRangeStreamResponse } from '../../../etcd/proto/etcdserverpb-kv-responses.ts';
+import { rangeRequest } from '../../../etcd/proto/etcdserverpb-kv-tables.ts';
 import { checkRange } from '../../apply/check-request.ts';
 import { hasFilter } from '../../apply/range.ts';
 import { RangeChunks } from '../../apply/range-chunks.ts';
@@ -58,7 +59,7 @@ function checkedRequest(message: Uint8Array): Result<RangeRequest, RpcError> {
   let request: RangeRequest;
   try {
     // The bytes of a message are valid only while its handler runs.
-    request = decodeRangeRequest(Buffer.from(message));
+    request = rangeRequest.decode(Buffer.from(message));
   } catch (error) {
     return err(streamDecodeError(error));
   }

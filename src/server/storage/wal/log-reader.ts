@@ -2,10 +2,11 @@
  * Rebuilds the log from the records of the WAL. It also finds errors that the checksum cannot, because that does not cover a record's type:
  * decreasing terms, gaps between entries, and records that do not match their type.
  */
+
 import { ProtoError, Reader } from '../../../etcd/proto/codec.ts';
 import { type Entry, emptyHardState, type HardState } from '../../../etcd/proto/raftpb.ts';
-import { decodeEntry } from '../../../etcd/proto/raftpb-entry.ts';
-import { decodeHardState, sizeHardState } from '../../../etcd/proto/raftpb-hard-state.ts';
+import { sizeHardState } from '../../../etcd/proto/raftpb-hard-state.ts';
+import { raftEntry, raftHardState } from '../../../etcd/proto/raftpb-tables.ts';
 import { recordType, type WalSnapshot, walSnapshot } from '../../../etcd/proto/walpb.ts';
 import type { RecordView } from './frame.ts';
 
@@ -62,9 +63,9 @@ export class LogReader {
   #take(record: RecordView, reader: Reader): string | null {
     switch (record.type) {
       case recordType.entry:
-        return this.#takeEntry(decodeEntry(reader));
+        return this.#takeEntry(raftEntry.decodeFrom(reader));
       case recordType.state:
-        return this.#takeState(decodeHardState(reader), record.dataEnd - record.dataStart);
+        return this.#takeState(raftHardState.decodeFrom(reader), record.dataEnd - record.dataStart);
       case recordType.metadata:
         return this.#takeMetadata(record.bytes.subarray(record.dataStart, record.dataEnd));
       case recordType.snapshot:

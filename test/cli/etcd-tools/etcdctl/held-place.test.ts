@@ -5,7 +5,7 @@ import { etcdctl } from '../../../../src/cli/etcd-tools/etcdctl/commands.ts';
 import { HeldPlace, keptLease } from '../../../../src/cli/etcd-tools/etcdctl/held-place.ts';
 import { EtcdClient } from '../../../../src/etcd/client/etcd-client.ts';
 import { rangeResponse } from '../../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
-import { keyValue } from '../../../../src/etcd/proto/mvccpb-tables.ts';
+import { keyValue } from '../../../../src/etcd/proto/mvccpb.ts';
 import { answerWith, fail, grpcServer } from '../../../support/grpc-answers.ts';
 import { runTool } from '../../../support/tool-host.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { printedBlocks } from '../../../../src/cli/etcd-tools/etcdctl/printers/answer.ts';
 import { rangeResponse } from '../../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
-import { keyValue } from '../../../../src/etcd/proto/mvccpb-tables.ts';
+import { keyValue } from '../../../../src/etcd/proto/mvccpb.ts';
 import { defaultRelease } from '../../../../src/etcd/releases.ts';
 
 it.each(['json', 'simple', 'fields'] as const)(

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { newPutRequest, newRangeRequest } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest, rangeRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { leaseGrantRequest, leaseRevokeRequest } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
 import { type Entry, emptyConfState } from '../../../../src/etcd/proto/raftpb.ts';
@@ -32,12 +32,15 @@ const nobody: Omit<CommittedEntriesPorts, 'slices' | 'resume'> = {
 };
 
 function put(name: string, lease: bigint): Entry {
-  return request(internalField.put, encodePutRequest(newPutRequest({ key: Buffer.from(name), value: open, lease })));
+  return request(
+    internalField.put,
+    encodePutRequest(putRequest.create({ key: Buffer.from(name), value: open, lease })),
+  );
 }
 
 /** Returns what a client can see, and whether the lease exists. */
 function seen({ store, lessor }: MemberState): string {
-  const read = readRange(store, newRangeRequest({ key: open, rangeEnd: open, countOnly: true }));
+  const read = readRange(store, rangeRequest.create({ key: open, rangeEnd: open, countOnly: true }));
   return `${read.ok && read.value.count} keys at ${store.revision}, ${lessor.exists(7n) ? 'leased' : 'revoked'}`;
 }
 

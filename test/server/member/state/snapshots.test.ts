@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { newPutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
 import {
   confChangeType,
@@ -100,7 +100,7 @@ class Bench {
       const first = this.#applied.appliedIndex + 1;
       const count = Math.min(batch, index - first + 1);
       const value = Buffer.alloc(100, 65 + (first % 26));
-      const put = request(internalField.put, encodePutRequest(newPutRequest({ key: Buffer.from('k'), value })));
+      const put = request(internalField.put, encodePutRequest(putRequest.create({ key: Buffer.from('k'), value })));
       const entries = Array.from({ length: count }, (_, i) => ({ ...put, term, index: first + i }));
       const error = await new Promise((done) =>
         this.#wal.save({ term, vote: 0n, commit: first - 1 }, entries, true, done),

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
-import { newPutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { leaseGrantRequest, leaseRevokeRequest } from '../../../../src/etcd/proto/etcdserverpb-lease.ts';
 import { clusterMemberAttrSetRequest, clusterVersionSetRequest } from '../../../../src/etcd/proto/membershippb.ts';
 import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
@@ -20,7 +20,7 @@ const lease = fc.constantFrom(0n, 0n, 0n, 7n, 8n);
 const value = fc.string({ maxLength: 5 }).map((text) => Buffer.from(text));
 const put = fc
   .record({ key, value, lease })
-  .map((fields) => request(internalField.put, encodePutRequest(newPutRequest(fields))));
+  .map((fields) => request(internalField.put, encodePutRequest(putRequest.create(fields))));
 const entry: fc.Arbitrary<Entry> = fc.oneof(
   { weight: 8, arbitrary: put },
   {
@@ -149,7 +149,7 @@ describe('the state of a member', () => {
     member.apply(request(internalField.clusterMemberAttrSet, published));
     member.apply(request(internalField.clusterVersionSet, clusterVersionSetRequest.encode({ ver: '3.6.0' })));
     member.state.setStorageVersion('3.6.0');
-    const written = newPutRequest({ key: Buffer.from('a'), value: Buffer.from('b') });
+    const written = putRequest.create({ key: Buffer.from('a'), value: Buffer.from('b') });
     member.apply(request(internalField.put, encodePutRequest(written)));
     expect(await backend.hash()).toBe(3289419191);
     await backend.close();

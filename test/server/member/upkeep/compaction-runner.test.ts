@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { newPutRequest } from '../../../../src/etcd/proto/etcdserverpb-kv.ts';
+import { putRequest } from '../../../../src/etcd/proto/etcdserverpb-kv-tables.ts';
 import { internalField } from '../../../../src/etcd/proto/raft-internal.ts';
 import { CompactionRunner } from '../../../../src/server/member/upkeep/compaction-runner.ts';
 import { silentLogger } from '../../../simulator/world/silent-logger.ts';
@@ -15,7 +15,7 @@ async function filled() {
   const backend = new MemoryBackend();
   const member = await AppliedState.over(backend);
   for (let i = 0; i < 30; i++) {
-    const put = newPutRequest({ key: Buffer.from('k'), value: Buffer.from(`${i}`) });
+    const put = putRequest.create({ key: Buffer.from('k'), value: Buffer.from(`${i}`) });
     member.apply(request(internalField.put, encodePutRequest(put)));
   }
   backend.commitNow();

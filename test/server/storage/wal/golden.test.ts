@@ -1,10 +1,10 @@
 /** The bytes of real etcd's WAL. The fixtures are whole logs of one-member clusters, without the zeros that fill their 64 MB. */
+
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { Reader } from '../../../../src/etcd/proto/codec.ts';
-import { decodeEntry } from '../../../../src/etcd/proto/raftpb-entry.ts';
-import { decodeHardState } from '../../../../src/etcd/proto/raftpb-hard-state.ts';
+import { raftEntry, raftHardState } from '../../../../src/etcd/proto/raftpb-tables.ts';
 import { recordType, walSnapshot } from '../../../../src/etcd/proto/walpb.ts';
 import { WalEncoder } from '../../../../src/server/storage/wal/encoder.ts';
 import type { RecordView } from '../../../../src/server/storage/wal/frame.ts';
@@ -33,8 +33,8 @@ async function diskWith(bytes: Buffer): Promise<SimDisk> {
 /** Decodes a record, and encodes its content again. */
 function encodeAgain(encoder: WalEncoder, record: RecordView): null {
   const reader = () => new Reader(record.bytes, record.dataStart, record.dataEnd);
-  if (record.type === recordType.entry) encoder.appendEntry(decodeEntry(reader()));
-  if (record.type === recordType.state) encoder.appendState(decodeHardState(reader()));
+  if (record.type === recordType.entry) encoder.appendEntry(raftEntry.decodeFrom(reader()));
+  if (record.type === recordType.state) encoder.appendState(raftHardState.decodeFrom(reader()));
   if (record.type === recordType.snapshot) encoder.appendSnapshot(walSnapshot.decodeFrom(reader()));
   if (record.type === recordType.metadata)
     encoder.appendMetadata(record.bytes.subarray(record.dataStart, record.dataEnd));

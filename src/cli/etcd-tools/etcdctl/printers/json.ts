@@ -3,7 +3,7 @@ import { memberListResponse } from '../../../../etcd/proto/etcdserverpb-cluster.
 import { responseHeader } from '../../../../etcd/proto/etcdserverpb-header.ts';
 import type { ResponseHeader } from '../../../../etcd/proto/etcdserverpb-kv.ts';
 import { type MethodPath, messagesOf, type ResponseOf } from '../../../../etcd/proto/methods.ts';
-import { event } from '../../../../etcd/proto/mvccpb-tables.ts';
+import { event } from '../../../../etcd/proto/mvccpb.ts';
 import type { AnyMessageCodec, Field } from '../../../../etcd/proto/table.ts';
 import { goJsonString, goJsonStrings } from '../../../../server/cluster/json.ts';
 import type { AnswerPrinter, Pieces, Style } from './answer-printer.ts';
