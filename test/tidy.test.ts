@@ -227,9 +227,10 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/chaos': [...aboutMembers, 'src/faults', 'src/supervisor', 'src/etcd/client', 'src/base/files', 'src/base'],
   'src/chaos/check': ['src/base/files/problem.ts', 'src/base'],
-  // Clients of etcd, which know nothing of the supervisor.
+  // Clients of etcd and other stores, which know nothing of the supervisor.
   'src/chaos/load': [
     ...aboutMembers,
+    'src/chaos/check',
     'src/chaos/clock.ts',
     'src/etcd/client',
     'src/etcd/grpc',
