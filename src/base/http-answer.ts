@@ -4,7 +4,7 @@ export interface PartialAnswer {
   readonly status: number;
   /** Null while the headers are incomplete. Empty if there is no such header. */
   readonly location: string | null;
-  /** Null while it is incomplete. */
+  /** Null while it is incomplete. A stream of events has no end, so it counts as empty. */
   readonly body: string | null;
 }
 
@@ -22,7 +22,8 @@ export function readAnswer(received: string, isClosed: boolean): PartialAnswer |
   const rest = text.slice(head.length);
   const length = status === 204 || status === 304 ? 0 : Number.parseInt(header('content-length'), 10);
   let body = isClosed ? rest : null;
-  if (/chunked$/i.test(header('transfer-encoding'))) body = unchunked(rest);
+  if (/^text\/event-stream\b/i.test(header('content-type'))) body = '';
+  else if (/chunked$/i.test(header('transfer-encoding'))) body = unchunked(rest);
   else if (length >= 0) body = rest.length < length ? null : rest.slice(0, length);
   return { status, location: header('location'), body };
 }

@@ -23,6 +23,8 @@ const redirectStatuses = [301, 302, 303, 307, 308];
 /** The room for the headers and the sizes of chunks, and for what is read after the answer. */
 const extraBytesMax = 256 * 1024;
 const drainMs = 1_000;
+/** A long answer is parsed only when it has doubled, or has paused for this long. Doing so for each chunk would take quadratic time. */
+const quietMs = 20;
 
 /** A user and password in the URL are sent along. Rejects if there is no answer, with the error of the connection if there is one. */
 export async function httpGet(address: string, options: GetOptions): Promise<HttpAnswer> {
@@ -62,17 +64,23 @@ function getOnce(url: URL, options: GetOptions, isEnough: (answer: PartialAnswer
   const abort = () => socket.destroy(signal.reason);
   signal.addEventListener('abort', abort);
   let text = '';
+  let parsedBytes = 0;
+  let quiet: NodeJS.Timeout | undefined;
   return new Promise<PartialAnswer>((resolve, reject) => {
     const read = (isClosed: boolean) => {
+      parsedBytes = text.length;
       const answer = readAnswer(text, isClosed);
       const bytes = Math.max(text.length - extraBytesMax, answer?.body?.length ?? 0);
       if (bodyBytesMax === undefined ? answer === null && text.length > extraBytesMax : bytes > bodyBytesMax)
         socket.destroy(new Error(`the answer is longer than ${bodyBytesMax ?? extraBytesMax} bytes`));
       else if (answer !== null && isEnough(answer)) resolve(answer);
+      else if (answer !== null && isClosed) reject(new Error(`the answer from ${url.host} breaks off`));
     };
     socket.on('data', (chunk: Buffer) => {
       text += chunk.toString('latin1');
-      read(false);
+      clearTimeout(quiet);
+      if (parsedBytes <= extraBytesMax || text.length >= 2 * parsedBytes) read(false);
+      else quiet = setTimeout(read, quietMs, false);
     });
     socket.on('end', () => read(true));
     socket.on('error', reject);
@@ -82,6 +90,7 @@ function getOnce(url: URL, options: GetOptions, isEnough: (answer: PartialAnswer
     );
     socket.write(request);
   }).finally(() => {
+    clearTimeout(quiet);
     signal.removeEventListener('abort', abort);
     if (!socket.destroyed) drain(socket);
   });

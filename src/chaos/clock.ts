@@ -16,3 +16,8 @@ export function runClock(startMs: number, originMs = hrtimeOriginMs()): (ms: num
   const distance = (ms: number) => Math.abs(ms - startMs);
   return (ms) => (distance(ms + originMs) < distance(ms) ? ms + originMs : ms);
 }
+
+/** Puts a Unix time, as events have it, on the clock of the run. The two drift apart when the system sets its clock or sleeps. */
+export function fromUnixMs(ms: number): number {
+  return ms + performance.timeOrigin + performance.now() - Date.now();
+}

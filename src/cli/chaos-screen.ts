@@ -4,7 +4,7 @@ import { isatty } from 'node:tty';
 import type { Notice } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { timeAxis } from '../chaos/check/time-axis.ts';
-import { causesOf, outputTitle } from '../chaos/evidence/causes.ts';
+import { causesOf, faultsAround, outputTitle } from '../chaos/evidence/causes.ts';
 import {
   type CheckResult,
   type Outcome,
@@ -60,18 +60,30 @@ export class ChaosScreen implements ProgressListener {
         this.#print(`    ${plainText(line)}`);
   }
 
-  /** Prints the verdict. If the scenario has not passed, the cause and the last lines of the application come before it. */
+  /** Prints the verdict. If the scenario has not passed, the last lines of the application come before it, and the cause after it. */
   close(result: ScenarioResult, folder: string | null): void {
     const { outcome, seed, output = [] } = result;
-    const [cause] = causesOf(result);
     this.#status = '';
-    if (cause !== undefined)
-      this.#print(`\n${this.#coloured(outcome, 'Cause:')} ${oneLine(cause.name)}: ${oneLine(cause.detail)}`);
     for (const one of output) this.#print(plainText([`${outputTitle(one)}:`, ...one.lines].join('\n    ')));
     const again = outcome === 'passed' ? '' : `; --seed ${seed} repeats the run`;
     this.#print(
       `${this.#coloured(outcome, outcome)}${again}${folder === null ? '' : `; the evidence is in ${folder}`}`,
     );
+    this.#printCause(result);
+  }
+
+  /** Ends several runs with the cause of this one, which later ones have pushed off the screen. */
+  recall(result: ScenarioResult): void {
+    const { file, seed, outcome } = result;
+    this.#print(`\n${oneLine(file)} with seed ${seed}: ${this.#coloured(outcome, outcome)}`);
+    this.#printCause(result);
+  }
+
+  #printCause(result: ScenarioResult): void {
+    const [cause] = causesOf(result);
+    if (cause === undefined) return;
+    this.#print(`${this.#coloured(result.outcome, 'Cause:')} ${oneLine(cause.name)}: ${oneLine(cause.detail)}`);
+    for (const text of faultsAround(cause, result)) this.#print(`    ${oneLine(text)}`);
   }
 
   report(notice: Notice): void {

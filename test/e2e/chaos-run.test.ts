@@ -147,7 +147,9 @@ expect: { http: { http://localhost:$PORT/: 200 } }`;
       { name: 'probe audit', outcome: 'passed' },
       { name: 'probe fatal', outcome: 'failed', detail: expect.stringMatching(/^app printed at .*: FATAL <b>$/) },
     ]);
-    expect(run.stdout.toString()).toMatch(/\nCause: probe health: .*\nThe last line of app:\n {4}FATAL <b>\nfailed; /);
+    expect(run.stdout.toString()).toMatch(
+      /\nThe last line of app:\n {4}FATAL <b>\nfailed; .*\nCause: probe health: .*\n {4}during fault pause app.*\n$/,
+    );
     const page = readFileSync(join(folder, 'probed/report.html'), 'utf8');
     expect(page).toMatch(/FATAL &lt;b&gt;<\/pre>.*title="Faults".*title="app".*"paused".*title="health".*"found"/s);
   });
@@ -214,7 +216,9 @@ steps: [{ run: "true" }]`;
     const { outcome, scenarios } = JSON.parse(run.stdout.toString());
     expect(outcome).toBe('failed');
     const detail = 'echo out of luck; exit 4 exited with code 4 before the end: out of luck';
-    expect(scenarios[0].checks).toContainEqual({ name: 'application', outcome: 'failed', detail, witness: [] });
+    expect(scenarios[0].checks).toContainEqual(
+      expect.objectContaining({ name: 'application', outcome: 'failed', detail }),
+    );
     const [kept = ''] = readdirSync(temporary);
     expect(existsSync(join(temporary, kept, 'logs', 'etcd1.log'))).toBe(true);
     expect(existsSync(join(temporary, kept, 'data'))).toBe(true);

@@ -1,9 +1,13 @@
 /** Says why a scenario has not passed, and how to run it again. All reports begin with this. Pure. */
-import { shellWord } from '../../base/shell-word.ts';
-import { type CheckResult, type ProcessOutput, remoteProgram, type ScenarioResult } from './result.ts';
 
-/** The names of the checks that report a process which has crashed or has not started. */
-const processCheck = /^(?:application$|process )/;
+import { shellWord } from '../../base/shell-word.ts';
+import { durationText } from '../../supervisor/observe/event-text.ts';
+import { type CheckResult, type ProcessOutput, remoteProgram, type ScenarioResult, spanOf } from './result.ts';
+
+/** The names of the checks that report a process which has crashed, has not started, or has broken an assertion. */
+const processCheck = /^(?:application$|process |assertion )/;
+/** A cause names no more faults than this: the latest ones. */
+const faultsMax = 5;
 
 /**
  * Returns the steps and checks that have not passed, with the likeliest cause first. Failures come before what is undecided. A crash comes
@@ -12,15 +16,37 @@ const processCheck = /^(?:application$|process )/;
 export function causesOf({ steps, checks }: Pick<ScenarioResult, 'steps' | 'checks'>): readonly CheckResult[] {
   const all = [
     ...checks.filter(({ name }) => processCheck.test(name)),
-    ...steps.map(({ text, line, outcome, detail }) => ({
+    ...steps.map(({ text, line, outcome, detail, when, startMs, endMs }) => ({
       name: `${text} (line ${line})`,
       outcome,
       detail,
       witness: [],
+      when: when ?? { fromMs: startMs, toMs: endMs },
     })),
     ...checks.filter(({ name }) => !processCheck.test(name)),
   ];
   return (['failed', 'inconclusive'] as const).flatMap((outcome) => all.filter((one) => one.outcome === outcome));
+}
+
+/** Returns a sentence for each fault that was active when a check failed, or else for the last one before. */
+export function faultsAround(cause: CheckResult, { faults = [] }: Pick<ScenarioResult, 'faults'>): readonly string[] {
+  if (faults.length === 0 || cause.outcome !== 'failed') return [];
+  const when = cause.when ?? spanOf(cause.witness);
+  if (when === undefined) return latest(faults.map(({ command }) => `in a run with fault ${command}`));
+  const begun = faults.filter(({ fromMs }) => fromMs <= when.toMs);
+  const relative = (ms: number) =>
+    `${durationText(Math.abs(when.fromMs - ms))} ${ms <= when.fromMs ? 'before' : 'into it'}`;
+  const active = begun.filter(({ toMs }) => toMs >= when.fromMs);
+  if (active.length > 0)
+    return latest(active.map(({ command, fromMs }) => `during fault ${command}, which began ${relative(fromMs)}`));
+  const [last] = begun.sort((a, b) => b.toMs - a.toMs);
+  if (last === undefined) return ['before the first fault'];
+  return [`after fault ${last.command}, which began ${relative(last.fromMs)} and ended ${relative(last.toMs)}`];
+}
+
+function latest(sentences: readonly string[]): readonly string[] {
+  const more = sentences.length - faultsMax;
+  return more > 0 ? [...sentences.slice(more), `and ${more} more before these`] : sentences;
 }
 
 /** Returns the heading for the last lines of a process. */

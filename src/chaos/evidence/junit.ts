@@ -1,7 +1,7 @@
 /** Writes the result of a scenario as JUnit XML, which every CI system reads. Pure. */
 import { plainText } from '../../base/plain-text.ts';
 import { timeAxis } from '../check/time-axis.ts';
-import { outputTitle, rerunCommand } from './causes.ts';
+import { faultsAround, outputTitle, rerunCommand } from './causes.ts';
 import {
   type CheckResult,
   type Outcome,
@@ -66,9 +66,10 @@ function suiteXml(result: ScenarioResult, name: string, index: number): readonly
   ];
 }
 
-function caseOfCheck({ name, outcome, detail, witness }: CheckResult, result: ScenarioResult): TestCase {
+function caseOfCheck(check: CheckResult, result: ScenarioResult): TestCase {
+  const { name, outcome, detail, witness } = check;
   const axis = witness.length === 0 ? [] : ['', ...timeAxis(sinceStart(witness, result))];
-  return { name, seconds: 0, outcome, message: detail, details: [detail, ...axis] };
+  return { name, seconds: 0, outcome, message: detail, details: [detail, ...faultsAround(check, result), ...axis] };
 }
 
 /** A step that was repeated is one case. So are all steps that were chosen at random, because the next seed has others. */

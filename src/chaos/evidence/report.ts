@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { counted } from '../check/describe.ts';
-import { causesOf, outputTitle, rerunCommand } from './causes.ts';
+import { causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
 import type { Election } from './elections.ts';
 import type { LoadSeries } from './load-series.ts';
 import { html, type Markup, trusted } from './markup.ts';
@@ -11,7 +11,14 @@ import { failureFigure } from './report-failure.ts';
 import { runFigure } from './report-run.ts';
 import { momentData, reportScript } from './report-script.ts';
 import { reportStyle } from './report-style.ts';
-import type { CheckResult, Outcome, ProcessOutput, ScenarioResult, StepResult } from './result.ts';
+import {
+  type CheckResult,
+  type Outcome,
+  type ProcessOutput,
+  type ScenarioResult,
+  type StepResult,
+  spanOf,
+} from './result.ts';
 import { type FaultBand, hasCluster, leadershipText, type Story } from './story.ts';
 import { clockText, TimeScale } from './time-scale.ts';
 
@@ -33,10 +40,7 @@ export function reportHtml({ result, story, elections, load, files }: ReportData
   const { name, outcome, checks, startMs, durationMs, probes = [], output = [] } = result;
   const scale = new TimeScale({ fromMs: startMs, toMs: startMs + durationMs });
   const blamed = causesOf(result);
-  const failures = blamed.flatMap(({ witness }) => {
-    const moments = witness.flatMap(({ callMs, returnMs }) => [callMs, returnMs ?? callMs]);
-    return moments.length === 0 ? [] : [{ fromMs: Math.min(...moments), toMs: Math.max(...moments) }];
-  });
+  const failures = blamed.flatMap(({ witness }) => spanOf(witness) ?? []);
   const hasRun = story !== null || load !== null;
   const data = JSON.stringify(momentData(story, load, probes, scale.fromMs, scale.toMs)).replace(/</g, '\\u003c');
   const page = html`<!doctype html>
@@ -53,7 +57,7 @@ export function reportHtml({ result, story, elections, load, files }: ReportData
 ${heading(result, blamed)}
 </header>
 <main>
-${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.slice(0, 1).map((check) => failure(check, startMs))}${output.map(lastLines)}${blamed.slice(1).map((check) => failure(check, startMs))}</section>`}
+${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.slice(0, 1).map((check) => failure(check, result))}${output.map(lastLines)}${blamed.slice(1).map((check) => failure(check, result))}</section>`}
 ${
   hasRun
     ? html`<section aria-labelledby="run"><h2 id="run">The run</h2>
@@ -114,10 +118,11 @@ function badge(outcome: Outcome): Markup {
   return html`<span class="${outcome}">${words[outcome]}</span>`;
 }
 
-function failure({ name, detail, outcome, witness }: CheckResult, startMs: number): Markup {
+function failure(check: CheckResult, result: ScenarioResult): Markup {
+  const { name, detail, outcome, witness } = check;
   return html`<h3>${name} ${outcome === 'failed' ? null : badge(outcome)}</h3>
-<p>${detail}</p>
-${witness.length === 0 ? null : failureFigure(witness, startMs)}`;
+<p>${detail}</p>${faultsAround(check, result).map((text) => html`<p class="note">${text}</p>`)}
+${witness.length === 0 ? null : failureFigure(witness, result.startMs)}`;
 }
 
 function lastLines(output: ProcessOutput): Markup {

@@ -30,6 +30,8 @@ export interface ScenarioResult {
   readonly checks: readonly CheckResult[];
   /** What each probe has seen. Its verdict is among the checks. Absent if the scenario could not run. */
   readonly probes?: readonly ProbeResult[];
+  /** The faults in the order in which they began. Absent if the scenario could not run. */
+  readonly faults?: readonly FaultPeriod[];
   /** The last lines of the processes that may explain the outcome. Empty or absent if the scenario passed. */
   readonly output?: readonly ProcessOutput[];
   /** The words of the flags that choose the cluster, as far as they were given. */
@@ -45,6 +47,14 @@ export interface ProcessOutput {
 export interface Span {
   readonly fromMs: number;
   readonly toMs: number;
+}
+
+/** A fault, from its injection until it was over. */
+export interface FaultPeriod extends Span {
+  /** The words that inject it, such as `kill etcd1`. */
+  readonly command: string;
+  /** What it did, for people. */
+  readonly text: string;
 }
 
 /** A probe, and the time in which it ran. */
@@ -69,6 +79,8 @@ export interface StepResult {
   readonly outcome: Outcome;
   /** What happened: `etcd2 is killed (after 4 ms)`, or why it failed. */
   readonly detail: string;
+  /** The time that decided the outcome, if that is not all of the step. */
+  readonly when?: Span | undefined;
 }
 
 export interface CheckResult {
@@ -78,6 +90,18 @@ export interface CheckResult {
   readonly detail: string;
   /** The few operations that contradict each other, in their order. */
   readonly witness: readonly WitnessEntry[];
+  /** The time that decided the outcome. Absent if that is the whole run. */
+  readonly when?: Span | undefined;
+}
+
+export function moment(atMs: number): Span {
+  return { fromMs: atMs, toMs: atMs };
+}
+
+/** Returns the time from the first call to the last return. Undefined if there are no operations. */
+export function spanOf(witness: readonly WitnessEntry[]): Span | undefined {
+  const moments = witness.flatMap(({ callMs, returnMs }) => [callMs, returnMs ?? callMs]);
+  return moments.length === 0 ? undefined : { fromMs: Math.min(...moments), toMs: Math.max(...moments) };
 }
 
 const bySeverity: readonly Outcome[] = ['failed', 'inconclusive', 'passed'];

@@ -4,7 +4,7 @@ import { plainText } from '../../base/plain-text.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { counted } from '../check/describe.ts';
 import { timeAxis } from '../check/time-axis.ts';
-import { causesOf, outputTitle, rerunCommand } from './causes.ts';
+import { causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
 import { type CheckResult, type ScenarioResult, sinceStart } from './result.ts';
 import { hasCluster, leadershipText, type Story } from './story.ts';
 
@@ -34,7 +34,9 @@ export function summaryMarkdown(result: ScenarioResult, story: Story | null): st
   return `${blocks.join('\n\n')}\n`;
 }
 
-function failureText({ name, outcome, detail, witness }: CheckResult, result: ScenarioResult): string {
+function failureText(check: CheckResult, result: ScenarioResult): string {
+  const { name, outcome, witness } = check;
+  const detail = [check.detail, ...faultsAround(check, result)].join('; ');
   const text = `**${inline(name)}** ${outcome === 'failed' ? 'failed' : 'is undecided'}: ${inline(detail)}`;
   return witness.length === 0 ? text : `${text}\n\n${fenced(timeAxis(sinceStart(witness, result)).join('\n'), 'text')}`;
 }

@@ -2,7 +2,6 @@
 
 import { invariant } from '../../base/assert.ts';
 import { withDeadline } from '../../base/deadline.ts';
-import { httpGet } from '../../base/http-get.ts';
 import { pause } from '../../base/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { environmentUser } from '../../etcd/client/environment-user.ts';
@@ -15,9 +14,12 @@ import { clockMs } from '../recording/recorder.ts';
 import type { StepExpectations, WriteAnswer } from '../scenario/scenario.ts';
 import { sidesOf } from '../scenario/sides.ts';
 import { checkResult } from './judge.ts';
+import { getPage } from './page.ts';
 import { lastWords } from './program.ts';
 import type { StepContext } from './step-context.ts';
 
+/** How long expectations may take to come true after a step without a time of its own. */
+export const expectWithinMs = 10_000;
 /** The key that writes go to. The load has other keys. */
 const probeKey = 'clusterctl/chaos/probe';
 /** How long one write may take before it counts as refused, and the least time that says anything. */
@@ -33,7 +35,7 @@ const cutShortMs = 20;
 const commandAgainMs = 500;
 const tooSoon = 'the fault is over too soon to tell';
 
-type Asked = Pick<StepContext, 'interrupted' | 'members' | 'prefix' | 'expand' | 'poll' | 'start' | 'end'>;
+type Asked = Pick<StepContext, 'interrupted' | 'members' | 'prefix' | 'expand' | 'poll' | 'start' | 'end' | 'stalls'>;
 
 /**
  * Resolves to the result of each expectation. All must be met by `endMs`, when a fault may be over. A command that began before may take
@@ -92,10 +94,14 @@ async function checkSide(
   );
   interrupted.removeEventListener('abort', stop);
   const problem = problems.find((one) => one !== null);
-  if (problem != null && agreeing.size < enough) return checkResult(title, problem.outcome, problem.text);
+  if (problem != null && agreeing.size < enough) {
+    const result = failures.resultOf(title, problem, '');
+    // No stall excuses a write that was acknowledged.
+    return expected === 'accepts' ? context.stalls.excuse(result) : result;
+  }
   const verb = agreeing.size === 1 ? expected : expected.replace(/s$/, '');
   const listed = names.filter((name) => agreeing.has(name)).join(', ');
-  return checkResult(title, 'passed', `${listed} ${verb} writes${failures.note}`);
+  return failures.resultOf(title, null, `${listed} ${verb} writes`);
 }
 
 type Problem = { readonly outcome: 'failed' | 'inconclusive'; readonly text: string } | null;
@@ -104,13 +110,22 @@ type Problem = { readonly outcome: 'failed' | 'inconclusive'; readonly text: str
 class Failures {
   #count = 0;
   #first = '';
+  readonly #startMs = clockMs();
+  #lastMs = this.#startMs;
 
   add(reason: string): void {
     if (this.#count++ === 0) this.#first = reason;
+    this.#lastMs = clockMs();
+  }
+
+  /** Returns the result of the attempts. Without a problem, it has the detail `met`, and the time of the good attempt. */
+  resultOf(name: string, problem: Problem, met: string): CheckResult {
+    const when = { fromMs: problem === null ? this.#lastMs : this.#startMs, toMs: clockMs() };
+    return { ...checkResult(name, problem?.outcome ?? 'passed', problem?.text ?? met + this.#note), when };
   }
 
   /** What to append to the detail of a passed check. Empty if the first attempt passed. */
-  get note(): string {
+  get #note(): string {
     if (this.#count === 0) return '';
     const attempts = this.#count === 1 ? '1 failed attempt' : `${this.#count} failed attempts, the first`;
     return ` (after ${attempts}: ${this.#first})`;
@@ -188,11 +203,9 @@ async function write(
 
 async function checkHttp(url: string, expected: number, context: Asked, endMs: number): Promise<CheckResult> {
   const signal = context.interrupted;
-  // A redirect is expected of the address itself. Any other status is that of the page where a browser would end up.
-  const followsRedirects = expected < 300 || expected >= 400;
   const ask = async (leftMs: number) => {
     const answer = await withDeadline(Math.min(httpMs, leftMs), signal, async (limit) =>
-      ok(await httpGet(context.expand(url), { signal: limit, followsRedirects })),
+      ok(await getPage(context.expand(url), expected, { signal: limit })),
     );
     if (answer.ok && answer.value.status === expected) return answer;
     const seen = answer.ok ? `answers with ${answer.value.status}` : `does not answer: ${answer.error}`;
@@ -200,11 +213,7 @@ async function checkHttp(url: string, expected: number, context: Asked, endMs: n
   };
   const failures = new Failures();
   const problem = await untilMet(ask, { endMs, signal, failures });
-  return checkResult(
-    `http ${url}`,
-    problem?.outcome ?? 'passed',
-    problem?.text ?? `answers with ${expected}${failures.note}`,
-  );
+  return context.stalls.excuse(failures.resultOf(`http ${url}`, problem, `answers with ${expected}`));
 }
 
 async function checkCommand(command: string, context: Asked, endMs: number, lastMs: number): Promise<CheckResult> {
@@ -219,5 +228,5 @@ async function checkCommand(command: string, context: Asked, endMs: number, last
   };
   const failures = new Failures();
   const problem = await untilMet(ask, { endMs, lastMs, pauseMs: commandAgainMs, signal, failures });
-  return checkResult(`command ${command}`, problem?.outcome ?? 'passed', problem?.text ?? output + failures.note);
+  return context.stalls.excuse(failures.resultOf(`command ${command}`, problem, output));
 }

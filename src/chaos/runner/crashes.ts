@@ -1,11 +1,13 @@
 /** Notices the processes that end although no step or fault has asked for it, and judges them. */
+
 import { faultKinds } from '../../faults/table.ts';
 import type { Run } from '../../run/run.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { isDone } from '../../supervisor/process/process-status.ts';
-import type { CheckResult } from '../evidence/result.ts';
+import { fromUnixMs } from '../clock.ts';
+import { type CheckResult, moment } from '../evidence/result.ts';
 import { checkResult } from './judge.ts';
 import type { LogFiles } from './log-files.ts';
 
@@ -30,6 +32,9 @@ export class Crashes {
   /** Each resolves when the output of its process has been read. */
   readonly #crashes: Promise<Crash>[] = [];
   readonly #fatal = new AbortController();
+  /** The processes that were running when the steps began, and are not declared as tasks. */
+  #services: readonly SupervisedProcess[] = [];
+  #isJudged = false;
 
   constructor(run: Run, logs: LogFiles) {
     this.#run = run;
@@ -37,8 +42,10 @@ export class Crashes {
     run.onExit((process, exit) => {
       const isMember = process.spec.endpoint !== null;
       // A member exits with 0 when a step removes it from the cluster. The application is never a task.
-      const isOrderly = isMember ? exit.code === 0 : process !== run.application && isDone(process.spec, exit);
-      if (process.state.type === 'running' && !isOrderly) this.#crashes.push(this.#crashOf(process, exit));
+      const isService = process === run.application || this.#services.includes(process);
+      const isOrderly = isMember ? exit.code === 0 : !isService && isDone(process.spec, exit);
+      if (process.state.type === 'running' && !isOrderly && !this.#isJudged)
+        this.#crashes.push(this.#crashOf(process, exit));
     });
   }
 
@@ -47,8 +54,14 @@ export class Crashes {
     return this.#fatal.signal;
   }
 
-  /** Resolves to a check for each process that has crashed so far. */
+  /** Called before the first step. Until then, a process without a ready check may turn out to be a task by exiting with 0. */
+  start(): void {
+    this.#services = this.#run.supervisor.processes.filter(({ over, spec }) => !over && spec.ready.type !== 'finished');
+  }
+
+  /** Resolves to a check for each process that has crashed so far. Later exits belong to the end of the run. */
   async checks(): Promise<readonly CheckResult[]> {
+    this.#isJudged = true;
     const crashes = await Promise.all(this.#crashes);
     const { events } = this.#run.observer.observation();
     return crashChecks(crashes.filter((crash) => !isCausedByFault(crash, events)));
@@ -100,13 +113,15 @@ export function crashChecks(crashes: readonly Crash[]): readonly CheckResult[] {
     const fatal = own.find(({ restarts }) => !restarts);
     const count = own.filter(({ restarts }) => restarts).length;
     const restarted = `was restarted ${count === 1 ? 'once' : `${count} times`}`;
-    const { application, exit, words } = fatal ?? last;
+    const { application, exit, words, isMember, atMs } = fatal ?? last;
+    const mayBeTask = exit.code === 0 && application === undefined && !isMember;
+    const hint = mayBeTask ? ' (a task needs ready: finished in clusterctl.yaml)' : '';
     const what =
       fatal === undefined
         ? `${restarted}, last after it ${describeExit(exit)}`
-        : `${count === 0 ? '' : `${restarted}, and then `}${describeExit(exit)} before the end`;
+        : `${count === 0 ? '' : `${restarted}, and then `}${describeExit(exit)} before the end${hint}`;
     const detail = `${application ?? name} ${what}${words === '' ? '' : `: ${words}`}`;
     const title = application === undefined ? `process ${name}` : 'application';
-    return checkResult(title, fatal === undefined ? 'passed' : 'failed', detail);
+    return { ...checkResult(title, fatal === undefined ? 'passed' : 'failed', detail), when: moment(fromUnixMs(atMs)) };
   });
 }

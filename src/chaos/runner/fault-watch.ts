@@ -1,5 +1,9 @@
 /** Remembers which faults of a run have taken effect, and tells when each one does and when it is over. */
+
 import type { RunEvent } from '../../supervisor/observe/model.ts';
+import { fromUnixMs } from '../clock.ts';
+import type { FaultPeriod } from '../evidence/result.ts';
+import { clockMs } from '../recording/recorder.ts';
 
 interface Watched {
   /** How long it took until the effect was seen, or null if it has not been. */
@@ -16,6 +20,8 @@ interface Moment {
 
 export class FaultWatch {
   readonly #faults = new Map<string, Watched>();
+  /** Those of active faults have no end yet. */
+  readonly #periods = new Map<string, Omit<FaultPeriod, 'toMs'> & { toMs?: number }>();
   readonly #leave: () => void;
 
   constructor(observer: { follow(onEvent: (event: RunEvent) => void): () => void }) {
@@ -25,8 +31,21 @@ export class FaultWatch {
         fault.afterMs = event.afterMs;
         fault.effective.pass();
       }
-      if (event.type === 'fault-healed') this.#of(event.id).healed.pass();
+      if (event.type === 'fault-injected') {
+        const { id, command, text, injectedMs } = event.fault;
+        this.#periods.set(id, { command, text, fromMs: fromUnixMs(injectedMs) });
+      }
+      if (event.type === 'fault-healed') {
+        const period = this.#periods.get(event.id);
+        if (period !== undefined) period.toMs = clockMs();
+        this.#of(event.id).healed.pass();
+      }
     });
+  }
+
+  /** All faults so far, also those that commands have injected. Active ones last until now. */
+  get periods(): readonly FaultPeriod[] {
+    return [...this.#periods.values()].map((period) => ({ ...period, toMs: period.toMs ?? clockMs() }));
   }
 
   /** Resolves when the effect of a fault has been seen, to the milliseconds that it took. Null means that the fault is over without it. */

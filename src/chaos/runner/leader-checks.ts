@@ -1,12 +1,15 @@
 /** Follows who leads during a scenario, and judges `expect.leaderless` and `expect.oneLeader`. */
+
 import { clustersOf, isRestore, withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { LeaderTimeline } from '../../supervisor/observe/leader-timeline.ts';
 import type { Member } from '../../supervisor/observe/model.ts';
 import type { Observer } from '../../supervisor/observe/observer.ts';
-import type { CheckResult } from '../evidence/result.ts';
+import { fromUnixMs } from '../clock.ts';
+import { type CheckResult, moment } from '../evidence/result.ts';
 import type { Expectations, LeaderlessLimit } from '../scenario/scenario.ts';
 import { checkResult } from './judge.ts';
 import { OneLeaderTally } from './one-leader.ts';
+import type { Stalls } from './stalls.ts';
 
 export class LeaderChecks {
   readonly #observer: Observer;
@@ -44,22 +47,24 @@ export class LeaderChecks {
     );
   }
 
-  judge(): readonly CheckResult[] {
+  judge(stalls: Stalls): readonly CheckResult[] {
     const { leaderless, oneLeader } = this.#expect;
-    const verdicts = this.#tallies.flatMap(({ names, tally }) =>
-      oneLeader === null ? [] : [tally.judge(oneLeader, this.#awake(names), performance.now())],
-    );
-    return [
-      ...leaderless.map((limit) => this.#leaderless(limit)),
-      ...verdicts.map(({ outcome, detail }) => checkResult('one leader', outcome, detail)),
-    ];
+    const ofClusters = this.#tallies.flatMap(({ names, tally }) => {
+      if (oneLeader === null) return [];
+      const { outcome, detail, atMs } = tally.judge(oneLeader, this.#awake(names), performance.now());
+      return {
+        ...checkResult('one leader', outcome, detail),
+        ...(atMs !== undefined && { when: moment(performance.timeOrigin + atMs) }),
+      };
+    });
+    return [...leaderless.map((limit) => this.#leaderless(limit, stalls)), ...ofClusters];
   }
 
   close(): void {
     for (const leave of this.#leave) leave();
   }
 
-  #leaderless({ cluster, limitMs }: LeaderlessLimit): CheckResult {
+  #leaderless({ cluster, limitMs }: LeaderlessLimit, stalls: Stalls): CheckResult {
     const title = cluster === null ? 'leaderless' : `leaderless ${cluster}`;
     const ids = this.#members(cluster).flatMap(({ member }) => member.clusterId ?? []);
     const hasLed = (id: string) => this.#timeline.periods.some((period) => period.cluster === id);
@@ -70,9 +75,13 @@ export class LeaderChecks {
       return checkResult(title, 'inconclusive', 'the cluster has got another id, so its downtime is not known');
     const longestMs = this.#timeline.longestLeaderlessMs(Date.now(), ids);
     const detail = `at most ${Math.round(longestMs)} ms without a leader`;
-    return longestMs <= limitMs
-      ? checkResult(title, 'passed', detail)
-      : checkResult(title, 'failed', `${detail}, more than ${limitMs} ms`);
+    if (longestMs <= limitMs) return checkResult(title, 'passed', detail);
+    const tooLong = this.#timeline
+      .leaderless(Date.now(), ids)
+      .filter(({ fromMs, toMs }) => toMs - fromMs > limitMs)
+      .map(({ fromMs, toMs }) => ({ fromMs: fromUnixMs(fromMs), toMs: fromUnixMs(toMs) }));
+    const when = tooLong.find((span) => !stalls.explain(span, limitMs)) ?? tooLong[0];
+    return stalls.excuse({ ...checkResult(title, 'failed', `${detail}, more than ${limitMs} ms`), when }, limitMs);
   }
 
   /** Returns the members of the cluster with this name. Null means those that the word `leader` is about. */

@@ -152,6 +152,7 @@ function contentsOf({ planned, config, options }: RunPlan): RunContents {
       ...Object.keys(ports),
       ...(hasEtcd ? [endpointsVariable] : []),
       runVariable,
+      'CLUSTERCTL_STATE_DIR',
     ],
     variablesIn,
   };

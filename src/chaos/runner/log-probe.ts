@@ -1,6 +1,6 @@
 /** Looks for a line that processes must never print. */
 import { LinePattern } from '../../supervisor/output/line-pattern.ts';
-import type { Span } from '../evidence/result.ts';
+import { moment, type Span } from '../evidence/result.ts';
 import { clockText } from '../evidence/time-scale.ts';
 import { isInstanceOf, type LogProbe } from '../scenario/scenario.ts';
 import { shortLine, textLines } from './log-tail.ts';
@@ -29,9 +29,13 @@ export class LogWatch {
     return this.#first?.process ?? null;
   }
 
+  reads(process: string): boolean {
+    return this.#probe.process === null || isInstanceOf(process, this.#probe.process);
+  }
+
   /** Reads a block of whole lines. */
   onOutput(process: string, text: string, atMs: number): void {
-    if (this.#probe.process !== null && !isInstanceOf(process, this.#probe.process)) return;
+    if (!this.reads(process)) return;
     const lines = textLines(text);
     const found = this.#pattern.testAll(lines);
     const matching = lines.filter((_, at) => found[at] === 'match');
@@ -42,10 +46,11 @@ export class LogWatch {
     const [line] = matching;
     if (line === undefined) return;
     this.#first ??= { process, line: shortLine(line), atMs };
-    addSpan(this.#bad, { fromMs: atMs, toMs: atMs });
+    addSpan(this.#bad, moment(atMs));
   }
 
-  report(endMs: number): ProbeReport {
+  /** `stopMs` is when the processes were told to end. */
+  report(endMs: number, stopMs = endMs): ProbeReport {
     const { name, pattern } = this.#probe;
     const result = { name, fromMs: this.#startMs, toMs: endMs, bad: this.#bad };
     if (this.#first === null && this.#undecided !== null)
@@ -57,7 +62,13 @@ export class LogWatch {
       };
     const { process, line, atMs } = this.#first;
     const more = this.#matches === 1 ? '' : ` (the first of ${this.#matches} such lines)`;
+    // Such a line may have waited in a buffer since any time.
+    if (atMs > stopMs)
+      return {
+        result,
+        verdict: { outcome: 'failed', detail: `${process} printed as it was stopped in the end${more}: ${line}` },
+      };
     const detail = `${process} printed at ${clockText(atMs - this.#startMs)}${more}: ${line}`;
-    return { result, verdict: { outcome: 'failed', detail } };
+    return { result, verdict: { outcome: 'failed', detail, when: moment(atMs) } };
   }
 }

@@ -7,7 +7,8 @@ import type { OneLeader } from '../scenario/scenario.ts';
 /** A member that runs and says nothing for longer than this may have led unseen. */
 export const silenceMaxMs = 5_000;
 
-type Verdict = Pick<CheckResult, 'outcome' | 'detail'>;
+/** A failure has the moment at which it was seen. */
+type Verdict = Pick<CheckResult, 'outcome' | 'detail'> & { readonly atMs?: number };
 
 /** The tally of one cluster. All times are on the monotonic clock. */
 export class OneLeaderTally {
@@ -19,8 +20,8 @@ export class OneLeaderTally {
   #answers = 0;
   #hasLed = false;
   /** The first findings of each kind. */
-  #together: string | null = null;
-  #sameTerm: string | null = null;
+  #together: Verdict | null = null;
+  #sameTerm: Verdict | null = null;
   #termless: string | null = null;
   #silence: string | null = null;
 
@@ -38,13 +39,14 @@ export class OneLeaderTally {
     this.#claims.add(sample);
     if (!leads) return;
     this.#hasLed = true;
+    const failure = (detail: string): Verdict => ({ outcome: 'failed', detail, atMs: heardMs });
     const rivals = this.#claims.rivalsOf(cluster).map((one) => `${one.process}${inTerm(one.term)}`);
-    if (rivals.length > 0) this.#together ??= `${rivals.join(' and ')} claimed to lead at the same time`;
+    if (rivals.length > 0) this.#together ??= failure(`${rivals.join(' and ')} claimed to lead at the same time`);
     if (term === null) this.#termless ??= process;
     else {
       const first = this.#leadersByTerm.get(term) ?? process;
       this.#leadersByTerm.set(term, first);
-      if (first !== process) this.#sameTerm ??= `${first} and ${process} both claimed to lead in term ${term}`;
+      if (first !== process) this.#sameTerm ??= failure(`${first} and ${process} both claimed to lead in term ${term}`);
     }
   }
 
@@ -63,7 +65,7 @@ export class OneLeaderTally {
   /** `awake` are the members that run at `endMs`. */
   judge(rule: OneLeader, awake: readonly string[], endMs: number): Verdict {
     const broken = rule === 'always' ? (this.#together ?? this.#sameTerm) : this.#sameTerm;
-    if (broken !== null) return { outcome: 'failed', detail: broken };
+    if (broken !== null) return broken;
     for (const name of awake) this.#noteSilence(name, endMs);
     const doubt = this.#doubt(rule, awake);
     if (doubt !== null) return { outcome: 'inconclusive', detail: doubt };

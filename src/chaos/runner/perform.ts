@@ -2,6 +2,7 @@
 
 import { dirname, join, resolve } from 'node:path';
 import { invariant } from '../../base/assert.ts';
+import { pause } from '../../base/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { firstCluster } from '../../run/first-cluster.ts';
@@ -9,6 +10,7 @@ import { programsFolder } from '../../run/programs.ts';
 import { readinessNow, untilReady } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
 import { isRestore, leaderProblem, withClusters } from '../../supervisor/observe/cluster-progress.ts';
+import { durationText } from '../../supervisor/observe/event-text.ts';
 import { isMember, leaderless, type Observation } from '../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { runClock } from '../clock.ts';
@@ -16,6 +18,7 @@ import { type CheckResult, onClock, type ProcessOutput, type ScenarioResult, sev
 import type { RunningLoad } from '../load/api.ts';
 import { startLoad } from '../load/start-load.ts';
 import { clockMs, openRecording } from '../recording/recorder.ts';
+import { holdMs } from '../scenario/open-end.ts';
 import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import { checkAnswers } from './answers.ts';
@@ -28,8 +31,10 @@ import { Probes } from './probes.ts';
 import type { ProgressListener } from './progress.ts';
 import { flagWords, programOf, type ScenarioRequest } from './request.ts';
 import { runOptionsOf } from './run-options.ts';
+import { excuseWriteGap } from './stalls.ts';
 import { StepContext } from './step-context.ts';
 import { checkOf, StepRunner } from './steps.ts';
+import { unbuffering } from './unbuffered.ts';
 import { startUserLoad } from './user-load.ts';
 
 /** How long the cluster may take to be whole again after the last fault. */
@@ -113,6 +118,11 @@ class ScenarioRun {
       return this.#load?.restoring?.(cluster, restore) ?? restore();
     });
     this.#probes = new Probes(request.scenario.probes, this.#context, startMs);
+    const unbuffered = request.scenario.probes.some(({ type }) => type === 'log') ? unbuffering(stateDir) : null;
+    run.supervisor.instanceVariables = ({ name, env, endpoint }) => ({
+      ...(endpoint === null && this.#probes.reads(name) && unbuffered?.(env)),
+      ...this.#context.assertions.open(name),
+    });
     this.#leaders = new LeaderChecks(run.observer, request.scenario.expect);
     this.#leave = run.observer.follow((event) => {
       if (this.#load !== null && isRestore(event)) this.#restores++;
@@ -126,7 +136,31 @@ class ScenarioRun {
     const heal = () => void this.#run.faults.close();
     if (this.#run.remote !== null) interrupted.addEventListener('abort', heal);
     await this.#runSteps().finally(() => interrupted.removeEventListener('abort', heal));
-    if (!interrupted.aborted) for (const check of this.#probes.judgeOutput()) this.#check(check);
+    if (!interrupted.aborted) await this.#judgeOutput();
+  }
+
+  /** Judges what the processes have written. It stops them first, because they may hold something back until they end. */
+  async #judgeOutput(): Promise<void> {
+    const { assertions } = this.#context;
+    const stopMs = clockMs();
+    await this.#stop((one) => one === this.#run.application);
+    // The others stay for now, so that these have no reason to complain.
+    await this.#stop(({ spec }) => this.#probes.reads(spec.name));
+    for (const check of this.#probes.judgeOutput(stopMs)) this.#check(check);
+    assertions.read();
+    await this.#stop(({ spec }) => assertions.tally.hasHeard(spec.name));
+    assertions.close();
+    for (const check of assertions.tally.checks()) this.#check(check);
+  }
+
+  /** Stops the chosen processes, but no etcd. Resolves when all of their output has been read. */
+  async #stop(isChosen: (process: SupervisedProcess) => boolean): Promise<void> {
+    const { supervisor } = this.#run;
+    const chosen = supervisor.processes.filter((one) => one.spec.endpoint === null && !one.over && isChosen(one));
+    if (chosen.length === 0) return;
+    const names = chosen.map(({ spec }) => spec.name);
+    this.#request.progress.begin(`stop ${names.join(', ')}`, 0);
+    await supervisor.execute({ command: 'stop', names });
   }
 
   async #runSteps(): Promise<void> {
@@ -135,7 +169,9 @@ class ScenarioRun {
     if (scenario.probes.length > 0) progress.begin('ask the probes for the first time', 0);
     await this.#probes.start();
     this.#leaders.start();
+    this.#crashes.start();
     await this.#carryOut(scenario.steps);
+    await this.#holdLastFault();
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
     if (interrupted.aborted) return;
@@ -145,6 +181,27 @@ class ScenarioRun {
     await this.#judge();
     // This comes last, because a process may also crash while the cluster recovers, when clients connect again.
     await this.#checkCrashes();
+  }
+
+  async #holdLastFault(): Promise<void> {
+    const { scenario, progress } = this.#request;
+    const untimed = this.#run.faults.faults().flatMap(({ type, healsMs }) => (healsMs === null ? [type] : []));
+    const ms = holdMs(scenario, untimed);
+    if (ms === 0 || this.#steps.hasStopped) return;
+    progress.begin(`keep the last fault for ${durationText(ms)}, so that the probes can notice it`, 0);
+    await pause(ms, this.#context.interrupted);
+  }
+
+  /** Gives the application time to come back after the last fault, or to crash. Returns false if there is nothing to wait for. */
+  async #settle(): Promise<boolean> {
+    const { scenario, progress } = this.#request;
+    const healedMs = this.#context.faults.periods.reduce((last, { toMs }) => Math.max(last, toMs), 0);
+    const leftMs = healedMs + scenario.settleMs - clockMs();
+    const hasApplication = this.#run.supervisor.processes.some(({ spec, over }) => spec.endpoint === null && !over);
+    if (leftMs <= 0 || !hasApplication || this.#steps.hasStopped) return false;
+    progress.begin(`watch the application for ${durationText(scenario.settleMs)} after the last fault`, 0);
+    await this.#probes.settle(leftMs);
+    return !this.#context.interrupted.aborted;
   }
 
   /** Starts everything. Returns false if the steps cannot begin, after saying why. */
@@ -274,6 +331,7 @@ class ScenarioRun {
       steps,
       checks: this.#checks,
       probes: this.#probes.results,
+      faults: this.#context.faults.periods,
       output: outcome === 'passed' ? [] : this.#output(),
       flags: flagWords(flags),
     };
@@ -287,6 +345,7 @@ class ScenarioRun {
     const names = new Set([
       ...(this.#unstarted === undefined ? [] : [this.#unstarted.spec.name]),
       ...specs.filter(({ name }) => blamed.includes(`process ${name}`)).map(({ name }) => name),
+      ...this.#context.assertions.tally.culprits,
       ...(application === undefined ? [] : [application.spec.name]),
       ...this.#probes.culprits,
       ...specs.filter(({ endpoint }) => endpoint === null).map(({ name }) => name),
@@ -301,6 +360,7 @@ class ScenarioRun {
   async close(): Promise<void> {
     this.#leave();
     this.#leaders.close();
+    await this.#steps.close();
     await this.#probes.close();
     await this.#load?.close();
     const names = this.#run.application === undefined ? [] : [this.#run.application.spec.name];
@@ -352,7 +412,8 @@ class ScenarioRun {
   async #judge(): Promise<void> {
     const { scenario, folder, progress } = this.#request;
     const { expect } = scenario;
-    this.#check(await this.#recovery());
+    const recovery = await this.#recovery();
+    this.#check(recovery.outcome === 'passed' && (await this.#settle()) ? await this.#recovery() : recovery);
     if (!this.#context.interrupted.aborted) {
       const nowMs = clockMs();
       const answers = await checkAnswers(expect, this.#context, nowMs + answerMs, nowMs + commandMs);
@@ -361,7 +422,7 @@ class ScenarioRun {
     // Probes end before the history is checked, because that keeps this thread busy and would look like an outage.
     if (scenario.probes.length > 0) progress.begin('ask the probes once more', 0);
     for (const check of await this.#probes.judgeAnswers()) this.#check(check);
-    for (const check of this.#leaders.judge()) this.#check(check);
+    for (const check of this.#leaders.judge(this.#context.stalls)) this.#check(check);
     if (this.#load === null) return;
     if (this.#restores > (this.#load.restores ?? 0)) {
       const detail = 'the cluster was restored behind the back of the load: use the step fault: restore';
@@ -379,7 +440,8 @@ class ScenarioRun {
       this.#check(checkResult('load', 'inconclusive', detail));
     }
     const toRun = runClock(this.#startMs);
-    for (const found of judge(join(folder, 'history.jsonl'), expect)) this.#check(onClock(found, toRun));
+    for (const found of judge(join(folder, 'history.jsonl'), expect))
+      this.#check(excuseWriteGap(onClock(found, toRun), expect.writeGapMs, this.#context.stalls));
   }
 
   /** Waits until all members have caught up and all other processes are ready, except those that have ended. */
@@ -395,17 +457,16 @@ class ScenarioRun {
       return (hasCluster ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);
     };
     progress.begin(`wait until ${goal}`, 0);
+    const fromMs = clockMs();
     const recovered = await this.#context.until(recoveryMs, problemOf, interrupted);
-    return recovered.ok
-      ? checkResult(
-          'recovery',
-          'passed',
-          hasCluster || !this.#crashes.fatal.aborted ? goal : 'the processes that still run are ready',
-        )
-      : checkResult(
-          'recovery',
-          'failed',
-          `not within ${recoveryMs / 1_000} s: ${recovered.error}${await this.#context.memberTrouble()}`,
-        );
+    if (recovered.ok)
+      return checkResult(
+        'recovery',
+        'passed',
+        hasCluster || !this.#crashes.fatal.aborted ? goal : 'the processes that still run are ready',
+      );
+    const when = { fromMs, toMs: clockMs() };
+    const detail = `not within ${recoveryMs / 1_000} s: ${recovered.error}${await this.#context.memberTrouble()}`;
+    return this.#context.stalls.excuse({ ...checkResult('recovery', 'failed', detail), when });
   }
 }

@@ -1,23 +1,28 @@
 /** Asks one probe again and again while a scenario runs. */
+import { withDeadline } from '../../base/deadline.ts';
 import { pause } from '../../base/pause.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
-import { probe as checkOnce, type PolledCheck } from '../../supervisor/ready/probes.ts';
+import { probe as checkOnce } from '../../supervisor/ready/probes.ts';
 import type { ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { PolledProbe, ProbeRequest } from '../scenario/scenario.ts';
+import { checkPage } from './page.ts';
 import { type Attempt, ProbeTally, type Verdict } from './probe-tally.ts';
 import { lastWords } from './program.ts';
+import { blameMachine, type Stalls } from './stalls.ts';
 import type { StepContext } from './step-context.ts';
 
 /** How long an outage may last beyond the end of the run if `good` is the only limit on it. */
 const lastOutageMs = 10_000;
 /** The verdict waits for such an outage, so a rare probe is then asked at least this often. */
 const lastEveryMaxMs = 1_000;
+/** Timers can fire this much too early. */
+const earlyMs = 5;
 
-export type ProbeContext = Pick<StepContext, 'expand' | 'startAppending' | 'end'>;
+export type ProbeContext = Pick<StepContext, 'expand' | 'startAppending' | 'end' | 'stalls'>;
 
 export interface PollOptions {
   /** The start of the run. */
@@ -26,6 +31,7 @@ export interface PollOptions {
   readonly ending: AbortSignal;
   /** Aborted when there is no point in asking any more. */
   readonly interrupted: AbortSignal;
+  readonly isSettling?: () => boolean;
   /** Called after each attempt. */
   readonly onAttempt?: () => void;
 }
@@ -42,21 +48,26 @@ export interface ProbeReport {
 export async function pollProbe(
   probe: PolledProbe,
   context: ProbeContext,
-  { startMs, ending, interrupted, onAttempt }: PollOptions,
+  { startMs, ending, interrupted, isSettling = () => false, onAttempt }: PollOptions,
 ): Promise<ProbeReport> {
   const { name, everyMs, limits } = probe;
   const tally = new ProbeTally(probe, startMs);
+  const { stalls } = context;
+  // A failure counts only if it remains when the times in which the machine stood still are left out.
+  const unstalled = new ProbeTally(probe, startMs);
   const fromMs = clockMs();
   let endMs: number | null = null;
   let cutShort: string | null = 'the run ended early';
   try {
     while (!interrupted.aborted) {
       if (ending.aborted) endMs ??= clockMs();
-      const attempt = await ask(probe, context, interrupted);
+      const attempt = { isSettling: isSettling(), ...(await ask(probe, context, interrupted)) };
       if (interrupted.aborted) break;
       tally.add(attempt);
+      const fair = withoutStalls(attempt, probe.timeoutMs, stalls);
+      if (fair !== null) unstalled.add(fair);
       onAttempt?.();
-      if (endMs !== null && clockMs() >= giveUpMs(limits, tally.downSinceMs, endMs)) {
+      if (endMs !== null && isDecided(limits, tally.downSinceMs, endMs, stalls)) {
         cutShort = null;
         break;
       }
@@ -66,29 +77,43 @@ export async function pollProbe(
   } catch (error) {
     cutShort = `cannot be asked: ${messageOf(error)}`;
   }
-  const { outcome, detail } = tally.verdict();
-  return {
-    verdict:
-      cutShort === null || outcome === 'failed'
-        ? { outcome, detail }
-        : { outcome: 'inconclusive', detail: `${cutShort}; ${detail}` },
-    result: { name, fromMs, toMs: clockMs(), bad: tally.bad },
-  };
+  const result = { name, fromMs, toMs: clockMs(), bad: tally.bad };
+  const verdict = tally.verdict();
+  if (verdict.outcome === 'failed') {
+    const isExcused = unstalled.verdict().outcome !== 'failed';
+    return { result, verdict: isExcused ? blameMachine(verdict, stalls.within(result)) : verdict };
+  }
+  if (cutShort === null) return { result, verdict };
+  return { result, verdict: { outcome: 'inconclusive', detail: `${cutShort}; ${verdict.detail}` } };
 }
 
-/** Returns until when a probe is asked after the run has ended at `endMs`. */
-function giveUpMs({ outageMs, goodPercent }: PolledProbe['limits'], downSinceMs: number | null, endMs: number): number {
-  if (downSinceMs === null) return endMs;
-  if (outageMs !== null) return downSinceMs + outageMs;
-  return goodPercent === null ? endMs : endMs + lastOutageMs;
+/** Returns the attempt on a clock that stops with the machine, or null if a stall may have made it run out of time. */
+function withoutStalls(attempt: Attempt, timeoutMs: number, stalls: Stalls): Attempt | null {
+  const { askedMs, answeredMs, answer } = attempt;
+  const hasRunOut = !answer.ok && answeredMs - askedMs >= timeoutMs - earlyMs;
+  if (hasRunOut && stalls.explain({ fromMs: askedMs, toMs: answeredMs })) return null;
+  return { ...attempt, askedMs: stalls.runningMs(askedMs), answeredMs: stalls.runningMs(answeredMs) };
+}
+
+/** Whether a probe has been asked for long enough after the run has ended at `endMs`. */
+function isDecided(
+  { outageMs, goodPercent }: PolledProbe['limits'],
+  downSinceMs: number | null,
+  endMs: number,
+  stalls: Stalls,
+): boolean {
+  const since = (ms: number) => stalls.runningMs(clockMs()) - stalls.runningMs(ms);
+  if (downSinceMs === null) return true;
+  if (outageMs !== null) return since(downSinceMs) >= outageMs;
+  return goodPercent === null || since(endMs) >= lastOutageMs;
 }
 
 async function ask(probe: PolledProbe, context: ProbeContext, signal: AbortSignal): Promise<Attempt> {
   const { name, question, timeoutMs } = probe;
   if (question.type !== 'command') {
-    const check = checkOf(question, context.expand(question.address), timeoutMs);
+    const address = context.expand(question.address);
     const askedMs = clockMs();
-    const answer = await checkOnce(check, { cwd: '/', env: {} }, signal);
+    const answer = await askAddress(question, address, timeoutMs, signal);
     return { askedMs, answeredMs: clockMs(), answer };
   }
   const askedMs = clockMs();
@@ -103,14 +128,13 @@ async function ask(probe: PolledProbe, context: ProbeContext, signal: AbortSigna
 }
 
 /** `address` has its variables replaced. */
-function checkOf(
+function askAddress(
   question: Exclude<ProbeRequest, { type: 'command' }>,
   address: string,
   timeoutMs: number,
-): PolledCheck {
-  const timing = { timeoutMs, intervalMs: 0 };
-  if (question.type === 'tcp') return { type: 'port', port: Number(address.split(':').at(-1)), ...timing };
-  const { status } = question;
-  const isRedirect = status >= 300 && status < 400;
-  return { type: 'http', url: address, status, ...timing, ...(!isRedirect && { followsRedirects: true }) };
+  signal: AbortSignal,
+): Promise<Attempt['answer']> {
+  if (question.type === 'http') return withDeadline(timeoutMs, signal, (limit) => checkPage(address, question, limit));
+  const port = Number(address.split(':').at(-1));
+  return checkOnce({ type: 'port', port, timeoutMs, intervalMs: 0 }, { cwd: '/', env: {} }, signal);
 }

@@ -14,9 +14,11 @@ export interface Attempt {
   /** When the answer came, or the probe gave up. */
   readonly answeredMs: number;
   readonly answer: Result<void, string>;
+  /** The run only waits for late harm. A good answer then must not improve the shares of the time under faults. */
+  readonly isSettling?: boolean;
 }
 
-export type Verdict = Pick<CheckResult, 'outcome' | 'detail'>;
+export type Verdict = Pick<CheckResult, 'outcome' | 'detail' | 'when'>;
 
 /** Lasts from the first question that gets a bad answer until a good answer arrives. */
 interface Outage extends Span {
@@ -54,10 +56,11 @@ export class ProbeTally {
     return this.#open?.fromMs ?? null;
   }
 
-  add({ askedMs, answeredMs, answer }: Attempt): void {
+  add({ askedMs, answeredMs, answer, isSettling = false }: Attempt): void {
     const { everyMs, limits } = this.#probe;
     const tookMs = answeredMs - askedMs;
-    const weight = Math.max(everyMs, tookMs);
+    const isSlow = limits.latency !== null && tookMs > limits.latency.ms;
+    const weight = isSettling && answer.ok && !isSlow ? 0 : Math.max(everyMs, tookMs);
     const span = { fromMs: askedMs, toMs: answeredMs };
     this.#attempts++;
     this.#weights.all += weight;
@@ -73,7 +76,7 @@ export class ProbeTally {
     this.#open = null;
     this.#weights.good += weight;
     if (tookMs > lengthOf(this.#slowest)) this.#slowest = span;
-    if (limits.latency === null || tookMs <= limits.latency.ms) return;
+    if (!isSlow) return;
     this.#weights.slow += weight;
     addSpan(this.#bad, span);
   }
@@ -96,7 +99,7 @@ export class ProbeTally {
       const hint = this.#failedAtOnce
         ? ['even the first attempt failed, before any step: does the process have a ready check?']
         : [];
-      return { outcome: 'failed', detail: [...problems, ...hint].join('; ') };
+      return { outcome: 'failed', detail: [...problems, ...hint].join('; '), when: this.#blamed() };
     }
     const facts = [
       `${this.#attempts - this.#failures} of ${this.#attempts} answers were good`,
@@ -104,6 +107,15 @@ export class ProbeTally {
       `the slowest answer took ${durationText(lengthOf(this.#slowest))}`,
     ];
     return { outcome: 'passed', detail: facts.join('; ') };
+  }
+
+  /** Returns the time that the first problem is about. That of an outage ends when it has become too long. */
+  #blamed(): Span {
+    const { outageMs, goodPercent } = this.#probe.limits;
+    if (this.#first === null || (this.#outageProblem() ?? this.#shareProblem()) === null) return this.#slowest;
+    const isTooLong = (outageMs ?? goodPercent) !== null && this.#outageProblem() !== null;
+    const { fromMs, toMs } = (isTooLong ? (this.#open ?? this.#longest) : null) ?? this.#first;
+    return { fromMs, toMs: Math.min(toMs, fromMs + (outageMs ?? Number.POSITIVE_INFINITY)) };
   }
 
   #outageProblem(): string | null {

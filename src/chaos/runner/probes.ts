@@ -1,5 +1,7 @@
 /** Runs the probes of a scenario beside its steps. */
+
 import { setMaxListeners } from 'node:events';
+import { pause } from '../../base/pause.ts';
 import type { CheckResult, ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { isInstanceOf, type PolledProbe, type Probe } from '../scenario/scenario.ts';
@@ -23,6 +25,7 @@ export class Probes {
   readonly #polls: Promise<ProbeReport>[] = [];
   #failed: readonly PolledProbe[] = [];
   #hasStarted = false;
+  #isSettling = false;
 
   /** Begins to read the output of the processes, so that a line counts even if it is printed during their start. */
   constructor(probes: readonly Probe[], context: StepContext, startMs: number) {
@@ -56,18 +59,35 @@ export class Probes {
     return [...asked.map(({ spec }) => spec.name), ...this.#watches.flatMap(({ culprit }) => culprit ?? [])];
   }
 
+  /** Whether a probe reads the output of this process. */
+  reads(process: string): boolean {
+    return this.#watches.some((watch) => watch.reads(process));
+  }
+
   /** Begins to ask. Resolves when each probe has made one attempt, so that the first one shows how things are without any fault. */
   async start(): Promise<void> {
     const { interrupted } = this.#context;
     this.#hasStarted = true;
     if (interrupted.aborted) this.#abort();
     interrupted.addEventListener('abort', () => this.#abort());
-    const options = { startMs: this.#startMs, ending: this.#ending.signal, interrupted: this.#interrupted.signal };
+    const options = {
+      startMs: this.#startMs,
+      ending: this.#ending.signal,
+      interrupted: this.#interrupted.signal,
+      isSettling: () => this.#isSettling,
+    };
     const askOnce = (probe: PolledProbe) =>
       new Promise<void>((onAttempt) => {
         this.#polls.push(pollProbe(probe, this.#context, { ...options, onAttempt }).finally(onAttempt));
       });
     await Promise.all(this.#polled.map(askOnce));
+  }
+
+  /** Goes on asking for this long, while good answers do not count for shares. */
+  async settle(ms: number): Promise<void> {
+    this.#isSettling = true;
+    await pause(ms, this.#context.interrupted);
+    this.#isSettling = false;
   }
 
   /** Asks for the last time. Resolves to a check for each probe that asks. */
@@ -78,10 +98,10 @@ export class Probes {
     return this.#checksOf(reports);
   }
 
-  /** Returns a check for each probe that reads output. Silence proves nothing in a run that has ended early. */
-  judgeOutput(): readonly CheckResult[] {
+  /** Returns a check for each probe that reads output, whose processes were told to end at `stopMs`. Silence proves nothing in a run that has ended early. */
+  judgeOutput(stopMs: number): readonly CheckResult[] {
     for (const { name, bytes } of this.#context.run.allUnfinished()) this.#onOutput(name, bytes);
-    const checks = this.#checksOf(this.#watches.map((watch) => watch.report(clockMs())));
+    const checks = this.#checksOf(this.#watches.map((watch) => watch.report(clockMs(), stopMs)));
     if (this.#hasStarted && !this.#interrupted.signal.aborted) return checks;
     return checks.map((one) =>
       one.outcome === 'passed' ? checkResult(one.name, 'inconclusive', `the run ended early; ${one.detail}`) : one,
@@ -107,6 +127,6 @@ export class Probes {
 
   #checksOf(reports: readonly ProbeReport[]): readonly CheckResult[] {
     this.#results.push(...reports.map(({ result }) => result));
-    return reports.map(({ result, verdict }) => checkResult(`probe ${result.name}`, verdict.outcome, verdict.detail));
+    return reports.map(({ result, verdict }) => ({ name: `probe ${result.name}`, ...verdict, witness: [] }));
   }
 }

@@ -29,7 +29,7 @@ export class Program {
   readonly logStart: number;
   /** Resolves when the program has exited. */
   readonly ended: Promise<Exit>;
-  readonly #tag: string;
+  readonly tag: string;
   readonly #shell: Shell;
   #exit: Exit | null = null;
 
@@ -37,7 +37,7 @@ export class Program {
   constructor({ command, cwd, env, log, tag }: ProgramOptions) {
     this.command = command;
     this.log = log;
-    this.#tag = tag;
+    this.tag = tag;
     const output = openSync(log, 'a');
     this.logStart = fstatSync(output).size;
     this.#shell = runShell(command, { cwd, env: taggedEnvironment(env, tag), stdio: ['ignore', output, output] });
@@ -68,7 +68,7 @@ export class Program {
       hurry.abort();
     }, graceMs);
     await this.ended;
-    await endStrays(this.#tag, graceMs, hurry.signal);
+    await endStrays(this.tag, graceMs, hurry.signal);
     clearTimeout(timer);
     return !hurry.signal.aborted;
   }

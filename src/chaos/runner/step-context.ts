@@ -10,8 +10,10 @@ import type { Run } from '../../run/run.ts';
 import { besideRunEnv, withVariables } from '../../run/variables.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import { etcdHealth } from '../../supervisor/ready/probes.ts';
+import { AssertionFiles } from './assertion-files.ts';
 import { FaultWatch } from './fault-watch.ts';
 import { Program } from './program.ts';
+import { Stalls } from './stalls.ts';
 
 /** How long to wait for members to say how they are. One that is paused or cut off does not answer. */
 const pollTimeoutMs = 300;
@@ -36,6 +38,8 @@ export interface StepContextOptions {
 export class StepContext {
   readonly run: Run;
   readonly faults: FaultWatch;
+  readonly stalls = new Stalls();
+  readonly assertions: AssertionFiles;
   readonly interrupted: AbortSignal;
   readonly #options: StepContextOptions;
   readonly #programs = new Set<Program>();
@@ -46,7 +50,9 @@ export class StepContext {
     this.run = options.run;
     this.interrupted = options.interrupted;
     this.faults = new FaultWatch(options.run.observer);
+    this.assertions = new AssertionFiles(options.logs);
     this.#options = options;
+    this.stalls.start();
   }
 
   /** Where clients reach the members, by name. */
@@ -64,13 +70,18 @@ export class StepContext {
 
   /** Replaces `$CLUSTERCTL_…` in an address, and `$PORT` with that of the application. */
   expand(url: string): string {
-    const port = this.run.application?.spec.port ?? null;
-    return withVariables(url, { ...this.#variables(), ...(port !== null && { PORT: String(port) }) });
+    return withVariables(url, this.#variables());
   }
 
   #variables(): Readonly<Record<string, string>> {
     const specs = this.run.everybody.map(({ spec }) => spec);
-    return besideRunEnv(specs, this.#options.stateDir);
+    const { stateDir } = this.#options;
+    const port = this.run.application?.spec.port ?? null;
+    return {
+      ...besideRunEnv(specs, stateDir),
+      CLUSTERCTL_STATE_DIR: stateDir,
+      ...(port !== null && { PORT: String(port) }),
+    };
   }
 
   poll(): Promise<Observation> {
@@ -128,12 +139,13 @@ export class StepContext {
   /** Starts a program of the user that appends its output to the log file of this name. */
   startAppending(command: string, name: string, env: EnvironmentVariables = {}): Program {
     const { run, cwd, logs } = this.#options;
+    const tag = run.supervisor.newTag();
     const program = new Program({
       command,
       cwd,
-      env: { ...process.env, ...this.#variables(), ...env },
+      env: { ...run.sharedEnvironment(this.#variables()), ...this.assertions.open(name, tag), ...env },
       log: join(logs, `${name}.log`),
-      tag: run.supervisor.newTag(),
+      tag,
     });
     this.#programs.add(program);
     return program;
@@ -142,12 +154,15 @@ export class StepContext {
   /** Ends a program, and resolves when nothing of it is alive. */
   async end(program: Program): Promise<void> {
     await program.end(graceMs);
+    this.assertions.finish(program.tag);
     this.#programs.delete(program);
   }
 
   /** Ends all programs. */
   async close(): Promise<void> {
     this.faults.close();
+    this.stalls.close();
+    this.assertions.close();
     await Promise.all([...this.#programs].map((program) => this.end(program)));
   }
 }

@@ -7,7 +7,7 @@ import { pause } from '../../base/pause.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../faults/plan.ts';
-import { isInjection } from '../../faults/table.ts';
+import { isInjection, verbOf } from '../../faults/table.ts';
 import { bundledFolders } from '../../run/bundled-folders.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { endpointsValue, endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
@@ -20,15 +20,16 @@ import {
 import { inTerm } from '../../supervisor/observe/event-text.ts';
 import { type FaultFacts, isMember, type Observation } from '../../supervisor/observe/model.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
-import type { Outcome, StepResult } from '../evidence/result.ts';
+import type { CheckResult, StepResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { addresseesOf } from '../scenario/addressees.ts';
 import type { Addressee, Milestone } from '../scenario/scenario.ts';
 import type { PlannedStep, Task } from '../scenario/schedule.ts';
 import { sidesOf } from '../scenario/sides.ts';
-import { checkAnswers } from './answers.ts';
+import { checkAnswers, expectWithinMs } from './answers.ts';
 import { lastWords } from './program.ts';
 import type { ProgressListener } from './progress.ts';
+import { Rechecks } from './rechecks.ts';
 import type { StepContext } from './step-context.ts';
 
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
@@ -37,13 +38,11 @@ const userFlag = /(?:^|[\s'"])--user(?:$|[\s=])/;
 const leaderWithinMs = 10_000;
 /** How long it may take until the effect of a fault is seen. A fault without an observed effect proves nothing. */
 const effectWithinMs = 30_000;
-/** How long expectations may take to come true after a step without a time of its own. */
-const expectWithinMs = 10_000;
+
+type Verdict = Pick<StepResult, 'outcome' | 'detail' | 'when'>;
 
 /** The result of a step. */
-interface Done {
-  readonly outcome: Outcome;
-  readonly detail: string;
+interface Done extends Verdict {
   /** The ids of the faults that go on after the step, if any. */
   readonly faults?: readonly string[];
   /** When these heal by themselves, or a little earlier. */
@@ -59,6 +58,7 @@ export class StepRunner {
   readonly #context: StepContext;
   readonly #progress: ProgressListener;
   readonly #aroundRestore: AroundRestore;
+  readonly #rechecks: Rechecks;
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
   readonly #lasting = new Set<Promise<void>>();
@@ -70,6 +70,7 @@ export class StepRunner {
     this.#aroundRestore = aroundRestore;
     this.#context = context;
     this.#progress = progress;
+    this.#rechecks = new Rechecks(context);
   }
 
   /** The results of the steps, in the order in which they began. Faults that are not healed yet have no final result. */
@@ -90,6 +91,7 @@ export class StepRunner {
       if (step.atMs !== null) await pause(startMs + step.atMs - clockMs(), interrupted);
       if (this.#hasStopped || interrupted.aborted) return;
       const { task } = step;
+      if ('steps' in task) this.#rechecks.replace(step.expect);
       if (task.type === 'sequence') await this.carryOut(task.steps);
       else if (task.type === 'parallel') await Promise.all(task.steps.map((one) => this.carryOut([one])));
       else {
@@ -111,6 +113,8 @@ export class StepRunner {
     while (!this.#hasStopped && isLasting() && !interrupted.aborted) {
       await Promise.race([run.changed(1_000), ...this.#lasting]);
     }
+    if (!this.#hasStopped) await this.#rechecks.beforeHeal();
+    await this.close();
     if (stopped.aborted) return ok(undefined);
     let stop = () => {};
     const calledOff = new Promise<null>((resolve) => {
@@ -125,16 +129,36 @@ export class StepRunner {
     return ok(undefined);
   }
 
+  /** Resolves when no expectation is being asked any more. */
+  close(): Promise<void> {
+    return this.#rechecks.close();
+  }
+
   async #single(step: PlannedStep, task: Single): Promise<void> {
     const startMs = clockMs();
     this.#progress.begin(step.text, step.line);
+    if (task.type === 'fault')
+      await (isInjection(task.command) ? this.#rechecks.beforeFault() : this.#rechecks.beforeHeal());
+    const { text, name, line, expect } = step;
+    this.#rechecks.replace(expect);
     const done = await this.#do(task);
     const endMs = done.healsMs ?? clockMs() + expectWithinMs;
-    const { outcome, detail } = done.outcome === 'passed' ? await this.#expect(step, done, endMs) : done;
+    const answers = done.outcome === 'passed' ? await checkAnswers(expect, this.#context, endMs) : [];
     if (this.#context.interrupted.aborted) return;
-    const { text, name, line } = step;
-    this.#note({ text, name, line, startMs, endMs: clockMs(), outcome, detail });
-    for (const id of done.faults ?? []) this.#follow(this.#results.length - 1, id);
+    const at = this.#results.length;
+    this.#note({ text, name, line, startMs, endMs: clockMs(), ...withAnswers(done, answers) });
+    const { faults = [], healsMs = Number.POSITIVE_INFINITY } = done;
+    for (const id of faults) this.#follow(at, id);
+    if (task.type === 'fault' && verbOf(task.command).lasts && !this.#hasStopped)
+      this.#rechecks.add({ expect, answers, faults, healsMs, onBroken: (answer) => this.#revoke(at, done, answer) });
+  }
+
+  /** Changes the result of a fault whose expectation was met at first, but no longer is. */
+  #revoke(at: number, done: Done, answer: CheckResult): void {
+    const result = this.#results[at];
+    if (result === undefined || result.outcome === 'failed') return;
+    const later = { ...answer, detail: `met at first, but not later in the fault: ${answer.detail}` };
+    this.#note({ ...result, ...withAnswers(done, [later]) }, at);
   }
 
   /** Checks what is expected after a group of steps. */
@@ -143,24 +167,14 @@ export class StepRunner {
     if (majority === null && minority === null && http.size === 0 && commands.length === 0) return;
     if (this.#hasStopped) return;
     const startMs = clockMs();
-    const done = await this.#expect(step, { outcome: 'passed', detail: '' }, startMs + expectWithinMs);
+    const answers = await checkAnswers(step.expect, this.#context, startMs + expectWithinMs);
+    const done = withAnswers({ outcome: 'passed', detail: '' }, answers);
     const { text, name, line } = step;
     this.#note({ text, name, line, startMs, endMs: clockMs(), ...done });
   }
 
-  async #expect(step: PlannedStep, done: Done, endMs: number): Promise<Done> {
-    const answers = await checkAnswers(step.expect, this.#context, endMs);
-    const bad =
-      answers.find(({ outcome }) => outcome === 'failed') ?? answers.find(({ outcome }) => outcome !== 'passed');
-    const said = bad === undefined ? answers.map(({ detail }) => detail) : [`expected ${bad.name}: ${bad.detail}`];
-    return {
-      outcome: bad?.outcome ?? 'passed',
-      detail: [done.detail, ...said].filter((text) => text !== '').join('; '),
-    };
-  }
-
-  #note(result: StepResult): void {
-    this.#results.push(result);
+  #note(result: StepResult, at = this.#results.length): void {
+    this.#results[at] = result;
     this.#hasStopped ||= result.outcome !== 'passed';
     this.#progress.end(result);
   }
@@ -244,14 +258,16 @@ export class StepRunner {
     const waited = await this.#context.until(withinMs, checkOf(until));
     const tookMs = Math.round(clockMs() - startMs);
     if (!waited.ok)
-      return {
-        outcome: 'failed',
-        detail: `not within ${withinMs} ms: ${waited.error}${await this.#context.memberTrouble()}`,
-      };
+      return this.#late(startMs, `not within ${withinMs} ms: ${waited.error}${await this.#context.memberTrouble()}`);
     return {
       outcome: 'passed',
       detail: `after ${tookMs} ms${reached(until, this.#context.run.observer.observation())}`,
     };
+  }
+
+  /** Returns the result of a step that has run out of time. */
+  #late(startMs: number, detail: string): Done {
+    return this.#context.stalls.excuse<Done>({ outcome: 'failed', detail, when: { fromMs: startMs, toMs: clockMs() } });
   }
 
   /** Runs a command with the endpoints of the members that it is meant for. */
@@ -287,13 +303,23 @@ export class StepRunner {
   }
 
   async #command(command: string, withinMs: number, env: EnvironmentVariables): Promise<Done> {
+    const startMs = clockMs();
     const program = this.#context.start(command, 'commands', env);
     const exit = await program.endedWithin(withinMs, this.#context.interrupted);
     await this.#context.end(program);
-    if (exit === null) return { outcome: 'failed', detail: `not done within ${withinMs} ms` };
+    if (exit === null) return this.#late(startMs, `not done within ${withinMs} ms`);
     const said = lastWords(program);
     return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: said === '' ? describeExit(exit) : said };
   }
+}
+
+/** Returns the verdict on a step together with its expectations. */
+function withAnswers(done: Verdict, answers: readonly CheckResult[]): Verdict {
+  const bad =
+    answers.find(({ outcome }) => outcome === 'failed') ?? answers.find(({ outcome }) => outcome !== 'passed');
+  const said = bad === undefined ? answers.map(({ detail }) => detail) : [`expected ${bad.name}: ${bad.detail}`];
+  const { outcome, when } = bad ?? done;
+  return { outcome, detail: [done.detail, ...said].filter((text) => text !== '').join('; '), when };
 }
 
 /** Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for one wait. */

@@ -9,6 +9,8 @@ const asking = ['http', 'tcp', 'command'] as const;
 /** The kinds of probes that each of the other keys belongs to. */
 const companions: readonly (readonly [keyof RawProbe, readonly string[]])[] = [
   ['status', ['http']],
+  ['contains', ['http']],
+  ['json', ['http']],
   ['in', ['never']],
   ...(['every', 'timeout', 'outage', 'good', 'latency'] as const).map((key) => [key, asking] as const),
 ];
@@ -64,8 +66,8 @@ export function probeOf(name: string, raw: RawProbe): Probe {
   };
 }
 
-function questionOf({ http, status = 200, tcp, command = '' }: RawProbe): ProbeRequest {
-  if (http !== undefined) return { type: 'http', address: http, status };
+function questionOf({ http, status = 200, contains, json, tcp, command = '' }: RawProbe): ProbeRequest {
+  if (http !== undefined) return { type: 'http', address: http, status, contains, json };
   return tcp === undefined ? { type: 'command', command } : { type: 'tcp', address: tcp };
 }
 

@@ -25,6 +25,8 @@ import { knownKeys, limitMs, type RawScenario, scenarioSchema, timeMs } from './
 import { explainSlips } from './slips.ts';
 
 const readyWithinDefault = '1m';
+/** Most clients try to connect again within this time. */
+const settleDefault = '5s';
 /** The cluster exists only for one run, and listens only on this machine. */
 const passwordDefault = 'clusterctl';
 
@@ -54,6 +56,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     setup: setup.steps,
     probes: probes.map(([name, probe]) => probeOf(name, probe)),
     steps,
+    settleMs: timeMs(data.settle ?? settleDefault),
     expect: expectationsOf(data.expect ?? {}),
     problemsOf: read.value.problemsOf,
   });
@@ -68,9 +71,9 @@ function nameOfFile(file: string): string {
   return file.replace(/^.*\//, '').replace(/\.ya?ml$/, '');
 }
 
-/** Reads variables and passwords as the text in the file: VERSION: 1.10 must not become 1.1. */
+/** Reads variables, passwords and required texts as they are in the file: VERSION: 1.10 must not become 1.1. */
 const readScalar: ReadScalar = ({ value, source }, path) =>
-  path.length === 3 && ['run.env', 'cluster.auth'].includes(path.slice(0, 2).join('.')) && value !== null
+  path.length === 3 && /^(?:run\.env\.|cluster\.auth\.|probes\..*\.contains$)/.test(path.join('.')) && value !== null
     ? (source ?? value)
     : value;
 

@@ -20,6 +20,8 @@ export interface Scenario {
   readonly setup: readonly Step[];
   readonly probes: readonly Probe[];
   readonly steps: readonly Step[];
+  /** How long the application is watched after the last fault is over. */
+  readonly settleMs: number;
   readonly expect: Expectations;
   /** Returns complaints with the places in the file that they point at. */
   problemsOf(complaints: readonly Complaint[]): readonly Problem[];
@@ -90,10 +92,18 @@ export interface PolledProbe {
 
 /** Addresses still contain their variables. */
 export type ProbeRequest =
-  | { readonly type: 'http'; readonly address: string; readonly status: number }
+  | ({ readonly type: 'http'; readonly address: string } & WantedPage)
   /** `address` is `localhost:PORT`. */
   | { readonly type: 'tcp'; readonly address: string }
   | { readonly type: 'command'; readonly command: string };
+
+/** What makes an HTTP answer a good one. */
+export interface WantedPage {
+  readonly status: number;
+  readonly contains?: string | undefined;
+  /** Values by their paths, such as `members.0.state`. */
+  readonly json?: Readonly<Record<string, string | number | boolean | null>> | undefined;
+}
 
 /** If `outageMs` and `goodPercent` are both null, every answer must be good. */
 export interface ProbeLimits {
@@ -172,6 +182,8 @@ export interface StepExpectations {
   /** Lines for the shell that have to exit with 0. */
   readonly commands: readonly string[];
 }
+
+export const nothingExpected: StepExpectations = { majority: null, minority: null, http: new Map(), commands: [] };
 
 /** What can be asked of the history. All of it must hold unless the scenario says otherwise. */
 export const promises = ['lostWrites', 'linearizable', 'watches', 'leases', 'locks', 'hashes'] as const;

@@ -8,7 +8,15 @@ import { seededRandom } from '../../base/prng.ts';
 import { targetsOf } from '../../faults/plan.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import { formatMs } from '../../faults/words.ts';
-import type { Action, Addressee, Scenario, Step, StepExpectations, TimeSpan } from './scenario.ts';
+import {
+  type Action,
+  type Addressee,
+  nothingExpected,
+  type Scenario,
+  type Step,
+  type StepExpectations,
+  type TimeSpan,
+} from './scenario.ts';
 
 export interface PlannedStep {
   /** The step as a person would type it: `fault kill leader --for 3s`. */
@@ -33,8 +41,6 @@ export type Task =
   | Extract<Action, { readonly type: 'wait' | 'run' | 'etcdctl' }>
   | { readonly type: 'sequence'; readonly steps: readonly PlannedStep[] }
   | { readonly type: 'parallel'; readonly steps: readonly PlannedStep[] };
-
-const nothingExpected: StepExpectations = { majority: null, minority: null, http: new Map(), commands: [] };
 
 /** Returns the steps as they are to be carried out. `members` are the names among which the target `random` chooses. */
 export function scheduleOf(

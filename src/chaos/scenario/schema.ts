@@ -311,6 +311,8 @@ const appSchema = z.union(
 );
 
 const urlError = 'expected an address such as http://localhost:$PORT/health';
+const containsError = 'expected a text that the answer must contain';
+const jsonError = 'expected paths with plain values, as in { status: ok, db.connected: true }';
 const tcpError = 'expected a port of this machine, as in localhost:$PORT';
 const shareError = 'expected a share above 0% and up to 100%, such as 99%';
 const latencyError = 'expected a limit such as < 200ms, or p99 < 200ms';
@@ -333,6 +335,16 @@ const probeSchema = z
         .regex(/^https?:\/\/[^/\s]+\S*$/, { error: urlError })
         .describe('An address that has to answer. $PORT and $CLUSTERCTL_… are replaced'),
       status: whole(100, 599).describe('With http: the status of a good answer (default 200)'),
+      contains: z
+        .string({ error: containsError })
+        .min(1, { error: containsError })
+        .describe('With http: a text that a good answer contains'),
+      json: z
+        .record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()], { error: jsonError }), {
+          error: jsonError,
+        })
+        .refine((values) => Object.keys(values).length > 0, { error: jsonError })
+        .describe('With http: values that a good answer has, by their paths, as in { db.connected: true }'),
       tcp: z
         .string({ error: tcpError })
         .regex(/^localhost:(?:[1-9]\d{0,4}|\$\{?(?:PORT|CLUSTERCTL_PORT_\w+)\}?)$/, { error: tcpError })
@@ -387,6 +399,7 @@ export const scenarioSchema = z
         .array(stepSchema, { error: stepsError })
         .min(1, { error: stepsError })
         .describe('What happens, one after the other'),
+      settle: time('How long the application is watched after the last fault is over (default 5s)').optional(),
       expect: z
         .strictObject(finalExpectations, { error: expectError })
         .optional()

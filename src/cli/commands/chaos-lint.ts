@@ -3,10 +3,11 @@
 import { formatProblem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { errnoText } from '../../base/go/errno.ts';
-import type { Warning } from '../../base/notice.ts';
+import { type Warning, warning } from '../../base/notice.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { lintScenario } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
+import { openFaults } from '../../chaos/scenario/open-end.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import type { Scenario, Step } from '../../chaos/scenario/scenario.ts';
 import { bareShareWarning } from '../../faults/bare-share.ts';
@@ -32,6 +33,7 @@ export const command = defineCommand({
   flags: { ...scenarioFlags, ...outputFlags },
   async run({ words, flags }) {
     const read = await readScenarios(words, clusterFlags(flags));
+    if (read.ok) reportAll(read.value.flatMap(openEndWarnings), complain);
     const files = words.map((file, at) => ({ file, problems: read.ok ? [] : read.error[at] }));
     printResult(flags, { version: 1, valid: read.ok, files }, read.ok ? words.map((file) => `${file}: ok`) : []);
     return read.ok ? exitCode.ok : exitCode.usage;
@@ -64,11 +66,16 @@ async function checkScenario(file: string, flags: ClusterFlags): Promise<Result<
   return mistakes.length === 0 ? read : err(mistakes);
 }
 
+function openEndWarnings({ file, scenario }: ScenarioFile): readonly Warning[] {
+  const text = 'the last fault has no `for`, so it may be healed before anything notices it: add one, as in for: 10s';
+  return openFaults(scenario.steps).map(({ line }) => warning(text, `${file}:${line}`));
+}
+
 function shareWarnings(file: string, steps: readonly Step[]): Warning[] {
   return steps.flatMap(({ action, line }) => {
     if ('steps' in action) return shareWarnings(file, action.steps);
-    const warning = action.type === 'fault' ? bareShareWarning(action.command, action.text.split(' ')) : null;
-    return warning === null ? [] : [{ ...warning, place: `${file}:${line}` }];
+    const found = action.type === 'fault' ? bareShareWarning(action.command, action.text.split(' ')) : null;
+    return found === null ? [] : [{ ...found, place: `${file}:${line}` }];
   });
 }
 

@@ -30,10 +30,13 @@ const exitCodes: Readonly<Record<Outcome, number>> = {
 /** Seeds that are easy to read out. */
 const seedMax = 1_000_000;
 
+/** Without --repeat, --until-fail gives up on a scenario after so many inconclusive rounds in a row. */
+const missesMax = 20;
+
 const ownFlags = {
   seed: numberFlag('Make the random choices of an earlier run', 0, 10 ** 15 - 1, 'a number of 15 digits at most'),
   repeat: numberFlag('Run so often, each time with the next seed', 1, 999_999, 'how often'),
-  'until-fail': switchFlag('Repeat until a round does not pass'),
+  'until-fail': switchFlag('Repeat until a round fails'),
   ...scenarioFlags,
   report: textFlag('Keep all evidence in this folder', { type: 'folders' }),
   junit: textFlag('Write results for CI systems', { type: 'files' }),
@@ -72,7 +75,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
   );
   const screen = new ChaosScreen(flags.color, wantsJson(flags));
   const plays = new Set(
-    read.value.map((file) => ({ file, firstSeed: flags.seed ?? file.scenario.seed ?? randomInt(seedMax) })),
+    read.value.map((file) => ({ file, misses: 0, firstSeed: flags.seed ?? file.scenario.seed ?? randomInt(seedMax) })),
   );
   const folders = new Set<string>();
   const played: Played[] = [];
@@ -86,8 +89,15 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
       played.push(last);
       if (interrupted.signal.aborted) break;
       if (last.type !== 'begun') plays.delete(one); // it could not begin the next time either
+      one.misses = last.result.outcome === 'inconclusive' ? one.misses + 1 : 0;
+      if (flags.repeat === null && one.misses === missesMax) {
+        complain(
+          `${file.file}: giving up after ${missesMax} inconclusive rounds in a row; --repeat sets another limit`,
+        );
+        plays.delete(one);
+      }
     }
-    if (flags['until-fail'] && played.some(({ result }) => result.outcome !== 'passed')) break;
+    if (flags['until-fail'] && played.some(({ result }) => result.outcome === 'failed')) break;
   }
   const results = played.map(({ result }) => result);
   if (junit !== null) writeJunit(junit, results);
@@ -97,6 +107,8 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
     complain(played.at(-1)?.type === 'failed' ? 'interrupted' : 'interrupted; everything is healed and stopped');
     return signalCode(signal);
   }
+  const worst = results.findLast((one) => one.outcome === outcome);
+  if (worst !== undefined && worst !== results.at(-1)) screen.recall(worst);
   const isMistaken = outcome !== 'failed' && played.some(({ type }) => type === 'usage');
   return isMistaken ? exitCode.usage : exitCodes[outcome];
 }

@@ -12,6 +12,7 @@ import { pause } from '../../../src/base/pause.ts';
 import { clockMs } from '../../../src/chaos/recording/recorder.ts';
 import { checkAnswers } from '../../../src/chaos/runner/answers.ts';
 import { Program } from '../../../src/chaos/runner/program.ts';
+import { Stalls } from '../../../src/chaos/runner/stalls.ts';
 import type { StepExpectations } from '../../../src/chaos/scenario/scenario.ts';
 import { statusCode } from '../../../src/etcd/grpc/status.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
@@ -49,6 +50,7 @@ function stageWith(url: string, interrupted = never): Parameters<typeof checkAns
     prefix: '',
     interrupted,
     members: new Map([['etcd1', plainEndpoint(url)]]),
+    stalls: new Stalls(),
     expand: (address) => address,
     poll: async () => ({ ...calm, processes: [facts(0)] }),
     start: (command) =>

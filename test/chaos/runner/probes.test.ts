@@ -1,4 +1,5 @@
 /** Probes: how their answers are judged, when they end, and what they leave behind. */
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,6 +9,7 @@ import { LogWatch } from '../../../src/chaos/runner/log-probe.ts';
 import { type ProbeContext, pollProbe } from '../../../src/chaos/runner/polled-probe.ts';
 import { ProbeTally, spansMax } from '../../../src/chaos/runner/probe-tally.ts';
 import { Program } from '../../../src/chaos/runner/program.ts';
+import { Stalls } from '../../../src/chaos/runner/stalls.ts';
 import type { ProbeLimits } from '../../../src/chaos/scenario/scenario.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
 
@@ -62,6 +64,7 @@ describe('a probe that runs a command', () => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   afterAll(() => rmSync(folder, { recursive: true }));
   const context: ProbeContext = {
+    stalls: new Stalls(),
     expand: (address) => address,
     startAppending: (command, name) =>
       new Program({ command, cwd: folder, env: process.env, log: join(folder, name), tag: `probes-${process.pid}` }),
@@ -112,7 +115,7 @@ it('finds a forbidden line in the instances of an entry, whatever its colour', (
   expect(watch.report(1_000).verdict).toEqual({ outcome: 'passed', detail: 'none of 1 lines matches /^panic$/' });
   watch.onOutput('web.2', 'up\n\x1b[31mpanic\x1b[m\r\npanic\n', 2_000);
   const detail = 'web.2 printed at 2 s (the first of 2 such lines): panic';
-  expect(watch.report(3_000).verdict).toEqual({ outcome: 'failed', detail });
+  expect(watch.report(3_000).verdict).toEqual({ outcome: 'failed', detail, when: { fromMs: 2_000, toMs: 2_000 } });
 });
 
 it('does not pass a line that the pattern takes too long for', () => {

@@ -1,0 +1,148 @@
+/** Asks the expectations of a fault again before it is healed. The first good answer may come before the application has noticed anything. */
+import { setMaxListeners } from 'node:events';
+import { pause } from '../../base/pause.ts';
+import type { CheckResult } from '../evidence/result.ts';
+import { clockMs } from '../recording/recorder.ts';
+import { nothingExpected, type StepExpectations } from '../scenario/scenario.ts';
+import { checkAnswers, expectWithinMs } from './answers.ts';
+import type { StepContext } from './step-context.ts';
+
+/** The question comes a fifth of the fault's time before the heal, within these bounds, and earlier if the first answer was slow. */
+const leadMinMs = 750;
+const leadMaxMs = 2_000;
+/** It is given up this long before the heal, while the fault is certain to be active. */
+const marginMs = 100;
+/** A new fault is not held up to replace an answer that is younger than this. */
+const freshMs = 1_000;
+
+/** A fault step whose expectations have been met once. */
+export interface MetStep {
+  readonly expect: StepExpectations;
+  /** What `checkAnswers` has returned for them. */
+  readonly answers: readonly CheckResult[];
+  /** The ids of its faults. */
+  readonly faults: readonly string[];
+  /** When these heal by themselves. Infinite if they do not. */
+  readonly healsMs: number;
+  /** Called with an answer that has not passed. */
+  onBroken(answer: CheckResult): void;
+}
+
+/** A single expectation. */
+interface Question {
+  /** `majority`, `minority`, `command`, or a URL. */
+  readonly subject: string;
+  readonly wanted: string | number;
+  readonly expect: StepExpectations;
+}
+
+interface Pending extends Question {
+  readonly step: MetStep;
+  /** The ids of all faults that were active at the first answer. */
+  readonly under: readonly string[];
+  answeredMs: number;
+  /** The question that is on its way, if any. */
+  asking: Promise<void> | null;
+}
+
+export class Rechecks {
+  readonly #context: StepContext;
+  readonly #pending = new Set<Pending>();
+  readonly #timed: Promise<void>[] = [];
+  readonly #closing = new AbortController();
+
+  constructor(context: StepContext) {
+    this.#context = context;
+    setMaxListeners(0, this.#closing.signal);
+  }
+
+  add(step: MetStep): void {
+    for (const [at, question] of questionsOf(step.expect).entries()) {
+      const under = this.#context.run.faults.faults().map(({ id }) => id);
+      const pending = { ...question, step, under, answeredMs: clockMs(), asking: null };
+      const { fromMs = 0, toMs = 0 } = step.answers[at]?.when ?? {};
+      const leftMs = step.healsMs - clockMs();
+      const leadMs = Math.max(leadMinMs + 2 * (toMs - fromMs), Math.min(leadMaxMs, leftMs / 5));
+      if (leftMs <= leadMs) continue;
+      this.#pending.add(pending);
+      if (Number.isFinite(leftMs)) this.#timed.push(this.#askLast(pending, leftMs - leadMs));
+    }
+  }
+
+  /** Forgets the expectations of which a later step wants something else. */
+  replace(expect: StepExpectations): void {
+    const later = questionsOf(expect);
+    for (const pending of this.#pending) {
+      const rivals = later.filter(({ subject }) => subject === pending.subject);
+      if (rivals.length > 0 && rivals.every(({ wanted }) => wanted !== pending.wanted)) this.#pending.delete(pending);
+    }
+  }
+
+  async beforeHeal(): Promise<void> {
+    await Promise.all([...this.#pending].map((one) => this.#ask(one)));
+  }
+
+  /** This may be the last chance, because nothing is asked while a later fault is active. A refusal takes too long to wait for. */
+  async beforeFault(): Promise<void> {
+    const due = [...this.#pending].filter((one) => one.wanted !== 'refuses' && clockMs() - one.answeredMs > freshMs);
+    await Promise.all(due.map((one) => this.#ask(one)));
+  }
+
+  /** Resolves when no question is on its way any more. */
+  async close(): Promise<void> {
+    this.#pending.clear();
+    this.#closing.abort();
+    await Promise.all(this.#timed);
+  }
+
+  async #askLast(pending: Pending, afterMs: number): Promise<void> {
+    await pause(afterMs, this.#closing.signal);
+    await this.#ask(pending);
+    this.#pending.delete(pending);
+  }
+
+  #ask(pending: Pending): Promise<void> {
+    pending.asking ??= this.#check(pending).finally(() => {
+      pending.asking = null;
+    });
+    return pending.asking;
+  }
+
+  async #check(pending: Pending): Promise<void> {
+    if (!this.#applies(pending)) return;
+    const { expect, step } = pending;
+    const endMs = Math.min(step.healsMs - marginMs, clockMs() + expectWithinMs);
+    const [answer] = await checkAnswers(expect, this.#context, endMs);
+    pending.answeredMs = clockMs();
+    if (answer === undefined || answer.outcome === 'passed' || this.#context.interrupted.aborted) return;
+    // Other steps may have changed the faults meanwhile. A heal that was due is no such change.
+    if (!this.#applies(pending) && clockMs() < step.healsMs) return;
+    if (this.#pending.delete(pending)) step.onBroken(answer);
+  }
+
+  /** Whether the faults are still those that the expectation was written for. */
+  #applies(pending: Pending): boolean {
+    const { step, under, subject, wanted } = pending;
+    const active = this.#context.run.faults.faults();
+    if (!active.some(({ id }) => step.faults.includes(id))) this.#pending.delete(pending);
+    if (!this.#pending.has(pending) || active.some(({ id }) => !under.includes(id))) return false;
+    const expectsHarm = subject === 'minority' || wanted === 'refuses' || (typeof wanted === 'number' && wanted >= 400);
+    // What works under some faults works under fewer. Harm may need them all.
+    return active.every(({ isFlapping }) => !isFlapping) && (!expectsHarm || active.length === under.length);
+  }
+}
+
+/** Splits expectations, in the order of their answers. */
+function questionsOf({ majority, minority, http, commands }: StepExpectations): readonly Question[] {
+  const question = (subject: string, wanted: string | number, part: Partial<StepExpectations>) => ({
+    subject,
+    wanted,
+    expect: { ...nothingExpected, ...part },
+  });
+  return [
+    ...(majority === null ? [] : [question('majority', majority, { majority })]),
+    ...(minority === null ? [] : [question('minority', minority, { minority })]),
+    ...[...http].map(([url, status]) => question(url, status, { http: new Map([[url, status]]) })),
+    ...commands.map((command) => question('command', command, { commands: [command] })),
+  ];
+}

@@ -1,0 +1,37 @@
+/** Finds the faults without `for` at the end of a scenario. The run would heal them as soon as they take effect. Pure. */
+import { type Injection, isInjection, kindOf } from '../../faults/table.ts';
+import type { Scenario, Step } from './scenario.ts';
+
+/** Such a fault is kept this much longer than a probe may be down, and at most for `holdMaxMs`. */
+const beyondMs = 1_000;
+const holdMaxMs = 60_000;
+
+export interface OpenFault {
+  readonly line: number;
+  readonly command: Injection;
+}
+
+/** Returns the faults that can be the last step, and have no time. */
+export function openFaults(steps: readonly Step[]): readonly OpenFault[] {
+  return steps.slice(-1).flatMap(({ action, line }) => {
+    if (action.type === 'repeat') return openFaults(action.steps);
+    if ('steps' in action) return action.steps.flatMap((step) => openFaults([step]));
+    if (action.type !== 'fault' || action.time !== null) return [];
+    const { command } = action;
+    // A cut-after has done its work with the first reset.
+    return isInjection(command) && kindOf(command).lasts && command.type !== 'cut-after' ? [{ line, command }] : [];
+  });
+}
+
+/**
+ * Returns how long to wait before the heal, so that the probes can exceed their limits. `active` are the types of the active faults that have
+ * no time. A fault that ends a process is not kept, because the new start tests something by itself.
+ */
+export function holdMs({ steps, probes }: Pick<Scenario, 'steps' | 'probes'>, active: readonly string[]): number {
+  const isKept = ({ command }: OpenFault) => active.includes(command.type) && !kindOf(command).keepsDown?.(command);
+  if (!openFaults(steps).some(isKept)) return 0;
+  const times = probes.map((probe) =>
+    probe.type === 'polled' ? (probe.limits.outageMs ?? probe.timeoutMs) + probe.everyMs + beyondMs : 0,
+  );
+  return Math.min(holdMaxMs, Math.max(0, ...times));
+}
