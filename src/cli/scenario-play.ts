@@ -23,6 +23,7 @@ const program = `clusterctl ${process.env['CLUSTERCTL_VERSION'] ?? 'unbundled'}`
 export interface PlayOptions {
   readonly seed: number;
   readonly flags: ClusterFlags;
+  readonly failsFast: boolean;
   /** The folder that gets the evidence. Without it, only scenarios that do not pass leave some, in a temporary folder. */
   readonly keptIn: string | null;
   readonly screen: ChaosScreen;
@@ -55,9 +56,9 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     }
     writeFileSync(join(folder, 'scenario.yaml'), file.text);
     screen.open(file.file, options.seed);
-    const { seed, flags } = options;
+    const { seed, flags, failsFast } = options;
     const request = { scenario: file.scenario, file: file.file, seed, flags, folder, isTemporary: keptIn === null };
-    const run = await runScenario({ ...request, program, interrupted, progress: screen, report });
+    const run = await runScenario({ ...request, failsFast, program, interrupted, progress: screen, report });
     if (!run.ok && run.error === 'interrupted') reasons.push('interrupted');
     const result = run.ok ? run.value : withoutVerdict(file, options, startMs, reasons);
     if (run.ok || keptIn !== null) await writeEvidence(result, folder).catch(evidenceIsMissing);

@@ -1,5 +1,6 @@
 /** The result of a scenario. Reports are made from it, and `result.json` contains it. */
 import type { WitnessEntry } from '../check/verdict.ts';
+import type { Topology } from '../topology.ts';
 
 export type Outcome =
   | 'passed'
@@ -36,6 +37,8 @@ export interface ScenarioResult {
   readonly output?: readonly ProcessOutput[];
   /** The words of the flags that choose the cluster, as far as they were given. */
   readonly flags?: readonly string[];
+  /** Who has called whom. Only a scenario with `fair: true` has it. */
+  readonly topology?: Topology;
 }
 
 export interface ProcessOutput {

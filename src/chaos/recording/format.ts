@@ -98,6 +98,7 @@ const process = z.object({
   cpu: number.nullable().optional(),
   rssBytes: number.nullable().optional(),
   proxy: text.optional(),
+  idle: z.enum(['done', 'dormant']).nullable().optional(),
   remote: z.object({ faults: names }).optional(),
 });
 

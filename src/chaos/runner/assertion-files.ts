@@ -22,11 +22,13 @@ interface Followed {
 export class AssertionFiles {
   readonly tally = new AssertionTally();
   readonly #folder: string;
+  readonly #onBroken: () => void;
   readonly #files = new Map<string, Followed>();
   readonly #starts = new Map<string, number>();
   readonly #timer = setInterval(() => this.read(), pollMs).unref();
 
-  constructor(folder: string) {
+  constructor(folder: string, onBroken: () => void) {
+    this.#onBroken = onBroken;
     this.#folder = folder;
   }
 
@@ -90,5 +92,6 @@ export class AssertionFiles {
 
   #add({ program }: Followed, block: Buffer): void {
     for (const line of block.toString().split('\n')) if (line.trim() !== '') this.tally.add(program, line, clockMs());
+    if (this.tally.culprits.length > 0) this.#onBroken();
   }
 }

@@ -25,7 +25,7 @@ import { type RunContents, referenceComplaints } from '../scenario/references.ts
 import { remoteComplaints, targetsIn } from '../scenario/remote.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { flagWords } from './request.ts';
-import { type ClusterFlags, runOptionsOf } from './run-options.ts';
+import { type ClusterFlags, folderOf, runOptionsOf } from './run-options.ts';
 
 const noFlags = { etcd: null, members: null, procfile: null, formation: null };
 
@@ -46,6 +46,11 @@ export async function lintScenario(
   const linesOf = (complaints: readonly Complaint[]) => scenario.problemsOf(complaints).map(formatProblem);
   const misplaced = [...placeComplaints(scenario, flags, options.remote !== null)];
   if (misplaced.length > 0) return linesOf(misplaced);
+  const folder = folderOf(scenario, file);
+  if (scenario.cwd !== '.' && !existsSync(`${folder}/`))
+    return linesOf([about(['cwd'], `there is no folder ${folder}`)]);
+  if (scenario.isFair && options.remote !== null)
+    return linesOf([about(['fair'], 'nobody sees who calls a cluster that runs elsewhere: leave this out')]);
   if (options.procfile === null && options.formation !== null)
     return [`${file}: -m needs a Procfile: name one with -f or cluster.procfile, or use --members`];
   if (options.procfile !== null && !existsSync(options.procfile))

@@ -1,6 +1,8 @@
 /** Reads the output of programs as lines for people. */
+
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
+import { abridged } from '../../base/shortened.ts';
 
 /** No more than this is read of the end of a log, however large it is. */
 const tailBytesMax = 256 * 1024;
@@ -39,5 +41,5 @@ export function textLines(text: string): readonly string[] {
 }
 
 export function shortLine(line: string): string {
-  return line.length > lineLengthMax ? `${line.slice(0, lineLengthMax)}…` : line;
+  return abridged(line, lineLengthMax);
 }

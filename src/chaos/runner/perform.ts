@@ -1,6 +1,6 @@
 /** Performs a scenario on a run that is open: starts everything, carries out the steps, heals, and judges. */
 
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { invariant } from '../../base/assert.ts';
 import { pause } from '../../base/pause.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -24,13 +24,14 @@ import { scheduleOf } from '../scenario/schedule.ts';
 import { checkAnswers } from './answers.ts';
 import { enableAuth } from './auth.ts';
 import { Crashes } from './crashes.ts';
+import { topologyOf } from './excuses.ts';
 import { checkResult, judge } from './judge.ts';
 import { LeaderChecks } from './leader-checks.ts';
 import type { LogFiles } from './log-files.ts';
 import { Probes } from './probes.ts';
 import type { ProgressListener } from './progress.ts';
 import { flagWords, programOf, type ScenarioRequest } from './request.ts';
-import { runOptionsOf } from './run-options.ts';
+import { folderOf, runOptionsOf } from './run-options.ts';
 import { excuseWriteGap } from './stalls.ts';
 import { StepContext } from './step-context.ts';
 import { checkOf, StepRunner } from './steps.ts';
@@ -109,9 +110,11 @@ class ScenarioRun {
     this.#context = new StepContext({
       run,
       stateDir,
-      cwd: resolve(dirname(request.file)),
+      cwd: folderOf(request.scenario, request.file),
       logs: join(request.folder, 'logs'),
       interrupted: AbortSignal.any([request.interrupted, run.ending, this.#crashes.fatal]),
+      isFair: request.scenario.isFair,
+      failsFast: request.failsFast ?? false,
     });
     this.#steps = new StepRunner(this.#context, request.progress, (restore) => {
       const cluster = run.faults.faults().length === 0 ? 'whole' : 'broken';
@@ -334,6 +337,7 @@ class ScenarioRun {
       faults: this.#context.faults.periods,
       output: outcome === 'passed' ? [] : this.#output(),
       flags: flagWords(flags),
+      ...(scenario.isFair && { topology: topologyOf(this.#run) }),
     };
   }
 

@@ -9,6 +9,7 @@ import { probe as checkOnce } from '../../supervisor/ready/probes.ts';
 import type { ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { PolledProbe, ProbeRequest } from '../scenario/scenario.ts';
+import type { Excuse } from './fairness.ts';
 import { checkPage } from './page.ts';
 import { type Attempt, ProbeTally, type Verdict } from './probe-tally.ts';
 import { lastWords } from './program.ts';
@@ -21,6 +22,8 @@ const lastOutageMs = 10_000;
 const lastEveryMaxMs = 1_000;
 /** Timers can fire this much too early. */
 const earlyMs = 5;
+/** A fault that cannot be healed would excuse a probe for ever. */
+const excusedMaxMs = 60_000;
 
 export type ProbeContext = Pick<StepContext, 'expand' | 'startAppending' | 'end' | 'stalls'>;
 
@@ -32,8 +35,10 @@ export interface PollOptions {
   /** Aborted when there is no point in asking any more. */
   readonly interrupted: AbortSignal;
   readonly isSettling?: () => boolean;
-  /** Called after each attempt. */
-  readonly onAttempt?: () => void;
+  /** Present in a fair scenario. */
+  readonly excuse?: Excuse | undefined;
+  /** Called after each attempt, with the time of its question if the answer was good. */
+  readonly onAttempt?: (goodMs: number | null, isViolated: boolean) => void;
 }
 
 export interface ProbeReport {
@@ -48,7 +53,7 @@ export interface ProbeReport {
 export async function pollProbe(
   probe: PolledProbe,
   context: ProbeContext,
-  { startMs, ending, interrupted, isSettling = () => false, onAttempt }: PollOptions,
+  { startMs, ending, interrupted, isSettling = () => false, excuse, onAttempt }: PollOptions,
 ): Promise<ProbeReport> {
   const { name, everyMs, limits } = probe;
   const tally = new ProbeTally(probe, startMs);
@@ -63,11 +68,15 @@ export async function pollProbe(
       if (ending.aborted) endMs ??= clockMs();
       const attempt = { isSettling: isSettling(), ...(await ask(probe, context, interrupted)) };
       if (interrupted.aborted) break;
-      tally.add(attempt);
-      const fair = withoutStalls(attempt, probe.timeoutMs, stalls);
-      if (fair !== null) unstalled.add(fair);
-      onAttempt?.();
-      if (endMs !== null && isDecided(limits, tally.downSinceMs, endMs, stalls)) {
+      const counted = excuse === undefined ? attempt : excuse.weigh(attempt);
+      if (counted === null) for (const one of [tally, unstalled]) one.excuse(attempt);
+      else {
+        tally.add(counted);
+        if (!isSpoiled(counted, probe.timeoutMs, stalls)) unstalled.add(withoutStalls(counted, stalls));
+      }
+      onAttempt?.(counted?.answer.ok ? counted.askedMs : null, unstalled.isViolated);
+      const isAwaited = counted === null && clockMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);
+      if (endMs !== null && !isAwaited && isDecided(limits, tally.downSinceMs, endMs, stalls)) {
         cutShort = null;
         break;
       }
@@ -79,7 +88,8 @@ export async function pollProbe(
   }
   const result = { name, fromMs, toMs: clockMs(), bad: tally.bad };
   const verdict = tally.verdict();
-  if (verdict.outcome === 'failed') {
+  // An outage that was cut short might have ended in time.
+  if (verdict.outcome === 'failed' && (cutShort === null || tally.isViolated)) {
     const isExcused = unstalled.verdict().outcome !== 'failed';
     return { result, verdict: isExcused ? blameMachine(verdict, stalls.within(result)) : verdict };
   }
@@ -87,12 +97,14 @@ export async function pollProbe(
   return { result, verdict: { outcome: 'inconclusive', detail: `${cutShort}; ${verdict.detail}` } };
 }
 
-/** Returns the attempt on a clock that stops with the machine, or null if a stall may have made it run out of time. */
-function withoutStalls(attempt: Attempt, timeoutMs: number, stalls: Stalls): Attempt | null {
-  const { askedMs, answeredMs, answer } = attempt;
+/** Whether a stall may have made the attempt run out of time. */
+function isSpoiled({ askedMs, answeredMs, answer }: Attempt, timeoutMs: number, stalls: Stalls): boolean {
   const hasRunOut = !answer.ok && answeredMs - askedMs >= timeoutMs - earlyMs;
-  if (hasRunOut && stalls.explain({ fromMs: askedMs, toMs: answeredMs })) return null;
-  return { ...attempt, askedMs: stalls.runningMs(askedMs), answeredMs: stalls.runningMs(answeredMs) };
+  return hasRunOut && stalls.explain({ fromMs: askedMs, toMs: answeredMs });
+}
+
+function withoutStalls(attempt: Attempt, stalls: Stalls): Attempt {
+  return { ...attempt, askedMs: stalls.runningMs(attempt.askedMs), answeredMs: stalls.runningMs(attempt.answeredMs) };
 }
 
 /** Whether a probe has been asked for long enough after the run has ended at `endMs`. */

@@ -32,6 +32,7 @@ export class ProbeTally {
   readonly #bad: Span[] = [];
   #attempts = 0;
   #failures = 0;
+  #excused = 0;
   #failedAtOnce = false;
   #slowest: Span = { fromMs: 0, toMs: 0 };
   /** Shares are weighted by time. Otherwise a hang of seconds would count as little as one quick answer. */
@@ -54,6 +55,21 @@ export class ProbeTally {
   /** When the outage began that has not ended yet, or null. */
   get downSinceMs(): number | null {
     return this.#open?.fromMs ?? null;
+  }
+
+  /** Whether a limit is broken, whatever the next answers will be. */
+  get isViolated(): boolean {
+    const { outageMs, goodPercent, latency } = this.#probe.limits;
+    if (latency?.percentile === 100 && this.#weights.slow > 0) return true;
+    if (this.#longest === null) return false;
+    return outageMs === null ? goodPercent === null : lengthOf(this.#longest) > outageMs;
+  }
+
+  /** Notes a bad or slow attempt that does not count. It ends an outage that began before its excuse. */
+  excuse({ askedMs, answeredMs }: Attempt): void {
+    this.#excused++;
+    this.#open = null;
+    addSpan(this.#bad, { fromMs: askedMs, toMs: answeredMs });
   }
 
   add({ askedMs, answeredMs, answer, isSettling = false }: Attempt): void {
@@ -103,6 +119,7 @@ export class ProbeTally {
     }
     const facts = [
       `${this.#attempts - this.#failures} of ${this.#attempts} answers were good`,
+      ...(this.#excused === 0 ? [] : [`faults excuse ${this.#excused} more`]),
       ...(this.#longest === null ? [] : [`the longest outage lasted ${durationText(lengthOf(this.#longest))}`]),
       `the slowest answer took ${durationText(lengthOf(this.#slowest))}`,
     ];
@@ -171,5 +188,5 @@ export function addSpan(spans: Span[], span: Span): void {
   if (smallest > 0 && spans.length <= spansMax) return;
   const at = gaps.indexOf(smallest);
   const [before = span, after = span] = spans.slice(at);
-  spans.splice(at, 2, { fromMs: before.fromMs, toMs: after.toMs });
+  spans.splice(at, 2, { fromMs: Math.min(before.fromMs, after.fromMs), toMs: after.toMs });
 }

@@ -5,6 +5,7 @@ import { pause } from '../../base/pause.ts';
 import type { CheckResult, ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { isInstanceOf, type PolledProbe, type Probe } from '../scenario/scenario.ts';
+import { excuseOf } from './excuses.ts';
 import { checkResult } from './judge.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
@@ -77,8 +78,15 @@ export class Probes {
       isSettling: () => this.#isSettling,
     };
     const askOnce = (probe: PolledProbe) =>
-      new Promise<void>((onAttempt) => {
-        this.#polls.push(pollProbe(probe, this.#context, { ...options, onAttempt }).finally(onAttempt));
+      new Promise<void>((asked) => {
+        const context = this.#context;
+        const excuse = context.isFair ? excuseOf(probe, context, this.#listening.signal) : undefined;
+        const onAttempt = (goodMs: number | null, isViolated: boolean) => {
+          context.goodMs.set(probe.name, goodMs);
+          if (isViolated) context.noteViolation();
+          asked();
+        };
+        this.#polls.push(pollProbe(probe, context, { ...options, excuse, onAttempt }).finally(asked));
       });
     await Promise.all(this.#polled.map(askOnce));
   }
@@ -123,6 +131,7 @@ export class Probes {
   #onOutput(name: string, output: Buffer): void {
     const text = output.toString();
     for (const watch of this.#watches) watch.onOutput(name, text, clockMs());
+    if (this.#watches.some(({ culprit }) => culprit !== null)) this.#context.noteViolation();
   }
 
   #checksOf(reports: readonly ProbeReport[]): readonly CheckResult[] {

@@ -12,6 +12,8 @@ export interface ScenarioRequest {
   readonly file: string;
   readonly seed: number;
   readonly flags: ClusterFlags;
+  /** Whether the steps end as soon as a check is certain to fail. */
+  readonly failsFast?: boolean;
   /** The existing folder that gets the evidence. */
   readonly folder: string;
   /** Whether the evidence is removed with everything else if this process is killed. */

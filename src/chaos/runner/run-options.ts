@@ -22,12 +22,9 @@ export interface ClusterFlags {
 }
 
 /** `file` is the path of the scenario. */
-export function runOptionsOf(
-  { cluster, app, setup, steps }: Scenario,
-  file: string,
-  flags: ClusterFlags,
-): Partial<RunOptions> {
-  const cwd = resolve(dirname(file));
+export function runOptionsOf(scenario: Scenario, file: string, flags: ClusterFlags): Partial<RunOptions> {
+  const { cluster, app, setup, steps } = scenario;
+  const cwd = folderOf(scenario, file);
   const own = cluster.procfile === null ? null : resolve(cwd, cluster.procfile);
   const procfile = flags.procfile === null ? own : resolve(flags.procfile);
   const remote = remoteOf(cluster.remote, cwd, flags.remote);
@@ -42,9 +39,14 @@ export function runOptionsOf(
     etcdFlags: cluster.flags,
     tls: cluster.tls,
     fsync: cluster.fsync,
-    links: linkEndsIn([...setup, ...steps]),
+    links: scenario.isFair || linkEndsIn([...setup, ...steps]),
     application: app === null ? null : { ...app, cwd },
   };
+}
+
+/** Returns the folder in which the commands of a scenario run. */
+export function folderOf({ cwd }: Scenario, file: string): string {
+  return resolve(dirname(file), cwd);
 }
 
 /** `cwd` is the folder of the scenario. */

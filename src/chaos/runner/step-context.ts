@@ -33,6 +33,9 @@ export interface StepContextOptions {
   readonly logs: string;
   /** Aborted when there is no point in going on. */
   readonly interrupted: AbortSignal;
+  readonly isFair?: boolean;
+  /** Whether the first violation aborts `interrupted`. */
+  readonly failsFast?: boolean;
 }
 
 export class StepContext {
@@ -41,6 +44,10 @@ export class StepContext {
   readonly stalls = new Stalls();
   readonly assertions: AssertionFiles;
   readonly interrupted: AbortSignal;
+  readonly isFair: boolean;
+  /** When each polled probe last asked, by its name. Null unless that answer was good. */
+  readonly goodMs = new Map<string, number | null>();
+  readonly #violated = new AbortController();
   readonly #options: StepContextOptions;
   readonly #programs = new Set<Program>();
   /** How many programs of each name there have been. */
@@ -48,11 +55,17 @@ export class StepContext {
 
   constructor(options: StepContextOptions) {
     this.run = options.run;
-    this.interrupted = options.interrupted;
+    this.interrupted = AbortSignal.any([options.interrupted, this.#violated.signal]);
+    this.isFair = options.isFair ?? false;
     this.faults = new FaultWatch(options.run.observer);
-    this.assertions = new AssertionFiles(options.logs);
+    this.assertions = new AssertionFiles(options.logs, () => this.noteViolation());
     this.#options = options;
     this.stalls.start();
+  }
+
+  /** Call this as soon as a check is certain to fail. */
+  noteViolation(): void {
+    if (this.#options.failsFast) this.#violated.abort();
   }
 
   /** Where clients reach the members, by name. */

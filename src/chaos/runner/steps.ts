@@ -30,6 +30,7 @@ import { checkAnswers, expectWithinMs } from './answers.ts';
 import { lastWords } from './program.ts';
 import type { ProgressListener } from './progress.ts';
 import { Rechecks } from './rechecks.ts';
+import { recoveredCheck } from './recovered.ts';
 import type { StepContext } from './step-context.ts';
 
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;
@@ -168,6 +169,7 @@ export class StepRunner {
     if (this.#hasStopped) return;
     const startMs = clockMs();
     const answers = await checkAnswers(step.expect, this.#context, startMs + expectWithinMs);
+    if (this.#context.interrupted.aborted) return;
     const done = withAnswers({ outcome: 'passed', detail: '' }, answers);
     const { text, name, line } = step;
     this.#note({ text, name, line, startMs, endMs: clockMs(), ...done });
@@ -255,7 +257,9 @@ export class StepRunner {
 
   async #wait(until: Milestone, withinMs: number): Promise<Done> {
     const startMs = clockMs();
-    const waited = await this.#context.until(withinMs, checkOf(until));
+    const { run, goodMs } = this.#context;
+    const problemOf = until === 'recovered' ? recoveredCheck(run, checkOf('caught-up'), goodMs) : checkOf(until);
+    const waited = await this.#context.until(withinMs, problemOf);
     const tookMs = Math.round(clockMs() - startMs);
     if (!waited.ok)
       return this.#late(startMs, `not within ${withinMs} ms: ${waited.error}${await this.#context.memberTrouble()}`);
@@ -323,7 +327,7 @@ function withAnswers(done: Verdict, answers: readonly CheckResult[]): Verdict {
 }
 
 /** Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for one wait. */
-export function checkOf(until: Milestone): (now: Observation) => string | null {
+export function checkOf(until: Exclude<Milestone, 'recovered'>): (now: Observation) => string | null {
   if (until === 'healed') return ({ faults: [fault] }) => (fault === undefined ? null : `${fault.text} still`);
   const problemOf = milestoneCheck(until);
   if (until !== 'caught-up') return problemOf;

@@ -12,7 +12,7 @@ const companions: readonly (readonly [keyof RawProbe, readonly string[]])[] = [
   ['contains', ['http']],
   ['json', ['http']],
   ['in', ['never']],
-  ...(['every', 'timeout', 'outage', 'good', 'latency'] as const).map((key) => [key, asking] as const),
+  ...(['every', 'timeout', 'outage', 'good', 'latency', 'needs'] as const).map((key) => [key, asking] as const),
 ];
 
 const requestTiming = { everyMs: 100, timeoutMs: 2_000 };
@@ -63,6 +63,7 @@ export function probeOf(name: string, raw: RawProbe): Probe {
     timeoutMs:
       raw.timeout === undefined ? Math.max(usual.timeoutMs, 2 * (limits.latency?.ms ?? 0)) : timeMs(raw.timeout),
     limits,
+    ...(raw.needs !== undefined && { needs: raw.needs }),
   };
 }
 

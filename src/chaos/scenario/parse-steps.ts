@@ -17,6 +17,7 @@ import { type RawStep, timeMs, verbs } from './schema.ts';
 
 /** How long a step may take that waits for the cluster, or runs a command. */
 const milestoneWithinMs = 10_000;
+export const recoveredWithinMs = 60_000;
 const commandWithinMs = 60_000;
 /** The most steps that a scenario can have, with all repetitions. */
 const stepsMax = 10_000;
@@ -150,6 +151,7 @@ class StepParser {
 }
 
 function waitFor(until: Milestone, withinMs: number | null): Action {
+  if (until === 'recovered') return { type: 'wait', until, withinMs: withinMs ?? recoveredWithinMs, afterFaults: true };
   const isAfterFaults = withinMs === null && (until === 'healed' || until === 'caught-up');
   return { type: 'wait', until, withinMs: withinMs ?? milestoneWithinMs, ...(isAfterFaults && { afterFaults: true }) };
 }

@@ -21,7 +21,7 @@ import {
   promises,
   type Scenario,
 } from './scenario.ts';
-import { knownKeys, limitMs, type RawScenario, scenarioSchema, timeMs } from './schema.ts';
+import { knownKeys, limitMs, type RawScenario, scenarioSchema, stepsError, timeMs } from './schema.ts';
 import { explainSlips } from './slips.ts';
 
 const readyWithinDefault = '1m';
@@ -36,9 +36,10 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
   if (!read.ok) return err(explainSlips(read.error, text));
   const { data } = read.value;
   const setup = parseSteps('setup', data.setup ?? [], read.value.lineOf);
-  const { steps, complaints } = parseSteps('steps', data.steps, read.value.lineOf);
+  const { steps, complaints } = parseSteps('steps', data.steps ?? [], read.value.lineOf);
   const probes = Object.entries(data.probes ?? {});
   const all = [
+    ...emptyComplaints(data),
     ...appComplaints(data),
     ...loadComplaints(data),
     ...setup.complaints,
@@ -50,6 +51,9 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
   return ok({
     name: data.name ?? nameOfFile(file),
     seed: data.seed ?? null,
+    cwd: data.cwd ?? '.',
+    isFair: data.fair ?? false,
+    explore: exploreOf(data.explore ?? {}),
     cluster: clusterOf(data.cluster ?? {}),
     app: appOf(data),
     load: loadOf(data.load),
@@ -80,6 +84,7 @@ const readScalar: ReadScalar = ({ value, source }, path) =>
 function keysAt(path: YamlPath): readonly string[] {
   const last = path.at(-1);
   if (path.length === 0) return knownKeys.file;
+  if (path.join('.') === 'explore') return knownKeys.explore;
   if (path.length === 2 && path[0] === 'probes') return knownKeys.probe;
   if (path.join('.') === 'cluster.auth') return knownKeys.auth;
   if (path[0] === 'cluster' && path[1] === 'faults') return commandKeysAt(path.slice(2));
@@ -96,6 +101,12 @@ function nameOf(path: YamlPath): string {
     .slice(step + 1)
     .map(String)
     .join('.');
+}
+
+/** A file without steps is for `chaos explore`, if it says what to explore. */
+function* emptyComplaints({ steps, cluster, run, probes, load, explore }: RawScenario): Generator<Complaint> {
+  if ((steps ?? cluster ?? run ?? probes ?? load ?? explore) === undefined)
+    yield { path: ['steps'], target: 'value', message: `steps: ${stepsError}` };
 }
 
 function* appComplaints({ run }: RawScenario): Generator<Complaint> {
@@ -131,6 +142,10 @@ function* endComplaints({ expect = {} }: RawScenario): Generator<Complaint> {
   if (expect.minority === undefined) return;
   const message = 'expect.minority: in the end, all faults are healed';
   yield { path: ['expect', 'minority'], target: 'key', message, hint: 'expect this in a step, while a fault lasts' };
+}
+
+function exploreOf({ only = [], except = [], hold }: NonNullable<RawScenario['explore']>): Scenario['explore'] {
+  return { only, except, holdMs: hold === undefined ? null : timeMs(hold) };
 }
 
 function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {

@@ -53,6 +53,7 @@ export function referenceComplaints(scenario: Scenario, run: RunContents): reado
     ...unknownVariables(app?.ready ?? '', ['run', 'ready'], run),
     ...scenario.probes.flatMap((probe) => probeReferences(probe, run)),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
+    ...needsComplaints(scenario, run),
     ...restoreComplaints(scenario, run),
     ...rotationComplaints(scenario),
     ...fsyncComplaints(scenario),
@@ -73,6 +74,18 @@ function probeReferences(probe: Probe, run: RunContents): readonly Complaint[] {
   if (run.names.some((name) => isInstanceOf(name, process))) return [];
   const hint = `there are ${run.names.join(', ')}`;
   return [{ path: [...path, 'in'], target: 'value', message: `there is no process ${process}`, hint }];
+}
+
+function* needsComplaints({ probes, isFair, steps }: Scenario, run: RunContents): Generator<Complaint> {
+  const known = [...new Set([...run.names, ...run.entries, ...clusterNames(run)])];
+  for (const probe of probes) {
+    if (probe.type !== 'polled' || probe.needs === undefined) continue;
+    const at = { path: ['probes', probe.name, 'needs'], target: 'value' } as const;
+    if (!isFair && steps.length > 0)
+      yield { ...at, message: 'needs: no fault excuses a probe here', hint: 'add fair: true' };
+    for (const name of probe.needs.filter((need) => !known.includes(need)))
+      yield { ...at, message: `there is no process or cluster ${name}`, hint: `there are ${known.join(', ')}` };
+  }
 }
 
 function* stepComplaints({ action, expect, path }: Step, run: RunContents): Generator<Complaint> {

@@ -12,6 +12,11 @@ export interface Scenario {
   readonly name: string;
   /** Decides everything that is left to chance. Null if the file does not name one. */
   readonly seed: number | null;
+  /** The folder of its commands and paths, relative to the file. */
+  readonly cwd: string;
+  /** Whether probes are excused while faults take away what they need. */
+  readonly isFair: boolean;
+  readonly explore: ExplorePlan;
   readonly cluster: ClusterPlan;
   /** The application under test, or null if there is none. */
   readonly app: AppPlan | null;
@@ -25,6 +30,15 @@ export interface Scenario {
   readonly expect: Expectations;
   /** Returns complaints with the places in the file that they point at. */
   problemsOf(complaints: readonly Complaint[]): readonly Problem[];
+}
+
+/** Narrows `chaos explore`. Each pattern has words, all of which a fault must match. */
+export interface ExplorePlan {
+  /** Empty for all faults. */
+  readonly only: readonly string[];
+  readonly except: readonly string[];
+  /** How long a fault lasts. Null leaves it to the limits of the scenario. */
+  readonly holdMs: number | null;
 }
 
 export interface ClusterPlan {
@@ -88,6 +102,8 @@ export interface PolledProbe {
   readonly everyMs: number;
   readonly timeoutMs: number;
   readonly limits: ProbeLimits;
+  /** The processes and clusters whose loss excuses the probe in a fair scenario. If absent: all that its process depends on. */
+  readonly needs?: readonly string[];
 }
 
 /** Addresses still contain their variables. */
@@ -165,7 +181,7 @@ export const addressees = ['majority', 'minority', 'leader'] as const;
 export type Addressee = (typeof addressees)[number];
 
 /** What a step can wait for. */
-export const milestones = ['leader', 'new-leader', 'caught-up', 'healed'] as const;
+export const milestones = ['leader', 'new-leader', 'caught-up', 'healed', 'recovered'] as const;
 export type Milestone = (typeof milestones)[number];
 
 /** Whether writes are acknowledged. */

@@ -153,7 +153,7 @@ const stepKeys = {
 /** What a step does. Each has exactly one of these, and `repeat` only with `do`. */
 export const verbs = ['fault', 'wait', 'run', 'etcdctl', 'do', 'random', 'parallel'] as const;
 
-const stepsError = 'expected a list of steps, as in [{ fault: kill leader }]';
+export const stepsError = 'expected a list of steps, as in [{ fault: kill leader }]';
 function stepList() {
   return z.array(stepSchema, { error: stepsError }).min(1, { error: stepsError });
 }
@@ -314,6 +314,7 @@ const urlError = 'expected an address such as http://localhost:$PORT/health';
 const containsError = 'expected a text that the answer must contain';
 const jsonError = 'expected paths with plain values, as in { status: ok, db.connected: true }';
 const tcpError = 'expected a port of this machine, as in localhost:$PORT';
+const needsError = 'expected processes or clusters, as in [web, db]';
 const shareError = 'expected a share above 0% and up to 100%, such as 99%';
 const latencyError = 'expected a limit such as < 200ms, or p99 < 200ms';
 const patternError = 'expected a regular expression, such as "panic|FATAL"';
@@ -359,6 +360,9 @@ const probeSchema = z
       in: words('With never: the process whose output is read (default: all)', 'expected the name of a process'),
       every: time('How often to ask (default 100ms, or 500ms for a command)'),
       timeout: time('When an attempt has failed (default 2s, or 10s for a command)'),
+      needs: z
+        .array(text(needsError), { error: needsError })
+        .describe('With fair, and for chaos explore: only the loss of these processes and clusters excuses the probe'),
       outage: limit('The longest time without a good answer'),
       good: z
         .string({ error: shareError })
@@ -377,11 +381,33 @@ const probeName = z
   .string()
   .regex(/^[A-Za-z0-9][\w.-]{0,59}$/, { error: 'expected a name of at most 60 letters, digits, dots and dashes' });
 
+const faultsError = 'expected faults or processes, as in [kill, redis, pause web]';
+const faultPatterns = z.array(text(faultsError), { error: faultsError }).min(1, { error: faultsError });
+const exploreSchema = z
+  .strictObject(
+    {
+      only: faultPatterns.describe('Tries only these faults, or those on these processes'),
+      except: faultPatterns.describe('Leaves out these faults, or those on these processes'),
+      hold: time('How long each fault lasts (default: longer than all limits, and at least 6s)').refine(
+        (value) => timeMs(value) >= 100 && timeMs(value) <= 3_600_000,
+        { error: 'expected a time from 100ms to 1h' },
+      ),
+    },
+    { error: 'expected what to try, as in { except: [restore] }' },
+  )
+  .partial();
+
 export const scenarioSchema = z
   .strictObject(
     {
       name: words('What reports call the scenario (default: the name of the file)', 'expected a name').optional(),
       seed: whole(0, Number.MAX_SAFE_INTEGER).optional().describe('Decides whatever is left to chance; --seed wins'),
+      cwd: words('The folder of commands and paths (default: that of this file)', 'expected a folder').optional(),
+      fair: z
+        .boolean({ error: flagError })
+        .optional()
+        .describe('Excuses a probe while faults take away what it needs. Its outage then counts from the heal'),
+      explore: exploreSchema.optional().describe('What chaos explore tries'),
       cluster: clusterSchema.optional().describe('What to start (default: three members)'),
       setup: stepList().optional().describe('Steps that run when the etcds are ready, before any other process starts'),
       run: appSchema
@@ -398,7 +424,8 @@ export const scenarioSchema = z
       steps: z
         .array(stepSchema, { error: stepsError })
         .min(1, { error: stepsError })
-        .describe('What happens, one after the other'),
+        .optional()
+        .describe('What happens, one after the other. Without steps, the file is for chaos explore'),
       settle: time('How long the application is watched after the last fault is over (default 5s)').optional(),
       expect: z
         .strictObject(finalExpectations, { error: expectError })
@@ -417,6 +444,7 @@ export type RawStep = z.output<typeof stepSchema>;
 export const knownKeys = {
   file: Object.keys(scenarioSchema.shape),
   cluster: Object.keys(clusterSchema.shape),
+  explore: Object.keys(exploreSchema.shape),
   auth: ['password'],
   load: Object.keys(loadSchema.shape),
   run: ['command', 'env', 'ready', 'readyWithin'],

@@ -21,22 +21,23 @@ import { outputFlags, scenarioFlags, styleFlags } from '../shared-flags.ts';
 import { listenForSignals } from '../signals.ts';
 import { clusterFlags, readScenarios } from './chaos-lint.ts';
 
-const exitCodes: Readonly<Record<Outcome, number>> = {
+export const exitCodes: Readonly<Record<Outcome, number>> = {
   passed: exitCode.ok,
   failed: exitCode.failed,
   inconclusive: exitCode.undecided,
 };
 
 /** Seeds that are easy to read out. */
-const seedMax = 1_000_000;
+export const seedMax = 1_000_000;
 
 /** Without --repeat, --until-fail gives up on a scenario after so many inconclusive rounds in a row. */
 const missesMax = 20;
 
-const ownFlags = {
+export const ownFlags = {
   seed: numberFlag('Make the random choices of an earlier run', 0, 10 ** 15 - 1, 'a number of 15 digits at most'),
   repeat: numberFlag('Run so often, each time with the next seed', 1, 999_999, 'how often'),
   'until-fail': switchFlag('Repeat until a round fails'),
+  'fail-fast': switchFlag('End the steps at the first violation'),
   ...scenarioFlags,
   report: textFlag('Keep all evidence in this folder', { type: 'folders' }),
   junit: textFlag('Write results for CI systems', { type: 'files' }),
@@ -59,6 +60,10 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
   const ofCluster = clusterFlags(flags);
   const read = await readScenarios(files, ofCluster);
   if (!read.ok) return exitCode.usage;
+  const stepless = read.value.filter(({ scenario }) => scenario.steps.length === 0);
+  for (const { file } of stepless)
+    complain(`${file} has no steps: add some, or let clusterctl chaos explore find them`);
+  if (stepless.length > 0) return exitCode.usage;
   const { junit, report } = flags;
   const rounds = flags.repeat ?? (flags['until-fail'] ? Number.POSITIVE_INFINITY : 1);
   const isSingle = read.value.length === 1 && rounds === 1;
@@ -85,7 +90,14 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
       const seed = firstSeed + round;
       const keptIn =
         report === null || isSingle ? report : newFolder(join(report, folderName(file.scenario.name, seed)), folders);
-      const last = await play(file, { seed, flags: ofCluster, keptIn, screen, interrupted: interrupted.signal });
+      const last = await play(file, {
+        seed,
+        flags: ofCluster,
+        failsFast: flags['fail-fast'],
+        keptIn,
+        screen,
+        interrupted: interrupted.signal,
+      });
       played.push(last);
       if (interrupted.signal.aborted) break;
       if (last.type !== 'begun') plays.delete(one); // it could not begin the next time either
@@ -128,7 +140,7 @@ function makeFolders(junit: string | null, report: string | null, isSingle: bool
 }
 
 /** The verdict is worth more than the file, so it is only a warning if that cannot be written. */
-function writeJunit(file: string, results: readonly ScenarioResult[]): void {
+export function writeJunit(file: string, results: readonly ScenarioResult[]): void {
   try {
     writeFileSync(file, junitXml(results));
   } catch (error) {

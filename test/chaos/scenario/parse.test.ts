@@ -116,7 +116,10 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
     ['steps: [{ for: 3s }]', /^a\.yaml:1:9: a step needs one of fault, wait, run, /],
     ['steps: [{ wait: 3s, for: 3s }]', 'a.yaml:1:21: for belongs to fault, not to wait'],
     ['steps: [{ fault: compact, for: 3s }]', 'a.yaml:1:27: fault compact does not last (leave out for)'],
-    ['steps: [{ wait: new-leadr }]', /^a\.yaml:1:17: wait: expected leader, new-leader, caught-up, healed, or a time/],
+    [
+      'steps: [{ wait: new-leadr }]',
+      /^a\.yaml:1:17: wait: expected leader, new-leader, caught-up, healed, recovered, or a time/,
+    ],
     ['steps: [{ wait: 5s..1s }]', /^a\.yaml:1:17: wait: expected leader/],
     ['steps: [{ fault: kill leader, fro: 3s }]', /^a\.yaml:1:31: unknown key fro \(known are fault, for, /],
     ['steps: [{ repeat: 2, do: [{ fault: kill }] }]', /^a\.yaml:1:36: fault kill: say whom/],

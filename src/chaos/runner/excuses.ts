@@ -1,0 +1,67 @@
+/** Follows the faults of a run with `fair: true`, to tell until when they excuse each probe. */
+import type { Run } from '../../run/run.ts';
+import { etcdCluster } from '../../supervisor/config/clusters.ts';
+import type { FaultFacts } from '../../supervisor/observe/model.ts';
+import { clockMs } from '../recording/recorder.ts';
+import type { PolledProbe } from '../scenario/scenario.ts';
+import type { Peer, Topology } from '../topology.ts';
+import { Excuse, isExcused } from './fairness.ts';
+import type { StepContext } from './step-context.ts';
+
+/** A healed fault counts until its processes are ready again, but no longer than this. */
+const restartMaxMs = 30_000;
+
+/** Follows the faults until `over` aborts. */
+export function excuseOf(probe: PolledProbe, context: StepContext, over: AbortSignal): Excuse {
+  const { run } = context;
+  const { question } = probe;
+  const ports = context.expand(question.type === 'command' ? question.command : question.address).match(/\d+/g);
+  const faults = new Map<string, FaultFacts>();
+  const healedMs = new Map<string, number>();
+  let wasExcused = false;
+  let untilMs = Number.NEGATIVE_INFINITY;
+
+  function update(): number {
+    // A fault is listed before it is applied, but announced only afterwards.
+    for (const fault of run.faults.faults()) faults.set(fault.id, fault);
+    for (const [id, atMs] of healedMs) {
+      const hit = run.supervisor.processes.filter(({ spec }) => faults.get(id)?.targets.includes(spec.name));
+      if (hit.some(({ ready }) => !ready) && clockMs() < atMs + restartMaxMs) continue;
+      faults.delete(id);
+      healedMs.delete(id);
+    }
+    const isNow = faults.size > 0 && isExcusedIn(topologyOf(run));
+    if (isNow || wasExcused) untilMs = clockMs();
+    wasExcused = isNow;
+    return untilMs;
+  }
+
+  function isExcusedIn(topology: Topology): boolean {
+    const asked = topology.processes.filter(({ port }) => ports?.includes(String(port)));
+    return isExcused(probe, asked, topology, [...faults.values()]);
+  }
+
+  const leaveEvents = run.observer.follow((event) => {
+    if (event.type === 'fault-injected') faults.set(event.fault.id, event.fault);
+    if (event.type === 'fault-healed') healedMs.set(event.id, clockMs());
+    update();
+  });
+  const leaveChanges = run.observer.subscribe(() => {
+    if (healedMs.size > 0) update();
+  });
+  for (const leave of [leaveEvents, leaveChanges]) over.addEventListener('abort', leave);
+  return new Excuse(probe.limits, update);
+}
+
+export function topologyOf({ supervisor, observer }: Run): Topology {
+  const { processes: facts, calls = [] } = observer.observation();
+  const processes = supervisor.processes.map(({ spec, starts }): Peer => {
+    const { name, entry, port, dependsOn } = spec;
+    const peer = { name, port, dependsOn };
+    if (spec.endpoint !== null) return { ...peer, type: 'etcd', group: etcdCluster };
+    const cluster = facts.find((one) => one.name === name)?.member?.clusterId;
+    if (cluster != null) return { ...peer, type: 'member', group: cluster };
+    return { ...peer, type: spec.ready.type === 'finished' || starts === 0 ? 'task' : 'service', group: entry };
+  });
+  return { processes, calls };
+}

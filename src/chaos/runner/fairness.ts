@@ -1,0 +1,139 @@
+/** Decides when no application could keep the limits of a probe, for scenarios with `fair: true`. Pure. */
+import { quorumOf } from '../../base/quorum.ts';
+import { shellWords } from '../../base/shell-word.ts';
+import type { Harm } from '../../faults/kind.ts';
+import { parseFault } from '../../faults/parse.ts';
+import { isInjection, kindOf } from '../../faults/table.ts';
+import { durationText } from '../../supervisor/observe/event-text.ts';
+import type { FaultFacts } from '../../supervisor/observe/model.ts';
+import { isInstanceOf, type PolledProbe, type ProbeLimits } from '../scenario/scenario.ts';
+import { calledBy, groupsOf, isInCluster, type Peer, peersIn, type Topology } from '../topology.ts';
+import type { Attempt } from './probe-tally.ts';
+
+/** A probe without a limit on its outages has this long to come back after a heal. */
+export const comebackMs = 10_000;
+/** The verdict on a probe that has not come back has these words. */
+export const notBack = 'after the heal';
+/** A good answer sooner than this after a heal does not end the comeback, because other connections may still be broken. */
+const steadyMs = 1_000;
+
+type Fault = Pick<FaultFacts, 'command' | 'targets' | 'links' | 'healsMs'>;
+type Probe = Pick<PolledProbe, 'question' | 'limits' | 'needs'>;
+
+/** Whether these faults excuse the probe. `asked` are the processes whose ports it names. */
+export function isExcused(probe: Probe, asked: readonly Peer[], topology: Topology, faults: readonly Fault[]): boolean {
+  const rolling = faults.find((fault) => harmOf(fault) === 'stops-in-turn');
+  if (rolling !== undefined) {
+    const others = faults.filter((fault) => fault !== rolling);
+    const turns = rolling.targets.map((name) => ({ ...rolling, command: `stop ${name}`, targets: [name] }));
+    return turns.some((turn) => isExcused(probe, asked, topology, [turn, ...others]));
+  }
+  const { question, limits, needs } = probe;
+  const allowed = topology.processes.filter(
+    ({ name, group }) => needs?.some((need) => need === group || isInstanceOf(name, need)) ?? true,
+  );
+  // Nobody sees whom a command calls.
+  const isOpaque = question.type === 'command' || asked.length === 0;
+  const groups = needs !== undefined || isOpaque ? groupsOf(allowed) : [];
+  const dependencies = new Map(topology.processes.map((peer) => [peer, dependenciesOf(peer, topology, allowed)]));
+  const having = (harm: Harm) => faults.filter((fault) => harmOf(fault) === harm);
+
+  const stopped = having('stops-cluster').flatMap(({ targets }) => targets);
+  const stoppedGroups = groupsOf(topology.processes.filter(({ name }) => stopped.includes(name)));
+  const running = topology.processes.filter(
+    ({ name, group }) => !stoppedGroups.includes(group) && !having('stops').some((fault) => hits(fault, name)),
+  );
+  const working = workingOf(running, dependencies, topology, having('stops'));
+  const isWorking = (peer: Peer) => working.has(peer);
+  if (!asked.every(isWorking) || groups.some((group) => !hasMajority(topology, group, isWorking))) return true;
+
+  if (having('slows').some((fault) => asked.some(({ name }) => hits(fault, name)))) return true;
+  const hindering = [
+    // A limit on latency is a promise about slow dependencies, except for those that the probe says it needs.
+    ...(limits.latency === null || needs !== undefined ? having('slows') : []),
+    // A command checks results, and one lost answer is no reason for a wrong one.
+    ...having('resets').filter(({ healsMs }) => question.type !== 'command' || healsMs !== null),
+  ];
+  const used = new Set([...asked, ...groups.flatMap((group) => peersIn(topology, group))]);
+  for (const peer of used)
+    for (const other of dependencies.get(peer)?.flatMap((group) => peersIn(topology, group)) ?? []) used.add(other);
+  const names = [...used].map(({ name }) => name);
+  return hindering.some(
+    (fault) =>
+      names.some((name) => hits(fault, name)) ||
+      fault.links.some(({ from, to }) => names.includes(from) && names.includes(to)),
+  );
+}
+
+/** Returns the groups that a process calls, waits for at its start, or is a member of. */
+function dependenciesOf(peer: Peer, topology: Topology, allowed: readonly Peer[]): readonly string[] {
+  const awaited = topology.processes.filter(({ name, group }) => peer.dependsOn.includes(name) && group !== peer.group);
+  const all = [...calledBy(topology, peer.name), ...awaited, ...(isInCluster(peer) ? [peer] : [])];
+  return groupsOf(all).filter((group) => allowed.some((one) => one.group === group));
+}
+
+/** Returns those that reach a working majority of each group that they depend on. */
+function workingOf(
+  running: readonly Peer[],
+  dependencies: ReadonlyMap<Peer, readonly string[]>,
+  topology: Topology,
+  cuts: readonly Fault[],
+): ReadonlySet<Peer> {
+  const cut = new Set(cuts.flatMap(({ links }) => links.flatMap(({ from, to }) => [`${from}>${to}`, `${to}>${from}`])));
+  const working = new Set(running);
+  const reaches = ({ name }: Peer, group: string) =>
+    hasMajority(topology, group, (other) => working.has(other) && !cut.has(`${name}>${other.name}`));
+  for (;;) {
+    const stuck = [...working].filter((peer) => dependencies.get(peer)?.some((group) => !reaches(peer, group)));
+    if (stuck.length === 0) return working;
+    for (const peer of stuck) working.delete(peer);
+  }
+}
+
+function hasMajority(topology: Topology, group: string, counts: (peer: Peer) => boolean): boolean {
+  const peers = peersIn(topology, group);
+  return peers.filter(counts).length >= quorumOf(peers.length);
+}
+
+/** Whether a fault is on the process itself, and not on its links. */
+function hits({ links, targets }: Fault, name: string): boolean {
+  return links.length === 0 && targets.includes(name);
+}
+
+function harmOf({ command }: Fault): Harm {
+  const parsed = parseFault(shellWords(command) ?? []);
+  return parsed.ok && isInjection(parsed.value) ? (kindOf(parsed.value).harm?.(parsed.value) ?? 'stops') : 'none';
+}
+
+/** Takes out the attempts of one probe that faults excuse, and counts an outage that outlasts them from the heal. */
+export class Excuse {
+  readonly #limits: ProbeLimits;
+  readonly #excusedUntilMs: () => number;
+  /** The last heal after which the probe has come back, or has missed its limit. */
+  #settledMs = Number.NEGATIVE_INFINITY;
+
+  /** `excusedUntilMs` returns the last moment at which faults have excused the probe: minus infinity before the first. */
+  constructor(limits: ProbeLimits, excusedUntilMs: () => number) {
+    this.#limits = limits;
+    this.#excusedUntilMs = excusedUntilMs;
+  }
+
+  /** Returns the attempt as it counts, or null if it is excused. */
+  weigh(attempt: Attempt): Attempt | null {
+    const { askedMs, answeredMs, answer } = attempt;
+    const { outageMs, latency } = this.#limits;
+    const healMs = this.#excusedUntilMs();
+    if (healMs <= this.#settledMs) return attempt;
+    const tookMs = answeredMs - askedMs;
+    if (answer.ok && tookMs <= Math.min(latency?.ms ?? tookMs, outageMs ?? tookMs)) {
+      if (askedMs >= healMs + steadyMs) this.#settledMs = healMs;
+      return attempt;
+    }
+    const limitMs = outageMs ?? comebackMs;
+    if (answeredMs - healMs <= limitMs) return null;
+    this.#settledMs = healMs;
+    const reason = answer.ok ? `answered only after ${durationText(tookMs)}` : answer.error;
+    const error = `not back ${durationText(limitMs)} ${notBack}: ${reason}`;
+    return { askedMs: healMs, answeredMs, answer: { ok: false, error } };
+  }
+}

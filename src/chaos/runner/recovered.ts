@@ -1,0 +1,30 @@
+/** The step `wait: recovered`, after which the next fault meets a whole application. */
+import { readinessNow } from '../../run/ready.ts';
+import type { Run } from '../../run/run.ts';
+import type { Observation } from '../../supervisor/observe/model.ts';
+import { clockMs } from '../recording/recorder.ts';
+
+/** Clients connect again in this time, and may fail only then. */
+const quietMs = 1_500;
+
+type ProblemOf = (now: Observation) => string | null;
+
+/**
+ * Returns a function that says what has not recovered, or null. Use each for one wait. `goodMs` tells by the name of each probe when it
+ * last asked, if that answer was good.
+ */
+export function recoveredCheck(run: Run, caughtUp: ProblemOf, goodMs: ReadonlyMap<string, number | null>): ProblemOf {
+  let wholeMs: number | null = null;
+  return (now) => {
+    if (wholeMs === null) {
+      const readiness = readinessNow(run.supervisor.processes.filter((one) => one.spec.endpoint === null && !one.over));
+      const problem = caughtUp(now) ?? (readiness.type === 'ready' ? null : readiness.reason);
+      if (problem !== null) return problem;
+      wholeMs = clockMs();
+    }
+    const dueMs = wholeMs + quietMs;
+    const [name] = [...goodMs].find(([, atMs]) => atMs === null || atMs < dueMs) ?? [];
+    if (name !== undefined) return `the probe ${name} has no good answer yet`;
+    return clockMs() < dueMs ? 'the processes have only just come back' : null;
+  };
+}
