@@ -3,6 +3,7 @@
  * depends neither on the length of the history nor on the order of its lines. Pure.
  */
 import { parseObject } from '../../base/json-check.ts';
+import { operationsOf } from '../check/workloads/history.ts';
 
 export interface LoadBucket {
   readonly fromMs: number;
@@ -44,7 +45,13 @@ const binGrowth = 1.1;
 const binMinMs = 0.05;
 const binsMax = 180;
 
-const requestTypes: ReadonlySet<unknown> = new Set(['put', 'get', 'delete', 'txn']);
+const requestTypes: ReadonlySet<unknown> = new Set([
+  'put',
+  'get',
+  'delete',
+  'txn',
+  ...Object.values(operationsOf).flat(),
+]);
 
 export class LoadMeter {
   #widthMs = widthMinMs;

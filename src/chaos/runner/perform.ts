@@ -37,6 +37,7 @@ import { StepContext } from './step-context.ts';
 import { checkOf, StepRunner } from './steps.ts';
 import { unbuffering } from './unbuffered.ts';
 import { startUserLoad } from './user-load.ts';
+import { startWorkload } from './workload.ts';
 
 /** How long the cluster may take to be whole again after the last fault. */
 const recoveryMs = 30_000;
@@ -385,6 +386,16 @@ class ScenarioRun {
     if (load.type === 'command') {
       this.#load = startUserLoad(load.command, history, this.#context);
       return true;
+    }
+    if (load.type === 'workload') {
+      this.#request.progress.begin('try the client without faults', 0);
+      const started = await startWorkload({ plan: load.plan, seed, history }, this.#context);
+      if (started.ok) this.#load = started.value;
+      else if (!this.#request.interrupted.aborted) {
+        this.#check(checkResult('load', 'inconclusive', started.error));
+        await this.#checkCrashes();
+      }
+      return started.ok;
     }
     const target = await firstCluster(this.#run);
     this.#loaded = [...this.#context.members].flatMap(([name, { url }]) =>

@@ -97,6 +97,11 @@ export class StepContext {
     };
   }
 
+  /** Where programs of the user run, the folder for their output, and the variables that they get. */
+  get place() {
+    return { cwd: this.#options.cwd, logs: this.#options.logs, variables: this.#variables() };
+  }
+
   poll(): Promise<Observation> {
     return this.run.observer.poll(pollTimeoutMs);
   }

@@ -13,6 +13,7 @@ import type { LoadPlan } from '../load/api.ts';
 import { loadPlan, usualLoad } from '../load/plan.ts';
 import { probeComplaints, probeOf } from './parse-probes.ts';
 import { parseSteps, stepExpectationsOf } from './parse-steps.ts';
+import { isWorkload, workloadComplaints, workloadPlanOf } from './parse-workload.ts';
 import {
   type AppPlan,
   type ClusterPlan,
@@ -42,6 +43,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     ...emptyComplaints(data),
     ...appComplaints(data),
     ...loadComplaints(data),
+    ...workloadComplaints(data),
     ...setup.complaints,
     ...probes.flatMap(([name, probe]) => [...probeComplaints(name, probe)]),
     ...complaints,
@@ -56,7 +58,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     explore: exploreOf(data.explore ?? {}),
     cluster: clusterOf(data.cluster ?? {}),
     app: appOf(data),
-    load: loadOf(data.load),
+    load: loadOf(data),
     setup: setup.steps,
     probes: probes.map(([name, probe]) => probeOf(name, probe)),
     steps,
@@ -86,6 +88,7 @@ function keysAt(path: YamlPath): readonly string[] {
   if (path.length === 0) return knownKeys.file;
   if (path.join('.') === 'explore') return knownKeys.explore;
   if (path.length === 2 && path[0] === 'probes') return knownKeys.probe;
+  if (path.length === 3 && path[0] === 'load') return knownKeys.request;
   if (path.join('.') === 'cluster.auth') return knownKeys.auth;
   if (path[0] === 'cluster' && path[1] === 'faults') return commandKeysAt(path.slice(2));
   if (typeof last === 'number') return knownKeys.step;
@@ -126,6 +129,7 @@ function* loadComplaints({ load, expect = {} }: RawScenario): Generator<Complain
     yield { path: ['expect', untested], target: 'key', message, hint: `leave out ${untested}, or load: false` };
     return;
   }
+  if (isWorkload(load)) return;
   const others = Object.keys(load).filter((key) => key !== 'command');
   const [other] = others;
   if (load.command !== undefined && other !== undefined) {
@@ -189,15 +193,19 @@ function hasFixedPort(text: string): boolean {
   return isFixed && !/\$\{?(?:PORT|CLUSTERCTL_PORT_APP)\b/.test(text);
 }
 
-function loadOf(load: RawScenario['load']): LoadChoice {
+function loadOf({ load, expect = {} }: RawScenario): LoadChoice {
   if (load === false) return { type: 'none' };
+  if (load?.workload !== undefined)
+    return { type: 'workload', plan: workloadPlanOf(load.workload, load, expect, rateOf(load.rate)) };
   if (load?.command !== undefined) return { type: 'command', command: load.command };
   return { type: 'plan', plan: load === undefined ? loadPlan(usualLoad) : planOf(load), isDefault: load === undefined };
 }
 
 function planOf(load: Exclude<NonNullable<RawScenario['load']>, false>): LoadPlan {
-  const { command: _, timeout, watchers, clients, keys, valueBytes, ...rates } = load;
-  const perSecond = Object.fromEntries(Object.entries(rates).map(([name, rate]) => [name, rateOf(rate)]));
+  const { timeout, watchers, clients, keys, valueBytes } = load;
+  const perSecond = Object.fromEntries(
+    [...operations, 'compactions' as const].map((name) => [name, rateOf(load[name])]),
+  );
   const timeoutMs = timeout === undefined ? undefined : timeMs(timeout);
   return loadPlan({ ...perSecond, watchers, clients, keys, valueBytes, timeoutMs });
 }

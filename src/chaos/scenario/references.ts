@@ -16,6 +16,7 @@ import {
   type Step,
   type StepExpectations,
 } from './scenario.ts';
+import { workloadReferences } from './workload-references.ts';
 
 /** What the run of a scenario will have. */
 export interface RunContents {
@@ -54,6 +55,7 @@ export function referenceComplaints(scenario: Scenario, run: RunContents): reado
     ...scenario.probes.flatMap((probe) => probeReferences(probe, run)),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
     ...needsComplaints(scenario, run),
+    ...(scenario.load.type === 'workload' ? workloadReferences(scenario.load.plan, run) : []),
     ...restoreComplaints(scenario, run),
     ...rotationComplaints(scenario),
     ...fsyncComplaints(scenario),
@@ -125,8 +127,8 @@ function* restoreComplaints({ setup, steps, load }: Scenario, { hasEtcd }: RunCo
     else if (action.command.type === 'snapshot') hasSnapshot = true;
     else if (!hasSnapshot)
       yield { ...at, message: 'there is no snapshot to restore', hint: 'add the step fault: snapshot before' };
-    else if (load.type === 'command' && path[0] === 'steps') {
-      const message = 'the history of load.command cannot be checked across a restore';
+    else if ((load.type === 'command' || load.type === 'workload') && path[0] === 'steps') {
+      const message = `the history of load.${load.type} cannot be checked across a restore`;
       yield { ...at, message, hint: 'use the built-in load, or start your program with run' };
     }
   }

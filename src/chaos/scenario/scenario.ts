@@ -7,6 +7,7 @@ import type { ReleaseName } from '../../etcd/releases.ts';
 import type { WrittenCommands } from '../../faults/remote/read-commands.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import type { LoadPlan } from '../load/api.ts';
+import type { WorkloadPlan } from '../load/workloads/plan.ts';
 
 export interface Scenario {
   readonly name: string;
@@ -88,6 +89,7 @@ export type LoadChoice =
   | { readonly type: 'none' }
   /** `isDefault`: the scenario says nothing about its load. */
   | { readonly type: 'plan'; readonly plan: LoadPlan; readonly isDefault: boolean }
+  | { readonly type: 'workload'; readonly plan: WorkloadPlan }
   /** A program of the user, which writes its own history. */
   | { readonly type: 'command'; readonly command: string };
 

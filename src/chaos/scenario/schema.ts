@@ -5,6 +5,7 @@ import { parseDuration } from '../../base/duration.ts';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandsSchema } from '../../faults/remote/read-commands.ts';
 import { addressees, milestones } from './scenario.ts';
+import { guaranteeKeys, requestSchema, workloadKeys } from './workload-schema.ts';
 
 const timeMaxMs = 24 * 60 * 60 * 1000;
 const repeatMax = 10_000;
@@ -116,6 +117,7 @@ const finalExpectations = {
     .enum(['always', 'per-term'], { error: 'expected always or per-term' })
     .optional()
     .describe('No two members claim to lead at the same time (always), or in the same term (per-term)'),
+  ...guaranteeKeys,
   writeGap: limit('The longest time without an acknowledged write').optional(),
   ...stepExpectations,
 };
@@ -210,6 +212,9 @@ const loadSchema = z.strictObject(
       'A program of your own, which writes a history to the file in CLUSTERCTL_HISTORY',
       commandError,
     ).optional(),
+    ...workloadKeys,
+    rate: rate('With workload: the operations of all clients (default 100/s)'),
+    settleWithin: time('With workload: how long the first and final reads wait for nodes (default 30s)').optional(),
   },
   { error: 'expected operations, as in { puts: 50/s, watchers: 3 }, or false' },
 );
@@ -447,6 +452,7 @@ export const knownKeys = {
   explore: Object.keys(exploreSchema.shape),
   auth: ['password'],
   load: Object.keys(loadSchema.shape),
+  request: Object.keys(requestSchema.shape),
   run: ['command', 'env', 'ready', 'readyWithin'],
   probe: Object.keys(probeSchema.shape),
   step: Object.keys(stepSchema.shape),

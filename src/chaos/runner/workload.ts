@@ -1,0 +1,129 @@
+/** Joins a workload to a run: finds its nodes, and gives clients their way to each, from outside or inside its partition. */
+import { closeSync, fstatSync, openSync } from 'node:fs';
+import { join } from 'node:path';
+import { invariant } from '../../base/assert.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { runShell } from '../../base/shell.ts';
+import { messageOf } from '../../base/thrown.ts';
+import { seenBy } from '../../run/own-addresses.ts';
+import { portVariables } from '../../run/variables.ts';
+import { etcdCluster } from '../../supervisor/config/clusters.ts';
+import { endStrays } from '../../supervisor/process/end-strays.ts';
+import { taggedEnvironment } from '../../supervisor/process/group.ts';
+import { describeExit } from '../../supervisor/process/machine.ts';
+import type { ProcessSpec } from '../../supervisor/process/spec.ts';
+import type { RunningLoad } from '../load/api.ts';
+import { HttpConnection } from '../load/workloads/http-connection.ts';
+import { type ClientProgram, LineConnection } from '../load/workloads/line-connection.ts';
+import type { StoreNode, WorkloadPlan } from '../load/workloads/plan.ts';
+import { WorkloadRun, type WorkloadSpec } from '../load/workloads/workload-run.ts';
+import { lastWords } from './program.ts';
+import type { StepContext } from './step-context.ts';
+
+type Variables = Readonly<Record<string, string>>;
+
+/** Resolves when the first pass is over. The error says what that has found, or why the workload cannot start. */
+export async function startWorkload(
+  spec: Omit<WorkloadSpec, 'nodes'>,
+  context: StepContext,
+): Promise<Result<Pick<RunningLoad, 'finish' | 'close'>, string>> {
+  const { plan } = spec;
+  const { interrupted, run } = context;
+  const chosen = run.supervisor.processes.map((one) => one.spec).filter((one) => isNode(one, plan));
+  if (chosen.length === 0) return err('load.nodes names no process that runs here');
+  if (plan.from !== 'outside' && chosen.some(({ endpoint }) => endpoint !== null))
+    return err('a client cannot share the links of an etcd: leave out load.from');
+  let load: WorkloadRun | undefined;
+  try {
+    const nodes = await Promise.all(chosen.map((node) => storeNode(node, plan, context)));
+    interrupted.throwIfAborted();
+    load = new WorkloadRun({ ...spec, nodes });
+    interrupted.addEventListener('abort', () => load?.cancel());
+    await load.start();
+    return ok(load);
+  } catch (error) {
+    await load?.close();
+    return err(messageOf(error));
+  }
+}
+
+function isNode({ name, entry, membership, endpoint }: ProcessSpec, { nodes }: WorkloadPlan): boolean {
+  if (nodes === null) return membership !== undefined;
+  return nodes.some((one) => [name, entry, endpoint === null ? membership?.cluster : etcdCluster].includes(one));
+}
+
+async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepContext): Promise<StoreNode> {
+  const { name, launcher } = node;
+  const { client, workload } = plan;
+  const { relay, supervisor } = context.run;
+  const specs = supervisor.processes.map(({ spec }) => spec);
+  const real = portVariables(specs);
+  // A program under the node's own launcher needs no other addresses. Without a relay, no link has a fault.
+  const isDirect = relay === null || plan.from === 'outside' || (client.type === 'program' && launcher !== undefined);
+  const inside = isDirect ? real : portVariables(await seenBy(name, specs, relay));
+  const own = nodeVariables(node);
+  return {
+    name,
+    connect(side) {
+      if (client.type === 'program') {
+        const way = side === 'inside' ? { launcher, env: { ...inside, ...own } } : { launcher: undefined, env: own };
+        return new LineConnection(startClient(client.command, name, way, context));
+      }
+      const route = side === 'inside' && !isDirect ? routeThrough(real, inside) : ok;
+      return new HttpConnection({ ...client, workload, variables: { ...context.place.variables, ...own }, route });
+    },
+  };
+}
+
+/** Returns NODE, NODE_PORT, and NODE_PORT_NAME for each named port. The port of an etcd is that of its clients. */
+function nodeVariables(node: ProcessSpec): Variables {
+  const ports = Object.entries(portVariables([{ ...node, name: 'node', entry: 'node' }]));
+  const [, etcdPort] = /:(\d+)\/?$/.exec(node.endpoint?.url ?? '') ?? [];
+  return {
+    NODE: node.name,
+    ...Object.fromEntries(ports.map(([name, port]) => [name.replace('CLUSTERCTL_PORT_NODE', 'NODE_PORT'), port])),
+    ...(etcdPort !== undefined && { NODE_PORT: etcdPort }),
+  };
+}
+
+/** Leads each port of the run to its place in the relay. A redirect may name either of the two. */
+function routeThrough(real: Variables, relayed: Variables): (port: number) => Result<number, string> {
+  return (port) => {
+    const name = Object.keys(real).find((one) => [real[one], relayed[one]].includes(String(port)));
+    if (name !== undefined) return ok(Number(relayed[name]));
+    return err(`a request to port ${port} would escape the partition: name that port in clusterctl.yaml`);
+  };
+}
+
+/** Starts a client program. Under a node's launcher, the tap takes its connections for those of that node. */
+function startClient(
+  command: string,
+  node: string,
+  way: { readonly launcher: readonly string[] | undefined; readonly env: Variables },
+  { place, run }: StepContext,
+): ClientProgram {
+  const tag = run.supervisor.newTag();
+  const log = join(place.logs, `client-of-${node}.log`);
+  const errors = openSync(log, 'a');
+  const logStart = fstatSync(errors).size;
+  const shell = runShell(way.launcher === undefined ? command : 'exec "$@"', {
+    cwd: place.cwd,
+    env: taggedEnvironment({ PYTHONUNBUFFERED: '1', ...process.env, ...place.variables, ...way.env }, tag),
+    stdio: ['pipe', 'pipe', errors],
+    args: way.launcher === undefined ? [] : ['sh', ...way.launcher, '/bin/sh', 'sh', '-c', command],
+  });
+  closeSync(errors);
+  const { stdin: input, stdout: output } = shell.child;
+  invariant(input !== null && output !== null, 'a client has pipes');
+  const closed = new Promise((resolve) => output.once('close', resolve));
+  const ended = Promise.all([shell.exited, closed]).then(([exit]) =>
+    [`${command} ${describeExit(exit)}`, lastWords({ log, logStart })].filter(Boolean).join(': '),
+  );
+  const kill = async () => {
+    shell.kill('SIGKILL');
+    await endStrays(tag, 0, AbortSignal.abort());
+    output.destroy();
+    await ended;
+  };
+  return { input, output, ended, kill };
+}
