@@ -16,6 +16,7 @@ import { sidesOf } from '../scenario/sides.ts';
 import { checkResult } from './judge.ts';
 import { getPage } from './page.ts';
 import { lastWords } from './program.ts';
+import type { Stalls } from './stalls.ts';
 import type { StepContext } from './step-context.ts';
 
 /** How long expectations may take to come true after a step without a time of its own. */
@@ -33,6 +34,8 @@ const againMs = 50;
 const cutShortMs = 20;
 /** Commands are repeated less often, because each one is a new process. */
 const commandAgainMs = 500;
+/** Shorter stalls of the machine can explain that no answer came in time, but not a wrong one. */
+const harmfulStallMs = 1_000;
 const tooSoon = 'the fault is over too soon to tell';
 
 type Asked = Pick<StepContext, 'interrupted' | 'members' | 'prefix' | 'expand' | 'poll' | 'start' | 'end' | 'stalls'>;
@@ -97,7 +100,7 @@ async function checkSide(
   if (problem != null && agreeing.size < enough) {
     const result = failures.resultOf(title, problem, '');
     // No stall excuses a write that was acknowledged.
-    return expected === 'accepts' ? context.stalls.excuse(result) : result;
+    return expected === 'accepts' ? failures.excuse(result, context.stalls) : result;
   }
   const verb = agreeing.size === 1 ? expected : expected.replace(/s$/, '');
   const listed = names.filter((name) => agreeing.has(name)).join(', ');
@@ -122,6 +125,12 @@ class Failures {
   resultOf(name: string, problem: Problem, met: string): CheckResult {
     const when = { fromMs: problem === null ? this.#lastMs : this.#startMs, toMs: clockMs() };
     return { ...checkResult(name, problem?.outcome ?? 'passed', problem?.text ?? met + this.#note), when };
+  }
+
+  /** Returns the result, which is inconclusive instead of failed if stalls explain it. */
+  excuse(result: CheckResult, stalls: Stalls): CheckResult {
+    const stalledMs = stalls.within({ fromMs: this.#startMs, toMs: clockMs() });
+    return this.#count > 0 && stalledMs < harmfulStallMs ? result : stalls.excuse(result);
   }
 
   /** What to append to the detail of a passed check. Empty if the first attempt passed. */
@@ -213,7 +222,7 @@ async function checkHttp(url: string, expected: number, context: Asked, endMs: n
   };
   const failures = new Failures();
   const problem = await untilMet(ask, { endMs, signal, failures });
-  return context.stalls.excuse(failures.resultOf(`http ${url}`, problem, `answers with ${expected}`));
+  return failures.excuse(failures.resultOf(`http ${url}`, problem, `answers with ${expected}`), context.stalls);
 }
 
 async function checkCommand(command: string, context: Asked, endMs: number, lastMs: number): Promise<CheckResult> {
@@ -228,5 +237,5 @@ async function checkCommand(command: string, context: Asked, endMs: number, last
   };
   const failures = new Failures();
   const problem = await untilMet(ask, { endMs, lastMs, pauseMs: commandAgainMs, signal, failures });
-  return context.stalls.excuse(failures.resultOf(`command ${command}`, problem, output));
+  return failures.excuse(failures.resultOf(`command ${command}`, problem, output), context.stalls);
 }

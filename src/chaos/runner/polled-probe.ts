@@ -72,7 +72,7 @@ export async function pollProbe(
       if (counted === null) for (const one of [tally, unstalled]) one.excuse(attempt);
       else {
         tally.add(counted);
-        if (!isSpoiled(counted, probe.timeoutMs, stalls)) unstalled.add(withoutStalls(counted, stalls));
+        if (!isSpoiled(counted, stalls)) unstalled.add(withoutStalls(counted, stalls));
       }
       onAttempt?.(counted?.answer.ok ? counted.askedMs : null, unstalled.isViolated);
       const isAwaited = counted === null && clockMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);
@@ -98,8 +98,7 @@ export async function pollProbe(
 }
 
 /** Whether a stall may have made the attempt run out of time. */
-function isSpoiled({ askedMs, answeredMs, answer }: Attempt, timeoutMs: number, stalls: Stalls): boolean {
-  const hasRunOut = !answer.ok && answeredMs - askedMs >= timeoutMs - earlyMs;
+function isSpoiled({ askedMs, answeredMs, hasRunOut = false }: Attempt, stalls: Stalls): boolean {
   return hasRunOut && stalls.explain({ fromMs: askedMs, toMs: answeredMs });
 }
 
@@ -126,7 +125,8 @@ async function ask(probe: PolledProbe, context: ProbeContext, signal: AbortSigna
     const address = context.expand(question.address);
     const askedMs = clockMs();
     const answer = await askAddress(question, address, timeoutMs, signal);
-    return { askedMs, answeredMs: clockMs(), answer };
+    const answeredMs = clockMs();
+    return { askedMs, answeredMs, answer, hasRunOut: !answer.ok && answeredMs - askedMs >= timeoutMs - earlyMs };
   }
   const askedMs = clockMs();
   const program = context.startAppending(question.command, `probe-${name}`);
@@ -136,7 +136,7 @@ async function ask(probe: PolledProbe, context: ProbeContext, signal: AbortSigna
   if (exit?.code === 0) return { askedMs, answeredMs, answer: ok(undefined) };
   const ended = exit === null ? `not done within ${durationText(timeoutMs)}` : describeExit(exit);
   const words = lastWords(program);
-  return { askedMs, answeredMs, answer: err(words === '' ? ended : `${ended}: ${words}`) };
+  return { askedMs, answeredMs, answer: err(words === '' ? ended : `${ended}: ${words}`), hasRunOut: exit === null };
 }
 
 /** `address` has its variables replaced. */

@@ -14,6 +14,8 @@ export interface Attempt {
   /** When the answer came, or the probe gave up. */
   readonly answeredMs: number;
   readonly answer: Result<void, string>;
+  /** The probe has waited in vain, as opposed to getting a wrong answer. */
+  readonly hasRunOut?: boolean;
   /** The run only waits for late harm. A good answer then must not improve the shares of the time under faults. */
   readonly isSettling?: boolean;
 }

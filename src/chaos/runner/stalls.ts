@@ -15,19 +15,14 @@ const spoilingShare = 0.25;
 type Judged = Pick<CheckResult, 'outcome' | 'detail' | 'when'>;
 
 export class Stalls {
-  readonly #nowMs: () => number;
   readonly #spans: Span[] = [];
   #totalMs = 0;
   #tickedMs = 0;
   /** Null while nothing is measured. */
   #timer: NodeJS.Timeout | null = null;
 
-  constructor(nowMs = clockMs) {
-    this.#nowMs = nowMs;
-  }
-
   start(): void {
-    this.#tickedMs = this.#nowMs();
+    this.#tickedMs = clockMs();
     this.#timer = setInterval(() => this.#tick(), tickMs).unref();
   }
 
@@ -68,7 +63,7 @@ export class Stalls {
 
   #tick(): void {
     if (this.#timer === null) return;
-    const [dueMs, nowMs] = [this.#tickedMs + tickMs, this.#nowMs()];
+    const [dueMs, nowMs] = [this.#tickedMs + tickMs, clockMs()];
     this.#tickedMs = nowMs;
     if (nowMs - dueMs <= lateMs) return;
     this.#spans.push({ fromMs: dueMs, toMs: nowMs });

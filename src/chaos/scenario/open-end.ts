@@ -3,7 +3,7 @@ import { type Injection, isInjection, kindOf } from '../../faults/table.ts';
 import type { Scenario, Step } from './scenario.ts';
 
 /** Such a fault is kept this much longer than a probe may be down, and at most for `holdMaxMs`. */
-const beyondMs = 1_000;
+const beyondMs = 3_000;
 const holdMaxMs = 60_000;
 
 export interface OpenFault {

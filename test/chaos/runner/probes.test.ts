@@ -53,6 +53,12 @@ describe('the verdict on a probe', () => {
     expect(`${outcome}: ${detail}`.slice(0, expected.length)).toBe(expected);
   });
 
+  it('is not improved by the good answers while the application settles', () => {
+    const tally = tallyOf('.x', { goodPercent: 60 });
+    tally.add({ askedMs: 200, answeredMs: 210, answer: ok(undefined), isSettling: true });
+    expect(tally.verdict().detail).toMatch(/^good 50% of the time/);
+  });
+
   it('keeps a limited number of outages, and still judges each by itself', () => {
     expect(tallyOf('.xx.', {}).bad).toEqual([{ fromMs: 100, toMs: 310 }]);
     const tally = tallyOf('x.'.repeat(spansMax + 1), { outageMs: 110 });
