@@ -96,7 +96,7 @@ interface Traits<C extends Command> {
   /** Processes may exit because of the fault, although it does not keep them down. */
   readonly causesExits?: true;
   /** Whether the fault explains that its process has exited without being told to. If absent, such an exit is a crash. */
-  explainsExit?(exit: { readonly isMember: boolean; readonly isHealed: boolean }): boolean;
+  explainsExit?(exit: { readonly isMember: boolean; readonly isHealed: boolean }, command: C): boolean;
   /** The fault changes the whole cluster, and is refused while another one with this trait is in progress. */
   readonly isExclusive?: true;
   /** The fault suspends and resumes its process all the time, which must not be shown as paused. */

@@ -1,6 +1,9 @@
 /** Notices the processes that end although no step or fault has asked for it, and judges them. */
 
-import { faultKinds } from '../../faults/table.ts';
+import { shellWords } from '../../base/shell-word.ts';
+import { parseFault } from '../../faults/parse.ts';
+import { isInjection, kindOf } from '../../faults/table.ts';
+
 import type { Run } from '../../run/run.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
@@ -98,10 +101,13 @@ export function isCausedByFault({ name, isMember, atMs }: Crash, events: readonl
   );
   return events.some((event) => {
     if (event.type !== 'fault-injected') return false;
-    const { id, type, targets, injectedMs } = event.fault;
+    const { id, command, targets, injectedMs } = event.fault;
     if (!targets.includes(name) || injectedMs > atMs) return false;
-    const kind = faultKinds.find((one) => one.type === type);
-    return kind?.explainsExit?.({ isMember, isHealed: healedBefore.includes(id) }) === true;
+    const parsed = parseFault(shellWords(command) ?? []);
+    if (!parsed.ok || !isInjection(parsed.value)) return false;
+    return (
+      kindOf(parsed.value).explainsExit?.({ isMember, isHealed: healedBefore.includes(id) }, parsed.value) === true
+    );
   });
 }
 

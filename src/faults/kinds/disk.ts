@@ -60,7 +60,7 @@ export const disk: FaultKind<DiskCommand> = {
     return ok(planOn(name, command, [...(syncs === '' ? [] : [`syncs of ${name} ${syncs}`]), ...full].join(', and ')));
   },
   keepsDown: isFatal,
-  explainsExit: ({ isMember, isHealed }) => isMember && !isHealed,
+  explainsExit: ({ isMember, isHealed }, command) => isMember && !isHealed && isFatal(command),
   // A member that somebody has stopped stays down.
   bringsBack: (command, { isWanted, wasEndedByFault }) => isFatal(command) && (isWanted || wasEndedByFault),
   isTiedToEtcd: true,

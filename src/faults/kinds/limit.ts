@@ -88,7 +88,8 @@ export const limit: FaultKind<LimitCommand> = {
     return ok(planOn(name, command, `${name} ${text}`));
   },
   causesExits: true,
-  explainsExit: ({ isHealed }) => !isHealed,
+  // Few programs can survive without memory, and etcd ends on purpose if it cannot open its log. Others have to cope with EMFILE.
+  explainsExit: ({ isMember, isHealed }, { limit }) => !isHealed && (isMember || limit.resource === 'memory'),
   // A process that somebody has stopped stays down.
   bringsBack: (_, { isWanted }) => isWanted,
   isUndone: (hasStarted) => hasStarted,

@@ -7,11 +7,13 @@ const exit = { code: 1, signal: null };
 const crash: Crash = { name: 'worker', isMember: false, exit, atMs: 50, restarts: false, words: 'no space' };
 const restarted = { ...crash, restarts: true };
 
-function fault(type: string, target: string, injectedMs: number, healedMs: number): readonly RunEvent[] {
-  const facts = { id: 'f1', type, command: type, text: '', delayMs: null, targets: [target], links: [] };
+function fault(words: string, target: string, injectedMs: number, healedMs: number): readonly RunEvent[] {
+  const [type = '', ...flags] = words.split(' ');
+  const command = [type, target, ...flags].join(' ');
+  const facts = { id: 'f1', type, command, text: '', delayMs: null, targets: [target], links: [] };
   return [
     { type: 'fault-injected', atMs: injectedMs, fault: { ...facts, injectedMs, effectiveMs: null, healsMs: null } },
-    { type: 'fault-healed', atMs: healedMs, id: 'f1', command: type },
+    { type: 'fault-healed', atMs: healedMs, id: 'f1', command },
   ];
 }
 
@@ -26,11 +28,18 @@ describe('a process that ends by itself', () => {
   });
 
   it('is excused only by a fault that can end it, while that lasts', () => {
-    expect(isCausedByFault(crash, fault('limit', 'worker', 10, 90))).toBe(true);
-    expect(isCausedByFault(crash, fault('limit', 'worker', 10, 20))).toBe(false);
-    expect(isCausedByFault(crash, fault('limit', 'worker', 60, 90))).toBe(false);
-    expect(isCausedByFault(crash, fault('limit', 'web', 10, 90))).toBe(false);
+    expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 10, 90))).toBe(true);
+    expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 10, 20))).toBe(false);
+    expect(isCausedByFault(crash, fault('limit --memory=1M', 'worker', 60, 90))).toBe(false);
+    expect(isCausedByFault(crash, fault('limit --memory=1M', 'web', 10, 90))).toBe(false);
     expect(isCausedByFault(crash, fault('pause', 'worker', 10, 90))).toBe(false);
+  });
+
+  it('is not excused by a fault that only hinders it', () => {
+    const member = { ...crash, name: 'etcd1', isMember: true };
+    expect(isCausedByFault(crash, fault('limit --files', 'worker', 10, 90))).toBe(false);
+    expect(isCausedByFault(member, fault('disk --slow 1s', 'etcd1', 10, 90))).toBe(false);
+    expect(isCausedByFault(member, fault('disk --full', 'etcd1', 10, 90))).toBe(true);
   });
 
   it('is not excused by the restart that it has not survived', () => {
