@@ -7,7 +7,7 @@
 // - index.js is what programs import.
 // - shims/ has these programs under their usual names, for people and for the end of the PATH of supervised processes, so that the tools
 //   that users have of their own come first. path-first/ has only etcd, for the beginning of that PATH.
-// - tap.c is the source of the tap's launcher, which a run with --links compiles.
+// - tap*.c and tap*.h are the sources of the relay's C programs, which a run with --links compiles.
 // - THIRD-PARTY-LICENSES.txt has the licences of all bundled packages.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -191,7 +191,8 @@ for (const shim of ['path-first/etcd', 'shims/etcd', 'shims/etcdctl', 'shims/etc
   await copyFile(join(root, 'scripts', 'shim.sh'), join(dist, shim));
   await chmod(join(dist, shim), 0o755);
 }
-await copyFile(join(root, 'src', 'faults', 'tap', 'tap.c'), join(dist, 'tap.c'));
+for (const source of ['tap.c', 'tap-cuts.c', 'tap-cuts.h', 'tap-drop.c', 'tap-retry.c'])
+  await copyFile(join(root, 'src', 'faults', 'tap', source), join(dist, source));
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 await writeLaunchers(dist, programs);
 for (const program of programs) {

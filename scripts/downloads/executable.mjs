@@ -5,6 +5,12 @@ import { build } from 'esbuild';
 import { fetched, root, run } from './tools.mjs';
 
 const programs = ['clusterctl', 'etcd', 'etcdctl', 'etcdutl'];
+/** The output, sources and flags of each, as in src/run/tap-program.ts. */
+const cPrograms = [
+  ['tap', 'tap.c', 'tap-cuts.c'],
+  ['tap-drop', 'tap-drop.c'],
+  ['tap-retry.so', 'tap-retry.c', '-shared', '-fPIC', '-nostdlib', '-fno-stack-protector'],
+];
 /** The main script is no asset. The library and the scripts that start Node are of no use in the executable. */
 const leftOut = /^dist\/(?:main\.js|index\.|(?:member-)?host\.|shims\/|path-first\/|\.built|THIRD-PARTY)/;
 /** How long a trial of the new executable may take. */
@@ -21,7 +27,8 @@ export async function buildPrograms(node, work) {
   run(node, [join(root, 'scripts', 'build.mjs'), dist], { env: { ...env, NODE_OPTIONS: '' } });
   const cold = programs.find((program) => !existsSync(join(dist, `${program}.cache`)));
   if (cold !== undefined) throw new Error(`${cold} could not be run during the build: npm run build says why`);
-  if (process.platform === 'linux') run('cc', ['-O2', '-s', '-o', join(dist, 'tap'), join(dist, 'tap.c')]);
+  if (process.platform === 'linux')
+    for (const words of cPrograms) run('cc', ['-O2', '-s', '-o', ...words], { cwd: dist });
   const starters = join(root, 'src', 'base', 'launch', 'executable');
   await build({
     entryPoints: [join(starters, 'main.ts'), join(starters, 'thread.ts')],

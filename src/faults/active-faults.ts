@@ -129,8 +129,10 @@ export class ActiveFaults {
     flapping?.end();
   }
 
-  /** Tells that a fault has been applied. */
-  injected({ facts }: ActiveFault): void {
+  /** Tells that a fault has been applied, and what it misses. */
+  injected(active: ActiveFault, gaps: readonly string[] = []): void {
+    active.facts = { ...active.facts, text: [active.facts.text, ...gaps].join('; ') };
+    const { facts } = active;
     this.#note(facts, facts.text);
     this.#options.onEvent({ type: 'fault-injected', atMs: facts.injectedMs, fault: facts });
   }

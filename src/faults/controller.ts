@@ -46,6 +46,8 @@ export interface FaultOutcome {
   readonly faults: readonly FaultFacts[];
   /** Why the injected fault has shown no effect, if that is known. */
   readonly hint?: string;
+  /** See `Plan.doubt`. */
+  readonly doubt?: string;
 }
 
 /** Faults that are being healed. */
@@ -208,7 +210,13 @@ export class FaultController {
     const described = all.map((active) => this.#describe(active));
     const hint = described.find((one) => one.hint !== null)?.hint ?? null;
     const text = described.map(({ line }) => line).join('\n');
-    return ok({ text, faults: all.map(({ facts }) => facts), ...(hint !== null && { hint }) });
+    const doubt = all[0]?.plan.doubt;
+    return ok({
+      text,
+      faults: all.map(({ facts }) => facts),
+      ...(hint !== null && { hint }),
+      ...(doubt !== undefined && { doubt }),
+    });
   }
 
   /** Returns the plan as it will be carried out, unless the fault is impossible in this run. */
@@ -253,7 +261,7 @@ export class FaultController {
       await lift([plan], this.#active.plans, this.#options);
       return applied;
     }
-    this.#active.injected(active);
+    this.#active.injected(active, kind.gaps && (await kind.gaps(plan, this.#options)));
     const polled = new AbortController();
     const observed = this.#observe(active, () => this.#poll(active, isEffective).finally(() => polled.abort()));
     const late = pause(kind.effectTimeoutMs ?? effectTimeoutMs, polled.signal);

@@ -69,6 +69,8 @@ export interface Plan<C extends Command = Command> {
   /** The process that the fault is about. Absent if it is about several. */
   readonly process?: string;
   readonly links?: readonly LinkRule[];
+  /** Why the fault may have hit another process than the user has meant. Its text says that too. */
+  readonly doubt?: string;
   /** It hits a member that runs elsewhere, so the user's commands carry it out. */
   readonly isRemote?: true;
 }
@@ -128,6 +130,8 @@ export interface Immediate<C extends Command> {
   readonly whyUnseen?: string;
   /** Returns what keeps the fault from having any effect in this run, if that is known. */
   hint?(plan: Plan<C>, tools: FaultTools): string | null;
+  /** Called after `apply`. Resolves to a clause for everything that the fault misses. They become a part of its text. */
+  gaps?(plan: Plan<C>, tools: FaultTools): Promise<readonly string[]>;
 }
 
 /** A fault that takes several steps, while other faults come and go. It observes its effect itself, and has its own time limits. */

@@ -19,7 +19,7 @@ export interface Link {
 
 export interface LinkRule extends Link {
   readonly cut: boolean;
-  /** What a cut does to messages and connections. A fabric can hold and reset, but not drop. */
+  /** What a cut does to messages and connections. A fabric cannot drop. The relay drops packets, which TCP sends again. */
   readonly mode: CutMode;
   /** How late each message is, plus or minus up to the jitter. */
   readonly delayMs: number;
@@ -64,4 +64,6 @@ export interface LinkBackend {
   probe?(links: readonly Link[]): Promise<void>;
   /** Says why no connection on any of these links has ever passed the relay, or returns null if one has. */
   whyUnused?(links: readonly Link[]): string | null;
+  /** Resolves to a clause for everything that these rules of the relay miss. Call it when they apply. */
+  gaps?(rules: readonly LinkRule[]): Promise<readonly string[]>;
 }

@@ -5,15 +5,14 @@ import type { Link, LinkBackend, LinkObservation, LinkRule } from './link-backen
 import type { ProxyThread } from './proxy/thread.ts';
 import { firstFailure, type Outcome, success } from './tools.ts';
 
-export interface Carriers {
+export interface Carriers extends Pick<LinkBackend, 'whyUnused' | 'gaps'> {
   /** Supports exactly the bundled members. */
   readonly admin: LinkBackend;
   readonly fabric: Pick<ClusterFabric, 'supports' | 'checkRule'>;
   readonly proxy: Pick<ProxyThread, 'isStarted' | 'ask'>;
-  whyUnused(links: readonly Link[]): string | null;
 }
 
-export function linksOf({ admin, fabric, proxy, whyUnused }: Carriers): LinkBackend {
+export function linksOf({ admin, fabric, proxy, ...ofRelay }: Carriers): LinkBackend {
   /** The admin socket comes before the fabric, because it needs only one end of a link, and sees the types of messages. */
   const carrierOf = ({ from, to, isRelayed }: Link): 'relay' | 'admin' | 'fabric' => {
     if (isRelayed) return 'relay';
@@ -25,7 +24,7 @@ export function linksOf({ admin, fabric, proxy, whyUnused }: Carriers): LinkBack
 
   return {
     supports: (name) => (admin.supports(name).ok ? success : fabric.supports(name)),
-    whyUnused,
+    ...ofRelay,
 
     async setLinks(rules: readonly LinkRule[]): Promise<Outcome> {
       if (rules.filter(onFabric).some(({ messages }) => messages !== undefined))

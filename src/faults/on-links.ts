@@ -13,6 +13,7 @@ export const onLinks = {
   flaps: true,
   whyUnseen: 'no message has passed there since',
   hint,
+  gaps,
   admit,
   watch,
   apply: setLinks,
@@ -42,10 +43,14 @@ function admit({ links: rules = [] }: Plan, { links }: FaultTools): Outcome {
 }
 
 /** Returns the word of a fault that the relay cannot obey, or null. */
-function lackingInRelay({ messages, loss, cut, mode }: LinkRule): string | null {
+function lackingInRelay({ messages, loss }: LinkRule): string | null {
   if (messages !== undefined) return '--messages';
-  if (loss > 0) return 'loss';
-  return cut && mode === 'drop' ? '--mode drop' : null;
+  return loss > 0 ? 'loss' : null;
+}
+
+async function gaps({ links: rules = [] }: Plan, { links }: FaultTools): Promise<readonly string[]> {
+  const relayed = rules.filter(({ isRelayed }) => isRelayed);
+  return relayed.length === 0 ? [] : (links.gaps?.(relayed) ?? []);
 }
 
 function hint({ links: rules = [] }: Plan, { processes, links }: FaultTools): string | null {

@@ -26,11 +26,13 @@ export function planFault(
     return err(`faults on the links of processes that are no etcds need the relay: ${needsRelay}`);
   if (links?.length === 0)
     return err('these processes have no addresses for each other in their CLUSTERCTL_ variables');
+  const doubts = [...new Set(targetsOf(command))].flatMap((target) => resolver.doubtAbout(target) ?? []);
   return ok({
     ...plan.value,
     ...(links && { links }),
     command: { ...command, ...plan.value.command },
-    text: withTimes(plan.value.text, command),
+    text: [withTimes(plan.value.text, command), ...doubts].join('; '),
+    ...(doubts.length > 0 && { doubt: doubts.join('; ') }),
   });
 }
 

@@ -1,20 +1,26 @@
 /** The relay of a run (`--links`), as the supervisor sees it: how processes get into the proxy, and whom they call through it. */
-import type { Link } from './link-backend.ts';
+import type { Link, LinkRule } from './link-backend.ts';
+import { gapsOf } from './link-gaps.ts';
 import { endsOf, namesOf, othersThan } from './links.ts';
+import type { FaultProcess } from './processes.ts';
+import { drops } from './proxy/link-policy.ts';
 import type { Address, Call } from './proxy/proxy.ts';
 import type { ProxyThread } from './proxy/thread.ts';
 import type { ProcessView } from './view.ts';
 
 export class Relay {
-  /** The launcher and its socket. Null if processes get addresses of their own instead. */
+  /** The launcher and its first arguments. Null if processes get addresses of their own instead. */
   readonly tap: readonly string[] | null;
   /** The servers for which each caller has an address of its own. */
   readonly ownServers = new Map<string, Set<string>>();
   readonly #proxy: ProxyThread;
+  /** Null if the relay can drop packets. */
+  readonly #whyNoDrop: string | null;
 
-  constructor(proxy: ProxyThread, tap: readonly string[] | null) {
+  constructor(proxy: ProxyThread, tap: readonly string[] | null, whyNoDrop: string | null) {
     this.#proxy = proxy;
     this.tap = tap;
+    this.#whyNoDrop = whyNoDrop;
   }
 
   /** Resolves to the port at which the caller reaches this address of the server. It stays the same. Rejects if no port is free. */
@@ -45,6 +51,17 @@ export class Relay {
       ? 'these processes have not connected to each other over TCP'
       : 'a process goes past it unless it takes its addresses from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME';
     return `no connection on these links has passed the relay: ${why}`;
+  }
+
+  /** See `LinkBackend.gaps`. */
+  async gaps(rules: readonly LinkRule[], processes: readonly FaultProcess[]): Promise<readonly string[]> {
+    const launchers = await this.#proxy.ask('launchers');
+    const gaps = gapsOf(rules, processes, launchers.ok ? launchers.value : []);
+    if (this.#whyNoDrop === null || !rules.some(drops)) return gaps;
+    return [
+      `no packet is dropped (${this.#whyNoDrop}): bytes are held, but connect() and keep-alives succeed`,
+      ...gaps,
+    ];
   }
 
   /** Adds whom each process can call and whom it uses, and a view for each caller that is no process of the run. */

@@ -189,11 +189,23 @@ export class TargetResolver {
     );
   }
 
+  /** Says so if the target is `used-by:NAME`, and that process uses several members. Otherwise returns null. */
+  doubtAbout(target: Target): string | null {
+    const user = this.everybody.find(({ name }) => name === userIn(target));
+    const names = user === undefined ? [] : this.#membersUsedBy(user).map(({ name }) => name);
+    if (names.length < 2) return null;
+    return `${user?.name} uses several members (${names.join(', ')}), and ${target} is only the busiest: name each member in a fault of its own`;
+  }
+
+  #membersUsedBy({ relay }: ProcessView): readonly ProcessView[] {
+    return relay?.used.flatMap((server) => this.members().filter(({ name }) => name === server)) ?? [];
+  }
+
   #usedBy(name: string): Result<ProcessView, string> {
     const user = this.everybody.find((one) => one.name === name);
     if (user === undefined) return err(`used-by:${name}: there is no process ${name}`);
     if (user.relay === undefined) return err(`used-by:${name} needs the relay: ${needsRelay}`);
-    const [member] = user.relay.used.flatMap((server) => this.members().filter((one) => one.name === server));
+    const [member] = this.#membersUsedBy(user);
     return member === undefined
       ? err(`${name} has no open connection to a member at the addresses in its CLUSTERCTL_ENDPOINTS`)
       : ok(member);

@@ -160,8 +160,9 @@ export interface MessageOptions extends FaultOptions {
 
 export interface PartitionOptions extends MessageOptions {
   /**
-   * What happens to messages: `hold` (the default) delivers them after the heal, `drop` loses them, `reset` resets the connection. `refuse`
-   * also refuses new connections. `drop` is only for links between members, and `refuse` only for others.
+   * Without a mode, the cut is like a firewall that drops packets. `hold` accepts everything and delivers it after the heal, `drop` loses
+   * messages between members and packets elsewhere, and `reset` resets the connection. `refuse` also refuses new connections, and is not
+   * for links between members.
    */
   readonly mode?: 'hold' | 'drop' | 'reset' | 'refuse';
 }

@@ -32,7 +32,7 @@ export function killFault(target: Target, options: KillOptions): FaultCommand {
 }
 
 export function partitionFault(shape: PartitionShape, options: PartitionOptions): FaultCommand {
-  const { mode = 'hold', messages = null } = options;
+  const { mode = null, messages = null } = options;
   return { type: 'partition', partition: partitionOf(shape), mode, messages, ...flapping(options) };
 }
 

@@ -1,6 +1,5 @@
 /** Opens the relay of a run, chooses how connections get into it, and tells the user which way that is. */
 
-import { join } from 'node:path';
 import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { ProxyThread } from '../faults/proxy/thread.ts';
@@ -21,19 +20,35 @@ const missed =
 export async function openRelay(proxy: ProxyThread, report: Report): Promise<Result<OpenRelay, string>> {
   const choice = process.env[tapVariable] || 'auto';
   if (!['auto', 'on', 'off'].includes(choice)) return err(`${tapVariable} is auto, on or off, not ${choice}`);
-  const program = choice === 'off' ? err(`${tapVariable} is off`) : await openTapProgram(join(programsFolder, 'tap.c'));
-  if (!program.ok) {
-    if (choice === 'on') return err(`${tapVariable} is on, but the tap cannot be used: ${program.error}`);
-    const text = `links: no tap (${program.error}): ${missed}`;
+  const off = err(`${tapVariable} is off`);
+  const programs = await Promise.all([
+    choice === 'off' ? off : openTapProgram(programsFolder, 'tap'),
+    choice === 'off' ? off : openTapProgram(programsFolder, 'tap-retry.so'),
+    openTapProgram(programsFolder, 'tap-drop'),
+  ]);
+  const [launcher, library, dropper] = programs;
+  const close = () => {
+    for (const program of programs) if (program.ok) program.value.close();
+  };
+  const fail = (why: string) => {
+    close();
+    return err(why);
+  };
+  if (!launcher.ok && choice === 'on')
+    return fail(`${tapVariable} is on, but the tap cannot be used: ${launcher.error}`);
+  const firewall = dropper.ok ? await proxy.ask('openFirewall', dropper.value.path) : dropper;
+  const whyNoDrop = firewall.ok ? null : firewall.error;
+  if (!launcher.ok) {
+    const text = `links: no tap (${launcher.error}): ${missed}`;
     report(choice === 'off' ? text : warning(text));
-    return ok({ relay: new Relay(proxy, null), close: () => {} });
+    return ok({ relay: new Relay(proxy, null, whyNoDrop), close });
   }
   const socket = await proxy.ask('openTap');
-  if (!socket.ok) {
-    program.value.close();
-    return err(`cannot open the tap: ${socket.error}`);
-  }
-  const loss = program.value.replacesSockets ? '; without pidfd_getfd, they lose options set before connect()' : '';
+  if (!socket.ok) return fail(`cannot open the tap: ${socket.error}`);
+  const loss =
+    launcher.value.said === 'replaces' ? '; without pidfd_getfd, they lose options set before connect()' : '';
   report(`links: the tap sends TCP connections between the processes through the relay${loss}`);
-  return ok({ relay: new Relay(proxy, [program.value.path, socket.value]), close: () => program.value.close() });
+  if (!library.ok) report(warning(`links: signals can interrupt connect() under the tap: ${library.error}`));
+  const tap = [launcher.value.path, socket.value, library.ok ? library.value.path : ''];
+  return ok({ relay: new Relay(proxy, tap, whyNoDrop), close });
 }

@@ -1,74 +1,115 @@
-/** Compiles the tap's launcher unless the installation has it compiled, keeps it in the user's cache, and tests whether it works here. */
+/** Compiles the C programs of the relay unless the installation has them compiled, keeps them in the user's cache, and tests them. */
 import { createHash } from 'node:crypto';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { cacheFolder, readPrivateFile, writePrivateFile } from '../base/launch/cache-folder.ts';
 import { hasOwnFile, readOwnFile } from '../base/own-files.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 
 export interface TapProgram {
-  /** It stays valid until `close`, whatever happens to the cache and to temporary files. */
+  /** It stays valid until `close`, whatever happens to the cache. */
   readonly path: string;
-  /** The kernel refuses pidfd_getfd, so callers get new sockets in place of their own. */
-  readonly replacesSockets: boolean;
+  /** What its test has printed. */
+  readonly said: string;
   close(): void;
 }
 
+/** scripts/downloads/executable.mjs compiles them in the same way. */
+const recipes = {
+  tap: { sources: ['tap.c', 'tap-cuts.c', 'tap-cuts.h'], flags: [] },
+  'tap-drop': { sources: ['tap-drop.c'], flags: [] },
+  'tap-retry.so': { sources: ['tap-retry.c'], flags: ['-shared', '-fPIC', '-nostdlib', '-fno-stack-protector'] },
+} as const;
+type Name = keyof typeof recipes;
+
 /** A compiler or a test that takes longer than this is killed. */
 const timeoutMs = 60_000;
+/** How the launcher begins its own errors. */
+const launcherSays = 'clusterctl: tap: ';
 
-/** `source` is the path of tap.c. The error says why the tap cannot be used. */
-export async function openTapProgram(source: string): Promise<Result<TapProgram, string>> {
+/** `folder` has the sources. The error says why the program cannot be used. */
+export async function openTapProgram(folder: string, name: Name): Promise<Result<TapProgram, string>> {
   if (process.platform !== 'linux') return err('it needs Linux');
-  const built = source.replace(/\.c$/, '');
-  // The one in the single executable may need a newer C library than this machine has.
-  const given = hasOwnFile(built) ? await openChecked(async (file) => writeProgram(file, readOwnFile(built))) : null;
-  return given?.ok === true ? given : openChecked((file) => compile(readOwnFile(source), file));
+  const opened = await openFirstThatRuns(folder, name).catch((error) => err(messageOf(error)));
+  return opened.ok ? opened : err(opened.error.replace(launcherSays, 'the kernel refuses it: '));
 }
 
-/** Puts the launcher into the file of this path. */
-type Writer = (file: string) => Promise<Result<unknown, string>>;
-
-async function openChecked(write: Writer): Promise<Result<TapProgram, string>> {
-  const file = await openNameless(write).catch((error) => err(messageOf(error)));
-  if (!file.ok) return file;
-  const path = `/proc/${process.pid}/fd/${file.value}`;
-  const close = () => closeSync(file.value);
-  const checked = await outputOf(path, ['--check'], `programs in ${tmpdir()} cannot be run: set TMPDIR`);
-  if (checked.ok) return ok({ path, replacesSockets: checked.value === 'replaces', close });
-  close();
-  return err(checked.error.replace('clusterctl: tap: ', 'the kernel refuses it: '));
+/** A copy in the installation or in the cache may be damaged, or made for another C library. Throws if files cannot be read or written. */
+async function openFirstThatRuns(folder: string, name: Name): Promise<Result<TapProgram, string>> {
+  const sources = new Map(recipes[name].sources.map((source) => [source, readOwnFile(join(folder, source))]));
+  const hash = createHash('sha256').update(Buffer.concat([...sources.values()]));
+  const cacheName = `${name.replace('tap-', '')}-${process.arch}-${hash.digest('hex').slice(0, 16)}`;
+  const given = hasOwnFile(join(folder, name)) ? readOwnFile(join(folder, name)) : null;
+  for (const copy of [given, ifCacheWorks(() => readPrivateFile(cacheFolder(), cacheName))]) {
+    // An empty file would run as a shell script, and succeed.
+    if (copy === null || copy.toString('latin1', 1, 4) !== 'ELF') continue;
+    const opened = await openChecked(name, copy);
+    if (opened.ok || opened.error.startsWith(launcherSays)) return opened;
+  }
+  const compiled = await compile(name, sources);
+  if (!compiled.ok) return compiled;
+  ifCacheWorks(() => writePrivateFile(cacheFolder(), cacheName, () => compiled.value));
+  return openChecked(name, compiled.value);
 }
 
-/** Returns the descriptor of an executable file that has no name any more. Throws if temporary files cannot be written. */
-async function openNameless(write: Writer): Promise<Result<number, string>> {
-  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-tap-'));
-  const file = join(folder, 'tap');
+async function openChecked(name: Name, bytes: Buffer): Promise<Result<TapProgram, string>> {
+  const isLibrary = name.endsWith('.so');
+  // Only root's processes can become other users, who cannot open our descriptors.
+  const file = isLibrary && process.geteuid?.() === 0 ? writePublic(name, bytes) : writeNameless(name, bytes);
+  const ifMissing = `programs in ${tmpdir()} cannot be run: set TMPDIR`;
+  const checked = isLibrary
+    ? await outputOf('/bin/sh', ['-c', 'LD_PRELOAD=$0 /bin/sh -c : 2>&1', file.path], ifMissing)
+    : await outputOf(file.path, ['--check'], ifMissing);
+  // The loader only warns of a library that it cannot use.
+  if (checked.ok && !(isLibrary && checked.value !== '')) return ok({ ...file, said: checked.value });
+  file.close();
+  return checked.ok ? err(checked.value) : checked;
+}
+
+function writePublic(name: string, bytes: Buffer): Omit<TapProgram, 'said'> {
+  const path = join(newFolder(), name);
+  const close = () => rmSync(dirname(path), { recursive: true, force: true });
   try {
-    const written = await write(file);
-    return written.ok ? ok(openSync(file, 'r')) : written;
+    writeFileSync(path, bytes);
+    for (const one of [path, dirname(path)]) chmodSync(one, 0o755);
+    return { path, close };
+  } catch (error) {
+    close();
+    throw error;
+  }
+}
+
+/** The file has only a descriptor, so nobody can delete it, and it is never left behind. */
+function writeNameless(name: string, bytes: Buffer): Omit<TapProgram, 'said'> {
+  const file = writePublic(name, bytes);
+  try {
+    const descriptor = openSync(file.path, 'r');
+    return { path: `/proc/${process.pid}/fd/${descriptor}`, close: () => closeSync(descriptor) };
+  } finally {
+    file.close();
+  }
+}
+
+async function compile(name: Name, sources: ReadonlyMap<string, Buffer>): Promise<Result<Buffer, string>> {
+  const folder = newFolder();
+  try {
+    for (const [source, text] of sources) writeFileSync(join(folder, source), text);
+    const files = [...sources.keys()].flatMap((source) => (source.endsWith('.c') ? join(folder, source) : []));
+    const words = ['-O2', ...recipes[name].flags, '-o', join(folder, name), ...files];
+    const compiled = await outputOf('cc', words, 'it needs a C compiler, cc, on the PATH');
+    return compiled.ok ? ok(readFileSync(join(folder, name))) : compiled;
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-async function compile(source: Buffer, file: string): Promise<Result<unknown, string>> {
-  const name = `tap-${process.arch}-${createHash('sha256').update(source).digest('hex').slice(0, 16)}`;
-  const cached = ifCacheWorks(() => readPrivateFile(cacheFolder(), name));
-  if (cached !== null) return writeProgram(file, cached);
-  writeFileSync(`${file}.c`, source);
-  const compiled = await outputOf('cc', ['-O2', '-o', file, `${file}.c`], 'it needs a C compiler, cc, on the PATH');
-  if (compiled.ok) ifCacheWorks(() => writePrivateFile(cacheFolder(), name, () => readFileSync(file)));
-  return compiled;
+function newFolder(): string {
+  return mkdtempSync(join(tmpdir(), 'clusterctl-tap-'));
 }
 
-function writeProgram(file: string, program: Buffer): Result<unknown, string> {
-  return ok(writeFileSync(file, program, { mode: 0o700 }));
-}
-
-/** Without a cache, each run compiles the launcher again. */
+/** Without a cache, each run compiles the programs again. */
 function ifCacheWorks<T>(use: () => T): T | null {
   try {
     return use();

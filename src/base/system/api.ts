@@ -38,6 +38,8 @@ export interface System {
   portHolder(port: number): PortHolder | null;
   /** Returns the established TCP connections of these processes. */
   connections(pids: readonly number[]): readonly Connection[];
+  /** Returns those of the processes that have a UDP socket with a port. */
+  udpUsers(pids: readonly number[]): readonly number[];
 
   /** Returns a path that opens the terminal of a descriptor anew, with flags of its own, or null if there is none. */
   terminalPath(descriptor: number): string | null;

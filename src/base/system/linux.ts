@@ -2,7 +2,7 @@
 import type { Connection, EnvironmentTable, PortHolder, ProcessStatus, ProcessTable, System } from './api.ts';
 import { bindError } from './bind.ts';
 import { claimName, lock } from './linux-locks.ts';
-import { numbersIn, openFile, parseStat, readProc, tcpSockets } from './proc.ts';
+import { filesOf, numbersIn, openFile, parseStat, readProc, tcpSockets, udpSockets } from './proc.ts';
 
 /** Each call reads the kernel's present state, so one object serves every poll. */
 const table: ProcessTable & EnvironmentTable = {
@@ -33,6 +33,10 @@ export const linux: System = {
   },
   portHolder,
   connections,
+  udpUsers(pids) {
+    const sockets = new Set(udpSockets().map(({ file }) => file));
+    return pids.filter((pid) => filesOf(pid).some((file) => sockets.has(file)));
+  },
   terminalPath: (descriptor) => `/dev/fd/${descriptor}`,
   hasUsualLibc: () => /^$|\/libc(?:\.so\.6|-2\.\d+\.so)\b/.test(readProc('self/maps') ?? ''),
 };
@@ -80,8 +84,4 @@ function connections(pids: readonly number[]): Connection[] {
       return ports === undefined ? [] : { pid, ...ports };
     }),
   );
-}
-
-function filesOf(pid: number): string[] {
-  return numbersIn(`${pid}/fd`).map((descriptor) => openFile(pid, descriptor));
 }

@@ -44,6 +44,7 @@ export const macos: System = {
   listening,
   portHolder,
   connections,
+  udpUsers,
   // Opening /dev/fd/N would only duplicate the descriptor, and ignore the flags.
   terminalPath: (descriptor) => (isatty(descriptor) && outputOf('/usr/bin/tty', [], descriptor).trim()) || null,
   hasUsualLibc: () => true,
@@ -150,6 +151,12 @@ function portHolder(port: number): PortHolder | null {
 function connections(pids: readonly number[]): Connection[] {
   if (pids.length === 0) return [];
   return parseLsof(outputOf(lsof, ['-nP', '-a', '-p', pids.join(), '-iTCP', '-sTCP:ESTABLISHED', '-Fpn']));
+}
+
+function udpUsers(pids: readonly number[]): number[] {
+  if (pids.length === 0) return [];
+  const listed = outputOf(lsof, ['-nP', '-a', '-p', pids.join(), '-iUDP', '-Fp']);
+  return [...listed.matchAll(/^p(\d+)$/gm)].map(([, pid]) => Number(pid));
 }
 
 /** Returns what a program prints. That is nothing if it is stuck, or if a sandbox forbids it. It exits with 1 if it finds nothing. */

@@ -1,13 +1,14 @@
 /** Reads Linux's /proc (proc(5)). Processes may end at any moment or belong to other users, so what cannot be read counts as empty. */
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import { errnoCode } from '../go/errno.ts';
 import type { ProcessStatus } from './api.ts';
 
 /** Linux reports CPU time in hundredths of a second, whatever its clock. */
 const ticksPerSecond = 100;
 /** The kernel's numbers for the states of TCP sockets. */
-const socketStates = { established: '01', listening: '0A' } as const;
+const socketStates = { established: '01', connecting: '02', listening: '0A' } as const;
 
-interface TcpSocket {
+interface InetSocket {
   /** What a descriptor of the socket refers to, such as `socket:[42]`. */
   readonly file: string;
   readonly localPort: number;
@@ -40,6 +41,21 @@ export function openFile(pid: number, descriptor: number): string {
   }
 }
 
+/** Returns what the descriptors of a process refer to. */
+export function filesOf(pid: number): string[] {
+  return numbersIn(`${pid}/fd`).map((descriptor) => openFile(pid, descriptor));
+}
+
+/** Whether a process is alive, but the kernel does not let this one look into it. */
+export function isHidden(pid: number): boolean {
+  try {
+    readlinkSync(`/proc/${pid}/cwd`);
+    return false;
+  } catch (error) {
+    return errnoCode(error) === 'EACCES' && parseStat(readProc(`${pid}/stat`) ?? '') !== null;
+  }
+}
+
 /** Parses /proc/PID/stat. Returns null for a zombie. Pure. */
 export function parseStat(text: string): ProcessStatus | null {
   // The second field is the name, in parentheses. It may itself contain spaces and parentheses.
@@ -56,14 +72,40 @@ export function parseStat(text: string): ProcessStatus | null {
   };
 }
 
-/** Returns the sockets of this machine that are in a state. Takes about a millisecond. */
-export function tcpSockets(state: keyof typeof socketStates): TcpSocket[] {
+/** Returns the TCP sockets of this machine, or those that are in a state. Takes some milliseconds. */
+export function tcpSockets(state?: keyof typeof socketStates): InetSocket[] {
+  return inetSockets('tcp', state && socketStates[state]);
+}
+
+export function udpSockets(): InetSocket[] {
+  return inetSockets('udp');
+}
+
+function inetSockets(protocol: string, state?: string): InetSocket[] {
   const portOf = (address: string) => Number.parseInt(address.slice(-4), 16);
-  return ['net/tcp', 'net/tcp6']
-    .flatMap((table) => readProc(table)?.split('\n') ?? [])
+  return [`net/${protocol}`, `net/${protocol}6`]
+    .flatMap((table) => readProc(table)?.split('\n').slice(1, -1) ?? [])
     .flatMap((line) => {
       const [, local = '', remote = '', found, , , , , , inode] = line.trim().split(/\s+/);
-      if (found !== socketStates[state]) return [];
+      if (state !== undefined && found !== state) return [];
       return { file: `socket:[${inode}]`, localPort: portOf(local), remotePort: portOf(remote) };
     });
+}
+
+/** Returns where these processes have bound unix sockets: real paths, and abstract names after an `@`. */
+export function unixPathsOf(pids: readonly number[]): Set<string> {
+  const owners = new Map(pids.flatMap((pid) => filesOf(pid).map((file) => [file, pid])));
+  const table = Buffer.from(readProc('net/unix') ?? '', 'latin1').toString();
+  const paths = [...table.matchAll(/^(?:\S+ +){6}(\d+) (.+)$/gm)].flatMap(([, inode, path = '']) => {
+    const pid = owners.get(`socket:[${inode}]`);
+    if (pid === undefined) return [];
+    // The table shows each NUL as an @, also those with which some programs fill the name.
+    if (path.startsWith('@')) return path.replace(/@+$/, '');
+    try {
+      return realpathSync.native(path.startsWith('/') ? path : `/proc/${pid}/cwd/${path}`);
+    } catch {
+      return path;
+    }
+  });
+  return new Set(paths);
 }

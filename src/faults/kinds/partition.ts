@@ -1,12 +1,12 @@
 /** Cuts links, in one of several shapes. */
 
 import { unreachable } from '../../base/assert.ts';
-import { listOf, oneOf, orNull, variants } from '../../base/json-check.ts';
+import { listOf, oneOf, orElse, orNull, variants } from '../../base/json-check.ts';
 import { quorumOf } from '../../base/quorum.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { cutModes } from '../../etcd/admin-protocol.ts';
 import type { FaultKind } from '../kind.ts';
-import type { Link } from '../link-backend.ts';
+import type { Link, LinkRule } from '../link-backend.ts';
 import {
   formatLinks,
   type LinkSpec,
@@ -28,6 +28,7 @@ import {
   noLinks,
   othersThan,
   peersOf,
+  routed,
   rulesOn,
   specifiedLinks,
 } from '../links.ts';
@@ -49,7 +50,8 @@ const aroundLeader = ['leader-outbound', 'leader-inbound', 'majority', 'minority
 interface PartitionCommand {
   readonly type: 'partition';
   readonly partition: Shape;
-  readonly mode: (typeof modes)[number];
+  /** Null is like a firewall that drops packets: `drop` in the relay, and `hold` for Raft messages, which TCP would send again. */
+  readonly mode: (typeof modes)[number] | null;
   readonly messages: readonly string[] | null;
 }
 
@@ -78,7 +80,7 @@ export const partition: FaultKind<PartitionCommand> = {
   type: 'partition',
   usage: `partition --isolate NAME, --halves [A,B], --bridge NAME, --ring, --majority,
           --minority, --leader-outbound, --leader-inbound, --link 'A>B,C=D';
-          --mode hold (default: deliver late), drop, reset, or refuse`,
+          --mode hold, drop, reset or refuse (default: like a firewall)`,
   operands: 'flags',
   flags: {
     ...shapeFlags,
@@ -97,7 +99,7 @@ export const partition: FaultKind<PartitionCommand> = {
       majority: {},
       minority: {},
     }),
-    mode: oneOf(modes),
+    mode: orElse(oneOf(modes), null),
     messages: scopeFields.messages,
   },
   parse(words) {
@@ -108,14 +110,14 @@ export const partition: FaultKind<PartitionCommand> = {
     if (another !== undefined) return err(`--${name} and --${another} are two partitions: inject one after the other`);
     const shape = parseShape(name, flags.get(name) ?? []);
     if (!shape.ok) return shape;
-    const word = flagValue(words, 'mode') ?? 'hold';
-    const mode = modes.find((one) => one === word);
+    const word = flagValue(words, 'mode');
+    const mode = word === null ? null : modes.find((one) => one === word);
     if (mode === undefined) return err(`--mode is hold, drop, reset or refuse, not ${word}`);
     const messages = parseMessages(words);
     return messages.ok ? ok({ type: 'partition', partition: shape.value, mode, messages: messages.value }) : messages;
   },
   format: ({ partition, mode, messages }) =>
-    flagWords({ ...flagOf(partition), mode: mode !== 'hold' && mode, messages: messages?.join(',') ?? null }),
+    flagWords({ ...flagOf(partition), mode, messages: messages?.join(',') ?? null }),
   retarget: (command, replace) => ({ ...command, partition: retargetShape(command.partition, replace) }),
   needsLeader: ({ partition }) => aroundLeader.some((type) => type === partition.type),
   plan(command, resolver) {
@@ -128,14 +130,15 @@ export const partition: FaultKind<PartitionCommand> = {
       command: { ...command, partition: shape },
       text: messages === null ? text : `${text} (${messages.join(', ')} only)`,
       targets,
-      links: rulesOn(
-        links,
-        mode === 'refuse' ? { cut: true, mode: 'reset', refuses: true } : { cut: true, mode },
-        messages,
-      ),
+      links: routed(rulesOn(links, { cut: true }, messages), resolver).map((rule) => inMode(rule, mode)),
     });
   },
 };
+
+function inMode(rule: LinkRule, mode: PartitionCommand['mode']): LinkRule {
+  if (mode === 'refuse') return { ...rule, mode: 'reset', refuses: true };
+  return { ...rule, mode: mode ?? (rule.isRelayed ? 'drop' : 'hold') };
+}
 
 function parseShape(flag: string, values: readonly string[]): Result<Shape, string> {
   if (flag === 'link') {

@@ -1,6 +1,7 @@
 /** What the supervisor's thread and the proxy's thread can ask of each other. */
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Link, LinkObservation, LinkRule } from '../link-backend.ts';
+import type { LauncherFacts } from '../tap/launchers.ts';
 import type { Address, Call } from './proxy.ts';
 import type { FabricMember } from './socks.ts';
 
@@ -8,7 +9,7 @@ export interface ProxyCommands {
   /** Replaces the rules of all links, and resolves when they apply to new connections as well. */
   setRules(rules: readonly LinkRule[]): Promise<void>;
   probe(links: readonly Link[]): void;
-  observed(): readonly LinkObservation[];
+  observed(): Promise<readonly LinkObservation[]>;
   openCalls(): readonly Call[];
   /** Adds members to the fabric, and resolves to the port and the password of its SOCKS server. */
   addMembers(members: readonly FabricMember[]): Promise<{ readonly port: number; readonly password: string }>;
@@ -16,6 +17,9 @@ export interface ProxyCommands {
   setRunning(name: string, isRunning: boolean): Promise<void>;
   /** Resolves to the name of the socket at which launchers ask. */
   openTap(): Promise<string>;
+  launchers(): readonly LauncherFacts[];
+  /** Lets the relay drop packets. `program` is the path of the compiled `tap-drop.c`. */
+  openFirewall(program: string): void;
   close(): Promise<void>;
 }
 
@@ -23,5 +27,5 @@ export interface SupervisorCommands {
   report(message: string): void;
   updateCall(call: CallFacts): void;
   /** Only the supervisor's thread knows a process from the moment of its start. The search also takes too long to hold up bytes for it. */
-  ownerOfSocket(inode: number): string | null;
+  ownerOfSocket(inode: number, launchers: ReadonlyMap<number, string>): string | null;
 }

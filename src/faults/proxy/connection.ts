@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { errnoCode } from '../../base/go/errno.ts';
 import type { Random } from '../../base/ports.ts';
+import type { Gate } from './firewall.ts';
 import { Lane } from './lane.ts';
 import {
   type ConnectionKind,
@@ -9,7 +10,9 @@ import {
   carriesMessages,
   type Direction,
   directions,
+  drops,
   isCut,
+  isDropping,
   isReset,
 } from './link-policy.ts';
 import { RequestSniffer } from './rafthttp/request-sniffer.ts';
@@ -27,11 +30,14 @@ export interface ConnectionOptions {
   onClosed(): void;
 }
 
+/** The state of the socket at the other end of one of ours. `closed`: its kernel still sends its last bytes and its end. */
+export type FarEnd = 'open' | 'closed' | 'gone';
+
 /** The share of lost messages is decided in steps of a millionth. */
 const lossSteps = 1_000_000;
 
 export class Connection {
-  readonly #sockets: readonly Socket[];
+  readonly #sockets: readonly [caller: Socket, server: Socket];
   readonly #options: ConnectionOptions;
   readonly #lanes: Readonly<Record<Direction, Lane>>;
   /** Null unless the connection reads rafthttp. */
@@ -43,6 +49,7 @@ export class Connection {
   readonly #counted = { up: 0, down: 0 };
   #bytes = 0;
   #hasCallerEnded = false;
+  #isHalfOpen = false;
   /** The server has refused the connection. The caller learns that only when its attempt could have arrived. */
   #isRefused = false;
 
@@ -68,9 +75,37 @@ export class Connection {
     return this.#bytes;
   }
 
-  /** Whether the caller has ended its side behind a cut, so that the server does not know it yet. */
+  /** Whether one side has left behind a cut, so that the other does not know it yet. */
   get isAbandoned(): boolean {
-    return this.#hasCallerEnded && this.#lanes.up.isHeld;
+    return this.#isHalfOpen || (this.#hasCallerEnded && this.#lanes.up.isHeld);
+  }
+
+  /** Which packets of its sockets the current rules drop. */
+  get gates(): readonly Gate[] {
+    const [caller, server] = this.#sockets;
+    const rules = this.#options.rules();
+    const isLost = (direction: Direction) => isDropping(rules) && drops(rules[direction]);
+    return [
+      { socket: caller, isDeaf: isLost('up'), isMute: isLost('down') },
+      { socket: server, isDeaf: isLost('down'), isMute: isLost('up') },
+    ];
+  }
+
+  /**
+   * Call this before packets flow again. If one side has left unheard, the other must learn that from its own next packet, and not earlier.
+   * So the connection is reset now if `isUnheard` says that the reset will be lost. Otherwise it stays until the other side writes.
+   */
+  settle(farEndOf: (socket: Socket) => FarEnd, isUnheard: (direction: Direction) => boolean): void {
+    const [caller, server] = this.#sockets;
+    for (const [direction, source] of [
+      ['up', caller],
+      ['down', server],
+    ] as const) {
+      if (source.connecting || source.readableEnded || !drops(this.#options.rules()[direction])) continue;
+      const end = farEndOf(source);
+      this.#isHalfOpen ||= end !== 'open';
+      if (end === 'gone' && isUnheard(direction)) this.reset();
+    }
   }
 
   /** Applies the current rules. A delay applies to all bytes of its direction, as in a cable. */

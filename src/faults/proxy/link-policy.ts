@@ -60,6 +60,16 @@ export function isRefused({ up, down }: ConnectionRules, isServerUp: boolean): b
   return up.refuses === true || down.refuses === true || (!isServerUp && !up.cut && !down.cut);
 }
 
+/** Whether the packets of this direction are to be lost. */
+export function drops({ cut, mode }: LinkRule): boolean {
+  return cut && mode === 'drop';
+}
+
+/** Whether packets are dropped in either direction, so that no handshake succeeds. A cut that resets is more severe, and wins. */
+export function isDropping(rules: ConnectionRules): boolean {
+  return (drops(rules.up) || drops(rules.down)) && !isReset('opaque', rules);
+}
+
 /** Whether nothing at all moves between the two. */
 function isSevered({ up, down }: ConnectionRules): boolean {
   return up.cut && down.cut;

@@ -5,6 +5,7 @@
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type Server } from 'node:net';
+import { tcpSockets } from '../../base/system/proc.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { Turns } from '../../base/turns.ts';
 import { claimPort, releasePort } from '../../supervisor/ports/claims.ts';
@@ -65,6 +66,14 @@ export class OwnPorts {
     });
   }
 
+  /** Counts a hit for each port that drops packets, if somebody waits at it or has used it. The kernel does not report attempts. */
+  countDropped(): void {
+    const deaf = [...this.#listeners.values()].filter(({ call }) => this.#proxy.dropsPackets(call));
+    if (deaf.length === 0) return;
+    const wanted = new Set(tcpSockets('connecting').map(({ remotePort }) => remotePort));
+    for (const { call, port } of deaf) if (wanted.has(port) || this.#proxy.hasSeen(call)) this.#proxy.countCut(call);
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.applyRules();
@@ -86,9 +95,8 @@ export class OwnPorts {
 
   async #reconcile({ call, port, server }: Listener): Promise<void> {
     const isWanted = !this.#isClosed && !isRefused(this.#proxy.rulesOf(call), this.#up.has(call.server));
-    if (isWanted === server.listening) return;
-    if (isWanted) await listen(server, port);
-    else server.close();
+    if (isWanted && (server.listening || (await listen(server, port)))) this.#proxy.guard(call, server);
+    else if (server.listening) this.#proxy.closePort(server);
   }
 }
 

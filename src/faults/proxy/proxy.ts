@@ -2,12 +2,15 @@
  * The proxy for links: their rules, their counters, and the connections on them. Connections come in through `socks.ts`, `own-ports.ts` or
  * the tap. Each of these says who calls whom, so nothing here depends on how a connection has arrived.
  */
-import type { Socket } from 'node:net';
+import type { Server, Socket } from 'node:net';
 import type { Random } from '../../base/ports.ts';
+import { ok, type Result } from '../../base/result.ts';
+import { tcpSockets } from '../../base/system/proc.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Link, LinkObservation, LinkRule } from '../link-backend.ts';
-import { Connection } from './connection.ts';
-import { type ConnectionRules, type Direction, wholeLink } from './link-policy.ts';
+import { Connection, type FarEnd } from './connection.ts';
+import type { Firewall, Gate } from './firewall.ts';
+import { type ConnectionRules, type Direction, directions, drops, isDropping, wholeLink } from './link-policy.ts';
 
 /** Who opens connections, and to whom. */
 export interface Call {
@@ -41,6 +44,15 @@ interface Route extends Call {
   readonly counters: Readonly<Record<Direction, Counter>>;
 }
 
+/** What the relay needs to drop packets. */
+export interface Dropping {
+  readonly firewall: Firewall;
+  /** Whether this process now ignores the packets of a mute socket. */
+  ignoresMute(name: string): boolean;
+  /** Called if the packets of a new connection cannot be dropped. Its bytes are held all the same. */
+  onFailed(message: string): void;
+}
+
 export class LinkProxy {
   readonly #random: Random;
   readonly #onCall: (call: CallFacts) => void;
@@ -49,6 +61,10 @@ export class LinkProxy {
   readonly #counters = new Map<string, Counter>();
   /** Has an entry for every call that was ever made. */
   readonly #routes = new Map<string, Route>();
+  /** The relay's open ports. */
+  readonly #listeners = new Map<Server, Call>();
+  /** While this is null, a cut that should drop packets only holds bytes. */
+  dropping: Dropping | null = null;
 
   /** `onCall` is told of each new call through the relay, and whenever the number of its connections changes. */
   constructor(random: Random, onCall: (call: CallFacts) => void, max = connectionsMax) {
@@ -57,15 +73,40 @@ export class LinkProxy {
     this.#connectionsMax = max;
   }
 
-  /** Replaces the rules of all links. They apply to open connections at once. */
-  setRules(rules: readonly LinkRule[]): void {
+  /** Replaces the rules of all links. They apply to open connections at once. Fails if the firewall does. */
+  setRules(rules: readonly LinkRule[]): Result<void, string> {
     this.#rules = new Map(rules.map((rule) => [keyOf(rule.from, rule.to), rule]));
+    this.#settleHealed();
+    for (const route of this.#routes.values()) route.rules = this.rulesOf(route);
+    const set = this.dropping?.firewall.set(this.#gates()) ?? ok(undefined);
     for (const route of this.#routes.values()) {
-      route.rules = this.rulesOf(route);
       // The kernel refuses connections without telling us, so a refusal counts on every link that has been in use.
       this.countRefusal(route);
+      if (isInUse(route)) this.countCut(route);
       for (const connection of route.connections) connection.apply();
     }
+    return set;
+  }
+
+  /** Call this whenever a port of the relay has begun to listen. Across a cut that drops packets, it answers no attempt to connect. */
+  guard(call: Call, listener: Server): void {
+    this.#listeners.set(listener, call);
+    if (this.dropsPackets(call)) this.#setNewGates([this.#gateOf(listener, call)]);
+  }
+
+  /** Closes a port of the relay. Its connections stay. */
+  closePort(listener: Server): void {
+    this.#listeners.delete(listener);
+    listener.close();
+  }
+
+  dropsPackets(call: Call): boolean {
+    return this.dropping !== null && isDropping(this.rulesOf(call));
+  }
+
+  /** Whether the caller has ever tried to connect to the server. */
+  hasSeen({ caller, server }: Call): boolean {
+    return this.#routes.has(keyOf(caller, server));
   }
 
   rulesOf({ caller, server }: Call): ConnectionRules {
@@ -78,6 +119,17 @@ export class LinkProxy {
     const { rules, counters } = this.#routeOf(call);
     if (rules.up.refuses) counters.up.hit++;
     if (rules.down.refuses) counters.down.hit++;
+  }
+
+  /** Counts a hit for each direction of this call that is cut. */
+  countCut(call: Call): void {
+    const { rules, counters } = this.#routeOf(call);
+    for (const direction of directions) if (rules[direction].cut) counters[direction].hit++;
+  }
+
+  /** Counts a hit for datagrams, which belong to no call. */
+  countDatagrams({ from, to }: Link): void {
+    this.#counterOf({ from, to, isRelayed: true }).hit++;
   }
 
   /** Counts a hit for an attempt to connect that a cut has stopped. */
@@ -103,6 +155,10 @@ export class LinkProxy {
       surplus.reset();
     }
     connection.apply();
+    // The handshake of the caller may have come just before a cut.
+    server.once('connect', () => {
+      if (this.dropsPackets(call)) this.#setNewGates(this.#gates());
+    });
     this.#report(route);
   }
 
@@ -121,7 +177,7 @@ export class LinkProxy {
   openCalls(): readonly Call[] {
     const bytesOf = ({ connections }: Route) => [...connections].reduce((sum, { bytes }) => sum + bytes, 0);
     return [...this.#routes.values()]
-      .filter(({ isOnFabric, connections }) => !isOnFabric && connections.size > 0)
+      .filter(isInUse)
       .sort((a, b) => bytesOf(b) - bytesOf(a))
       .map(({ caller, server }) => ({ caller, server }));
   }
@@ -131,16 +187,47 @@ export class LinkProxy {
     for (const { connections } of this.#routes.values()) for (const connection of connections) connection.reset();
   }
 
+  #gates(): readonly Gate[] {
+    const connections = [...this.#routes.values()].flatMap((route) => [...route.connections]);
+    const ports = [...this.#listeners].map(([listener, call]) => this.#gateOf(listener, call));
+    return [...ports, ...connections.flatMap(({ gates }) => gates)];
+  }
+
+  #gateOf(listener: Server, call: Call): Gate {
+    return { socket: listener, isDeaf: this.dropsPackets(call), isMute: false };
+  }
+
+  #setNewGates(gates: readonly Gate[]): void {
+    const set = this.dropping?.firewall.set(gates);
+    if (set?.ok === false) this.dropping?.onFailed(`warning: ${set.error}`);
+  }
+
+  /** Settles the connections on which packets are about to flow again. Their routes still have the old rules. */
+  #settleHealed(): void {
+    const { dropping } = this;
+    const healed = [...this.#routes.values()].filter((route) =>
+      directions.some((direction) => drops(route.rules[direction]) && !drops(this.rulesOf(route)[direction])),
+    );
+    if (dropping === null || healed.length === 0) return;
+    const farEndOf = farEnds();
+    for (const { caller, server, connections } of healed) {
+      const isUnheard = { up: dropping.ignoresMute(server), down: dropping.ignoresMute(caller) };
+      for (const connection of connections) connection.settle(farEndOf, (direction) => isUnheard[direction]);
+    }
+  }
+
+  #counterOf(link: Link): Counter {
+    const counter = this.#counters.get(keyOf(link.from, link.to)) ?? { ...link, passed: 0, hit: 0 };
+    this.#counters.set(keyOf(link.from, link.to), counter);
+    return counter;
+  }
+
   #routeOf(call: Call): Route {
     const { caller, server, isOnFabric } = call;
     const known = this.#routes.get(keyOf(caller, server));
     if (known !== undefined) return known;
-    const counterOf = (from: string, to: string): Counter => {
-      const link: Link = isOnFabric ? { from, to } : { from, to, isRelayed: true };
-      const counter = this.#counters.get(keyOf(from, to)) ?? { ...link, passed: 0, hit: 0 };
-      this.#counters.set(keyOf(from, to), counter);
-      return counter;
-    };
+    const counterOf = (from: string, to: string) =>
+      this.#counterOf(isOnFabric ? { from, to } : { from, to, isRelayed: true });
     const counters = { up: counterOf(caller, server), down: counterOf(server, caller) };
     const route: Route = { ...call, connections: new Set(), rules: this.rulesOf(call), counters };
     this.#routes.set(keyOf(caller, server), route);
@@ -151,6 +238,22 @@ export class LinkProxy {
   #report({ caller, server, isOnFabric, connections }: Route): void {
     if (!isOnFabric) this.#onCall({ caller, server, connections: connections.size });
   }
+}
+
+/** Whether the relay carries a connection on this route that both sides still have. */
+function isInUse({ isOnFabric, connections }: Route): boolean {
+  return !isOnFabric && [...connections].some(({ isAbandoned }) => !isAbandoned);
+}
+
+function farEnds(): (socket: Socket) => FarEnd {
+  const portsOf = (sockets: ReturnType<typeof tcpSockets>) =>
+    new Set(sockets.map(({ localPort, remotePort }) => `${localPort} ${remotePort}`));
+  // One reading can skip a socket while others come and go, so a socket is gone only if both miss it.
+  const [open, all] = [portsOf(tcpSockets('established')), portsOf(tcpSockets())];
+  return ({ localPort, remotePort }) => {
+    const ports = `${remotePort} ${localPort}`;
+    return open.has(ports) || all.size === 0 ? 'open' : all.has(ports) ? 'closed' : 'gone';
+  };
 }
 
 function keyOf(from: string, to: string): string {

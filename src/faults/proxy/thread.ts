@@ -56,7 +56,8 @@ export class ProxyThread {
     const channel = new Channel<SupervisorCommands, ProxyCommands>(worker, {
       report: this.#report,
       updateCall: (call) => void this.#calls.set(`${call.caller}>${call.server}`, call),
-      ownerOfSocket: (inode) => ownerOfSocket(inode, this.pids),
+      ownerOfSocket: (inode, launchers) =>
+        ownerOfSocket(inode, new Map([...launchers, ...[...this.pids].map(([name, pid]) => [pid, name] as const)])),
     });
     worker.on('error', (error) => {
       const message = `the proxy for links failed: ${error.message}`;

@@ -5,13 +5,14 @@ import { invariant } from '../../base/assert.ts';
 import { Tap } from '../tap/tap.ts';
 import { Channel } from './channel.ts';
 import type { ProxyCommands, SupervisorCommands } from './commands.ts';
+import { Firewall } from './firewall.ts';
 import { OwnPorts } from './own-ports.ts';
 import { LinkProxy } from './proxy.ts';
 import { SocksServer } from './socks.ts';
 
 const report = (message: string) => void supervisor.ask('report', message);
-const ownerOfSocket = async (inode: number) => {
-  const owner = await supervisor.ask('ownerOfSocket', inode);
+const ownerOfSocket = async (inode: number, launchers: ReadonlyMap<number, string>) => {
+  const owner = await supervisor.ask('ownerOfSocket', inode, launchers);
   return owner.ok ? owner.value : null;
 };
 
@@ -25,18 +26,28 @@ invariant(parentPort !== null, 'this is a worker thread');
 const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<ProxyCommands, SupervisorCommands>(
   parentPort,
   {
-    setRules(rules) {
-      proxy.setRules(rules);
+    async setRules(rules) {
+      const set = proxy.setRules(rules);
       socks.applyRules();
-      return ports.applyRules();
+      await Promise.all([ports.applyRules(), tap.applyRules(rules)]);
+      if (!set.ok) throw new Error(set.error);
     },
     probe: (links) => proxy.probe(links),
-    observed: () => proxy.observed(),
+    async observed() {
+      ports.countDropped();
+      for (const link of await tap.launchers.hitCuts()) proxy.countDatagrams(link);
+      return proxy.observed();
+    },
     openCalls: () => proxy.openCalls(),
     addMembers: async (members) => ({ port: await socks.addMembers(members), password }),
     portFor: (call, address) => ports.portFor(call, address),
     setRunning: (name, isRunning) => ports.setRunning(name, isRunning),
     openTap: () => tap.open(),
+    launchers: () => tap.launchers.facts,
+    openFirewall(program) {
+      const ignoresMute = (name: string) => tap.launchers.facts.some((one) => one.name === name && one.isComplete);
+      proxy.dropping = { firewall: new Firewall(program), ignoresMute, onFailed: report };
+    },
     async close() {
       socks.close();
       tap.close();

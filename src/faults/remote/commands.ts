@@ -43,7 +43,7 @@ function flagBeyondCommands(command: Injection): string | null {
     case 'restart':
       return command.etcdVersion === undefined ? null : '--etcd-version';
     case 'partition':
-      return command.messages !== null ? '--messages' : command.mode === 'hold' ? null : '--mode';
+      return command.messages !== null ? '--messages' : (command.mode ?? 'hold') === 'hold' ? null : '--mode';
     default:
       return null;
   }

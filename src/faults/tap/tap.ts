@@ -5,26 +5,32 @@
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { tcpSockets } from '../../base/system/proc.ts';
 import { messageOf } from '../../base/thrown.ts';
+import type { LinkRule } from '../link-backend.ts';
 import { isRefused } from '../proxy/link-policy.ts';
 import { type Address, type Call, type LinkProxy, socketOptions } from '../proxy/proxy.ts';
+import { Launchers } from './launchers.ts';
 
 interface Request extends Address {
   /** The inode of the socket that listens there, or 0 if none does. */
   readonly inode: number;
+  /** If several sockets listen there: a port from which the kernel leads to this one. Otherwise 0. */
+  readonly sourcePort: number;
   readonly caller: string;
 }
 
-/** The process that listened at an address at the last connection to it. */
-interface Owner {
-  readonly inode: number;
-  /** Null if it is no process of the run. */
-  readonly server: Promise<string | null>;
-}
+/** Resolves to the process of the run that has a socket, or to null. `launchers` has the names of processes by the ids of their launchers. */
+type OwnerOf = (inode: number, launchers: ReadonlyMap<number, string>) => Promise<string | null>;
 
 interface Listener {
+  readonly call: Call;
+  readonly address: Address;
   readonly server: Server;
   readonly port: Promise<number>;
+  /** The `sourcePort` of each request whose connection has not arrived yet. */
+  readonly sourcePorts: number[];
 }
 
 /** The answers other than a port. */
@@ -36,23 +42,24 @@ const socketNameBytes = 107;
 const requestBytesMax = 4_096;
 /** The most addresses that are remembered, and the most ports that are open. The one that was unused for the longest time makes room. */
 export const addressesMax = 1_024;
+/** A launcher keeps no more source ports free. */
+const sourcePortsMax = 256;
 
 export class Tap {
+  readonly launchers = new Launchers();
   readonly #proxy: LinkProxy;
-  readonly #ownerOf: (inode: number) => Promise<string | null>;
+  readonly #ownerOf: OwnerOf;
   readonly #onFailed: (message: string) => void;
   readonly #socketName = `clusterctl-tap-${randomBytes(socketNameBytes).toString('hex')}`.slice(0, socketNameBytes);
   readonly #server = createServer((socket) => this.#serve(socket));
-  readonly #launchers = new Set<Socket>();
-  readonly #owners = new Map<string, Owner>();
+  readonly #sockets = new Set<Socket>();
+  /** The process that has a listening socket, by its inode, and the one that has last listened at an address. */
+  readonly #owners = new Map<number, Promise<string | null>>();
+  readonly #lastServers = new Map<string, Promise<string | null>>();
   readonly #listeners = new Map<string, Listener>();
 
-  /** `ownerOf` resolves to the process of the run that has a socket. `onFailed` is called when a connection cannot be relayed. */
-  constructor(
-    proxy: LinkProxy,
-    ownerOf: (inode: number) => Promise<string | null>,
-    onFailed: (message: string) => void,
-  ) {
+  /** `onFailed` is called when a connection cannot be relayed. */
+  constructor(proxy: LinkProxy, ownerOf: OwnerOf, onFailed: (message: string) => void) {
     this.#proxy = proxy;
     this.#ownerOf = ownerOf;
     this.#onFailed = onFailed;
@@ -67,25 +74,44 @@ export class Tap {
     return this.#socketName;
   }
 
+  /** Call this when the proxy has new rules. Resolves when they apply to datagrams too. */
+  applyRules(rules: readonly LinkRule[]): Promise<void> {
+    const listening = new Set(
+      this.#listeners.size === 0 ? [] : tcpSockets('listening').map(({ localPort }) => localPort),
+    );
+    // An attempt that a cut has kept waiting does not ask again, so only a closed port can refuse it.
+    for (const [key, { call, address, server }] of this.#listeners) {
+      if (!server.listening || !isRefused(this.#proxy.rulesOf(call), listening.has(address.port))) continue;
+      this.#listeners.delete(key);
+      this.#proxy.closePort(server);
+    }
+    return this.launchers.setCuts(rules.filter(({ cut, isRelayed }) => cut && isRelayed));
+  }
+
   /** Processes that still run connect directly from then on. */
   close(): void {
     this.#server.close();
-    for (const launcher of this.#launchers) launcher.destroy();
-    for (const { server } of this.#listeners.values()) server.close();
+    for (const launcher of this.#sockets) launcher.destroy();
+    for (const { server } of this.#listeners.values()) this.#proxy.closePort(server);
   }
 
-  /** A launcher sends one line, and waits for its answer. */
+  /** A launcher has two connections. On one it sends requests, and waits for each answer. On the other it says who it is. */
   #serve(launcher: Socket): void {
-    this.#launchers.add(launcher);
-    launcher.on('close', () => this.#launchers.delete(launcher)).on('error', () => {});
-    let line = '';
-    launcher.setEncoding('utf8').on('data', (text: string) => {
-      line += text;
-      if (!line.endsWith('\n') && line.length <= requestBytesMax) return;
+    this.#sockets.add(launcher);
+    launcher.on('close', () => this.#sockets.delete(launcher)).on('error', () => {});
+    let read = (line: string): void => {
+      const [, pid, name] = /^launcher (\d{1,9}) (.+)$/.exec(line) ?? [];
       const request = parseRequest(line);
-      line = '';
-      if (request === null) launcher.destroy();
+      if (name !== undefined) read = this.launchers.add(name, Number(pid), launcher);
+      else if (request === null) launcher.destroy();
       else void this.#route(request).then((answer) => launcher.write(int32(answer)));
+    };
+    let rest = '';
+    launcher.setEncoding('utf8').on('data', (text: string) => {
+      const lines = (rest + text).split('\n');
+      rest = lines.pop() ?? '';
+      for (const line of lines) read(line);
+      if (rest.length > requestBytesMax) launcher.destroy();
     });
   }
 
@@ -99,6 +125,7 @@ export class Tap {
       this.#proxy.countRefusal(call);
       return refuse;
     }
+    if (this.#proxy.dropsPackets(call)) this.#proxy.countCut(call);
     // Where nothing listens, the launcher finds out by itself what the kernel says.
     return isRefused(rules, inode !== 0) ? direct : this.#portFor(call, request);
   }
@@ -106,52 +133,68 @@ export class Tap {
   /** Returns the process that listens at the address. If none does now, returns the last one that did. */
   async #serverAt({ host, port, inode }: Request): Promise<string | null> {
     const key = `${host} ${port}`;
-    const known = this.#owners.get(key);
-    if (inode === 0) return known?.server ?? null;
-    const owner = known?.inode === inode ? known : { inode, server: this.#ownerOf(inode) };
-    remember(this.#owners, key, owner);
-    return owner.server;
+    if (inode === 0) return this.#lastServers.get(key) ?? null;
+    const owner =
+      this.#owners.get(inode) ??
+      this.#ownerOf(inode, new Map(this.launchers.facts.map(({ pid, name }) => [pid, name])));
+    void remember(this.#owners, inode, owner);
+    void remember(this.#lastServers, key, owner);
+    return owner;
   }
 
-  async #portFor(call: Call, { host, port }: Address): Promise<number> {
+  async #portFor(call: Call, { host, port, sourcePort }: Request): Promise<number> {
     const key = `${call.caller} ${call.server} ${host} ${port}`;
     const listener = this.#listeners.get(key) ?? this.#newListener(call, { host, port });
-    remember(this.#listeners, key, listener)?.server.close();
+    const oldest = remember(this.#listeners, key, listener);
+    if (oldest !== undefined) this.#proxy.closePort(oldest.server);
+    if (sourcePort !== 0 && listener.sourcePorts.push(sourcePort) > sourcePortsMax) listener.sourcePorts.shift();
     const answer = await listener.port;
     if (answer === refuse) this.#listeners.delete(key);
     return answer;
   }
 
-  /** A connection that cannot be relayed is refused, because it would escape all faults. */
+  /**
+   * Listens at the server's host, so that both ends see the hosts that they would see without the tap. A connection that cannot be relayed
+   * is refused, because it would escape all faults.
+   */
   #newListener(call: Call, address: Address): Listener {
-    const host = loopbackFor(address.host);
+    const { host } = address;
+    const usualSource = host.startsWith('127.') ? '127.0.0.1' : host;
+    const sourcePorts: number[] = [];
     const server = createServer(socketOptions, (socket) => {
+      const { remoteAddress: from = usualSource } = socket;
+      if (from !== usualSource && !isOfThisMachine(from)) return void socket.destroy();
+      const localPort = sourcePorts.pop();
       // The server sees the address to which the caller has bound its socket, if that is a special one.
-      const { remoteAddress: from = host } = socket;
-      const source = from === host || from === '127.0.0.1' ? {} : { localAddress: from };
+      const bound = from === usualSource ? {} : { localAddress: from };
+      const source = localPort === undefined ? bound : { localAddress: usualSource, localPort };
       this.#proxy.carry(call, socket, connect({ ...address, ...source, ...socketOptions }));
     });
     server.on('error', (error) =>
       this.#onFailed(`warning: ${call.caller} cannot reach ${call.server} through the relay: ${messageOf(error)}`),
     );
     const port = once(server.listen(0, host), 'listening').then(
-      () => portOf(server),
+      () => {
+        this.#proxy.guard(call, server);
+        return portOf(server);
+      },
       () => refuse,
     );
-    return { server, port };
+    return { call, address, server, port, sourcePorts };
   }
 }
 
 function parseRequest(line: string): Request | null {
-  const [, host = '', port, inode, caller] = /^(\S+) (\d{1,5}) (\d{1,10}) (.+)\n$/.exec(line) ?? [];
-  if (caller === undefined || isIP(host) === 0 || Number(port) > 65_535) return null;
-  return { host, port: Number(port), inode: Number(inode), caller };
+  const [, host = '', port, inode, source, caller] = /^(\S+) (\d{1,5}) (\d{1,10}) (\d{1,5}) (.+)$/.exec(line) ?? [];
+  if (caller === undefined || isIP(host) === 0 || Math.max(Number(port), Number(source)) > 65_535) return null;
+  return { host, port: Number(port), inode: Number(inode), sourcePort: Number(source), caller };
 }
 
-/** Returns where the relay listens for connections to this host. The launcher follows the same rule. */
-function loopbackFor(host: string): string {
-  if (host.includes(':')) return '::1';
-  return host.startsWith('127.') ? host : '127.0.0.1';
+function isOfThisMachine(host: string): boolean {
+  return (
+    host.startsWith('127.') ||
+    Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === host))
+  );
 }
 
 function portOf(server: Server): number {
@@ -166,7 +209,7 @@ function int32(value: number): Buffer {
 }
 
 /** Makes an entry the newest one. Returns the oldest if that had to make room. */
-function remember<T>(map: Map<string, T>, key: string, value: T): T | undefined {
+function remember<Key, T>(map: Map<Key, T>, key: Key, value: T): T | undefined {
   map.delete(key);
   map.set(key, value);
   const [oldest] = map;

@@ -1,0 +1,57 @@
+/** Finds what a fault on the relay's links leaves untouched, so that the fault can say it. */
+import { plainText } from '../base/plain-text.ts';
+import { isHidden, unixPathsOf } from '../base/system/proc.ts';
+import { system } from '../base/system/system.ts';
+import type { LinkRule } from './link-backend.ts';
+import { endsOf } from './links.ts';
+import type { FaultProcess } from './processes.ts';
+import type { LauncherFacts } from './tap/launchers.ts';
+
+/** A process at one end of a link. */
+interface End {
+  readonly name: string;
+  readonly pids: readonly number[];
+  /** Absent unless it runs under the tap. */
+  readonly launcher: LauncherFacts | undefined;
+}
+
+/** Returns a clause for each gap. Members speak only TCP, and processes that are down speak nothing. Takes some milliseconds. */
+export function gapsOf(
+  rules: readonly LinkRule[],
+  processes: readonly Pick<FaultProcess, 'name' | 'pids' | 'isEtcd'>[],
+  launchers: readonly LauncherFacts[],
+): string[] {
+  const names = endsOf(rules);
+  const ends = processes
+    .filter(({ name, isEtcd }) => !isEtcd && names.includes(name))
+    .map(({ name, pids }) => ({ name, pids: pids(), launcher: launchers.findLast((one) => one.name === name) }))
+    .filter(({ pids }) => pids.length > 0);
+  return [...datagramGaps(rules, ends), ...ends.flatMap((end) => [...unixGaps(end, rules, ends), ...hiddenGaps(end)])];
+}
+
+function datagramGaps(rules: readonly LinkRule[], ends: readonly End[]): string[] {
+  const isOpen = ({ from, to, cut }: LinkRule) => {
+    const both = ends.filter(({ name }) => name === from || name === to);
+    return both.length === 2 && !(cut && both.every(({ launcher }) => launcher?.isComplete));
+  };
+  const open = new Set(rules.filter(isOpen).map(({ to }) => to));
+  const exposed = ends.filter(({ name }) => open.has(name));
+  const users = system.udpUsers(exposed.flatMap(({ pids }) => pids));
+  const receivers = exposed.filter(({ pids }) => pids.some((pid) => users.includes(pid)));
+  return receivers.length === 0 ? [] : [`UDP to ${receivers.map(({ name }) => name).join(', ')} is not hit`];
+}
+
+function unixGaps(server: End, rules: readonly LinkRule[], ends: readonly End[]): string[] {
+  if (server.launcher === undefined) return [];
+  const others = rules.flatMap(({ from, to }) => (from === server.name ? to : to === server.name ? from : []));
+  const paths = unixPathsOf(server.pids);
+  return ends.flatMap(({ name, launcher }) => {
+    const path = others.includes(name) ? launcher?.unixPaths.find((one) => paths.has(one)) : undefined;
+    return path === undefined ? [] : `${name} still reaches ${server.name} at the unix socket ${plainText(path)}`;
+  });
+}
+
+function hiddenGaps({ name, pids, launcher }: End): string[] {
+  const hidden = launcher === undefined ? undefined : pids.find(isHidden);
+  return hidden === undefined ? [] : [`the tap cannot see process ${hidden} of ${name}, and may miss its connections`];
+}

@@ -1,0 +1,116 @@
+/** Tells each launcher which links of its process are cut, and keeps what it reports. `tap-cuts.c` is the other side. */
+import type { Socket } from 'node:net';
+import { within } from '../../base/within.ts';
+import type { Link } from '../link-backend.ts';
+
+/** What the launcher of a running process has reported. */
+export interface LauncherFacts {
+  readonly name: string;
+  /** All parts of the process are descendants of this one. */
+  readonly pid: number;
+  /** Whether the present cuts apply to all its sockets. */
+  readonly isComplete: boolean;
+  /** The unix sockets to which it has connected: real paths, and abstract names after an `@`. */
+  readonly unixPaths: readonly string[];
+}
+
+interface Launcher extends Pick<LauncherFacts, 'name' | 'pid'> {
+  readonly socket: Socket;
+  readonly unixPaths: Set<string>;
+  /** One function for each order that it has not answered. */
+  readonly waiting: (() => void)[];
+  hasCuts: boolean;
+  /** Null if its answer is overdue. */
+  missed: number | null;
+  dropped: number;
+}
+
+/** Marks are TTLs that no system has as its default. The datagrams of further processes are not cut, and faults say so. */
+const firstMark = 129;
+const marksMax = 126;
+/** The size of `Cuts` in tap-cuts.h. */
+const orderBytes = 128;
+/** A launcher that takes longer counts as incomplete until it answers. */
+const answerMs = 5_000;
+/** Further unix sockets of one process are not remembered. */
+const unixPathsMax = 1_024;
+
+export class Launchers {
+  readonly #all = new Set<Launcher>();
+  #cuts: readonly Link[] = [];
+  /** A process keeps its mark until nothing is cut, because launchers do not all obey at the same moment. */
+  readonly #marks = new Map<string, number>();
+
+  get facts(): readonly LauncherFacts[] {
+    return [...this.#all].map(({ name, pid, hasCuts, missed, unixPaths }) => ({
+      name,
+      pid,
+      isComplete: hasCuts && missed === 0,
+      unixPaths: [...unixPaths],
+    }));
+  }
+
+  /** Takes on a launcher until its socket closes. Returns the function that reads its further lines. */
+  add(name: string, pid: number, socket: Socket): (line: string) => void {
+    const launcher: Launcher = {
+      name,
+      pid,
+      socket,
+      unixPaths: new Set(),
+      waiting: [],
+      hasCuts: false,
+      missed: 0,
+      dropped: 0,
+    };
+    this.#all.add(launcher);
+    socket.once('close', () => {
+      this.#all.delete(launcher);
+      for (const resolve of launcher.waiting) resolve();
+    });
+    void this.#order(launcher);
+    return (line) => {
+      const [, path, missed, dropped] = /^(?:unix (.*)|swept (\d+) (\d+))$/s.exec(line) ?? [];
+      if (path !== undefined && launcher.unixPaths.size < unixPathsMax) launcher.unixPaths.add(path);
+      if (missed === undefined) return;
+      launcher.missed = Number(missed);
+      launcher.dropped = Number(dropped);
+      launcher.waiting.shift()?.();
+    };
+  }
+
+  /** Resolves when no datagram crosses these links, and all others are whole. */
+  async setCuts(cuts: readonly Link[]): Promise<void> {
+    this.#cuts = cuts;
+    if (cuts.length === 0) this.#marks.clear();
+    for (const name of cuts.flatMap(({ from, to }) => [from, to]))
+      if (!this.#marks.has(name) && this.#marks.size < marksMax) this.#marks.set(name, firstMark + this.#marks.size);
+    const concerned = [...this.#all].filter(({ name, hasCuts }) => hasCuts || this.#marks.has(name));
+    await Promise.all(concerned.map((launcher) => this.#order(launcher)));
+  }
+
+  /** Resolves to the cuts whose receivers have dropped datagrams since the last look. The kernel does not say whose they were. */
+  async hitCuts(): Promise<readonly Link[]> {
+    const hit = [...this.#all].map(async (launcher) => {
+      const { name, dropped } = launcher;
+      const cuts = this.#cuts.filter(({ to }) => to === name);
+      if (cuts.length > 0) await this.#order(launcher);
+      return launcher.dropped > dropped ? cuts : [];
+    });
+    return (await Promise.all(hit)).flat();
+  }
+
+  async #order(launcher: Launcher): Promise<void> {
+    const { name, socket, waiting } = launcher;
+    const unheard = this.#cuts.flatMap(({ from, to }) => (to === name ? (this.#marks.get(from) ?? []) : []));
+    launcher.hasCuts = this.#marks.has(name);
+    const order = Buffer.alloc(orderBytes);
+    if (launcher.hasCuts) order.set([this.#marks.get(name) ?? 0, ...unheard]);
+    socket.write(order);
+    let isAnswered = false;
+    await within(
+      new Promise<void>((resolve) => waiting.push(resolve)).then(() => (isAnswered = true)),
+      answerMs,
+    );
+    if (!isAnswered) launcher.missed = null;
+  }
+}

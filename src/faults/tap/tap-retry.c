@@ -1,0 +1,78 @@
+/*
+ * The launcher preloads this library to hide the tap from programs whose signal handlers lack SA_RESTART, such as Python.
+ *
+ * A signal can interrupt a stopped call before the launcher has received it, and nothing outside the process learns what the call was.
+ * POSIX says that an interrupted connect() goes on in the background, so the caller would take an untouched socket for a connected one.
+ * Such a call is repeated here, as if the signal had come just before it. Faults do not depend on this library.
+ *
+ * It is linked against no C library, so that it fits whichever one the program has.
+ */
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdbool.h>
+#include <sys/syscall.h>
+#include <time.h>
+#include <unistd.h>
+
+/* Before glibc 2.34, only some programs have it. */
+#pragma weak dlsym
+
+/* A call on a unix socket that has lasted this long was waiting for its server, and not for the launcher. */
+enum { LAUNCHER_MS_MAX = 250 };
+enum { NOT_TCP = -1 };
+
+/* Unlike the bare system call, the C library's function lets a thread be cancelled. */
+static int (*next_connect)(int, const struct sockaddr *, socklen_t);
+
+__attribute__((constructor)) static void find_next(void) {
+  if (dlsym != NULL) *(void **)&next_connect = dlsym(RTLD_NEXT, "connect");
+}
+
+static int tcp_state(int own) {
+  unsigned char state; /* The first field of struct tcp_info. */
+  return getsockopt(own, IPPROTO_TCP, TCP_INFO, &state, &(socklen_t){sizeof state}) == 0 ? state : NOT_TCP;
+}
+
+static long now_ms(void) {
+  struct timespec now;
+  syscall(SYS_clock_gettime, CLOCK_MONOTONIC, &now);
+  return now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+/* Whether the call would have been interrupted without the tap as well. */
+static bool was_waiting(int own, long since_ms) {
+  if (fcntl(own, F_GETFL) & O_NONBLOCK) return false;
+  int state = tcp_state(own);
+  return state == NOT_TCP ? now_ms() - since_ms > LAUNCHER_MS_MAX : state == TCP_SYN_SENT;
+}
+
+/* C libraries disagree about the type of the address, so only the linker gets the real name. */
+int retrying_connect(int own, const struct sockaddr *to, socklen_t size) __asm__("connect");
+int retrying_connect(int own, const struct sockaddr *to, socklen_t size) {
+  int before = errno, result, error;
+  bool is_first = tcp_state(own) == TCP_CLOSE;
+  long since_ms = now_ms();
+  do {
+    result = next_connect != NULL ? next_connect(own, to, size) : syscall(SYS_connect, own, to, size);
+    error = result == 0 ? before : errno;
+  } while (result < 0 && error == EINTR && !was_waiting(own, since_ms));
+  /* The launcher has begun the connection, so the kernel takes the caller's call for a second one when SO_SNDTIMEO ends it. */
+  errno = result < 0 && is_first && error == EALREADY ? EINPROGRESS : error;
+  return result;
+}
+
+int socket(int family, int type, int protocol) {
+  int result;
+  do result = syscall(SYS_socket, family, type, protocol);
+  while (result < 0 && errno == EINTR);
+  return result;
+}
+
+/* Without this, a program with GCC's address sanitizer refuses to start behind a preloaded library. */
+const char *__asan_default_options(void) {
+  return "verify_asan_link_order=0";
+}
