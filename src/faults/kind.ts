@@ -78,6 +78,15 @@ export interface Plan<C extends Command = Command> {
 /** An entry of the dashboard's palette. `question` is asked first, if the fault cannot be undone. */
 export type Offer<C extends Command> = readonly [label: string, command: C, question?: string];
 
+/** What a fault does to the processes or links that it hits, as their clients see it. */
+export type Harm = 'stops' | 'stops-in-turn' | 'stops-cluster' | 'slows' | 'resets' | 'none';
+
+/**
+ * A way in which `chaos explore` tries a fault. Rank 1 is the likeliest to find a bug. `words` follow the verb, and `says` is a clause for
+ * people. In both, PROCESS stands for any process, MEMBER for one of a cluster, and CALLER and SERVER for the ends of a link that is in use.
+ */
+export type Sample = readonly [rank: 1 | 2 | 3, words: string, says?: string];
+
 interface Traits<C extends Command> {
   /** Decides what the fault does, given who runs and who leads now. The error says what is possible instead. */
   plan(command: C, resolver: TargetResolver): Result<Plan<C>, string>;
@@ -85,6 +94,12 @@ interface Traits<C extends Command> {
   memberOffers?(target: string): readonly Offer<C>[];
   /** The palette's entries for a cluster. */
   readonly clusterOffers?: readonly Offer<C>[];
+  /** If absent, `chaos explore` tries the palette's entries, or else the verb with a process, with a link or alone. */
+  readonly samples?: readonly Sample[];
+  /** If absent, the fault stops what it hits. */
+  harm?(command: C): Harm;
+  /** The fault takes back, on purpose, what was written since the fault with this verb. */
+  readonly goesBackTo?: string;
   /** Refuses a fault that is impossible in this run, or beside the active ones. */
   admit?(plan: Plan<C>, tools: FaultTools, active: readonly Plan[]): Outcome;
   /** Whether the fault ends its process, at once or as soon as it writes. No other fault that is healed starts it meanwhile. */

@@ -37,6 +37,7 @@ export const alarm: FaultKind<AlarmCommand> = {
   },
   format: ({ target, alarm }) => [target, `--${alarm}`],
   memberOffers: (target) => [[`Alarm of ${target}: no space left`, { type: 'alarm', target, alarm: 'nospace' }]],
+  harm: () => 'stops-cluster',
   plan(command, resolver) {
     const name = resolver.awakeMember(command.target);
     if (!name.ok) return name;

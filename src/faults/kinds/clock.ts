@@ -78,6 +78,7 @@ export const clock: FaultKind<ClockCommand> = {
     [`Clock of ${target}: jumping back and forth`, commandOn(target, { strobeMs: 3_600_000 })],
     [`Clock of ${target}: 10 % too fast`, commandOn(target, { rate: 1.1 })],
   ],
+  harm: () => 'none',
   plan(command, resolver) {
     const found = resolver.member(command.target);
     if (!found.ok) return found;

@@ -11,6 +11,8 @@ export const compact: FaultKind<{ readonly type: 'compact' }> = {
   parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'compact' }) : err('it takes no names')),
   format: () => [],
   clusterOffers: [['Forget all earlier revisions', { type: 'compact' }, 'Forget all earlier revisions for good?']],
+  samples: [[2, '']],
+  harm: () => 'none',
   plan: (command, resolver) => planOnCluster(resolver, command, 'the cluster forgets all earlier revisions'),
   steps: (_, tools) => ({ begin: (over) => compactAll(tools, over) }),
 };

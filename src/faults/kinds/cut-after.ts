@@ -24,6 +24,12 @@ export const cutAfter: FaultKind<LinkScope & { readonly type: 'cut-after'; reado
   },
   format: (command) => [formatBytes(command.bytes), ...scopeWords(command)],
   retarget: retargetScope,
+  samples: [
+    [1, '0 --link SERVER>CALLER', 'CALLER loses an answer from SERVER'],
+    [2, '0 --link CALLER>SERVER', 'a request from CALLER to SERVER is lost'],
+    [3, '10 --link SERVER>CALLER', 'CALLER gets part of an answer from SERVER'],
+  ],
+  harm: () => 'resets',
   plan: (command, resolver) =>
     planInScope(command, resolver, { cutAfterBytes: command.bytes }, `reset after ${formatBytes(command.bytes)} bytes`),
 };

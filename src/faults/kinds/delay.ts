@@ -37,6 +37,12 @@ export const delay: FaultKind<DelayCommand> = {
   },
   format: (command) => [amountOf(command), ...scopeWords(command)],
   retarget: retargetScope,
+  samples: [
+    [1, '1s --link CALLER=SERVER', "CALLER's link to SERVER is slow"],
+    [3, '3s --link CALLER=SERVER', "CALLER's link to SERVER is very slow"],
+    [3, '200ms --member MEMBER', 'the links of MEMBER are slow'],
+  ],
+  harm: () => 'slows',
   plan(command, resolver) {
     const { delayMs, jitterMs } = command;
     return planInScope(command, resolver, { delayMs, jitterMs }, `late by ${amountOf(command)}`);

@@ -49,6 +49,11 @@ export const disk: FaultKind<DiskCommand> = {
     ...flagWords({ slow: slowMs > 0 && formatMs(slowMs), fail: error, full: isFull }),
     target,
   ],
+  samples: [
+    [3, 'MEMBER --slow 500ms', 'the disk of MEMBER is slow'],
+    [3, 'MEMBER --full', 'the disk of MEMBER is full'],
+  ],
+  harm: (command) => (isFatal(command) ? 'stops' : 'slows'),
   plan(command, resolver) {
     const found = resolver.member(command.target);
     if (!found.ok) return found;

@@ -30,6 +30,7 @@ export const elections: FaultKind<{ readonly type: 'elections'; readonly everyMs
   },
   format: ({ everyMs }) => ['--every', formatMs(everyMs)],
   clusterOffers: [['A new leader every second', { type: 'elections', everyMs: 1_000 }]],
+  harm: () => 'none',
   plan: (command, resolver) =>
     planOnCluster(resolver, command, `the cluster gets another leader every ${formatMs(command.everyMs)}`),
   steps: ({ command, targets }, tools) => storming(targets, command.everyMs, tools),

@@ -43,6 +43,12 @@ export const kill: FaultKind<KillCommand> = {
     ],
     [`Power failure of ${target}: a torn log`, { type: 'kill', target, losesUnsynced: false, tearsWal: true }],
   ],
+  samples: [
+    [1, 'PROCESS', 'PROCESS is killed'],
+    [2, 'all', 'all are killed at once'],
+    [3, 'MEMBER --lose-unsynced', 'MEMBER loses power'],
+    [3, 'MEMBER --tear-wal', 'MEMBER loses power during a write'],
+  ],
   plan(command, resolver) {
     const { target, losesUnsynced, tearsWal } = command;
     const found = losesUnsynced || tearsWal ? resolver.member(target) : resolver.process(target);

@@ -76,6 +76,8 @@ export const limit: FaultKind<LimitCommand> = {
   memberOffers: (target) => [
     [`Let ${target} open no more files`, { type: 'limit', target, limit: { resource: 'files', more: 0 } }],
   ],
+  samples: [[3, 'PROCESS --files', 'PROCESS can open no more files']],
+  harm: () => 'slows',
   plan(command, resolver) {
     const found = resolver.running(command.target);
     if (!found.ok) return found;

@@ -22,6 +22,8 @@ export const loss: FaultKind<LinkScope & { readonly type: 'loss'; readonly share
   },
   format: (command) => [formatShare(command.share), ...scopeWords(command)],
   retarget: retargetScope,
+  samples: [[3, '30% --member MEMBER', 'MEMBER loses messages']],
+  harm: () => 'slows',
   plan: (command, resolver) =>
     planInScope(command, resolver, { loss: command.share }, `losing ${formatShare(command.share)} of all messages`),
 };

@@ -17,6 +17,8 @@ export const moveLeader: FaultKind<{ readonly type: 'move-leader'; readonly to: 
   format: ({ to }) => (to === null ? [] : [to]),
   retarget: (command, replace) => (command.to === null ? command : { ...command, to: replace(command.to) }),
   needsLeader: () => true,
+  samples: [[2, '', 'another member takes the lead']],
+  harm: () => 'none',
   plan({ type, to }, resolver) {
     const wanted = to === null ? null : resolver.member(to);
     if (wanted !== null && !wanted.ok) return wanted;

@@ -120,6 +120,17 @@ export const partition: FaultKind<PartitionCommand> = {
     flagWords({ ...flagOf(partition), mode, messages: messages?.join(',') ?? null }),
   retarget: (command, replace) => ({ ...command, partition: retargetShape(command.partition, replace) }),
   needsLeader: ({ partition }) => aroundLeader.some((type) => type === partition.type),
+  samples: [
+    [1, '--link CALLER=SERVER', "CALLER's link to SERVER is cut"],
+    [1, '--isolate MEMBER', 'MEMBER is cut off'],
+    [2, '--link CALLER=SERVER --mode refuse', "CALLER's link to SERVER is closed"],
+    [2, '--link SERVER>CALLER', 'CALLER does not hear SERVER'],
+    [3, '--leader-inbound', 'the leader hears nobody'],
+    [3, '--leader-outbound', 'nobody hears the leader'],
+    [3, '--bridge MEMBER', 'the others are connected only through MEMBER'],
+    [3, '--ring', 'each member reaches only two others'],
+    [3, '--isolate MEMBER --flap 1s', 'MEMBER is cut off every other second'],
+  ],
   plan(command, resolver) {
     const { mode, messages } = command;
     const cut = cutOf(command.partition, resolver);

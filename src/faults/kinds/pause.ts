@@ -13,6 +13,7 @@ export const pause: FaultKind<CommandOn<'pause'>> = {
   fields: { target: targetField },
   parse: (words) => withTarget(words, whom, { type: 'pause' }),
   format: ({ target }) => [target],
+  samples: [[1, 'PROCESS', 'PROCESS is paused']],
   plan(command, resolver) {
     const found = resolver.running(command.target);
     if (!found.ok) return found;

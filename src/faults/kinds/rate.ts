@@ -23,6 +23,8 @@ export const rate: FaultKind<LinkScope & { readonly type: 'rate'; readonly bytes
   },
   format: (command) => [formatBytes(command.bytesPerSecond), ...scopeWords(command)],
   retarget: retargetScope,
+  samples: [[3, '1K --link CALLER=SERVER', "CALLER's link to SERVER is narrow"]],
+  harm: () => 'slows',
   plan(command, resolver) {
     const { bytesPerSecond } = command;
     return planInScope(command, resolver, { bytesPerSecond }, `at most ${formatBytes(bytesPerSecond)} bytes a second`);

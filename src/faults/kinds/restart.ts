@@ -25,6 +25,7 @@ export const restart: FaultKind<CommandOn<'restart'> & ReleaseChange> = {
     return release.ok ? withTarget(words, whom, { type: 'restart', ...release.value }) : release;
   },
   format: (command) => [command.target, ...releaseWords(command)],
+  samples: [[2, 'PROCESS', 'PROCESS is restarted']],
   plan(command, resolver) {
     const found = resolver.process(command.target);
     return found.ok

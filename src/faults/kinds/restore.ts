@@ -53,6 +53,7 @@ export const snapshot: FaultKind<{ readonly type: 'snapshot' }> = {
   fields: {},
   parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'snapshot' }) : err('it takes no names')),
   format: () => [],
+  harm: () => 'none',
   plan: (command, resolver) => planOnCluster(resolver, command, 'a snapshot of the cluster is saved'),
   admit,
   isExclusive: true,
@@ -76,6 +77,8 @@ export const restore: FaultKind<RestoreCommand> = {
       : err(`--bump-revision ${text}: expected a number such as 1000000, of ${bumpMax} at most`);
   },
   format: ({ bump, isForced }) => flagWords({ 'bump-revision': bump > 0 && String(bump), force: isForced }),
+  samples: [[1, '', 'etcd is restored from a snapshot']],
+  goesBackTo: 'snapshot',
   plan(command, resolver) {
     const revisions = command.bump === 0 ? 'revisions go back' : `its revision is raised by ${command.bump}`;
     return planOnCluster(resolver, command, `the cluster is restored from the snapshot, and ${revisions}`);

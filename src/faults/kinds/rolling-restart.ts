@@ -22,6 +22,8 @@ export const rollingRestart: FaultKind<{ readonly type: 'rolling-restart' } & Re
     return release.ok ? ok({ type: 'rolling-restart', ...release.value }) : release;
   },
   format: releaseWords,
+  samples: [[2, '']],
+  harm: () => 'stops-in-turn',
   plan(command, resolver) {
     if (resolver.hasCluster) {
       const cluster = resolver.mainCluster();

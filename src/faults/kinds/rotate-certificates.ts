@@ -17,6 +17,7 @@ export const rotateCertificates: FaultKind<{ readonly type: 'rotate-certificates
   fields: {},
   parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'rotate-certificates' }) : err('it takes no names')),
   format: () => [],
+  harm: () => 'stops-in-turn',
   plan(command, resolver) {
     const members = resolver.members();
     if (members.length === 0) return err('no process is an etcd');

@@ -13,6 +13,7 @@ export const stop: FaultKind<CommandOn<'stop'>> = {
   fields: { target: targetField },
   parse: (words) => withTarget(words, whom, { type: 'stop' }),
   format: ({ target }) => [target],
+  samples: [[3, 'PROCESS', 'PROCESS is stopped']],
   plan(command, resolver) {
     const found = resolver.running(command.target);
     return found.ok ? ok(planOn(found.value.name, command, `${found.value.name} is stopped`)) : found;

@@ -34,6 +34,8 @@ export const throttle: FaultKind<ThrottleCommand> = {
   },
   format: ({ target, share }) => [target, formatShare(share)],
   memberOffers: (target) => [[`Throttle ${target} to 20 % of the time`, { type: 'throttle', target, share: 0.2 }]],
+  samples: [[3, 'PROCESS 20%', 'PROCESS is short of CPU time']],
+  harm: () => 'slows',
   plan(command, resolver) {
     const found = resolver.running(command.target);
     if (!found.ok) return found;
