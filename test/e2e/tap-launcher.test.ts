@@ -44,18 +44,16 @@ const server = `const server = net.createServer((s) => s.on('error', () => {}).o
 let relay: LinkProxy;
 let tap: Tap;
 let socketName: string;
-const pids = new Map<string, number>();
 /** Each test has its own, because connections of the one before may close late. */
 let seen: ReadonlySet<string>;
 let wrapper: readonly string[] = [];
 const groups: ProcessGroup[] = [];
 
 function start(name: string, command: string, streams: Streams = { pipes: null }) {
-  const spec = { command, cwd: folder, launcher: [...wrapper, program, socketName, name] };
+  const spec = { command, cwd: folder, launcher: [...wrapper, program, socketName, '', name] };
   const group = startGroup(spec, process.env, streams, (why) => expect.fail(JSON.stringify(why)));
   if (group === null) throw new Error(`${name} has not started`);
   groups.push(group);
-  pids.set(name, group.id);
   const { leader } = group;
   const exit = new Promise((resolve) => leader.once('exit', (code, signal) => resolve(signal ?? code)));
   const closed = Promise.all([leader.stdout, leader.stderr].map((stream) => stream && once(stream, 'end')));
@@ -97,19 +95,19 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       '-o',
       program,
       source,
+      source.replace('tap.c', 'tap-cuts.c'),
     ]);
     await execa('cc', ['-o', likeDocker, '-x', 'c', '-'], { input: likeDockerSource });
   });
 
   beforeEach(async () => {
     wrapper = [];
-    pids.clear();
     const calls = new Set<string>();
     seen = calls;
     relay = new LinkProxy({ below: () => 0 }, ({ caller, server }) => calls.add(`${caller}>${server}`));
     tap = new Tap(
       relay,
-      async (inode) => ownerOfSocket(inode, pids),
+      async (inode, launchers) => ownerOfSocket(inode, launchers),
       (message) => expect.fail(message),
     );
     socketName = await tap.open();
@@ -151,7 +149,7 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       await until(() => got('b') === 500);
     });
 
-    it('relays to every address of this machine, and listens only on loopback for that', async () => {
+    it('relays to every address of this machine, and never listens on all of them at once', async () => {
       const { port } = await startDb();
       const listeningAt = watchListeners();
       const own = Object.values(networkInterfaces()).flatMap((list) => list?.filter(({ scopeid }) => !scopeid) ?? []);
@@ -160,7 +158,7 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       const answers = await Promise.all(hosts.map((host) => outputOf(host, ask(port, host))));
       expect(answers).toEqual(hosts.map(() => 'hello'));
       expect(calls().sort()).toEqual(hosts.map((host) => `${host}>db`).sort());
-      expect(listeningAt()).toEqual(['127.0.0.1', '127.0.0.2', ...hosts.filter((host) => host === '::1')]);
+      expect(listeningAt()).toEqual(['127.0.0.2', ...own.map(({ address }) => address)].sort());
     });
 
     it('relays a blocking call of a grandchild to a server that has become an orphan', async () => {
@@ -182,8 +180,8 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     expect(await outputOf('web', ask(port))).toBe('ECONNREFUSED');
     relay.setRules([{ ...wholeLink('web', 'db'), cut: true }]);
     const web = start('web', ask(port));
-    await until(() => relay.openCalls().length > 0);
-    expect([await settled(() => relay.openCalls().length), web.text]).toEqual([1, '']);
+    await until(() => relay.observed().some(({ hit }) => hit > 2));
+    expect(await settled(() => web.text)).toBe('');
   });
 
   it('leaves alone what goes outside the run, to the process itself, or over UDP', async () => {
@@ -211,7 +209,7 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     expect(text.replace(warned, 'warned').split('\n').sort()).toEqual(['hello', 'hello', 'warned']);
   });
 
-  it.each(['nonsense\n', '127.0.0.1 99999 1 web\n', 'x'.repeat(4_097)])('drops a bad request (%#)', async (text) => {
+  it.each(['nonsense\n', '127.0.0.1 99999 1 0 web\n', 'x'.repeat(4_097)])('drops a bad request (%#)', async (text) => {
     const socket = connect(`\0${socketName}`).on('data', () => expect.fail('it has answered'));
     socket.write(text);
     await once(socket, 'close');
@@ -224,7 +222,7 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     const [, inode] = /socket:\[(\d+)/.exec(links.join()) ?? [];
     const launcher = connect(`\0${socketName}`);
     const portFor = async (caller: number): Promise<number> => {
-      launcher.write(`127.0.0.1 ${port} ${inode} web.${caller}\n`);
+      launcher.write(`127.0.0.1 ${port} ${inode} 0 web.${caller}\n`);
       return (await once(launcher, 'data'))[0].readInt32BE();
     };
     const close = vi.spyOn(Server.prototype, 'close');

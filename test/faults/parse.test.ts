@@ -14,7 +14,7 @@ const refused = (line: string) => {
 };
 
 const kill = { type: 'kill', losesUnsynced: false, tearsWal: false };
-const partition = { type: 'partition', mode: 'hold', messages: null };
+const partition = { type: 'partition', mode: null, messages: null };
 
 describe('the words of a fault', () => {
   it.each([
