@@ -1,10 +1,12 @@
 /** Asks the expectations of a fault again before it is healed. The first good answer may come before the application has noticed anything. */
+
 import { setMaxListeners } from 'node:events';
 import { pause } from '../../base/pause.ts';
 import type { CheckResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { nothingExpected, type StepExpectations } from '../scenario/scenario.ts';
 import { checkAnswers, expectWithinMs } from './answers.ts';
+import { blameMachine } from './stalls.ts';
 import type { StepContext } from './step-context.ts';
 
 /** The question comes a fifth of the fault's time before the heal, within these bounds, and earlier if the first answer was slow. */
@@ -112,12 +114,15 @@ export class Rechecks {
     if (!this.#applies(pending)) return;
     const { expect, step } = pending;
     const endMs = Math.min(step.healsMs - marginMs, clockMs() + expectWithinMs);
+    // Only a stall delays the question until no time is left for it.
+    const missedMs =
+      clockMs() < endMs ? 0 : this.#context.stalls.within({ fromMs: pending.answeredMs, toMs: clockMs() });
     const [answer] = await checkAnswers(expect, this.#context, endMs);
     pending.answeredMs = clockMs();
     if (answer === undefined || answer.outcome === 'passed' || this.#context.interrupted.aborted) return;
     // Other steps may have changed the faults meanwhile. A heal that was due is no such change.
     if (!this.#applies(pending) && clockMs() < step.healsMs) return;
-    if (this.#pending.delete(pending)) step.onBroken(answer);
+    if (this.#pending.delete(pending)) step.onBroken(missedMs > 0 ? blameMachine(answer, missedMs) : answer);
   }
 
   /** Whether the faults are still those that the expectation was written for. */

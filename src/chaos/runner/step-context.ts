@@ -89,10 +89,13 @@ export class StepContext {
   #variables(): Readonly<Record<string, string>> {
     const specs = this.run.everybody.map(({ spec }) => spec);
     const { stateDir } = this.#options;
+    const user = process.env['ETCDCTL_USER'];
     const port = this.run.application?.spec.port ?? null;
     return {
       ...besideRunEnv(specs, stateDir),
       CLUSTERCTL_STATE_DIR: stateDir,
+      // The login of the run wins over one in `.env`, whose user the setup may have yet to add.
+      ...(user !== undefined && { ETCDCTL_USER: user }),
       ...(port !== null && { PORT: String(port) }),
     };
   }

@@ -59,7 +59,7 @@ function copyScenario(name: string, file: string): string {
 function copyApplication(name: string, folder: string): string {
   const source = join(examplesFolder, name);
   const files = ownFilesBelow(source).filter((file) => !file.includes('/'));
-  const scenario = files.find((file) => file.endsWith('.yaml') && file !== 'clusterctl.yaml');
+  const scenario = files.find((file) => file.endsWith('.yaml') && !['clusterctl.yaml', 'explore.yaml'].includes(file));
   invariant(scenario !== undefined, `the example ${name} has no scenario`);
   mkdirSync(folder);
   for (const file of files) {
