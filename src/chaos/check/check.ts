@@ -39,9 +39,9 @@ export function checkHistory(history: History, { writeGapMs }: CheckLimits): rea
 }
 
 /** The verdicts by the names of their checks. Null means that there is nothing to check. */
-type Verdicts = Readonly<Record<string, Verdict | null>>;
+export type Verdicts = Readonly<Record<string, Verdict | null>>;
 
-function findingsOf(verdicts: Verdicts): readonly Finding[] {
+export function findingsOf(verdicts: Verdicts): readonly Finding[] {
   return Object.entries(verdicts).flatMap(([check, verdict]) => (verdict === null ? [] : [{ check, verdict }]));
 }
 

@@ -1,4 +1,5 @@
 /** Describes operations and messages for people, as the entries of a witness. */
+import { abridged } from '../../base/shortened.ts';
 import type { History } from './history.ts';
 import type { KeyRange } from './key-range.ts';
 import { nobody } from './revision-order.ts';
@@ -15,7 +16,7 @@ export function counted(count: number, noun: string, plural = `${noun}s`): strin
 
 /** Returns a text in quotes, shortened if it is long. */
 function quoted(text: string): string {
-  return JSON.stringify(text.length > textMax ? `${text.slice(0, textMax)}…` : text);
+  return JSON.stringify(abridged(text, textMax));
 }
 
 /** Returns a key as it is, if it is a plain word, and else in quotes. */

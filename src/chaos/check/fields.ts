@@ -2,6 +2,7 @@
  * Reads the fields of a JSON object. A mistake is reported with the name of its field. The reader then continues with a harmless value, so
  * that one run finds every mistake in a file.
  */
+import { abridged } from '../../base/shortened.ts';
 
 /** Is told what is wrong with a field, such as `kvs[2].value`, and how to correct it. */
 export type Report = (field: string, message: string) => void;
@@ -117,6 +118,11 @@ export class Fields {
     return [];
   }
 
+  /** Returns the field as it is, for a reader that checks it itself. */
+  raw(name: string): unknown {
+    return this.#read(name);
+  }
+
   /** Reports a field whose value does not fit the others. */
   wrong(name: string, message: string): void {
     this.#report(this.#path + name, message);
@@ -152,6 +158,5 @@ const shownMax = 40;
 
 /** Returns a value as JSON, shortened if it is long. */
 export function shown(value: unknown): string {
-  const text = JSON.stringify(value);
-  return text.length > shownMax ? `${text.slice(0, shownMax)}…` : text;
+  return abridged(JSON.stringify(value), shownMax);
 }

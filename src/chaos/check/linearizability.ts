@@ -23,13 +23,11 @@ export function checkLinearizability(history: History, stepsMax = defaultStepsMa
   const start = history.setting.start === 'unknown' ? anyState : 0;
   const open: number[] = [];
   for (let key = 1; key <= history.keys.last; key++) {
-    const ofKey = operations.of(key);
-    const result = searchOrder(ofKey, start, new HashedSituations(), stepsMax);
-    if (result.type === 'exhausted') open.push(key);
-    if (result.type !== 'impossible') continue;
-    const failure = explain(history, key, begunBefore(ofKey, result.blocked.returnAt), start);
-    if (failure !== null) return failure;
-    open.push(key);
+    const found = contradictionIn(operations.of(key), start, stepsMax);
+    if (found === 'undecided') open.push(key);
+    if (typeof found === 'string') continue;
+    const text = `no order of these operations on ${keyText(history, key)} explains their answers`;
+    return { type: 'failed', code: 'not-linearizable', text, witness: witnessOf(history, found) };
   }
   const [first] = open;
   if (first === undefined)
@@ -38,6 +36,17 @@ export function checkLinearizability(history: History, stepsMax = defaultStepsMa
   return undecided(
     `too many possible orders for ${keyText(history, first)}${others}; revisions in the history would help`,
   );
+}
+
+/** Returns the places in the history of the few operations on a key that no order explains. See `searchOrder` for the arguments. */
+export function contradictionIn(
+  operations: readonly OperationOnKey[],
+  start: number,
+  stepsMax = defaultStepsMax,
+): readonly number[] | 'none' | 'undecided' {
+  const result = searchOrder(operations, start, new HashedSituations(), stepsMax);
+  if (result.type !== 'impossible') return result.type === 'found' ? 'none' : 'undecided';
+  return explain(begunBefore(operations, result.blocked.returnAt), start) ?? 'undecided';
 }
 
 /** Finds a serializable read of a value that nobody had asked to write yet. The search leaves such reads out, because they may be old. */
@@ -88,7 +97,7 @@ function relaxed(operation: OperationOnKey): readonly OperationOnKey[] {
 const latestMin = 16;
 
 /** Finds the few operations that contradict each other. Returns null if an exact search finds an order for them after all. */
-function explain(history: History, key: number, all: readonly OperationOnKey[], start: number): Verdict | null {
+function explain(all: readonly OperationOnKey[], start: number): readonly number[] | null {
   let operations = all;
   let stepsLeft = minimizingStepsMax;
   const withOnly = (kept: readonly OperationOnKey[]) => {
@@ -110,11 +119,6 @@ function explain(history: History, key: number, all: readonly OperationOnKey[], 
   const kept = minimalPart(suspects, isImpossible);
   const rest = usefulOf(withOnly(kept));
   if (searchOrder(rest, start, new ExactSituations(), defaultStepsMax).type !== 'impossible') return null;
-  const text = `no order of these operations on ${keyText(history, key)} explains their answers`;
   const sources = kept.flatMap(({ expects }) => rest.filter(({ writes }) => writes === expects).slice(-1));
-  const witness = witnessOf(
-    history,
-    [...kept, ...sources].map(({ operation }) => operation),
-  );
-  return { type: 'failed', code: 'not-linearizable', text, witness };
+  return [...kept, ...sources].map(({ operation }) => operation);
 }

@@ -38,6 +38,16 @@ export type FailureCode =
   | 'not-linearizable'
   /** An acknowledged write was gone in the end. */
   | 'write-lost'
+  /** No order of the operations on a key keeps that of each client, and explains all answers. */
+  | 'not-sequential'
+  /** Nodes gave different answers in the end. */
+  | 'nodes-differ'
+  /** An element of a set was gone, and came back. */
+  | 'element-returned'
+  /** A set or a queue returned a value twice. */
+  | 'value-repeated'
+  | 'queue-order'
+  | 'counter-bounds'
   | 'watch-foreign-event'
   | 'watch-order'
   | 'watch-repeated-event'

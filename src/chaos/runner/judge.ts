@@ -4,9 +4,8 @@ import { readLines } from '../../base/files/lines.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { errnoText } from '../../base/go/errno.ts';
 import { err, type Result } from '../../base/result.ts';
-import { checkHistory, type Finding } from '../check/check.ts';
-import type { History } from '../check/history.ts';
-import { HistoryParser } from '../check/parse.ts';
+import { type AnyHistory, AnyHistoryParser, checkAnyHistory } from '../check/any-history.ts';
+import type { Finding } from '../check/check.ts';
 import type { CheckResult } from '../evidence/result.ts';
 import type { Expectations, PromiseName } from '../scenario/scenario.ts';
 
@@ -24,8 +23,8 @@ const checkersOf: Readonly<Record<PromiseName, readonly string[]>> = {
 };
 
 /** Reads a history. `path` is a file, or 0 for standard input. The error lists what is wrong with it. */
-export function readHistory(path: string | 0, name: string): Result<History, readonly string[]> {
-  const parser = new HistoryParser(name);
+export function readHistory(path: string | 0, name: string): Result<AnyHistory, readonly string[]> {
+  const parser = new AnyHistoryParser(name);
   try {
     readLines(path, lineBytesMax, (line) => parser.push(line));
   } catch (error) {
@@ -42,7 +41,7 @@ export function judge(
 ): readonly CheckResult[] {
   const history = readHistory(file, 'history.jsonl');
   if (!history.ok) return [checkResult('history', 'inconclusive', history.error.slice(0, 3).join('; '))];
-  const findings = checkHistory(history.value, { writeGapMs });
+  const findings = checkAnyHistory(history.value, { writeGapMs });
   const unwanted = [...promises].flatMap(([name, wanted]) => (wanted ? [] : checkersOf[name]));
   const missing = [...promises].flatMap(([name, wanted]) =>
     wanted && !findings.some(({ check }) => checkersOf[name].includes(check)) ? [name] : [],

@@ -1,14 +1,18 @@
 /** `clusterctl chaos check` reads what clients of a cluster did and saw, and says whether the cluster kept its promises. */
 import { plainText } from '../../base/plain-text.ts';
-import { checkHistory, type Finding } from '../../chaos/check/check.ts';
-import type { History } from '../../chaos/check/history.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { type AnyHistory, checkAnyHistory, outcomesOf } from '../../chaos/check/any-history.ts';
+import type { Finding } from '../../chaos/check/check.ts';
+import { History } from '../../chaos/check/history.ts';
+import { jepsenLines } from '../../chaos/check/jepsen/write.ts';
 import { timeAxis } from '../../chaos/check/time-axis.ts';
+import { type Anomaly, anomalies, consistencies, guaranteesProblem } from '../../chaos/check/workloads/history.ts';
 import { readHistory } from '../../chaos/runner/judge.ts';
 import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
-import { durationFlag } from '../flags.ts';
+import { choiceFlag, durationFlag, optional, type Values, valueFlag } from '../flags.ts';
 import { print, printResult, wantsJson } from '../output.ts';
 import { outputFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
@@ -32,16 +36,32 @@ interface Report {
   readonly problems?: readonly string[];
 }
 
+const checkFlags = {
+  'write-gap': durationFlag('Fail if no write was acknowledged for this long'),
+  consistency: optional(choiceFlag('For a workload: linearizable, sequential or eventual', ...consistencies)),
+  allow: valueFlag('For a workload: lost, repeated, reordered or expired', parseAnomalies),
+  to: optional(
+    choiceFlag("Print in Jepsen's format: edn, json, elle-edn, elle-json", 'edn', 'json', 'elle-edn', 'elle-json'),
+  ),
+};
+type CheckFlags = Values<typeof checkFlags>;
+
 export const command = defineCommand({
   summary: 'Check a history of what clients saw; - reads stdin',
   usage: 'FILE…',
   example: 'clusterctl chaos check history.jsonl',
   operands: [{ type: 'files' }],
-  flags: { 'write-gap': durationFlag('Fail if no write was acknowledged for this long'), ...outputFlags },
+  flags: { ...checkFlags, ...outputFlags },
   run({ words: files, flags }) {
     if (files.length === 0) return misused('expected chaos check FILE…, where - is standard input');
+    if (flags.to !== null) {
+      const [file = '-', ...others] = files;
+      const isAlone =
+        others.length === 0 && !wantsJson(flags) && (flags['write-gap'] ?? flags.consistency ?? flags.allow) === null;
+      return isAlone ? convert(file, flags.to) : misused('--to converts one file, and takes no other flag');
+    }
     const reports = files.map((file) => {
-      const report = reportOn(file, flags['write-gap']);
+      const report = reportOn(file, flags);
       reportAll(report.problems ?? [], complain);
       // A file may take long, so people see each result at once.
       if (!wantsJson(flags)) print(textOf(report));
@@ -53,13 +73,49 @@ export const command = defineCommand({
   },
 });
 
-function reportOn(name: string, writeGapMs: number | null): Report {
+function parseAnomalies(text: string): Result<readonly Anomaly[], string> {
+  const words = new Set(text === '' ? [] : text.split(','));
+  const known = anomalies.filter((anomaly) => words.has(anomaly));
+  return known.length === words.size ? ok(known) : err(`expected some of ${anomalies.join(',')}`);
+}
+
+function read(name: string) {
   const file = name === '-' ? 'stdin' : name;
-  const history = readHistory(name === '-' ? 0 : name, file);
-  if (!history.ok) return { file, outcome: 'invalid', problems: history.error };
-  const findings = checkHistory(history.value, { writeGapMs });
+  return { file, history: readHistory(name === '-' ? 0 : name, file) };
+}
+
+function convert(name: string, format: NonNullable<CheckFlags['to']>): number {
+  const { file, history } = read(name);
+  if (!history.ok) {
+    reportAll(history.error, complain);
+    return exitCode.usage;
+  }
+  if (history.value instanceof History) return misused(`${file}: --to is for the history of a workload`);
+  const model = format.startsWith('elle') ? 'transactions' : 'operations';
+  if (model === 'transactions' && history.value.workload !== 'register')
+    return misused(`${file}: only a register can be written as transactions: use --to edn or --to json`);
+  for (const line of jepsenLines(history.value, { syntax: format.endsWith('edn') ? 'edn' : 'json', model }))
+    print(`${line}\n`);
+  return exitCode.ok;
+}
+
+function reportOn(name: string, flags: CheckFlags): Report {
+  const { file, history: written } = read(name);
+  if (!written.ok) return { file, outcome: 'invalid', problems: written.error };
+  const history = withGuarantees(written.value, flags);
+  if (!history.ok) return { file, outcome: 'invalid', problems: [`${file}: ${history.error}`] };
+  const findings = checkAnyHistory(history.value, { writeGapMs: flags['write-gap'] });
   const outcome = worst(findings.map(({ verdict }) => verdict.type));
-  return { file, outcome, operations: history.value.allOutcomes, findings };
+  return { file, outcome, operations: outcomesOf(history.value), findings };
+}
+
+/** The flags win over what the first line of the history says. */
+function withGuarantees(history: AnyHistory, { consistency, allow }: CheckFlags): Result<AnyHistory, string> {
+  if (consistency === null && allow === null) return ok(history);
+  if (history instanceof History) return err('--consistency and --allow are for the history of a workload');
+  const guarantees = { consistency: consistency ?? history.guarantees.consistency, allow: allow ?? [] };
+  const problem = guaranteesProblem(history.workload, guarantees);
+  return problem === null ? ok({ ...history, guarantees }) : err(`--${problem.key}: ${problem.message}`);
 }
 
 function worst(outcomes: readonly CheckOutcome[]): CheckOutcome {

@@ -1,4 +1,5 @@
 /** The history of a workload: what clients asked of any store, and what it answered. docs/reference/chaos-history.md has the format. */
+import type { Verdict } from '../verdict.ts';
 
 export const workloads = ['register', 'set', 'counter', 'queue', 'lock'] as const;
 export type Workload = (typeof workloads)[number];
@@ -63,9 +64,23 @@ export interface WorkloadHistory {
   readonly guarantees: Guarantees;
   /** In the order of their calls. */
   readonly operations: readonly Operation[];
+  /** False if the times only give the order of calls and returns. */
+  readonly hasClock: boolean;
   /** Answers that could not be understood. With any of these, the history cannot pass. */
   readonly mistakes: readonly string[];
 }
+
+/** What a checker gets: everything about one key. */
+export interface KeyHistory extends Guarantees {
+  readonly key: string;
+  /** In the order of their calls. */
+  readonly operations: readonly Operation[];
+  /** The answers that show what the key was in the end, one for each node. */
+  readonly finals: readonly Operation[];
+}
+
+/** What is wrong with a key, by the names of the checks. Null means that the check has found nothing. */
+export type Objections = Readonly<Record<string, Verdict | null>>;
 
 /** Returns what does not fit the workload, and why, or null. */
 export function guaranteesProblem(
@@ -93,6 +108,23 @@ export function guaranteesProblem(
 /** Whether the store has acknowledged a change. */
 export function hasChanged({ type, outcome, answer }: Pick<Operation, 'type' | 'outcome' | 'answer'>): boolean {
   return outcome === 'ok' && isWrite(type) && answer !== false;
+}
+
+/** Whether a write has taken effect, or may have. */
+export function mayHaveChanged(operation: Operation): boolean {
+  return hasChanged(operation) || (operation.outcome === 'unknown' && isWrite(operation.type));
+}
+
+/** Returns the operations of a type that have succeeded. */
+export function answered(operations: readonly Operation[], type: OperationType): Operation[] {
+  return operations.filter((one) => one.type === type && one.outcome === 'ok');
+}
+
+/** Returns the operations by their values, or null if two have the same. */
+export function byUniqueValue(operations: readonly Operation[]): ReadonlyMap<unknown, Operation> | null {
+  const byValue = new Map<unknown, Operation>();
+  for (const operation of operations) byValue.set(operation.value, operation);
+  return byValue.size === operations.length ? byValue : null;
 }
 
 /** Whether an operation puts something into the store. Taking from a queue and giving back a lock do not. */

@@ -1,0 +1,61 @@
+/** Parses and checks a history in any format: that for etcd, that of a workload, or Jepsen's. Its first line tells which it is. */
+import type { Problem } from '../../base/files/problem.ts';
+import { parseObject } from '../../base/json-check.ts';
+import type { Result } from '../../base/result.ts';
+import { type CheckLimits, checkHistory, type Finding } from './check.ts';
+import { History } from './history.ts';
+import { isJepsen, JepsenParser } from './jepsen/parse.ts';
+import { HistoryParser } from './parse.ts';
+import { checkWorkload } from './workloads/check.ts';
+import type { WorkloadHistory } from './workloads/history.ts';
+import { WorkloadParser } from './workloads/parse.ts';
+
+export type AnyHistory = History | WorkloadHistory;
+
+export class AnyHistoryParser {
+  readonly #file: string;
+  #parser: HistoryParser | WorkloadParser | JepsenParser | null = null;
+  #blankLines = 0;
+
+  /** `file` is the name that problems are reported with. */
+  constructor(file: string) {
+    this.#file = file;
+  }
+
+  /** Parses the next line, without its end. Returns false if there is no point in reading on. */
+  push(line: string): boolean {
+    if (this.#parser !== null) return this.#parser.push(line);
+    const text = line.trim(); // also of a byte order mark
+    if (text === '') {
+      this.#blankLines++;
+      return true;
+    }
+    this.#parser = this.#parserFor(text);
+    for (let blank = 0; blank < this.#blankLines; blank++) this.#parser.push('');
+    return this.#parser.push(text);
+  }
+
+  finish(): Result<AnyHistory, readonly Problem[]> {
+    return (this.#parser ?? new HistoryParser(this.#file)).finish();
+  }
+
+  #parserFor(firstLine: string) {
+    const heading = (firstLine.startsWith('{') && parseObject(firstLine)) || {};
+    if ('workload' in heading) return new WorkloadParser(this.#file);
+    return !('version' in heading) && isJepsen(firstLine)
+      ? new JepsenParser(this.#file)
+      : new HistoryParser(this.#file);
+  }
+}
+
+export function checkAnyHistory(history: AnyHistory, limits: CheckLimits): readonly Finding[] {
+  return history instanceof History ? checkHistory(history, limits) : checkWorkload(history, limits);
+}
+
+/** Counts the operations of each outcome. */
+export function outcomesOf(history: AnyHistory): History['outcomes'] {
+  if (history instanceof History) return history.allOutcomes;
+  const outcomes = { ok: 0, failed: 0, unknown: 0 };
+  for (const { outcome } of history.operations) outcomes[outcome]++;
+  return outcomes;
+}

@@ -1,0 +1,88 @@
+/** Runs the checkers of a workload on each key of its history. */
+import { Duration } from '../../../base/duration.ts';
+import { type CheckLimits, type Finding, findingsOf, type Verdicts } from '../check.ts';
+import { counted } from '../describe.ts';
+import type { Verdict } from '../verdict.ts';
+import { checkCounter } from './counter.ts';
+import { andMore, failed, passed, undecided } from './describe.ts';
+import { finalState } from './final-state.ts';
+import {
+  groupBy,
+  hasChanged,
+  isWrite,
+  type KeyHistory,
+  type Objections,
+  type Operation,
+  type Workload,
+  type WorkloadHistory,
+} from './history.ts';
+import { checkLock } from './lock.ts';
+import { checkQueue } from './queue.ts';
+import { checkRegister } from './register.ts';
+import { checkSet } from './set.ts';
+import { sortedBy } from './sweep.ts';
+
+const checkers: Readonly<Record<Workload, (key: KeyHistory) => Objections>> = {
+  register: checkRegister,
+  set: checkSet,
+  counter: checkCounter,
+  queue: checkQueue,
+  lock: checkLock,
+};
+
+export function checkWorkload(history: WorkloadHistory, { writeGapMs }: CheckLimits): readonly Finding[] {
+  const { mistakes } = history;
+  return findingsOf({
+    client: mistakes.length === 0 ? null : undecided(`${mistakes[0]}${andMore(mistakes.length)}`),
+    history: emptiness(history),
+    ...checkKeys(history),
+    'write gap': checkWriteGap(history, writeGapMs),
+  });
+}
+
+/** Gives each check its worst verdict on any key. */
+function checkKeys(history: WorkloadHistory): Verdicts {
+  const keys = groupBy(history.operations, ({ key }) => key);
+  const nodes = new Set(history.operations.map(({ node }) => node));
+  nodes.delete('');
+  const answers = history.operations.filter(({ outcome }) => outcome === 'ok').length;
+  const usual = passed(`nothing wrong in ${counted(answers, 'answer')} about ${counted(keys.size, 'key')}`);
+  const rankOf = (verdict: Verdict) =>
+    verdict === usual ? -1 : ['passed', 'undecided', 'failed'].indexOf(verdict.type);
+  const worst: Record<string, Verdict> = {};
+  for (const [key, operations] of keys) {
+    const { finals, objections } = finalState(history, key, operations, nodes);
+    const found = { ...checkers[history.workload]({ ...history.guarantees, key, operations, finals }), ...objections };
+    for (const [check, verdict] of Object.entries(found)) {
+      const before = worst[check] ?? usual;
+      worst[check] = verdict !== null && rankOf(verdict) > rankOf(before) ? verdict : before;
+    }
+  }
+  return worst;
+}
+
+/** A history in which the store has done nothing breaks no promise, and proves none. The first pass does not count. */
+function emptiness({ workload, operations }: WorkloadHistory): Verdict | null {
+  const counting = operations.filter(({ phase }) => phase !== 'first');
+  const { error = '' } = counting.findLast((one) => one.error !== '') ?? {};
+  const nothing = (text: string) => undecided(error === '' ? text : `${text}; the last error was: ${error}`);
+  if (counting.length < operations.length && !counting.some(hasChanged))
+    return nothing('no write was acknowledged after the first pass');
+  const showsSomething = ({ type, outcome, answer }: Operation) =>
+    outcome === 'ok' && (workload === 'lock' ? Boolean(answer) : type === 'read' || answer !== null);
+  return counting.some(showsSomething) ? null : nothing('no answer shows anything that can be checked');
+}
+
+function checkWriteGap({ operations, hasClock }: WorkloadHistory, maxMs: number | null): Verdict | null {
+  const writes = operations.filter(({ type, phase }) => isWrite(type) && phase === 'steps');
+  const acknowledged = sortedBy(writes.filter(hasChanged), ({ returnMs }) => returnMs);
+  if (!hasClock || acknowledged.length === 0)
+    return maxMs === null ? null : undecided(hasClock ? 'no write was acknowledged' : 'the history has no times');
+  const times = [writes[0]?.callMs ?? 0, ...acknowledged.map(({ returnMs }) => returnMs), writes.at(-1)?.callMs ?? 0];
+  const gaps = times.slice(1).map((ms, at) => ms - (times[at] ?? 0));
+  const longestMs = gaps.reduce((a, b) => Math.max(a, b));
+  const text = `at most ${Duration.fromMs(Math.round(longestMs * 10) / 10)} without an acknowledged write`;
+  if (maxMs === null || longestMs <= maxMs) return passed(text);
+  const at = gaps.indexOf(longestMs);
+  return failed('write-gap', text, [acknowledged[at - 1], acknowledged[at]]);
+}

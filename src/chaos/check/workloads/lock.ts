@@ -1,0 +1,73 @@
+/** Checks a lock: it has one holder at a time, and each holder gets a higher fencing token than those before it. */
+import type { Verdict } from '../verdict.ts';
+import { failed, keyText, undecided } from './describe.ts';
+import { groupBy, hasChanged, type KeyHistory, type Objections, type Operation } from './history.ts';
+import { Sweep, sortedBy } from './sweep.ts';
+
+/** A client holds a lock from the answer to its acquire until it first tries to release it. */
+interface Holding {
+  readonly acquire: Operation;
+  readonly release: Operation | undefined;
+  /** The lock was not passed on before this time. */
+  readonly untilMs: number;
+}
+
+export function checkLock({ key, operations, allow }: KeyHistory): Objections {
+  const holdings = holdingsOf(operations);
+  const fenced = holdings.filter(({ acquire }) => acquire.answer !== true);
+  if (allow.includes('expired')) {
+    const moments = fenced.map(({ acquire }) => ({ acquire, release: undefined, untilMs: acquire.callMs }));
+    const unfenced =
+      fenced.length < holdings.length ? undecided('a lock that may expire is only safe with tokens') : null;
+    return { 'fencing tokens': wrongToken(key, moments) ?? unfenced };
+  }
+  return {
+    'one holder': twoHolders(key, holdings),
+    ...(fenced.length > 0 && { 'fencing tokens': wrongToken(key, fenced) }),
+  };
+}
+
+/** Returns them in the order in which they began. */
+function holdingsOf(operations: readonly Operation[]): readonly Holding[] {
+  const nextRelease = new Map<unknown, Operation>();
+  const holdings: Holding[] = [];
+  for (const operation of operations.toReversed()) {
+    if (operation.type === 'release') nextRelease.set(operation.value, operation);
+    const release = nextRelease.get(operation.value);
+    if (hasChanged(operation)) holdings.push({ acquire: operation, release, untilMs: release?.callMs ?? Infinity });
+  }
+  return sortedBy(
+    sortedBy(holdings, ({ untilMs }) => untilMs),
+    ({ acquire }) => acquire.returnMs,
+  );
+}
+
+function twoHolders(key: string, holdings: readonly Holding[]): Verdict | null {
+  for (const [at, { acquire }] of holdings.entries()) {
+    const before = holdings[at - 1];
+    if (before !== undefined && acquire.returnMs < before.untilMs)
+      return failed('lock-shared', `${keyText(key)} had two holders`, [before.acquire, acquire, before.release]);
+  }
+  return null;
+}
+
+function wrongToken(key: string, holdings: readonly Holding[]): Verdict | null {
+  const tokenOf = ({ acquire }: Holding) => BigInt(String(acquire.answer));
+  for (const [token, [first, second]] of groupBy(holdings, tokenOf))
+    if (second !== undefined)
+      return failed('lock-fencing', `two holders of ${keyText(key)} got token ${token}`, [
+        first?.acquire,
+        second.acquire,
+      ]);
+  const granted = new Sweep(holdings, ({ acquire }) => acquire.returnMs);
+  let highest: Holding | undefined;
+  for (const holding of sortedBy(holdings, ({ untilMs }) => untilMs)) {
+    granted.before(holding.untilMs, (other) => {
+      if (highest === undefined || tokenOf(other) > tokenOf(highest)) highest = other;
+    });
+    if (highest === undefined || tokenOf(highest) <= tokenOf(holding)) continue;
+    const text = `${keyText(key)} was held with token ${tokenOf(holding)} after ${tokenOf(highest)} had been given out`;
+    return failed('lock-fencing', text, [highest.acquire, holding.acquire, holding.release]);
+  }
+  return null;
+}
