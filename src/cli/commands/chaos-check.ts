@@ -13,7 +13,7 @@ import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { choiceFlag, durationFlag, optional, type Values, valueFlag } from '../flags.ts';
-import { print, printResult, wantsJson } from '../output.ts';
+import { endWithOutput, outputTaken, print, printResult, wantsJson } from '../output.ts';
 import { outputFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
 
@@ -84,7 +84,7 @@ function read(name: string) {
   return { file, history: readHistory(name === '-' ? 0 : name, file) };
 }
 
-function convert(name: string, format: NonNullable<CheckFlags['to']>): number {
+async function convert(name: string, format: NonNullable<CheckFlags['to']>): Promise<number> {
   const { file, history } = read(name);
   if (!history.ok) {
     reportAll(history.error, complain);
@@ -94,8 +94,10 @@ function convert(name: string, format: NonNullable<CheckFlags['to']>): number {
   const model = format.startsWith('elle') ? 'transactions' : 'operations';
   if (model === 'transactions' && history.value.workload !== 'register')
     return misused(`${file}: only a register can be written as transactions: use --to edn or --to json`);
+  endWithOutput();
   for (const line of jepsenLines(history.value, { syntax: format.endsWith('edn') ? 'edn' : 'json', model }))
-    print(`${line}\n`);
+{print(`${line}\n`);
+await outputTaken();}
   return exitCode.ok;
 }
 

@@ -26,6 +26,15 @@ interface Queue extends KeyHistory {
   readonly unanswered: readonly Operation[];
 }
 
+/** What the order of the values shows. */
+interface Order {
+  /** The first value that was overtaken and never came, and the first that came late. */
+  lost: Verdict | null;
+  reordered: Verdict | null;
+  /** How many values came late because a dequeue without an answer had taken them before. */
+  redelivered: number;
+}
+
 export function checkQueue(history: KeyHistory): Objections {
   const { key, operations, allow } = history;
   const enqueues = byUniqueValue(operations.filter(mayHaveChanged));
@@ -39,12 +48,12 @@ export function checkQueue(history: KeyHistory): Objections {
     deliveriesOf: groupBy(deliveries, (one) => one.answer),
     unanswered,
   };
-  const { lost, reordered } = overtaken(queue);
+  const order = allow.includes('reordered') ? null : orderOf(queue);
   return {
-    ...(!allow.includes('lost') && { 'lost values': lostValue(queue, allow.includes('reordered') ? null : lost) }),
+    ...(!allow.includes('lost') && { 'lost values': lostValue(queue, order) }),
     'invented values': inventedValue(queue),
     ...(!allow.includes('repeated') && { 'repeated values': repeatedValue(queue) }),
-    ...(!allow.includes('reordered') && { 'queue order': reordered }),
+    ...(order !== null && { 'queue order': order.reordered }),
   };
 }
 
@@ -63,8 +72,8 @@ function repeatedValue({ key, enqueues, deliveriesOf }: Queue): Verdict | null {
   return failed('value-repeated', text, [enqueues.get(first.answer), first, second]);
 }
 
-/** `skipped` is a loss that the order of the other values proves. */
-function lostValue(queue: Queue, skipped: Verdict | null): Verdict | null {
+function lostValue(queue: Queue, order: Order | null): Verdict | null {
+  const skipped = order?.lost ?? null;
   const { key, operations, finals, allow, deliveriesOf, unanswered } = queue;
   const missing = answered(operations, 'enqueue').filter(({ value }) => !deliveriesOf.has(value));
   if (missing[0] === undefined) return null;
@@ -72,7 +81,7 @@ function lostValue(queue: Queue, skipped: Verdict | null): Verdict | null {
   const empty = finals.findLast(({ answer }) => answer === null);
   if (empty === undefined) return skipped ?? undecided(`${text}, but no dequeue has found it empty in the end`);
   const doubt = `${counted(unanswered.length, 'dequeue')} had no answer`;
-  if (missing.length > unanswered.length)
+  if (missing.length > unanswered.length - (order?.redelivered ?? 0))
     return failed('write-lost', unanswered.length === 0 ? text : `${text}, and only ${doubt}`, [missing[0], empty]);
   // A queue that repeats values does so in order to lose none to such a dequeue.
   return skipped ?? (allow.includes('repeated') ? undecided : passed)(`${text}, but ${doubt}, which may explain that`);
@@ -80,12 +89,12 @@ function lostValue(queue: Queue, skipped: Verdict | null): Verdict | null {
 
 /**
  * When a value has come out, all that were acknowledged before its enqueue must be out too. Those that are not each use up the earliest
- * dequeue without an answer, if that can have taken them. Returns the first value that is left and never came, and the first that came late.
+ * dequeue without an answer, if that can have taken them.
  */
-function overtaken(queue: Queue): Readonly<Record<'lost' | 'reordered', Verdict | null>> {
+function orderOf(queue: Queue): Order {
   const { key, operations, allow, enqueues, deliveries, deliveriesOf, unanswered } = queue;
   const acknowledged = new Sweep(answered(operations, 'enqueue'), ({ returnMs }) => returnMs);
-  const found: Record<'lost' | 'reordered', Verdict | null> = { lost: null, reordered: null };
+  const found: Order = { lost: null, reordered: null, redelivered: 0 };
   let used = 0;
   for (const delivery of sortedBy(deliveries, ({ returnMs }) => returnMs)) {
     const later = enqueues.get(delivery.answer);
@@ -95,7 +104,8 @@ function overtaken(queue: Queue): Readonly<Record<'lost' | 'reordered', Verdict 
       if (own === undefined ? allow.includes('lost') : isInTime(own)) return;
       const text = `${shown(delivery.answer)} came out of ${keyText(key)} before ${shown(earlier.value)}`;
       const witness = [earlier, later, delivery, own];
-      if ((own === undefined || allow.includes('repeated')) && isInTime(unanswered[used])) used++;
+      if ((own === undefined || allow.includes('repeated')) && isInTime(unanswered[used])) {used++;
+if (own !== undefined) found.redelivered++;}
       else if (own === undefined) found.lost ??= failed('write-lost', `${text}, which never came out`, witness);
       else found.reordered ??= failed('queue-order', `${text}, which was enqueued first`, witness);
     });

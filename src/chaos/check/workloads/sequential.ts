@@ -27,6 +27,8 @@ export function sequentialContradiction(
   for (const operation of happened) {
     const source = writers.get(operation.expected ?? foundBy(operation));
     if (source !== undefined) happened.add(source);
+    else if (typeof operation.expected === 'string')
+      return [operation, operations.find((one) => foundBy(one) === operation.value)];
   }
   const all = operations.filter((one) => happened.has(one));
   if (hasOrder(all)) return null;
