@@ -20,6 +20,7 @@ import { type Layout, layoutOf, type Rect, type SectionName, type Size } from '.
 import { type Line, span } from './view-model/line.ts';
 import { linksView } from './view-model/links.ts';
 import { membersView } from './view-model/members.ts';
+import { hasCluster } from './view-model/offers.ts';
 import { placeOf, stepsOf } from './view-model/steps.ts';
 import { timelineTitle, timelineView } from './view-model/timeline.ts';
 import type { Context, UiState } from './view-model/ui-state.ts';
@@ -66,6 +67,7 @@ const titles: Readonly<Record<SectionName, string>> = {
   links: 'Links',
   logs: 'Logs',
 };
+const titlesWithoutCluster = { ...titles, members: 'Processes', timeline: 'Timeline' };
 
 export class Frame {
   readonly #setting: FrameSetting;
@@ -184,7 +186,12 @@ export class Frame {
     const body = { width, height: rect.height - 1 };
     const focused = hasFocus(name, state);
     const draw = (lines: readonly Line[], right: string, shown: readonly number[] = [], style: StyleName = 'dim') => {
-      const title = titleLine(titles[name], right === '' ? [] : [span(right, style)], width, focused);
+      const title = titleLine(
+        (hasCluster(newest) ? titles : titlesWithoutCluster)[name],
+        right === '' ? [] : [span(right, style)],
+        width,
+        focused,
+      );
       const view = { title, lines, width, height: rect.height };
       return { rows: this.#draw(name, view, () => <Section {...view} />, rect, theme), shown };
     };

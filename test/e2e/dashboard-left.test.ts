@@ -101,7 +101,7 @@ describe.skipIf(skipped !== null)(`a terminal that the dashboard had${skipped ==
     const isWhole = (screen: string) => {
       const lines = screen.trimEnd().split('\n');
       return (
-        lines.length === 15 && / {2}\? help {2}q quit$/.test(lines[14] ?? '') && /^━━ Members/.test(lines[1] ?? '')
+        lines.length === 15 && / {2}\? help {2}q quit$/.test(lines[14] ?? '') && /^━━ Processes/.test(lines[1] ?? '')
       );
     };
     await terminal.until('a frame of 60x15', isWhole);
@@ -139,7 +139,7 @@ describe.skipIf(skipped !== null)(`a terminal that the dashboard had${skipped ==
       const isWhole = (screen: string) => {
         const lines = screen.trimEnd().split('\n');
         const ends = columns < 20 || / {2}\? help {2}q quit$/.test(lines[rows - 1] ?? '');
-        return lines.length === rows && ends && /^━━ Members/.test(lines[1] ?? '') && /▸ web/.test(lines[3] ?? '');
+        return lines.length === rows && ends && /^━━ Processes/.test(lines[1] ?? '') && /▸ web/.test(lines[3] ?? '');
       };
       await terminal.until(`a frame of ${columns}x${rows}`, isWhole);
     }

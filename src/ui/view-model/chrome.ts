@@ -22,6 +22,7 @@ import type { StyleName } from '../theme.ts';
 import { leadersOf } from './actions.ts';
 import { type SectionName, type ViewName, viewNames } from './layout.ts';
 import { clip, clipLine, type Line, lineWidth, padLine, padTo, printable, type Span, span, spread } from './line.ts';
+import { hasCluster, isOffered } from './offers.ts';
 import type { Notice } from './ui-state.ts';
 
 /** Screens narrower than this do not show the name of the program. */
@@ -31,9 +32,8 @@ const uptimeWidth = 6;
 
 export function headerLine(title: string, observation: Observation, view: ViewName, width: number): Line {
   const { processes, faults, atMs, startedMs } = observation;
-  const up = processes.filter((one) => one.state === 'running').length;
   const members = processes.filter(isMember);
-  const facts: Span[] = [span(`${up}/${processes.length} up`, up === processes.length ? 'good' : 'warn')];
+  const facts = [countSpan(processes)];
   if (members.length > 0) {
     const leaders = leadersOf(observation);
     const term = Math.max(0, ...members.map((one) => one.member.term ?? 0));
@@ -52,9 +52,19 @@ export function headerLine(title: string, observation: Observation, view: ViewNa
   const room = width - lineWidth([name, ...facts, uptime]) - 4;
   const titled = room < 4 ? [] : [span(`${clip(printable(title), room)}  `, 'title')];
   const left = [name, span(' '), ...titled, ...facts];
-  const tabs = viewNames.map((name, index) => span(` ${index + 1} ${name} `, name === view ? 'selected' : 'dim'));
+  const tabs = viewNames.flatMap((name, index) =>
+    isOffered(name, observation) ? span(` ${index + 1} ${name} `, name === view ? 'selected' : 'dim') : [],
+  );
   const right = lineWidth(left) + lineWidth([...tabs, uptime]) < width ? [...tabs, uptime] : [uptime];
   return spread(left, right, width);
+}
+
+/** Returns `5/5 up, 2 done`. Only the processes that ought to run count in the first part. */
+function countSpan(processes: readonly ProcessFacts[]): Span {
+  const up = processes.filter(({ state }) => state === 'running').length;
+  const wanted = processes.filter(({ idle }) => idle == null).length;
+  const done = processes.filter(({ idle }) => idle === 'done').length;
+  return span(`${up}/${wanted} up${done === 0 ? '' : `, ${done} done`}`, up === wanted ? 'good' : 'warn');
 }
 
 /** Returns `━━ Members ━━━ right ━━`. The heavy line marks the part that has the focus. */
@@ -252,7 +262,7 @@ function cellsWidth(cells: readonly KeyCell[]): number {
 }
 
 /** Returns the help: all keys as they are set, and the meaning of the signs. */
-export function helpLines(keymap: Keymap, hasLogs: boolean): readonly Line[] {
+export function helpLines(keymap: Keymap, hasLogs: boolean, observation: Observation): readonly Line[] {
   const row = (name: AnyBinding): Line => {
     const keys = keymap.keysOf(name).map(keyText).join(' ');
     return [span(padTo(keys === '' ? '-' : keys, helpKeysWidth), 'accent'), span(allBindings[name].help)];
@@ -262,7 +272,7 @@ export function helpLines(keymap: Keymap, hasLogs: boolean): readonly Line[] {
     ...names.map(row),
     [],
   ];
-  const onScreen = namesOf(screenBindings);
+  const onScreen = namesOf(screenBindings).filter((name) => isOffered(name, observation));
   const split = onScreen.indexOf('copy');
   return [
     ...part('On the run', onScreen.slice(0, split)),
@@ -272,9 +282,11 @@ export function helpLines(keymap: Keymap, hasLogs: boolean): readonly Line[] {
     ...part('In menus, questions and help', namesOf(dialogBindings)),
     ...part('While a text is typed', namesOf(textBindings)),
     ...part('While you type into a process', namesOf(typingBindings)),
-    ...part('In clusterctl tour', namesOf(tourBindings)),
+    ...(hasCluster(observation) ? part('In clusterctl tour', namesOf(tourBindings)) : []),
     [span('Signs', 'title')],
-    ...signs.map(([sign, text]): Line => [span(padTo(sign, helpKeysWidth), 'accent'), span(text)]),
+    ...[...processSigns, ...(hasCluster(observation) ? clusterSigns : [])].map(
+      ([sign, text]): Line => [span(padTo(sign, helpKeysWidth), 'accent'), span(text)],
+    ),
     [],
     [span('Every action is shown as the command that does the same.', 'dim')],
     [span('keys: in clusterctl.yaml gives all of them other keys.', 'dim')],
@@ -283,10 +295,14 @@ export function helpLines(keymap: Keymap, hasLogs: boolean): readonly Line[] {
 
 const helpKeysWidth = 12;
 
-const signs: readonly (readonly [string, string])[] = [
+type Sign = readonly [signs: string, meaning: string];
+
+const processSigns: readonly Sign[] = [['● … ✓ ○ ✗ ‖', 'running, waiting, done, stopped, failed, paused']];
+
+const clusterSigns: readonly Sign[] = [
   ['★ ● ▲ △ ◇', 'leader, follower, candidate, pre-candidate, learner'],
   ['‼ ▒', 'claims to lead at the same time as another member'],
-  ['✗ ‖ ≠', 'down, paused, links cut'],
+  ['≠', 'links cut'],
   ['! + ▲ × ↑', 'fault, heal, election, end and start of a member'],
   ['█ ▓ ░ ×', 'leads, leads under a fault, under a fault, down'],
   ['▁ ▅ ×', 'in the row of the load: writes acknowledged, slow, failed'],

@@ -46,7 +46,7 @@ export function dialogView(
   const closes = `${shown('dialog-close')} closes`;
   switch (dialog.type) {
     case 'help': {
-      const all = helpLines(keymap, hasLogs);
+      const all = helpLines(keymap, hasLogs, newest);
       const scrollMax = Math.max(0, all.length - room);
       const first = Math.min(dialog.scroll, scrollMax);
       const lines = all.slice(first, first + room).map((line) => padLine(line, inner));

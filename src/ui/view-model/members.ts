@@ -195,7 +195,7 @@ const plainTitles = ['NAME', 'ROLE', 'CPU', 'RSS', 'UP', 'STARTS', 'PID', 'ENDPO
 /** Without members, `✗ down, exit 137` is the longest role that is common. */
 const plainColumns = columns
   .filter(({ title }) => plainTitles.includes(title))
-  .map((column) => (column.title === 'ROLE' ? { ...column, widthMin: 16 } : column));
+  .map((column) => (column.title === 'ROLE' ? { ...column, title: 'STATE', widthMin: 16 } : column));
 
 /** Returns the columns for which any of the processes can have a value. Members of declared clusters have no figures. */
 function columnsFor(processes: readonly ProcessFacts[]): readonly Column[] {

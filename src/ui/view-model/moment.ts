@@ -33,7 +33,7 @@ function withLife(process: ProcessFacts, events: readonly RunEvent[]): ProcessFa
     return { ...process, state: 'stopped', pid: null, exit: { code: last.code, signal: last.signal } };
   if (last?.type !== 'member-started' || process.pid !== null) return process;
   const member = process.member && { ...process.member, role: null };
-  return { ...process, state: 'running', pid: last.pid, exit: null, member };
+  return { ...process, state: 'running', pid: last.pid, exit: null, idle: null, member };
 }
 
 /** A member is at least in the term of the last message that it has sent. A pre-vote is about a term that has not begun. */
@@ -46,20 +46,28 @@ function withTerm(member: MemberFacts, { messages }: Observation): MemberFacts {
 }
 
 function withRole(name: string, member: MemberFacts, { events, atMs }: Observation): MemberFacts {
-  const last = events.findLast(
-    (event) =>
-      isAboutLeader(event) &&
-      (event.cluster === member.clusterId || (event.type === 'leader-changed' && event.to === name)),
-  );
+  const last = events
+    .filter(isAboutLeader)
+    .findLast(
+      (event) => event.cluster === member.clusterId || event.from === name || ('to' in event && event.to === name),
+    );
+  const isAhead = (member.term ?? 0) > (last?.term ?? Number.POSITIVE_INFINITY);
   if (last?.type === 'leader-changed' && last.to === name) {
-    const isLater = member.updatedMs <= atMs && (member.term ?? 0) > (last.term ?? Number.POSITIVE_INFINITY);
+    const isLater = member.updatedMs <= atMs && isAhead;
     return isLater ? member : { ...member, role: 'leader', leader: member.memberId, term: last.term ?? member.term };
   }
-  // A leader that is cut off may believe in itself for a while. Only a sample from after its loss shows that.
-  const lost = last?.type === 'leader-lost' && last.from === name && last.term === member.term ? last : null;
-  const isLost = lost !== null && member.updatedMs <= lost.atMs;
+  // A leader that is cut off still believes in itself, but the table follows the events. Only a newer term is ahead of them.
+  const isDeposed = last !== undefined && !isAhead && !isRival(name, events, member.clusterId);
   const isEarly = member.updatedMs > atMs;
-  return member.role === 'leader' && (isLost || isEarly) ? { ...member, role: 'follower', leader: '0' } : member;
+  return member.role === 'leader' && (isDeposed || isEarly) ? { ...member, role: 'follower', leader: '0' } : member;
+}
+
+/** Whether the events say that this member claims to lead at the same time as another. */
+function isRival(name: string, events: readonly RunEvent[], cluster: string | null): boolean {
+  const last = events.findLast(
+    (event) => (event.type === 'two-leaders' || event.type === 'two-leaders-ended') && event.cluster === cluster,
+  );
+  return last?.type === 'two-leaders' && last.members.includes(name);
 }
 
 function isAboutLeader(event: RunEvent): event is Extract<RunEvent, { type: 'leader-changed' | 'leader-lost' }> {

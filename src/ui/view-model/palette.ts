@@ -1,4 +1,5 @@
 /** The palette offers everything that can be done, and finds it by a few of its letters. Pure. */
+
 import { parseFault } from '../../faults/parse.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import { type Binding, screenBindings } from '../input/bindings.ts';
@@ -6,6 +7,7 @@ import { type Keymap, keyText } from '../input/keymap.ts';
 import { commandText } from '../source.ts';
 import { allChoices, type Choice } from './actions.ts';
 import { fuzzyFilter } from './fuzzy.ts';
+import { isOffered } from './offers.ts';
 
 export type PaletteItem =
   | { readonly type: 'choice'; readonly label: string; readonly hint: string; readonly choice: Choice }
@@ -36,14 +38,16 @@ export function paletteItems(query: string, observation: Observation, keymap: Ke
   const choices = allChoices(observation).map((choice): PaletteItem => {
     return { type: 'choice', label: choice.label, hint: commandText(choice.action), choice };
   });
-  const bindings = offered.map((binding): PaletteItem => {
-    return {
-      type: 'binding',
-      label: screenBindings[binding].help,
-      hint: keymap.keysOf(binding).map(keyText).join(' '),
-      binding,
-    };
-  });
+  const bindings = offered
+    .filter((binding) => isOffered(binding, observation))
+    .map((binding): PaletteItem => {
+      return {
+        type: 'binding',
+        label: screenBindings[binding].help,
+        hint: keymap.keysOf(binding).map(keyText).join(' '),
+        binding,
+      };
+    });
   const found = fuzzyFilter(query, [...choices, ...bindings], (item) => `${item.label} ${item.hint}`);
   const typed = typedFault(query);
   return typed === null ? found : [typed, ...found.filter((item) => item.hint !== typed.hint)];

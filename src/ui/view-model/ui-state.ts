@@ -1,4 +1,5 @@
 /** The state of the dashboard that the user controls, and how keys and clicks change it. Pure. */
+
 import { unreachable } from '../../base/assert.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
 import type { Binding } from '../input/bindings.ts';
@@ -18,6 +19,7 @@ import {
   stepDialog,
 } from './dialog-state.ts';
 import { type Layout, type SectionName, sectionAt, type ViewName, viewNames } from './layout.ts';
+import { isOffered } from './offers.ts';
 import { placeOf, type Stop, stepsOf } from './steps.ts';
 import { defaultZoom, type TimelineWindow, windowOf, zoomLevels } from './timeline.ts';
 
@@ -187,6 +189,9 @@ function onKey(state: UiState, { key }: KeyEvent, around: Context): UiTransition
 
 function perform(state: UiState, binding: Binding, around: Context): UiTransition {
   const { observation, layout } = around;
+  // Any recording has steps to go through.
+  if (!around.isOver && !isOffered(binding, around.newest))
+    return only(withNotice(state, 'That key is for clusters, and this run has none.'));
   switch (binding) {
     case 'quit':
       // While everything is being stopped, the key ends what is left. A replay has no processes to stop.
@@ -211,9 +216,9 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
     case 'logs':
       return only(withView(state, binding));
     case 'focus-next':
-      return only(moveFocus(state, layout, 1));
+      return only(moveFocus(state, around, 1));
     case 'focus-previous':
-      return only(moveFocus(state, layout, -1));
+      return only(moveFocus(state, around, -1));
     case 'zoom':
       return only({ ...state, zoomed: !state.zoomed });
     case 'back':
@@ -324,9 +329,10 @@ function withView(state: UiState, view: ViewName): UiState {
   return { ...state, view, zoomed: false, focus: main[view] };
 }
 
-function moveFocus(state: UiState, layout: Layout, by: number): UiState {
+function moveFocus(state: UiState, { layout, newest }: Context, by: number): UiState {
   if (state.zoomed) {
-    const next = viewNames[(viewNames.indexOf(state.view) + by + viewNames.length) % viewNames.length] ?? 'overview';
+    const views = viewNames.filter((name) => isOffered(name, newest));
+    const next = views[(views.indexOf(state.view) + by + views.length) % views.length] ?? 'overview';
     return withView(state, next);
   }
   const shown = layout.sections.map((one) => one.name);

@@ -119,7 +119,7 @@ describe('the table of members', () => {
       text(membersView(plain, 'web', 200, 5).header)
         .trim()
         .split(/\s+/),
-    ).toEqual('NAME ROLE CPU RSS UP STARTS PID ENDPOINT'.split(' '));
+    ).toEqual('NAME STATE CPU RSS UP STARTS PID ENDPOINT'.split(' '));
   });
 
   it('tells processes with long names apart', () => {
@@ -151,6 +151,7 @@ describe('a role', () => {
     [{ state: 'waiting' }, '… waiting'],
     [{ state: 'stopping' }, '▪ stopping'],
     [{ state: 'stopped', exit: null }, '○ not started'],
+    [{ state: 'stopped', idle: 'done', exit: { code: 0, signal: null } }, '✓ done'],
     [{ state: 'stopped', exit: { code: 0, signal: null } }, '○ down, exit 0'],
     [{ state: 'stopped', exit: { code: 3, signal: null } }, '✗ down, exit 3'],
     [{ state: 'stopped', exit: { code: null, signal: 'SIGKILL' } }, '✗ down, SIGKILL'],

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { Observation } from '../../../src/supervisor/observe/model.ts';
+import type { Observation, RunEvent } from '../../../src/supervisor/observe/model.ts';
 import { RecentPast } from '../../../src/ui/past.ts';
 import { headerLine, keyBarView, statusLine } from '../../../src/ui/view-model/chrome.ts';
 import type { Line } from '../../../src/ui/view-model/line.ts';
 import { agreedMoment } from '../../../src/ui/view-model/moment.ts';
 import { keymap } from '../keymap.ts';
-import { calm, healed, leaderKilled } from '../observations.ts';
+import { calm, healed, leaderKilled, member } from '../observations.ts';
 
 const textOf = (line: Line) => line.map(({ text }) => text).join('');
 
@@ -31,6 +31,30 @@ describe('a step between two samples', () => {
     expect(titleAt(exit?.atMs ?? 0)).toMatch(/3\/4 up +∘ no leader/);
     const fault = healed.events.findLast((event) => event.type === 'fault-injected');
     expect(titleAt(fault?.atMs ?? 0)).toContain('1 fault');
+  });
+});
+
+describe('a member whose sample says that it leads', () => {
+  const { clusterId, term } = member(0);
+  const about = { atMs: calm.atMs - 10, cluster: clusterId ?? '', from: 'etcd1', term };
+  const lost: RunEvent = { type: 'leader-lost', ...about };
+  const replaced: RunEvent = { type: 'leader-changed', ...about, to: 'etcd2', term: (term ?? 0) + 1, downtimeMs: 0 };
+  const leadersAfter = (...events: RunEvent[]) =>
+    agreedMoment({ ...sampled(calm, calm.atMs), events })
+      .processes.filter((one) => one.member?.role === 'leader')
+      .map(({ name }) => name);
+
+  it('is no leader in the table after its line "leads no more"', () => {
+    expect(leadersAfter(lost)).toEqual([]);
+    expect(leadersAfter(lost, replaced)).toEqual(['etcd2']);
+  });
+
+  it('is one if it has won a later term, or is one of two leaders', () => {
+    expect(leadersAfter({ ...lost, term: (term ?? 0) - 1 })).toEqual(['etcd1']);
+    expect(leadersAfter(replaced, { type: 'two-leaders', ...about, members: ['etcd1', 'etcd2'] })).toEqual([
+      'etcd1',
+      'etcd2',
+    ]);
   });
 });
 

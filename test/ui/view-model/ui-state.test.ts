@@ -3,9 +3,10 @@ import type { Observation } from '../../../src/supervisor/observe/model.ts';
 import type { InputEvent } from '../../../src/ui/input/event.ts';
 import { commandText } from '../../../src/ui/source.ts';
 import { faultAction } from '../../../src/ui/view-model/actions.ts';
-import { helpLines, keyBarView, statusLine } from '../../../src/ui/view-model/chrome.ts';
+import { headerLine, helpLines, keyBarView, statusLine } from '../../../src/ui/view-model/chrome.ts';
 import { dialogView } from '../../../src/ui/view-model/dialog.ts';
 import { layoutOf } from '../../../src/ui/view-model/layout.ts';
+import { paletteItems } from '../../../src/ui/view-model/palette.ts';
 import {
   type Context,
   initialState,
@@ -378,13 +379,13 @@ describe('keys in dialogs, as the user gave them', () => {
   });
 
   it('are those that help and hints name', () => {
-    const lines = helpLines(keys, true).map((line) => line.map((one) => one.text).join(''));
+    const lines = helpLines(keys, true, calm).map((line) => line.map((one) => one.text).join(''));
     expect(lines).toContain('j           Down');
     expect(lines).toContain('Space F2    Do what is chosen');
     expect(lines).toContain('/           Search the whole history for a pattern');
-    expect(helpLines(keymapWith({ undo: [] }), false).map((line) => line.map((one) => one.text).join(''))).toContain(
-      '-           Heal the youngest fault',
-    );
+    expect(
+      helpLines(keymapWith({ undo: [] }), false, calm).map((line) => line.map((one) => one.text).join('')),
+    ).toContain('-           Heal the youngest fault');
     const menu = dialogView({ type: 'menu', title: '', choices: [], index: 0 }, calm, keys, true, {
       width: 80,
       height: 24,
@@ -426,5 +427,42 @@ describe('the status line', () => {
     expect(line(`copied: ${command}`)).toBe('· copied: clusterctl fault kill leader');
     expect(line('x'.repeat(60))).toMatch(/^· x+ +y copies the command$/);
     expect(line('x'.repeat(90))).toMatch(/^· x+$/);
+  });
+});
+
+describe('a run without a cluster', () => {
+  const stopped = { member: null, state: 'stopped', pid: null } as const;
+  const processes = [
+    facts(0, { name: 'web', member: null }),
+    facts(1, { ...stopped, name: 'migrate', idle: 'done', exit: { code: 0, signal: null } }),
+    facts(2, { ...stopped, name: 'console', idle: 'dormant' }),
+  ];
+  const plain = { ...calm, processes, links: [], events: [] };
+  const header = (observation: Observation) => headerLine('', observation, 'overview', 120);
+
+  it('counts only what ought to run', () => {
+    expect(header(plain)).toContainEqual({ text: '1/1 up, 1 done', style: 'good' });
+    const crashed = facts(3, { ...stopped, exit: { code: 1, signal: null } });
+    expect(header({ ...plain, processes: [...processes, crashed] })).toContainEqual({
+      text: '1/2 up, 1 done',
+      style: 'warn',
+    });
+  });
+
+  it('offers nothing about leaders, and links only with a relay', () => {
+    const offers = (one: Observation) =>
+      JSON.stringify([header(one), helpLines(keymap, true, one), paletteItems('', one, keymap)]);
+    expect(offers(calm)).toContain('leader');
+    expect(offers(plain)).not.toMatch(/leader|member|links|timeline/i);
+    expect(offers({ ...plain, calls: [] })).toContain('3 links');
+  });
+
+  it('says why the keys for clusters do nothing', () => {
+    for (const key of ['2', 'space', 'K', 'w'])
+      expect(press(plain, key)).toMatchObject({
+        state: { view: 'overview', notice: { text: expect.stringContaining('for clusters') } },
+        effects: [],
+      });
+    expect(press(plain, 'z', 'tab').state.view).toBe('logs');
   });
 });

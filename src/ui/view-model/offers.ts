@@ -1,0 +1,33 @@
+/** Decides which keys and views a run has any use for. Without a cluster, the dashboard says nothing of leaders. Pure. */
+import { isMember, type Observation } from '../../supervisor/observe/model.ts';
+import type { AnyBinding } from '../input/bindings.ts';
+
+const ofClusters: readonly AnyBinding[] = [
+  'leadership',
+  'links',
+  'freeze',
+  'kill-leader',
+  'move-leader',
+  'partition',
+  'delay',
+  'loss',
+  'disk',
+  'load',
+  'earlier',
+  'later',
+  'first',
+  'live',
+  'closer',
+  'wider',
+];
+
+export function hasCluster({ processes }: Observation): boolean {
+  return processes.some(isMember);
+}
+
+/** Whether the tabs, the palette and the help show a binding. With `--links`, ordinary processes have links too. */
+export function isOffered(binding: AnyBinding, observation: Observation): boolean {
+  return (
+    !ofClusters.includes(binding) || hasCluster(observation) || (binding === 'links' && observation.calls !== undefined)
+  );
+}
