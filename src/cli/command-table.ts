@@ -2,6 +2,7 @@
 import type { CommandTable } from './command.ts';
 
 export const commands: CommandTable = {
+  init: () => import('./commands/init.ts'),
   start: () => import('./commands/start.ts'),
   stop: () => import('./commands/stop.ts'),
   restart: () => import('./commands/restart.ts'),

@@ -1,9 +1,8 @@
 import { expect, it } from 'vitest';
-import { goQuoteOctets } from '../../src/base/go/quote.ts';
-import { shortened, shownCharsMax } from '../../src/base/shortened.ts';
+import { abridged, lastChars } from '../../src/base/shortened.ts';
 
-it('an error shows only the start of a long header', () => {
-  const longest = 'a'.repeat(shownCharsMax);
-  expect(shortened(longest)).toBe(longest);
-  expect(goQuoteOctets(`${longest}a`)).toBe(`"${longest}..."`);
+it('cuts a text between characters, at either end', () => {
+  const lengths = [0, 1, 2, 3, 4];
+  expect(lengths.map((length) => abridged('a🚀b', length))).toEqual(['…', 'a…', 'a…', 'a🚀…', 'a🚀b']);
+  expect(lengths.map((length) => lastChars('a🚀b', length))).toEqual(['', 'b', 'b', '🚀b', 'a🚀b']);
 });

@@ -21,6 +21,7 @@ const lines = `${target} ${json} lines since grep timestamps prefix color`;
 
 /** The flags that have an effect on each form of a command. The flag to try stands in place of `%`, or else at the end. */
 const effective: Readonly<Record<string, string>> = {
+  init: `${json} basedir`,
   start: `${run} ${remote} ${json} rpc-port exit-on-stop exit-code tui color timestamps prefix detach`,
   'start --detach': `${run} ${remote} ${json} rpc-port exit-on-stop exit-code deadline detach`,
   stop: `${target} ${json}`,

@@ -11,7 +11,9 @@ import { isAlive } from '../../src/supervisor/process/alive.ts';
 
 const program = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));
 const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-mcp-'));
-const env = { PATH: process.env['PATH'] ?? '', TMPDIR: cwd, XDG_RUNTIME_DIR: cwd, XDG_STATE_HOME: cwd };
+/** Clients pass on few variables. TMPDIR only keeps the files of scenarios in the test's folder. */
+const ofServer = { PATH: process.env['PATH'] ?? '', HOME: cwd, TMPDIR: cwd };
+const env = { ...ofServer, XDG_RUNTIME_DIR: cwd, XDG_STATE_HOME: cwd };
 const ofRun = ['-f', 'Procfile.agent'];
 
 const files = {
@@ -19,6 +21,7 @@ const files = {
     'etcd: etcd',
     String.raw`talker: printf 'one\n\033[31mtwo\033[m\b\nthree\n'; exec sleep 1000`,
     String.raw`flood: node -e "console.log(('x'.repeat(999) + '\n').repeat(200) + 'the end')"; exec sleep 1000`,
+    `emoji: node -e "for (const end of ['a', 'bb']) console.log('🚀'.repeat(30000) + end)"; exec sleep 1000`,
   ].join('\n'),
   'Procfile.idle': 'idle: echo $$ > pid.new; mv pid.new pid; exec sleep 1000',
   'short.yaml': 'cluster: { procfile: Procfile.idle }\nsteps:\n  - { fault: pause idle, for: 100ms }\n',
@@ -37,7 +40,9 @@ afterAll(async () => {
 
 async function connect(...flags: string[]) {
   const client = new Client({ name: 'test', version: '1' });
-  await client.connect(new StdioClientTransport({ command: program, args: ['mcp', ...ofRun, ...flags], cwd, env }));
+  await client.connect(
+    new StdioClientTransport({ command: program, args: ['mcp', ...ofRun, ...flags], cwd, env: ofServer }),
+  );
   onTestFinished(() => client.close());
   const call = async (name: string, input: Record<string, unknown>, options?: Parameters<Client['callTool']>[1]) => {
     const { content, isError } = await client.callTool({ name, arguments: input }, options);
@@ -78,6 +83,32 @@ it('returns logs that are searched, bounded and free of control characters', asy
   expect(flood.length).toBeLessThan(50_100);
   expect(await call('logs', { lines: 1_001 })).toMatch(/^error: .*lines/);
   expect(await call('logs', { search: 'two' })).toMatch(/^error: .*search/);
+});
+
+it('cuts a long answer between characters', async () => {
+  const { call } = await connect();
+  for (const grep of ['a$', 'bb$'])
+    await expect.poll(() => call('logs', { names: ['emoji'], grep })).toMatch(/left out\]\n🚀+[ab]+$/u);
+});
+
+it('reloads, scales and stops', async () => {
+  const other = ['-f', 'Procfile.other'];
+  writeFileSync(join(cwd, 'Procfile.other'), 'one: sleep 1000\n');
+  const run = execa(program, ['start', ...other], { cwd, env, reject: false });
+  onTestFinished(async () => {
+    run.kill();
+    await run;
+  });
+  const { call } = await connect(...other);
+  await call('wait', {});
+  writeFileSync(join(cwd, 'Procfile.other'), 'one: sleep 1000\ntwo: sleep 1000\n');
+  await call('reload', {});
+  await call('scale', { counts: { two: 2 } });
+  await call('stop', { names: ['one'] });
+  expect(await call('stop', { names: [] })).toMatch(/^error/);
+  expect(await call('status', {})).toMatch(/^one +stopped.*^two\.2 +running/ms);
+  await call('stop', {});
+  expect((await run).exitCode).toBe(0);
 });
 
 it('never takes the words of an agent for flags of its own', async () => {

@@ -7,7 +7,7 @@ export const command = defineCommand({
   summary: 'Change how many instances of an entry run',
   usage: 'NAME=N…',
   example: 'clusterctl scale web=3 worker=0',
-  operands: [{ type: 'formation' }],
+  operands: [{ type: 'counts' }],
   flags: { ...targetFlags, ...outputFlags },
   run: ({ words, flags }) => scaleEntries('scale', words, flags),
 });

@@ -31,11 +31,14 @@ export async function answer(wanted: Wanted, current: string, names: Names): Pro
       return list('words', fresh([...(await names.processes()), ...roleTargets, ...(kind.more ?? [])]), current);
     case 'faults':
       return list('words', fresh(await names.faults()), current);
+    case 'counts':
     case 'formation': {
       // `web=2,` stays, and the names in it are not offered again.
       const done = current.slice(prefix.length, current.lastIndexOf(',') + 1);
       const have = done.split(',').map((part) => part.split('=')[0] ?? '');
-      const others = ['all', ...(await names.entries())].filter((name) => !have.includes(name));
+      const others = [...(kind.type === 'formation' ? ['all'] : []), ...(await names.entries())].filter(
+        (name) => !have.includes(name),
+      );
       return list(
         'open',
         others.map((name) => ({ word: `${prefix}${done}${name}=`, summary: '' })),

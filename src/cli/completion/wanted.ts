@@ -15,6 +15,8 @@ export type Kind =
   | { readonly type: 'faults' }
   /** A formation such as `web=2,work=1`. */
   | { readonly type: 'formation' }
+  /** The same without `all`. */
+  | { readonly type: 'counts' }
   | { readonly type: 'files' }
   | { readonly type: 'folders' }
   /** Something that cannot be guessed. */

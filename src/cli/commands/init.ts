@@ -1,0 +1,53 @@
+/** `clusterctl init` writes a Procfile and `clusterctl.yaml` from what the folder has, and says what is left to do. */
+import { plainText } from '../../base/plain-text.ts';
+import { defaultProcfile } from '../../run/options.ts';
+import { reportAll, reportProblems } from '../../run/report.ts';
+import { defineCommand } from '../command.ts';
+import { complain, failed, misused } from '../complain.ts';
+import { exitCode } from '../exit-codes.ts';
+import type { SetUp } from '../init/set-up.ts';
+import { printResult } from '../output.ts';
+import { outputFlags, projectFlags } from '../shared-flags.ts';
+
+const nothingFound = `found nothing to run in a Procfile, Procfile.dev, process-compose.yaml, mprocs.yaml or package.json
+Write a Procfile with a line such as \`web: node server.js\`, and run clusterctl init again.
+A cluster needs no files: clusterctl start --members 3`;
+
+const aboutPorts = `Each process now gets a PORT (5000, 5100, …), and a server that reads it moves
+there. To keep its address, give it \`port: 3000\` in clusterctl.yaml.`;
+
+export const command = defineCommand({
+  summary: 'Write a Procfile and its settings for this project',
+  example: 'clusterctl init',
+  flags: { basedir: projectFlags.basedir, ...outputFlags },
+  async run({ words: [word], flags }) {
+    if (word !== undefined) return misused(`init takes only flags, not ${word}: -d names another folder`);
+    const { findStack, setUp } = await import('../init/set-up.ts');
+    const stack = findStack();
+    if (!stack.ok) {
+      reportProblems(stack.error, complain);
+      return exitCode.usage;
+    }
+    if (stack.value.processes.length === 0) {
+      reportAll(stack.value.notCarriedOver, complain);
+      return failed(nothingFound);
+    }
+    const result = setUp(stack.value);
+    return printResult(flags, { version: 1, ...result }, summary(result).map(plainText));
+  },
+});
+
+function summary({ sources, entries, procfile, written, kept, notCarriedOver, missing }: SetUp): string[] {
+  const list = (title: string, lines: readonly string[]) =>
+    lines.length === 0 ? [] : ['', title, ...lines.map((line) => `  ${line}`)];
+  return [
+    `Found in ${sources.join(', ')}: ${entries.join(', ')}`,
+    ...(written.length === 0 ? [] : [`Wrote ${written.join(', ')}`]),
+    ...(kept.length === 0 ? [] : [`Kept the existing ${kept.join(', ')}`]),
+    ...list('Not carried over:', notCarriedOver),
+    ...list('Missing:', missing),
+    ...(sources.some((file) => file.startsWith(defaultProcfile)) ? [] : ['', aboutPorts]),
+    '',
+    `Next: clusterctl start${procfile === defaultProcfile ? '' : ` -f ${procfile}`}`,
+  ];
+}

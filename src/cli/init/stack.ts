@@ -1,0 +1,39 @@
+/** What `init` has learnt about a project, whichever file it comes from. Pure. */
+import type { RawSettings } from '../../supervisor/config/schema.ts';
+
+export interface Stack {
+  /** The files that the processes come from. */
+  readonly sources: readonly string[];
+  readonly processes: readonly StackProcess[];
+  readonly defaults?: RawSettings;
+  readonly groups?: Readonly<Record<string, readonly string[]>>;
+  /** One line for each part of the sources that is lost, or works differently now. */
+  readonly notCarriedOver: readonly string[];
+}
+
+export interface StackProcess {
+  readonly name: string;
+  /** One line for `/bin/sh`. */
+  readonly command: string;
+  readonly settings: RawSettings;
+}
+
+/** Hands out names that every reader of Procfiles accepts, each only once. */
+export class EntryNames {
+  /** How often each name has been asked for. A formation gives `all` a meaning of its own. */
+  readonly #counts = new Map([['all', 1]]);
+
+  take(wanted: string): string {
+    const name = wanted.match(/[A-Za-z\d]+(?:_[A-Za-z\d]+)*/g)?.join('-') ?? 'process';
+    const count = (this.#counts.get(name) ?? 0) + 1;
+    this.#counts.set(name, count);
+    return count === 1 ? name : this.take(`${name}-${count}`);
+  }
+}
+
+/** Returns the process that runs a script. A Procfile has no continuation lines, so a script of several lines goes into a variable. */
+export function scriptProcess(name: string, script: string, shell: string, settings: RawSettings): StackProcess {
+  if (!script.trim().includes('\n')) return { name, command: script.trim(), settings };
+  const env = { ...settings.env, PROCESS_SCRIPT: script };
+  return { name, command: `${shell} -c "$PROCESS_SCRIPT"`, settings: { ...settings, env } };
+}
