@@ -100,7 +100,7 @@ function preparation(lesson: Lesson, now: Observation, isLoadOn: boolean): TourE
   if (isLoadOn !== lesson.hasLoad) return { type: 'load' };
   if (lesson.begins === 'whole' || strandedIn(now) !== null) return 'nothing';
   const partition = { type: 'isolate', target: 'follower' } as const;
-  return isStranded ? 'time' : act(faultAction({ type: 'partition', partition, mode: 'hold', messages: null }));
+  return isStranded ? 'time' : act(faultAction({ type: 'partition', partition, mode: null, messages: null }));
 }
 
 function act(action: DashboardAction): TourEffect {

@@ -332,5 +332,5 @@ function kill(label: string, target: string): Choice {
 }
 
 function partition(label: string, shape: CommandOf<'partition'>['partition']): Choice {
-  return fault(label, { type: 'partition', partition: shape, mode: 'hold', messages: null });
+  return fault(label, { type: 'partition', partition: shape, mode: null, messages: null });
 }
