@@ -1,7 +1,7 @@
 /** Cuts texts between characters, because strict readers of JSON refuse half of a surrogate pair. Lengths are in UTF-16 units. */
 
 /** An error or a log line shows no more than this of a text that a client has sent. */
-export const shownCharsMax = 1024;
+const shownCharsMax = 1024;
 
 /** Returns a text, or its beginning and three dots. */
 export function shortened(text: string): string {

@@ -43,7 +43,7 @@ const effective: Readonly<Record<string, string>> = {
   attach: lines,
   wait: `${target} ${json} for deadline`,
   'fault list': `${target} ${json} for`,
-  'chaos run': `${json} ${remote} seed repeat until-fail etcd etcd-version members procfile formation report junit color`,
+  'chaos run': `${json} ${remote} seed repeat until-fail fail-fast etcd etcd-version members procfile formation report junit color`,
   'chaos init': `${json} from`,
   'chaos lint': `${json} ${remote} etcd etcd-version members procfile formation`,
   'chaos record': `${target} ${json}`,
