@@ -3,7 +3,8 @@
  *
  * A code block is a file if it has a name: in a comment on its first line, or after its language. The commands of all `console` blocks run
  * in one shell. Each must print the lines below it, in any order, and exit with 0, or with 1 if those lines show a failure. `…` stands for
- * any text. Words with digits, such as times and ports, may differ, unless the block is `console exact`.
+ * any text. Words with digits, such as times and ports, may differ, unless the block is `console exact`. A block without prompts has
+ * only commands, so that people can paste it.
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
@@ -15,7 +16,8 @@ for (const [, language, label, code] of readFileSync(process.argv[2], 'utf8').ma
 )) {
   const name = label || /^(?:\/\/|#) (\S+)\n/.exec(code)?.[1];
   if (language === 'console') {
-    for (const [, command, shown] of code.matchAll(/^\$ (.*)\n((?:(?!\$ ).*\n)*)/gm))
+    const session = /^\$ /m.test(code) ? code : code.replace(/^(?=.)/gm, '$ ');
+    for (const [, command, shown] of session.matchAll(/^\$ (.*)\n((?:(?!\$ ).*\n)*)/gm))
       steps.push({ command, shown, mask: label === 'exact' ? String : withoutNumbers });
   } else if (name !== undefined) writeFileSync(name, code);
 }

@@ -1,7 +1,8 @@
-import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { execa } from 'execa';
+import { freeBasePort } from '../support/ports.ts';
 
 const root = join(import.meta.dirname, '../..');
 
@@ -13,7 +14,9 @@ export async function runPage(page: string, env: NodeJS.ProcessEnv = {}, files: 
     symlinkSync(root, join(cwd, 'node_modules/clusterctl'));
     for (const file of files) cpSync(file, join(cwd, basename(file)));
     const own = { PATH: `${root}/bin:${process.env['PATH']}`, XDG_RUNTIME_DIR: cwd, XDG_STATE_HOME: cwd };
-    await execa('node', [join(root, 'test/manual/run-page.mjs'), join(root, page)], { cwd, env: { ...env, ...own } });
+    const text = readFileSync(join(root, page), 'utf8');
+    writeFileSync(join(cwd, 'page.md'), text.replace(/(?<=--base-port )\d+/g, String(await freeBasePort(4))));
+    await execa('node', [join(root, 'test/manual/run-page.mjs'), 'page.md'], { cwd, env: { ...env, ...own } });
   } finally {
     rmSync(cwd, { recursive: true, force: true });
   }

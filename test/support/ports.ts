@@ -26,6 +26,15 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
+/** Returns a `--base-port` at which the PORTs of so many entries were free a moment ago. */
+export async function freeBasePort(entries: number): Promise<number> {
+  for (;;) {
+    const [base = 0] = await freePorts(1);
+    const free = await Promise.all(Array.from({ length: entries }, (_, at) => isFree(base + 100 * at, '127.0.0.1')));
+    if (!free.includes(false)) return base;
+  }
+}
+
 function isFree(port: number, host: string): Promise<boolean> {
   return new Promise((done) => {
     const server = createServer();
