@@ -15,6 +15,7 @@ import { filledIn, isOurs, mentionedIn, protect, type Templates, withValues } fr
 import type { Spec } from '../supervisor/plan.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import { escapeGlob } from '../supervisor/watch/settings.ts';
 import { defaultGraceMs, type RunOptions, stateDirOf } from './options.ts';
 import { configFile } from './read-config.ts';
 
@@ -75,7 +76,7 @@ export function lifeOf(
   const pidFile = written === undefined ? null : resolve(folder, written);
   const isNamed = options.names.includes(spec.name) || options.names.includes(spec.entry);
   // What the run writes itself would restart the process for ever.
-  const ofRun = stateDirOf(options).replace(/[*?()[\]{}!+@|\\]/g, '\\$&');
+  const ofRun = escapeGlob(stateDirOf(options));
   return {
     ...((stop !== null || pidFile !== null) && { daemon: { stop, pidFile } }),
     // A restart in the middle of a test or a scenario would change its result.

@@ -2,18 +2,19 @@
  * Reports changes of files, one burst at a time. Watchpack watches folders and never single files, so an atomic save is seen like any other.
  * On macOS it needs at most 20 descriptors for any tree. It is also pure JavaScript, and can be bundled.
  */
-import { statSync } from 'node:fs';
+
 import { relative } from 'node:path';
 import Watchpack from 'watchpack';
+import { plainText } from '../../base/plain-text.ts';
 import { reasonOf } from '../../base/thrown.ts';
+import { Bursts, Loops } from './bursts.ts';
 import type { WatchSettings } from './settings.ts';
-import { WatchedPaths } from './watched-paths.ts';
+import { isFolder, WatchedPaths } from './watched-paths.ts';
 
-/** A burst waits a millisecond longer for each of its files, up to this many. A checkout pauses now and then, but a save must feel quick. */
-const extraDebounceMsMax = 1_000;
+const advice = 'add it to .gitignore, or to ignore under watch';
 
 export interface FileEvents {
-  /** `files` are relative to the folder of the settings, in the order of their first change. */
+  /** `files` are relative to the folder of the settings, in the order of their first change, and safe to print. */
   onChanged(files: readonly string[]): void;
   /** Called with what the user should know. */
   onNote(text: string): void;
@@ -22,21 +23,37 @@ export interface FileEvents {
 /** Watches until the returned function is called. Changes count from `sinceMs` on, which is Unix time. */
 export function watchFiles(settings: WatchSettings, sinceMs: number, events: FileEvents): () => void {
   const paths = new WatchedPaths(settings);
-  const shown = (path: string) => relative(settings.folder, path) || '.';
-  const changed = new Set<string>();
+  const shown = (path: string) => plainText(relative(settings.folder, path) || '.').replaceAll('\n', ' ');
+  const bursts = new Bursts(settings.debounceMs);
+  const loops = new Loops();
   let timer: NodeJS.Timeout | undefined;
-  const report = () => {
-    const files = [...changed].map(shown);
-    changed.clear();
-    events.onChanged(files);
-  };
-  const hear = (path: string) => {
-    changed.add(path);
+  const schedule = () => {
     clearTimeout(timer);
+    const delayMs = Math.max(0, bursts.dueMs - performance.now());
+    if (!Number.isFinite(delayMs)) return;
     // Events that are already waiting come first, if the event loop was busy for a long time.
     timer = setTimeout(() => {
       timer = setTimeout(report, 1);
-    }, settings.debounceMs + Math.min(changed.size, extraDebounceMsMax));
+    }, delayMs);
+  };
+  const report = () => {
+    const burst = bursts.take(performance.now());
+    schedule();
+    if (burst === null) return;
+    // The burst may have brought a virtual environment, or another .gitignore.
+    paths.ignored.forget();
+    const files = burst.files.filter((path) => paths.counts(path)).map(shown);
+    if (files.length === 0) return;
+    const [restless] = burst.restless;
+    if (restless !== undefined)
+      events.onNote(`${shown(restless)} keeps changing, so it counts again only when it rests: ${advice}`);
+    if (loops.begins(burst, performance.now()))
+      events.onNote(`${files[0]} is written after each restart: if the process does that itself, ${advice}`);
+    events.onChanged(files);
+  };
+  const hear = (path: string) => {
+    bursts.hear(path, performance.now());
+    schedule();
   };
 
   /** The files that count. A folder that is moved or deleted may be reported without what was in it. */
@@ -61,7 +78,7 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
   watcher.on('ready', () => {
     isScanning = false;
     events.onNote(
-      `watching ${known.size} file${known.size === 1 ? '' : 's'}${known.size === 0 ? `: nothing matches ${settings.paths.join(', ')} yet` : ''}`,
+      `watching ${known.size} file${known.size === 1 ? '' : 's'}${known.size === 0 ? `: nothing matches ${settings.paths.join(', ')} yet; what git ignores counts only if you name its path` : ''}`,
     );
   });
   let hasFailed = false;
@@ -77,13 +94,4 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
     clearTimeout(timer);
     watcher.close();
   };
-}
-
-/** Returns null if there is nothing at this path. */
-function isFolder(path: string): boolean | null {
-  try {
-    return statSync(path).isDirectory();
-  } catch {
-    return null;
-  }
 }

@@ -11,3 +11,8 @@ export interface WatchSettings {
 }
 
 export const defaultDebounceMs = 200;
+
+/** Returns the pattern that matches only this path. */
+export function escapeGlob(path: string): string {
+  return path.replace(/[*?()[\]{}!+@|\\]/g, '\\$&');
+}

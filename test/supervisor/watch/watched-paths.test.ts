@@ -1,4 +1,7 @@
-import { describe, expect, it } from 'vitest';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, describe, expect, it } from 'vitest';
 import { WatchedPaths } from '../../../src/supervisor/watch/watched-paths.ts';
 
 const pathsOf = (paths: string[], ignore: string[] = []) =>
@@ -40,5 +43,45 @@ describe('the files that a watch means', () => {
       false,
       false,
     ]);
+  });
+});
+
+describe('in a project inside a repository', () => {
+  const root = mkdtempSync(join(tmpdir(), 'ctl-watch-'));
+  const folder = join(root, 'shop');
+  afterAll(() => rmSync(root, { recursive: true }));
+  const files = {
+    '../.git/info/exclude': 'notes',
+    '../.gitignore': '*.log\n.env',
+    '.gitignore': '/dist/\nout/*',
+    'src/.gitignore': '!kept.log',
+    'py/pyvenv.cfg': '',
+    'app/(shop)/[id]/page.tsx': '',
+  };
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(folder, path)), { recursive: true });
+    writeFileSync(join(folder, path), text);
+  }
+
+  it.each([
+    ['.', 'src/a.ts', true],
+    ['.', 'notes', false],
+    ['src', 'src/a.log', false],
+    ['src', 'src/kept.log', true],
+    ['**/*.js', 'dist/a.js', false],
+    ['**/*.js', 'src/dist/a.js', true],
+    ['dist/**/*.js', 'dist/a.js', true],
+    ['out', 'out/a.js', true],
+    ['.env', '.env', true],
+    ['**/.env', 'src/.env', true],
+    ['**/*.py', 'py/lib/a.py', false],
+    ['py/lib', 'py/lib/a.py', true],
+    ['app/(shop)/[id]', 'app/(shop)/[id]/page.tsx', true],
+    ['app/(shop)/[id]/*.tsx', 'app/(shop)/[id]/page.tsx', true],
+    ['app/(shop)/[id]/*.tsx', 'app/shop/i/page.tsx', false],
+  ])('%s: %s counts: %s', (pattern, file, counts) => {
+    const paths = new WatchedPaths({ folder, paths: [pattern], ignore: [], debounceMs: 0 });
+    expect(paths.counts(join(folder, file))).toBe(counts);
+    expect(paths.matters(join(folder, file))).toBe(counts);
   });
 });

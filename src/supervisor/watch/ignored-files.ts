@@ -1,0 +1,77 @@
+/** Knows which files of a project are not its sources: those that git ignores, and virtual environments. Paths are absolute. */
+import { existsSync } from 'node:fs';
+import { dirname, join, relative } from 'node:path';
+import ignore, { type Ignore } from 'ignore';
+import { readTextFile } from '../../base/files/text-file.ts';
+
+/** A folder with one of these in it is an environment of Python or conda, whatever its name is. */
+const environmentMarks = ['pyvenv.cfg', 'conda-meta'];
+
+interface Rules {
+  readonly folder: string;
+  readonly patterns: Ignore;
+}
+
+export class IgnoredFiles {
+  readonly #top: string;
+  /** The rules that apply in each folder, the nearest first. */
+  readonly #rules = new Map<string, readonly Rules[]>();
+  readonly #environments = new Map<string, boolean>();
+
+  /** The `.gitignore` files above `project` count up to the root of its repository. */
+  constructor(project: string) {
+    let top = project;
+    while (!isRepository(top) && top !== dirname(top)) top = dirname(top);
+    this.#top = isRepository(top) ? top : project;
+  }
+
+  /** Whether the path is ignored below `base`. Rules that ignore `base` itself do not count, because the user has named it. */
+  has(path: string, isFolder: boolean, base: string): boolean {
+    if (isFolder && this.#isEnvironment(path)) return true;
+    for (const { folder, patterns } of this.#rulesIn(dirname(path))) {
+      const { ignored, unignored } = patterns.test(`${relative(folder, path)}${isFolder ? '/' : ''}`);
+      if (unignored) return false;
+      // A rule such as `dist/*` ignores the folder in all but name.
+      if (ignored && !(base.length > folder.length && patterns.ignores(join(relative(folder, base), '\0'))))
+        return true;
+    }
+    return false;
+  }
+
+  /** Lets the next questions look at the disk again. */
+  forget(): void {
+    this.#rules.clear();
+    this.#environments.clear();
+  }
+
+  #isEnvironment(folder: string): boolean {
+    const found = this.#environments.get(folder) ?? environmentMarks.some((mark) => existsSync(join(folder, mark)));
+    this.#environments.set(folder, found);
+    return found;
+  }
+
+  #rulesIn(folder: string): readonly Rules[] {
+    const known = this.#rules.get(folder);
+    if (known !== undefined) return known;
+    const isTop = join(this.#top, '/').startsWith(join(folder, '/')) || isRepository(folder);
+    const rules = [
+      ...rulesOf(folder, '.gitignore'),
+      ...(isTop ? rulesOf(folder, '.git/info/exclude') : this.#rulesIn(dirname(folder))),
+    ];
+    this.#rules.set(folder, rules);
+    return rules;
+  }
+}
+
+function isRepository(folder: string): boolean {
+  return existsSync(join(folder, '.git'));
+}
+
+function rulesOf(folder: string, name: string): readonly Rules[] {
+  try {
+    const { text } = readTextFile(join(folder, name));
+    return [{ folder, patterns: ignore({ ignoreCase: false, allowRelativePaths: true }).add(text) }];
+  } catch {
+    return []; // git also goes on without a file that it cannot read
+  }
+}
