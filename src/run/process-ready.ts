@@ -33,5 +33,8 @@ export async function readyCheckOf(
     return ok({ endpoint, ready: { type: 'etcd', endpoint, ...defaultTiming } });
   const ready =
     all.ready === null ? ok({ type: 'started' } as const) : resolveReady(all.ready, port, { ...env, ...all.env });
-  return ready.ok ? ok({ endpoint, ready: ready.value }) : ready;
+  if (!ready.ok) return ready;
+  // Tests and scenarios judge by readiness, so they keep asking.
+  const isQuiet = all.ready?.type === 'http' && all.ready.intervalMs === undefined && !options.isIsolated;
+  return ok({ endpoint, ready: { ...ready.value, ...(isQuiet && { isQuiet }) } });
 }

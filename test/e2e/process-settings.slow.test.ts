@@ -50,6 +50,11 @@ it('test waits for a named port, and refuses a fixed one that another program ha
   expect(await command('test', 'true')).toEqual(['', expect.stringContaining(`fixed port ${port} is in use`), 1]);
 });
 
+it('gives exec in a subfolder the variables of the project', async () => {
+  write({ Procfile: 'web: true\n', '.env': 'A=1\n', 'src/main.c': '' });
+  expect(await command('exec', '-d', 'src', 'echo $A *')).toEqual(['1 main.c\n', '', 0]);
+});
+
 it('takes a group wherever it takes its processes', async () => {
   write({
     Procfile: 'db: sleep 100\ncache: sleep 100\nweb: sleep 100\n',

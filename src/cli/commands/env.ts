@@ -14,6 +14,7 @@ import { textOf } from '../../supervisor/env-file/template.ts';
 import { keyProblems } from '../../ui/input/keymap.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
+import { enterProject } from '../enter-project.ts';
 import { exitCode } from '../exit-codes.ts';
 import { switchFlag, unlisted } from '../flags.ts';
 import { printResult } from '../output.ts';
@@ -38,6 +39,7 @@ export const command = defineCommand({
   },
   async run({ flags, settings }) {
     const run = runOptions(flags);
+    enterProject(run);
     const read = readEnvFiles(run, complain);
     if (!read.ok) return exitCode[read.error];
     const variables = effective(read.value);

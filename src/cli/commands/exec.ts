@@ -22,6 +22,7 @@ import { shellWords } from '../../supervisor/process/direct-command.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { findRunHere } from '../control-target.ts';
+import { enterProject } from '../enter-project.ts';
 import { exitCode } from '../exit-codes.ts';
 import type { Values } from '../flags.ts';
 import { runOptions } from '../run-options.ts';
@@ -58,6 +59,8 @@ export async function exec(
   const [program, ...args] = words;
   if (program === undefined) return misused('exec needs a command');
   const wanted = runOptions(flags);
+  const here = process.cwd();
+  enterProject(wanted);
   const variables = readEnvFiles(wanted, complain);
   if (!variables.ok) return exitCode[variables.error];
   const read = await readConfig(wanted, { report: complain, checkKeys: () => [] });
@@ -105,8 +108,8 @@ export async function exec(
     complain(warning(run === null ? `${text} (nothing runs here)` : text));
   const [file, rest] = args.length > 0 ? [program, args] : ['/bin/sh', ['-c', ofEntry ?? program]];
   // An entry runs in its own folder. Any other command runs where the user is.
-  const cwd =
-    ofEntry === null || settings.cwd === null ? undefined : resolve(dirname(configFile(wanted)), settings.cwd);
+  const ownFolder = settings.cwd === null ? undefined : resolve(dirname(configFile(wanted)), settings.cwd);
+  const cwd = ofEntry === null ? here : ownFolder;
   const { runInForeground } = await import('../foreground.ts');
   const child = runInForeground(file, rest, env, cwd);
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {

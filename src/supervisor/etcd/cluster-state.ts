@@ -5,13 +5,13 @@
 
 import { randomBytes } from 'node:crypto';
 import { existsSync, rmdirSync, rmSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
+import { addFolder, listedFolders } from '../folder-list.ts';
 import { releasePort } from '../ports/claims.ts';
 import { allocate, allocateFrom, checkPorts, claimProblem, firstPort, portProblem } from './cluster-ports.ts';
 import { type Clusters, hasClusters, readClusters, writeClusters } from './clusters-file.ts';
 import { dropFaultNote, removeAlarmNote, snapshotFolder, writeFaultNote } from './fault-notes.ts';
-import { otherStateFolders, rememberStateFolder } from './known-clusters.ts';
 import { type GeneratedCluster, type MemberAddress, type PeerLinks, peerUrl } from './members.ts';
 
 /** Which ports a new cluster gets. */
@@ -45,7 +45,7 @@ export async function loadOrCreateCluster(
 ): Promise<Result<GeneratedCluster, string>> {
   const known = readClusters(stateDir);
   if (!known.ok) return known;
-  if (portChoice.known !== null) rememberStateFolder(portChoice.known, stateDir);
+  if (portChoice.known !== null) addFolder(portChoice.known, stateDir);
 
   const { kept, others } = oneOf(known.value, cluster);
   const taken = portsOf(others);
@@ -225,7 +225,9 @@ function newToken(cluster: string): string {
 
 /** Returns the ports of the clusters in other folders, whether they run or not. */
 function portsElsewhere(known: string | null, stateDir: string): ReadonlySet<number> {
-  const folders = known === null ? [] : otherStateFolders(known, stateDir, hasClusters);
+  const isOwn = (folder: string) => folder === resolve(stateDir);
+  const listed = known === null ? [] : listedFolders(known, (one) => isOwn(one) || hasClusters(one));
+  const folders = listed.filter((one) => !isOwn(one));
   return new Set(
     folders.flatMap((folder) => {
       const read = readClusters(folder);

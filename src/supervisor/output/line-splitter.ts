@@ -29,7 +29,7 @@ export class LineSplitter {
     const last = chunk.lastIndexOf(newline);
     if (last < 0) {
       this.#keep(chunk);
-      return this.#tailBytes >= this.#maxBytes ? this.#cut() : null;
+      return this.#tailBytes >= this.#maxBytes ? this.#cutBetweenCharacters() : null;
     }
     const block = this.#afterTail(chunk, last + 1);
     this.#tail = [];
@@ -70,6 +70,16 @@ export class LineSplitter {
   #keep(piece: Buffer): void {
     this.#tail.push(Buffer.from(piece));
     this.#tailBytes += piece.length;
+  }
+
+  /** Leaves the first bytes of an incomplete UTF-8 character for the next piece. */
+  #cutBetweenCharacters(): Buffer {
+    const all = Buffer.concat(this.#tail);
+    const open = [0xc0, 0xe0, 0xf0].findIndex((leadMin, at) => (all.at(-1 - at) ?? 0) >= leadMin) + 1;
+    this.#tail = [all.subarray(0, all.length - open)];
+    const block = this.#cut();
+    if (open > 0) this.#keep(all.subarray(-open));
+    return block;
   }
 
   #cut(): Buffer {

@@ -1,5 +1,6 @@
 /** Says who listens on a TCP port, so that "address already in use" can name the process. */
 import { plainText } from '../../base/plain-text.ts';
+import { abridged } from '../../base/shortened.ts';
 import { system } from '../../base/system/system.ts';
 
 const commandShownMax = 60;
@@ -15,5 +16,5 @@ export function holderText(port: number): string {
     return ' by AirPlay Receiver (switch it off in System Settings, or choose another --base-port)';
   // Scripts on a command line have line breaks, and the text goes into one line.
   const command = plainText(holder.command.replace(/[\0\s]+/g, ' ').trim());
-  return ` by process ${holder.pid} (${command.length > commandShownMax ? `${command.slice(0, commandShownMax)}…` : command})`;
+  return ` by process ${holder.pid} (${abridged(command, commandShownMax)})`;
 }

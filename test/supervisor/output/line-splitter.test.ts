@@ -59,3 +59,10 @@ describe('the line splitter', () => {
     ]);
   });
 });
+
+it.each([4, 5, 6, 7, 8, 9, 10, 11, 12])('cuts a line of more than %i bytes between characters', (maxBytes) => {
+  const bytes = Buffer.from('abcé€🚀z\n');
+  const splitter = new LineSplitter(maxBytes);
+  const pieces = [bytes.subarray(0, maxBytes), bytes.subarray(maxBytes)].map((chunk) => splitter.push(chunk));
+  expect(pieces.map((piece) => piece?.toString().trimEnd()).join('')).toBe('abcé€🚀z');
+});

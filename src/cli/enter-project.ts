@@ -1,0 +1,15 @@
+/** Lets a command that reads the files of a project work in its subfolders. */
+import { existsSync, statSync } from 'node:fs';
+import type { RunOptions } from '../run/options.ts';
+import { configFile } from '../run/read-config.ts';
+import { envFilesOf } from '../run/read-env.ts';
+import { projectFolder } from './project-folder.ts';
+
+/** Changes to the folder of the project if that is the user's own, unless the options name paths or the working folder has files itself. */
+export function enterProject(options: RunOptions): void {
+  const { procfile, config, envFiles, stateDir, etcd } = options;
+  if ([procfile, config, envFiles, stateDir, etcd].some((path) => path !== null)) return;
+  if ([configFile(options), ...envFilesOf(options)].some((file) => existsSync(file))) return;
+  const project = projectFolder();
+  if (statSync(project).uid === process.getuid?.()) process.chdir(project);
+}
