@@ -1,4 +1,4 @@
-/** Reads the files of a run again while it runs: on a reload, and when somebody asks for a process that the run has left out. */
+/** Reads the files of a run again while it runs: on a reload, and when somebody starts, restarts or scales processes. */
 import { type Notice, noticeText } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -8,7 +8,7 @@ import { withDependencies } from '../supervisor/dependency-order.ts';
 import { countOf } from '../supervisor/formation.ts';
 import { planProcesses, type Scaled, type Spec } from '../supervisor/plan.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
-import { programText, type ReloadPlan } from '../supervisor/reload-plan.ts';
+import { planReload, programText, type ReloadPlan } from '../supervisor/reload-plan.ts';
 import { procfileOf, type RunOptions } from './options.ts';
 import { planRun, type RunPlan } from './plan.ts';
 import { alsoRunning } from './planned-specs.ts';
@@ -124,6 +124,23 @@ export class SourceFiles implements RunFiles {
     this.#scaled = scaled;
     this.#specs = all.map(({ spec }) => spec);
     return ok(all.map(({ process }) => process));
+  }
+
+  async current(specs: readonly ProcessSpec[]): Promise<Result<readonly ProcessSpec[], string>> {
+    // The files of a test or a scenario count as they were at its start.
+    if (this.#options.isIsolated) return ok([]);
+    const read = await this.#readFor(withoutMissing(this.#options, this.#config), silently);
+    if (!read.ok) return read;
+    const { restart, adjust } = planReload(
+      specs,
+      read.value.map(({ process }) => process),
+    );
+    // What a generated member waits for is up to the faults that remove and replace it.
+    const changed = read.value.filter(
+      ({ spec }) => restart.includes(spec.name) || (adjust.includes(spec.name) && spec.cluster === null),
+    );
+    reportAll(warningsOf(changed), this.#reader.report);
+    return ok(changed.map(({ process }) => process));
   }
 
   /** Resolves to the process as it would start now. It must be one that runs. */

@@ -291,7 +291,7 @@ export class Run {
     const isOnAll = names.length === 0 && command.includes('restart') && this.supervisor.processes.length === 0;
     const meant = elsewhere.find((name) => isOnAll || names.includes(name));
     return meant === undefined
-      ? this.supervisor.execute(request)
+      ? this.supervisor.execute(request, 'user')
       : err(`${meant} runs elsewhere, where only the commands of faults reach it: see clusterctl help fault`);
   }
 
@@ -326,6 +326,11 @@ export class Run {
     if (next.ok) process.adopt(next.value);
     else chosen.value();
     return next.ok ? ok(null) : next;
+  }
+
+  /** Null unless the processes reach each other through the relay. */
+  get relay(): OpenResources['relay'] {
+    return this.#resources.relay;
   }
 
   /** Resolves to client URLs of the members that lead through the relay, for a client beside the run that is to have this name. */

@@ -1,6 +1,7 @@
 /** Changes how many instances of entries run, while the others keep running. The instances with the highest numbers come and go. */
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
+import type { Change } from '../supervisor/commands.ts';
 import type { Scaled } from '../supervisor/plan.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import type { SourceFiles } from './files.ts';
@@ -24,7 +25,7 @@ const membersMax = 9;
 /** Resolves when the new instances have been started, and nothing of those that go is alive. */
 export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun): Promise<Result<null, string>> {
   const { supervisor, files } = run;
-  return supervisor.change(async (apply) => {
+  const change: Change = async (apply) => {
     const counts = Object.entries(wanted);
     const entries = await files.entries();
     if (!entries.ok) return entries;
@@ -55,7 +56,9 @@ export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun):
     }
     run.report(`scaled: ${counts.map(([entry, count]) => `${entry}=${count}`).join(', ')}`);
     return ok(null);
-  });
+  };
+  const hasMembers = Object.keys(wanted).some((entry) => membersOf(entry, run).length > 0);
+  return hasMembers ? supervisor.changeMembers(change) : supervisor.change(change);
 }
 
 /** Returns why the entry cannot have this many instances, or null if it can. */

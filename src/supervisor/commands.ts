@@ -10,11 +10,11 @@ import { loadTerminals } from './process/on-terminal.ts';
 import type { SupervisedProcess } from './process/process.ts';
 import { outcomeOf } from './process/process-status.ts';
 import type { ProcessSpec } from './process/spec.ts';
+import { isKeptDown } from './process/wish.ts';
 import type { ProcessSet, Refused } from './process-set.ts';
 import { steadyMs } from './ready/run-readiness.ts';
 import type { ReloadPlan } from './reload-plan.ts';
 import { rollingRestart } from './rolling-restart.ts';
-import { followsFiles } from './watch/watches.ts';
 
 /** The files that say what runs. */
 export interface RunFiles {
@@ -22,6 +22,8 @@ export interface RunFiles {
   read(): Promise<Result<readonly ProcessSpec[], string>>;
   /** Resolves to the specs of processes that the run has left out. Names that the files do not contain are skipped. */
   leftOut(names: readonly string[]): Promise<Result<readonly ProcessSpec[], string>>;
+  /** Resolves to new specs for those of these processes that are to start with other settings, because the files have changed. */
+  current(specs: readonly ProcessSpec[]): Promise<Result<readonly ProcessSpec[], string>>;
   /** Called after the run has changed to what the files say. */
   applied(plan: ReloadPlan): void;
 }
@@ -45,6 +47,14 @@ export type Change = (
   apply: (specs: readonly ProcessSpec[]) => Promise<Result<unknown, string>>,
 ) => Promise<Result<null, string>>;
 
+/**
+ * Who asks. For a user, processes start with what the files say now. The run itself, as in a fault, wants the same processes back, and
+ * restarts them whatever has become of their dependencies.
+ */
+export type Asker = 'user' | 'run';
+
+type Restart = (processes: readonly SupervisedProcess[]) => Promise<Result<null, string>>;
+
 /** How long a rolling restart waits for one process or its cluster to be ready again, unless the request says otherwise. */
 const rollingTimeoutMs = 60_000;
 
@@ -52,15 +62,17 @@ const stopped = err('everything is being stopped already');
 
 export class Commands {
   readonly #run: RunToChange;
-  /** Commands that change which processes there are, or need them to stay, are carried out one after the other. */
+  /** Commands that change which processes there are take turns. */
   readonly #turns = new Turns();
+  /** So do those that take members down one at a time. Two at once could cost a cluster its quorum. */
+  readonly rollings = new Turns();
 
   constructor(run: RunToChange) {
     this.#run = run;
   }
 
   /** Carries out a request of the remote control. Resolves when that is done. */
-  async execute(request: ControlRequest): Promise<Result<null, string>> {
+  async execute(request: ControlRequest, asker: Asker): Promise<Result<null, string>> {
     const { processes } = this.#run;
     if (request.command === 'start') {
       const taken = await this.#takeIn(request.names.filter((name) => processes.called(name).length === 0));
@@ -74,10 +86,16 @@ export class Commands {
       named.push(...found);
     }
     if (this.#run.isStopping() && !['status', 'stop-all'].includes(request.command)) return stopped;
+    const leaving = named.find((one) => !processes.keeps(one));
+    if (leaving !== undefined && request.command.endsWith('start') && !named.some((one) => processes.keeps(one)))
+      return err(`${leaving.spec.name} is being removed from the run`);
+    const restart: Restart = (some) =>
+      asker === 'user' ? this.#restart(some) : this.#untilRestarted(some, () => processes.restartAlone(some));
     switch (request.command) {
       case 'status':
         break;
       case 'start':
+        if (asker === 'user') await this.#refresh(() => processes.withNeeded(named).filter((one) => !isRunning(one)));
         return this.#start(named);
       case 'stop':
         await this.#stop(named);
@@ -88,18 +106,15 @@ export class Commands {
           if (!terminals.ok) return terminals;
           for (const process of named) process.terminal.want();
         }
-        await this.#restart(named);
-        break;
+        return restart(named);
       case 'stop-all':
         await this.#run.stopAll();
         break;
       case 'restart-all':
-        await this.#restart(processes.all.filter((one) => !one.dormant));
-        break;
+        return restart(processes.all.filter((one) => !one.dormant));
       case 'rolling-restart': {
-        const running = () => processes.all.filter((one) => one.state.type === 'running');
-        const chosen = () => (named.length === 0 ? running() : named);
-        return this.#turns.take(() => this.#rollingRestart(chosen(), request.timeoutMs ?? rollingTimeoutMs));
+        const chosen = () => (named.length === 0 ? processes.all.filter(isRunning) : named);
+        return this.rollings.take(() => this.#rollingRestart(chosen(), restart, request.timeoutMs ?? rollingTimeoutMs));
       }
       case 'reload': {
         const reloaded = await this.reload();
@@ -138,19 +153,50 @@ export class Commands {
     const stopped = processes.map((process) => {
       const before = process.starts;
       // Another request may have started it again before we look.
-      return process.until(() => process.over || process.starts > before);
+      return process.until(() => process.over || process.starts > before || process.state.type === 'waiting');
     });
     this.#run.processes.stop(processes);
     await Promise.all(stopped);
   }
 
-  async #restart(processes: readonly SupervisedProcess[]): Promise<void> {
+  /** Restarts processes with current settings. For one that is down, this is the same as a start. */
+  async #restart(named: readonly SupervisedProcess[]): Promise<Result<null, string>> {
+    const { processes } = this.#run;
+    const starting = () => processes.withNeeded(named.filter((one) => one.over));
+    await this.#refresh(() => [...named, ...starting()]);
+    return this.#untilRestarted(named, () => processes.restart(named, starting()));
+  }
+
+  /** Calls `wish`, and resolves when each of the processes has started again, waits for that, or stays down. */
+  async #untilRestarted(processes: readonly SupervisedProcess[], wish: () => void): Promise<Result<null, string>> {
+    if (this.#run.isStopping()) return stopped;
     const before = processes.map((process) => process.starts);
-    this.#run.processes.restart(processes);
+    wish();
     const restarted = processes.map((process, at) =>
       process.until(() => process.starts > (before[at] ?? 0) || process.state.type === 'waiting' || process.over),
     );
     await Promise.all(restarted);
+    return ok(null);
+  }
+
+  /** Gives the `chosen` processes, and all that wait to start, the settings that the files have now. Broken files change nothing. */
+  async #refresh(chosen: () => readonly SupervisedProcess[]): Promise<void> {
+    const { processes, files } = this.#run;
+    const before = processes.all.map(({ spec }) => spec);
+    const read = await files.current(before);
+    // Another command may have brought newer settings meanwhile.
+    if (processes.all.some(({ spec }) => !before.includes(spec))) return this.#refresh(chosen);
+    if (!read.ok) return chosen()[0]?.note(`keeping the old settings: ${read.error.replaceAll('\n', '; ')}`);
+    const fresh = new Map(read.value.map((spec) => [spec.name, spec]));
+    // New settings may name further dependencies, which are then chosen too.
+    for (let left = -1; left !== fresh.size; ) {
+      left = fresh.size;
+      for (const one of [...chosen(), ...processes.all.filter(({ wish }) => wish?.type === 'run')]) {
+        const spec = fresh.get(one.spec.name);
+        if (spec !== undefined && fresh.delete(spec.name)) one.adopt(spec);
+      }
+    }
+    if (fresh.size < read.value.length) this.#run.changed();
   }
 
   /**
@@ -165,22 +211,44 @@ export class Commands {
           one.spec !== spec &&
           (one.spec.entry === spec.entry || (one.spec.endpoint !== null && spec.endpoint !== null)),
       );
-    const rolling = processes.filter((one) => one.state.type === 'running' && hasOthers(one));
-    await this.#restart(processes.filter((one) => !rolling.includes(one)));
-    if (rolling.length === 0) return ok(null);
-    return this.#turns.take(() => this.#rollingRestart(rolling.filter(followsFiles), rollingTimeoutMs, superseded));
+    const restart: Restart = async (some) => {
+      const wanted = () => some.filter((one) => !isKeptDown(one));
+      if (some.length > 0) await this.#refresh(wanted);
+      return this.#untilRestarted(wanted(), () => this.#run.processes.restart(wanted()));
+    };
+    const rolling = processes.filter((one) => isRunning(one) && hasOthers(one));
+    await restart(processes.filter((one) => !rolling.includes(one)));
+    const roll = () =>
+      this.#rollingRestart(
+        rolling.filter((one) => !isKeptDown(one)),
+        restart,
+        rollingTimeoutMs,
+        superseded,
+      );
+    // Nobody should have to wait for code that never becomes ready, unless a quorum is at stake.
+    return rolling.some(({ spec }) => spec.endpoint !== null || spec.membership !== undefined)
+      ? this.rollings.take(roll)
+      : roll();
   }
 
+  /** Skips the processes that are removed or stopped before their turn. */
   #rollingRestart(
     processes: readonly SupervisedProcess[],
+    restart: Restart,
     stepTimeoutMs: number,
     superseded?: AbortSignal,
   ): Promise<Result<null, string>> {
     const calledOff = new Promise<false>((resolve) => superseded?.addEventListener('abort', () => resolve(false)));
+    const wereDown = processes.filter(isKeptDown);
     const rolling = processes.map((process) => ({
       name: process.spec.name,
+      isDue: () =>
+        this.#run.isStopping() ||
+        (!superseded?.aborted &&
+          this.#run.processes.keeps(process) &&
+          (wereDown.includes(process) || !isKeptDown(process))),
       health: process.spec.endpoint === null ? null : this.#healthAround(process, stepTimeoutMs),
-      restart: () => this.#restart(this.#run.isStopping() || superseded?.aborted ? [] : [process]),
+      restart: async () => void (await restart([process])),
       ready: async () => {
         const isOver = () => process.over || this.#run.isStopping();
         const inTime = await Promise.race([process.until(() => process.ready || isOver(), stepTimeoutMs), calledOff]);
@@ -188,7 +256,9 @@ export class Commands {
         // Without a check, a process that cannot run looks ready until it ends, and again once its restart policy has started it.
         const hasEnded = () => isOver() || process.state.type === 'waiting';
         if (process.spec.ready.type === 'started') await process.until(hasEnded, steadyMs);
-        return process.ready || outcomeOf(process) === 'done' ? ok(undefined) : err('it has ended');
+        return process.ready || outcomeOf(process) === 'done' || !this.#run.processes.keeps(process)
+          ? ok(undefined)
+          : err('it has ended');
       },
     }));
     return rollingRestart(rolling);
@@ -270,6 +340,10 @@ export class Commands {
     await this.#stop(removed);
     return (await portConflicts(added)).refused;
   }
+}
+
+function isRunning({ state }: SupervisedProcess): boolean {
+  return state.type === 'running';
 }
 
 function refusal(refused: Refused): string {

@@ -1,9 +1,12 @@
-/** Keeps the processes of a run, and decides which may start because everything that they wait for is ready. */
-import { type DependencyState, decideStart, withDependencies } from './dependency-order.ts';
+/** Keeps the processes of a run and what is wanted of each, and carries out what `reconcile` decides. */
+import { unreachable } from '../base/assert.ts';
+import { type DependencyState, withDependencies } from './dependency-order.ts';
 import type { Signal } from './process/machine.ts';
 import type { SupervisedProcess } from './process/process.ts';
 import { outcomeOf } from './process/process-status.ts';
 import type { ProcessSpec } from './process/spec.ts';
+import { isKeptDown } from './process/wish.ts';
+import { type Action, type Facts, isAlive, reconcile } from './reconcile.ts';
 import { planReload, type ReloadPlan } from './reload-plan.ts';
 
 /** The reasons why processes are not started, keyed by the name of the process. */
@@ -13,23 +16,8 @@ export class ProcessSet {
   #all: readonly SupervisedProcess[];
   /** Processes that are no longer in the files. They stay among the others until they have ended. */
   readonly #leaving = new Set<SupervisedProcess>();
-  /**
-   * What each held process waits for beside its dependencies, because a finished task among them had needed it and it has to start again.
-   * A name that has been ready once is gone from here: it may end before the others are ready.
-   */
-  readonly #neededAgain = new WeakMap<SupervisedProcess, readonly string[]>();
-  /** The dependencies that each restarted process does not wait for, because it has run without them. */
-  readonly #dispensable = new WeakMap<SupervisedProcess, readonly string[]>();
-  /**
-   * The processes that were given up because a dependency had ended, and how often each had been started by then. Unlike those that
-   * somebody has stopped, they start when a reload starts what they wait for.
-   */
-  readonly #givenUp = new WeakMap<SupervisedProcess, number>();
-  /**
-   * Above 0 while commands go to several processes. Held processes are not started or given up meanwhile, because a process that has not got
-   * its order yet looks as if it had ended for good.
-   */
-  #commands = 0;
+  /** True while wishes are being changed or carried out. What processes report meanwhile is looked at afterwards. */
+  #isBusy = false;
   readonly #create: (spec: ProcessSpec) => SupervisedProcess;
   readonly #stopSignal: Signal;
 
@@ -42,6 +30,11 @@ export class ProcessSet {
 
   get all(): readonly SupervisedProcess[] {
     return this.#all;
+  }
+
+  /** Whether the process belongs to the run, and is not about to leave it. */
+  keeps(process: SupervisedProcess): boolean {
+    return !this.#leaving.has(process) && this.#all.includes(process);
   }
 
   /** Returns the processes with this name, or all instances of the entry with this name. */
@@ -60,133 +53,58 @@ export class ProcessSet {
       dependencies,
       processes.map(({ spec }) => spec.name),
     );
-    return this.#all.filter((one) => processes.includes(one) || (needed.has(one.spec.name) && one.over && !one.ready));
+    const isDown = (one: SupervisedProcess) => (one.over || isKeptDown(one)) && !one.ready;
+    return this.#all.filter((one) => processes.includes(one) || (needed.has(one.spec.name) && isDown(one)));
   }
 
   add(specs: readonly ProcessSpec[]): void {
     this.#all = [...this.#all, ...specs.map((spec) => this.#create(spec))];
   }
 
-  /**
-   * Starts the processes that wait for nobody, and holds the others until they may start. The refused ones stay down, and so does what
-   * waits for them.
-   */
-  start(wanted: readonly SupervisedProcess[], refused: Refused = new Map()): void {
-    const processes = wanted.filter(({ spec }) => !refused.has(spec.name));
-    const starting = new Set(wanted.filter((process) => process.over).map(({ spec }) => spec.name));
-    const unready = new Map(processes.map((process) => [process, this.#unreadyFor(process, starting)]));
-    this.#commands++;
-    for (const [process, names] of unready) {
-      if (names.length > 0) this.#hold(process, names, []);
-    }
-    for (const [process, names] of unready) if (names.length === 0) process.start();
-    this.#commands--;
-    this.startHeld();
+  /** Lets those of the processes start that do not run. The refused ones stay down, and so does what waits for them. */
+  start(processes: readonly SupervisedProcess[], refused: Refused = new Map()): void {
+    this.restart([], processes, refused);
   }
 
   /**
-   * Restarts processes. Those that depend on others of them end first, but start only when the others are ready. `starting` are the names
-   * of processes that are about to start, which count as well.
+   * Restarts processes, and starts `others` as `start` does. A restarted process waits for dependencies that are on their way, but not for
+   * those that are down or ailing, since it has run without them.
    */
-  restart(processes: readonly SupervisedProcess[], starting: readonly string[] = []): void {
-    const coming = new Set([...starting, ...processes.map(({ spec }) => spec.name)]);
-    const awaited = processes.map((process) => {
-      const names = this.#unreadyFor(process, coming).filter((name) => coming.has(name));
-      const others = process.spec.dependsOn.filter((name) => !coming.has(name) && this.#stateOf(name) !== 'ready');
-      return { process, names, others };
+  restart(
+    processes: readonly SupervisedProcess[],
+    others: readonly SupervisedProcess[] = [],
+    refused: Refused = new Map(),
+  ): void {
+    this.#change(() => {
+      const starting = others.filter(({ state }) => state.type !== 'running');
+      const coming = namesOf([...processes, ...starting]);
+      const missing = this.#all.filter(
+        (one) => !coming.has(one.spec.name) && (one.ailing || asDependency(one) === 'over'),
+      );
+      for (const one of this.#all)
+        if (one.wish?.type === 'run')
+          one.wish = { ...one.wish, without: one.wish.without.filter((name) => !coming.has(name)) };
+      for (const one of processes) this.#wantAgain(one, namesOf(missing));
+      for (const one of starting) if (!refused.has(one.spec.name)) this.#want(one, namesOf(missing), []);
     });
-    const turns = this.#turnsOf(processes);
-    this.#commands++;
-    for (const { process, names, others } of awaited) {
-      if (names.length === 0 || isHeld(process)) process.restart(this.#stopSignal, turns.get(process));
-      else {
-        if (process.state.type === 'running') process.stop(this.#stopSignal, turns.get(process));
-        this.#hold(process, names, others);
-      }
-    }
-    this.#commands--;
-    this.startHeld();
   }
 
-  /** Lets a process start only when those in `names` and its dependencies are ready, except the `dispensable` ones. */
-  #hold(process: SupervisedProcess, names: readonly string[], dispensable: readonly string[]): void {
-    if (process.state.type !== 'running' && !isHeld(process)) process.note(`waiting for ${names.join(', ')}`);
-    this.#neededAgain.set(
-      process,
-      names.filter((name) => !process.spec.dependsOn.includes(name)),
-    );
-    this.#dispensable.set(process, dispensable);
-    process.hold();
-  }
-
-  /** Call this after changes. Starts the processes that were held and may start now, and gives up those that never will. */
-  startHeld(): void {
-    if (this.#commands > 0) return;
-    for (const process of this.#all) {
-      if (!isHeld(process)) continue;
-      const neededAgain = (this.#neededAgain.get(process) ?? []).filter((name) => this.#stateOf(name) !== 'ready');
-      this.#neededAgain.set(process, neededAgain);
-      const dispensable = this.#dispensable.get(process) ?? [];
-      const dependencies = process.spec.dependsOn.filter((name) => !dispensable.includes(name));
-      const decision = decideStart([...dependencies, ...neededAgain], (name) => this.#stateOf(name));
-      if (decision.type === 'start') process.start();
-      if (decision.type === 'never') {
-        process.note(`not started: ${decision.because.join(', ')} ended before it was ready`);
-        process.stop(this.#stopSignal);
-        this.#givenUp.set(process, process.starts);
+  /** Restarts processes that wait only for each other. A fault must take effect whatever other faults have done to the dependencies. */
+  restartAlone(processes: readonly SupervisedProcess[]): void {
+    const others = namesOf(this.#all.filter((one) => !processes.includes(one)));
+    this.#change(() => {
+      for (const one of processes) {
+        if (one.wish?.type === 'run' && one.wish.isGivenUp) one.wish = null;
+        this.#wantAgain(one, others);
       }
-    }
+    });
   }
 
   /** Asks processes to end, each after those that depend on it, and leaves them down until somebody starts them. */
   stop(processes: readonly SupervisedProcess[], signal = this.#stopSignal): void {
-    const turns = this.#turnsOf(processes);
-    for (const process of processes) {
-      this.#givenUp.delete(process);
-      process.stop(signal, turns.get(process));
-    }
-  }
-
-  /** Returns when each of these may be asked to end: after all that depend on it, directly or not, and end too. Those without an entry may now. */
-  #turnsOf(ending: readonly SupervisedProcess[]): ReadonlyMap<SupervisedProcess, Promise<unknown>> {
-    const dependencies = new Map(this.#all.map(({ spec }) => [spec.name, spec.dependsOn]));
-    const dependents = this.#all
-      .filter((one) => one.spec.dependsOn.length > 0 && isAlive(one))
-      .filter((one) => ending.includes(one) || one.state.type !== 'running')
-      .map((one) => {
-        const { starts, spec } = one;
-        const ended = one.until(() => !isAlive(one) || (one.starts > starts && one.state.type === 'running'));
-        return { one, ended, needs: withDependencies(dependencies, spec.dependsOn) };
-      });
-    const turns = new Map<SupervisedProcess, Promise<unknown>>();
-    for (const process of ending) {
-      const first = dependents.filter(({ one, needs }) => one !== process && needs.has(process.spec.name));
-      if (first.length > 0) turns.set(process, Promise.all(first.map(({ ended }) => ended)));
-    }
-    return turns;
-  }
-
-  /**
-   * Returns what a process has to wait for if those called `starting` start now: its dependencies, and what finished tasks among them depend
-   * on. Such a task may have left its work there, as a migration does in a database. What it needed and stays down is not waited for.
-   */
-  #unreadyFor({ spec }: SupervisedProcess, starting: ReadonlySet<string>): readonly string[] {
-    const finished = this.#all.filter((one) => one.spec.ready.type === 'finished' && one.ready);
-    const behind = new Map(finished.map((task) => [task.spec.name, task.spec.dependsOn]));
-    return [...withDependencies(behind, spec.dependsOn)].filter((name) => {
-      const state = this.#stateOf(name);
-      return starting.has(name) || state === 'coming' || (state === 'over' && spec.dependsOn.includes(name));
+    this.#change(() => {
+      for (const process of processes) process.wish = { type: 'stop', signal };
     });
-  }
-
-  /**
-   * Returns the state of a dependency. One that no longer exists counts as ready, so that nobody waits for it. So does a task that has
-   * succeeded: it was ready while it ran.
-   */
-  #stateOf(name: string): DependencyState {
-    const process = this.#all.find((one) => one.spec.name === name);
-    if (process === undefined || process.ready || outcomeOf(process) === 'done') return 'ready';
-    return process.over ? 'over' : 'coming';
   }
 
   /** Starts, stops and restarts processes until those run that the specs describe, except the refused ones. Returns what it changes. */
@@ -197,44 +115,126 @@ export class ProcessSet {
       staying.map((process) => process.spec),
       specs,
     );
-    const started: SupervisedProcess[] = [];
-    const restarted: SupervisedProcess[] = [];
-    this.#commands++;
-    const present = specs.map((spec) => {
-      const process = known.get(spec.name) ?? this.#create(spec);
-      process.adopt(spec);
-      // A process that was about to leave starts again when its last instance has ended.
-      const returns = this.#leaving.delete(process);
-      const reasons = refused.get(spec.name);
-      for (const reason of reasons ?? []) process.note(`not started: ${reason}`);
-      if (plan.start.includes(spec.name) && !returns && reasons === undefined && !process.dormant)
-        started.push(process);
-      if (returns || (plan.restart.includes(spec.name) && !isDown(process))) restarted.push(process);
-      return process;
-    });
+    const present = specs.map((spec) => known.get(spec.name) ?? this.#create(spec));
+    const unasked = present.filter(({ spec, dormant }) => dormant || plan.start.includes(spec.name));
     const gone = this.#all.filter((process) => !present.includes(process));
-    for (const process of gone) this.#leaving.add(process);
-    this.#all = [...present, ...gone];
-    started.push(...this.#givenUpBefore([...plan.start, ...plan.restart]));
-    started.push(...this.withNeeded(started).filter((process) => process.dormant && !started.includes(process)));
-    const starting = started.map(({ spec }) => spec.name);
-    this.stop(gone);
-    this.restart(restarted, starting);
-    this.start(started);
-    this.#commands--;
-    this.startHeld();
-    const dormant = present.filter((process) => process.dormant).map(({ spec }) => spec.name);
-    return { ...plan, start: plan.start.filter((name) => !refused.has(name) && !dormant.includes(name)) };
+    this.#change(() => {
+      this.#all = [...present, ...gone];
+      for (const process of present) this.#leaving.delete(process);
+      for (const process of gone) this.#leaving.add(process);
+      for (const [at, spec] of specs.entries()) {
+        present[at]?.adopt(spec);
+        for (const reason of refused.get(spec.name) ?? []) present[at]?.note(`not started: ${reason}`);
+      }
+      const restarted = present.filter((one) => plan.restart.includes(one.spec.name) && !isKeptDown(one));
+      const started = unasked.filter((one) => !one.dormant);
+      const waiting = present.filter(({ wish }) => wish?.type === 'run');
+      const needed = this.withNeeded([...started, ...restarted, ...waiting]).filter((one) => one.dormant);
+      this.stop(gone);
+      this.restart(restarted, [...started, ...needed], refused);
+    });
+    const dormant = namesOf(present.filter((process) => process.dormant));
+    return { ...plan, start: plan.start.filter((name) => !refused.has(name) && !dormant.has(name)) };
   }
 
-  /** Returns the processes that were given up and may start after all, because they have changed or wait for some that have. */
-  #givenUpBefore(changed: readonly string[]): readonly SupervisedProcess[] {
-    const dependencies = new Map(this.#all.map(({ spec }) => [spec.name, spec.dependsOn]));
-    return this.#all.filter((process) => {
-      if (!isDown(process) || this.#givenUp.get(process) !== process.starts) return false;
-      const awaited = withDependencies(dependencies, [process.spec.name]);
-      return changed.some((name) => awaited.has(name));
-    });
+  /** Call this after changes. Carries out the wishes, as far as that is possible now. */
+  reconcile(): void {
+    this.#change(() => {});
+  }
+
+  /** A process that is already waiting to start goes on waiting for the same ones. */
+  #wantAgain(process: SupervisedProcess, missing: ReadonlySet<string>): void {
+    const { wish, spec } = process;
+    if (wish?.type === 'run') process.wish = { ...wish, isGivenUp: false };
+    else
+      this.#want(
+        process,
+        missing,
+        spec.dependsOn.filter((name) => missing.has(name)),
+      );
+  }
+
+  /**
+   * Wishes for a new instance. It also waits for what the finished tasks among its dependencies depend on, unless that is `missing`. Such a
+   * task may have left its work there, as a migration does in a database.
+   */
+  #want(process: SupervisedProcess, missing: ReadonlySet<string>, without: readonly string[]): void {
+    if (!this.keeps(process)) return;
+    const { dependsOn } = process.spec;
+    const finished =
+      dependsOn.length === 0 ? [] : this.#all.filter((one) => one.spec.ready.type === 'finished' && one.ready);
+    const behind = withDependencies(new Map(finished.map(({ spec }) => [spec.name, spec.dependsOn])), dependsOn);
+    const also = [...behind].filter((name) => !dependsOn.includes(name) && !missing.has(name));
+    process.wish = { type: 'run', signal: this.#stopSignal, also, without, isGivenUp: false };
+  }
+
+  /** Lets `wish` change what is wanted of any number of processes, and acts only then. */
+  #change(wish: () => void): void {
+    const isOutermost = !this.#isBusy;
+    this.#isBusy = true;
+    try {
+      wish();
+      while (isOutermost && this.#all.some((one) => one.wish !== null)) {
+        const wishes = new Map(this.#all.map((one) => [one, one.wish]));
+        const actions = reconcile(this.#all.map((one) => this.#factsOf(one)));
+        if (actions.size === 0) break;
+        for (const [process, decidedFor] of wishes) {
+          const action = actions.get(process.spec.name);
+          // Whoever hears of one action may change what is wanted of the next process.
+          if (action !== undefined && process.wish === decidedFor) this.#carryOut(action, process);
+        }
+      }
+    } finally {
+      if (isOutermost) this.#isBusy = false;
+    }
+  }
+
+  #factsOf(process: SupervisedProcess): Facts {
+    const { spec, state, wish } = process;
+    const { name, dependsOn, port } = spec;
+    const ports = [...(port === null ? [] : [port]), ...Object.values(spec.ports ?? {})];
+    return {
+      name,
+      dependsOn,
+      ports,
+      state,
+      wish,
+      asDependency: asDependency(process),
+      isLeaving: this.#leaving.has(process),
+    };
+  }
+
+  #carryOut(action: Action, process: SupervisedProcess): void {
+    switch (action.type) {
+      case 'start':
+        process.start();
+        return;
+      case 'stop':
+      case 'restart':
+        process[action.type](action.signal, action.after.length === 0 ? undefined : this.#ended(action.after));
+        return;
+      case 'hold':
+        if (action.for.length > 0) process.note(`waiting for ${action.for.join(', ')}`);
+        process.hold();
+        return;
+      case 'give-up':
+        process.note(`not started: ${action.because.join(', ')} ended before it was ready`);
+        process.giveUp();
+        return;
+      default:
+        unreachable(action);
+    }
+  }
+
+  /** Resolves when the present instances of these processes have ended. */
+  #ended(names: readonly string[]): Promise<unknown> {
+    const ends = this.#all
+      .filter(({ spec }) => names.includes(spec.name))
+      .map((one) => {
+        const { starts } = one;
+        return one.until(() => !isAlive(one.state) || one.starts > starts);
+      });
+    return Promise.all(ends);
   }
 
   /** Call this after changes. Removes the processes that were leaving and have ended. */
@@ -245,15 +245,14 @@ export class ProcessSet {
   }
 }
 
-/** True if nobody but a user or a reload will start it again. */
-function isDown({ state }: SupervisedProcess): boolean {
-  return state.type === 'idle' && !state.retry;
+/** A task that has succeeded counts as ready, unless it is to run again. */
+function asDependency(process: SupervisedProcess): DependencyState {
+  const { wish } = process;
+  if (wish?.type === 'run') return wish.isGivenUp ? 'over' : 'coming';
+  if ((process.ready && wish === null) || outcomeOf(process) === 'done') return 'ready';
+  return process.over ? 'over' : 'coming';
 }
 
-function isAlive({ state }: SupervisedProcess): boolean {
-  return state.type !== 'idle' && state.type !== 'waiting';
-}
-
-function isHeld({ state }: SupervisedProcess): boolean {
-  return state.type === 'waiting' && state.for === 'dependencies';
+function namesOf(processes: readonly SupervisedProcess[]): ReadonlySet<string> {
+  return new Set(processes.map(({ spec }) => spec.name));
 }

@@ -9,6 +9,8 @@ export interface RollingProcess {
    * No process is restarted before that. Null for other processes.
    */
   readonly health: (() => Promise<Result<void, string>>) | null;
+  /** Returns false if the process is no longer to restart when its turn comes. */
+  isDue?(): boolean;
   /** Resolves when the process has ended and started again. */
   restart(): Promise<void>;
   /** Succeeds when the process is ready, and fails if it will not be. */
@@ -21,6 +23,7 @@ export async function rollingRestart(processes: readonly RollingProcess[]): Prom
     const left = processes.slice(at).map((one) => one.name);
     const before = await process.health?.();
     if (before?.ok === false) return err(`not restarted: ${left.join(', ')}: ${before.error}`);
+    if (process.isDue?.() === false) continue;
     await process.restart();
     const ready = await process.ready();
     const rest = left.slice(1);

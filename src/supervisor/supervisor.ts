@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Result } from '../base/result.ts';
-import { type Change, Commands, type RunFiles } from './commands.ts';
+import { type Asker, type Change, Commands, type RunFiles } from './commands.ts';
 import type { ControlRequest } from './control/protocol.ts';
 import type { LogChannel } from './output/log-mux.ts';
 import { portConflicts } from './ports/preflight.ts';
@@ -89,7 +89,6 @@ export class Supervisor {
   /** Nothing may start any more, because nobody would supervise it. */
   #isOver = false;
   #holds = 0;
-  readonly #wereReady = new WeakSet<SupervisedProcess>();
   readonly #watches = new Watches(
     () => this.processes,
     (processes, superseded) => this.#commands.renew(processes, superseded),
@@ -123,7 +122,7 @@ export class Supervisor {
         return this.#result;
       },
       changed: () => {
-        if (!this.#stopping) this.#watches.update();
+        if (!this.#stopping && !this.#isOver) this.#watches.update();
         this.#changed();
       },
     });
@@ -169,10 +168,7 @@ export class Supervisor {
       onDaemon: (pid) => this.#guard.groupStarted(pid, []),
       onGone: (groupId) => this.#guard.groupOver(groupId),
       onEnded: (exit, wanted, again) => this.#ended(spec.name, exit, wanted, again),
-      onChanged: () => {
-        if (created.ready) this.#wereReady.add(created);
-        this.#changed();
-      },
+      onChanged: () => this.#changed(),
     });
     return created;
   }
@@ -190,9 +186,9 @@ export class Supervisor {
   }
 
   #changed(): void {
+    if (!this.#stopping) this.#processes.reconcile();
     this.#watcher.changed();
     if (!this.#running) return;
-    if (!this.#stopping) this.#processes.startHeld();
     this.#processes.removeLeft();
     this.#finishIfOver();
   }
@@ -247,8 +243,8 @@ export class Supervisor {
   }
 
   /** Carries out a request of the remote control. Resolves when that is done. */
-  execute(request: ControlRequest): Promise<Result<null, string>> {
-    return this.#commands.execute(request);
+  execute(request: ControlRequest, asker: Asker = 'run'): Promise<Result<null, string>> {
+    return this.#commands.execute(request, asker);
   }
 
   /** Reads the files again and changes what runs. Unless the error says that it reloaded, everything is left as it was. */
@@ -259,6 +255,11 @@ export class Supervisor {
   /** Lets `work` change which processes there are. Reloads and other such changes wait meanwhile. */
   change(work: Change): Promise<Result<null, string>> {
     return this.#commands.change(work);
+  }
+
+  /** Does the same for the members of a cluster, and also takes turns with rolling restarts. */
+  changeMembers(work: Change): Promise<Result<null, string>> {
+    return this.#commands.rollings.take(() => this.change(work));
   }
 
   /** Kills all processes without waiting for them. Used right before the supervisor itself exits. */
@@ -291,7 +292,7 @@ export class Supervisor {
   #wasUp(process: SupervisedProcess | undefined, { code }: Exit): boolean {
     if (process === undefined || code === 0) return true; // a reload has removed it, or it has done its work
     const isShellOnly = process.spec.ready.type === 'started' && unrunnableCodes.includes(code ?? 0);
-    return !isShellOnly && (process.ready || this.#wereReady.has(process));
+    return !isShellOnly && process.wasReady;
   }
 
   #finishIfOver(): void {

@@ -16,6 +16,7 @@ import { Restarts } from './restarts.ts';
 import type { ProcessScan } from './scan.ts';
 import type { ProcessSpec } from './spec.ts';
 import { Waiters } from './waiters.ts';
+import type { Wish } from './wish.ts';
 
 export interface ProcessEvents {
   /** An instance is about to start. Returns the variables that it gets in addition to those of its spec. */
@@ -43,6 +44,8 @@ const surveyIntervalMs = 20;
 const lastMs = 1_000;
 
 export class SupervisedProcess {
+  /** What is still to be done with it. `start` and `stop` fulfil a wish, and `kill` cancels it. */
+  wish: Wish | null = null;
   #spec: ProcessSpec;
   readonly #tag: string;
   readonly #log: LogChannel;
@@ -68,6 +71,8 @@ export class SupervisedProcess {
   /** The next instance starts once all output of the last one has been read, and there are pipes for it. */
   #spawnWaits = false;
   #starts = 0;
+  /** The number of the last instance that has been ready. */
+  #lastReady = 0;
   #startedAt: Date | null = null;
   #exit: Exit | null = null;
   #delay: NodeJS.Timeout | null = null;
@@ -119,6 +124,16 @@ export class SupervisedProcess {
     return isRunning && this.#readiness.isReady && (type !== 'started' || this.#daemon?.lacksPid !== true);
   }
 
+  /** True if it runs and has been ready, but its check fails now. */
+  get ailing(): boolean {
+    return this.#state.type === 'running' && this.#group !== null && this.#lastReady === this.#starts && !this.ready;
+  }
+
+  /** True if any of its instances has been ready. */
+  get wasReady(): boolean {
+    return this.#lastReady > 0 || this.ready;
+  }
+
   /** True if it starts only when somebody asks for it, and nobody has yet. */
   get dormant(): boolean {
     return this.#spec.isManual === true && this.#starts === 0 && this.over;
@@ -166,19 +181,34 @@ export class SupervisedProcess {
     return this.#group?.pid ?? 0;
   }
 
+  /** What the operating system has of the newest instance. Null if it has not been started. */
+  get group(): ProcessGroup | null {
+    return this.#group;
+  }
+
   start(): void {
+    this.wish = null;
     this.#restarts.forget();
     this.#feed({ type: 'start' });
   }
 
   /** Marks the process as waiting. `start` follows once others are ready. */
   hold(): void {
+    if (this.wish?.type === 'run') this.wish = { ...this.wish, isGivenUp: false };
     this.#restarts.forget();
     this.#feed({ type: 'hold' });
   }
 
+  /** Lets a process of which nothing is alive wait no longer. It keeps its wish to run. */
+  giveUp(): void {
+    if (this.wish?.type !== 'run') return;
+    this.wish = { ...this.wish, isGivenUp: true };
+    this.#feed({ type: 'stop', signal: this.wish.signal });
+  }
+
   /** Asks the whole group to end, once `turn` has resolved. What has not ended after the grace period is killed. */
   stop(signal: Signal, turn?: Promise<unknown>): void {
+    this.wish = null;
     this.#end('stop', signal, turn);
   }
 
@@ -194,12 +224,13 @@ export class SupervisedProcess {
     if (isQueued) void turn.then(() => this.#starts === starts && this.#feed({ type: 'turn' }));
   }
 
-  /** Sends a signal to the process itself, or to its daemon, but not to their children. */
+  /** Sends a signal to the program, or to its daemon, but not to their children. */
   forward(signal: Signal): void {
     if (this.#led !== null) this.#group?.signalFirst(signal);
   }
 
   kill(): void {
+    this.wish = null;
     this.#feed({ type: 'kill' });
   }
 
@@ -254,6 +285,7 @@ export class SupervisedProcess {
   }
 
   #changed(): void {
+    if (this.ready) this.#lastReady = this.#starts;
     this.#waiters.wake();
     this.#events.onChanged();
   }
@@ -303,6 +335,7 @@ export class SupervisedProcess {
         this.#abandoned();
         return;
       case 'disown':
+        this.wish = null;
         this.#leaderOver({ code: null, signal: 'SIGKILL' });
         return;
       default:

@@ -1,8 +1,7 @@
 /** Restarts the processes of a run when their files change. Processes with equal settings share a watcher, which is loaded only if there is one. */
-import { plainText } from '../../base/plain-text.ts';
 import type { Result } from '../../base/result.ts';
 import type { SupervisedProcess } from '../process/process.ts';
-import { isWanted } from '../process/process-status.ts';
+import { isKeptDown } from '../process/wish.ts';
 import type { WatchSettings } from './settings.ts';
 
 /** Restarts processes. `superseded` aborts when their files change again. */
@@ -11,11 +10,6 @@ type Renew = (processes: readonly SupervisedProcess[], superseded: AbortSignal) 
 /** Whether a process has ended by itself, so that the next change of its files starts it again. */
 export function awaitsChange({ spec, state }: SupervisedProcess): boolean {
   return spec.watch !== undefined && state.type === 'idle' && state.retry;
-}
-
-/** Whether a change restarts the process. One that somebody has stopped or killed stays down. */
-export function followsFiles(process: SupervisedProcess): boolean {
-  return isWanted(process) || awaitsChange(process);
 }
 
 export class Watches {
@@ -59,9 +53,9 @@ export class Watches {
         last.abort();
         last = new AbortController();
         const { signal } = last;
-        const processes = watching().filter(followsFiles);
+        const processes = watching().filter((one) => !isKeptDown(one));
         const more = others.length === 0 ? 'has' : `and ${others.length} more have`;
-        tell(processes, `${plainText(first).replaceAll('\n', ' ')} ${more} changed: restarting`);
+        tell(processes, `${first} ${more} changed: restarting`);
         void this.#renew(processes, signal).then((renewed) => {
           if (!renewed.ok && !signal.aborted && !closed.aborted) tell(processes.slice(0, 1), renewed.error);
         });
