@@ -218,7 +218,9 @@ export class Checks implements MachineWatcher {
     this.verify(() => {
       if (message.type === messageType.prop) this.#checkForwarded(machine, message);
       this.raft.sending(message);
-      this.#reads.sending(message);
+      // A promotion in this very event may have completed the quorum, and the checks learn of it only afterwards.
+      if (message.type === messageType.readIndexResp) this.compare(() => this.#reads.sending(message));
+      else this.#reads.sending(message);
       this.#hearing.sending(message);
       this.#snapshots.sending(message);
     });

@@ -123,8 +123,11 @@ export class Services {
         call.send(request());
       }
     };
-    const arrive = (request: () => Uint8Array): void => {
-      if (!this.#calls.has(listener)) return;
+    /** Keeps requests in order. One that is sent while a paused process catches up would otherwise overtake those that have waited. */
+    const underWay: (() => Uint8Array)[] = [];
+    const arrive = (): void => {
+      const request = underWay.shift();
+      if (request === undefined || !this.#calls.has(listener)) return;
       if (call === null && !this.isOpen) ended(connectionLost);
       else if (handler.type === 'unary') {
         call = new LocalUnaryCall(this.#server, counters, head, (answer) => {
@@ -148,7 +151,10 @@ export class Services {
     };
     this.#calls.set(listener, () => call?.cancel());
     return {
-      send: (request) => life.run(() => arrive(request)),
+      send: (request) => {
+        underWay.push(request);
+        life.run(arrive);
+      },
       drained: () => life.run(() => call instanceof LocalStreamCall && call.drained()),
       cancel: (cancelled = ignore) =>
         life.run(() => {
