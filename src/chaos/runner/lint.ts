@@ -145,7 +145,7 @@ function contentsOf({ planned, config, options }: RunPlan): RunContents {
   const hasEtcd =
     options.remote !== null || settled.some(({ spec, all }) => isMember(spec.command) || all.etcd.endpoint !== null);
   const application = planned.application === undefined ? [] : [planned.application];
-  const ports = portVariables([...settled.map(({ spec, port }) => ({ ...spec, port })), ...application]);
+  const ports = portVariables([...settled.map(({ spec, port, ports }) => ({ ...spec, port, ports })), ...application]);
   return {
     names: planned.specs.map(({ name }) => name),
     entries: planned.specs.map(({ entry }) => entry),

@@ -21,6 +21,7 @@ import { clockMs, openRecording } from '../recording/recorder.ts';
 import { holdMs } from '../scenario/open-end.ts';
 import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
+import type { Topology } from '../topology.ts';
 import { checkAnswers } from './answers.ts';
 import { enableAuth } from './auth.ts';
 import { Crashes } from './crashes.ts';
@@ -101,6 +102,8 @@ class ScenarioRun {
   #loaded: readonly string[] = [];
   /** How often the cluster was restored since the load began. */
   #restores = 0;
+  /** Who called whom in a fair scenario, while the connections were still open. */
+  #topology: Topology | null = null;
 
   constructor(run: Run, stateDir: string, logs: LogFiles, request: ScenarioRequest, startMs: number) {
     this.#run = run;
@@ -140,6 +143,7 @@ class ScenarioRun {
     const heal = () => void this.#run.faults.close();
     if (this.#run.remote !== null) interrupted.addEventListener('abort', heal);
     await this.#runSteps().finally(() => interrupted.removeEventListener('abort', heal));
+    if (this.#request.scenario.isFair) this.#topology = topologyOf(this.#run);
     if (!interrupted.aborted) await this.#judgeOutput();
   }
 
@@ -338,7 +342,7 @@ class ScenarioRun {
       faults: this.#context.faults.periods,
       output: outcome === 'passed' ? [] : this.#output(),
       flags: flagWords(flags),
-      ...(scenario.isFair && { topology: topologyOf(this.#run) }),
+      ...(this.#topology !== null && { topology: this.#topology }),
     };
   }
 
@@ -427,6 +431,10 @@ class ScenarioRun {
   async #judge(): Promise<void> {
     const { scenario, folder, progress } = this.#request;
     const { expect } = scenario;
+    if (this.#request.failsFast && this.#context.interrupted.aborted) {
+      for (const check of await this.#probes.judgeAnswers()) this.#check(check);
+      return;
+    }
     const recovery = await this.#recovery();
     this.#check(recovery.outcome === 'passed' && (await this.#settle()) ? await this.#recovery() : recovery);
     if (!this.#context.interrupted.aborted) {

@@ -230,7 +230,8 @@ export class StepRunner {
     const done = await (command.type === 'restore' ? this.#aroundRestore(execute) : execute());
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
-    const { faults, text, hint } = done.value;
+    const { faults, text, hint, doubt } = done.value;
+    if (doubt !== undefined) return { outcome: 'inconclusive', detail: doubt };
     if (faults.length === 0 || !isInjection(command)) return { outcome: 'passed', detail: text.replaceAll('\n', '; ') };
     const effects = await Promise.all(faults.map((fault) => this.#effectOf(fault)));
     const unseen = faults[effects.indexOf(null)];
