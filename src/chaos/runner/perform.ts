@@ -18,7 +18,7 @@ import { type CheckResult, onClock, type ProcessOutput, type ScenarioResult, sev
 import type { RunningLoad } from '../load/api.ts';
 import { startLoad } from '../load/start-load.ts';
 import { clockMs, openRecording } from '../recording/recorder.ts';
-import { holdMs } from '../scenario/open-end.ts';
+import { holdMs, settledAtMs } from '../scenario/ending.ts';
 import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import type { Topology } from '../topology.ts';
@@ -203,11 +203,10 @@ class ScenarioRun {
   /** Gives the application time to come back after the last fault, or to crash. Returns false if there is nothing to wait for. */
   async #settle(): Promise<boolean> {
     const { scenario, progress } = this.#request;
-    const healedMs = this.#context.faults.periods.reduce((last, { toMs }) => Math.max(last, toMs), 0);
-    const leftMs = healedMs + scenario.settleMs - clockMs();
+    const leftMs = settledAtMs(this.#context.faults.periods, scenario.settleMs) - clockMs();
     const hasApplication = this.#run.supervisor.processes.some(({ spec, over }) => spec.endpoint === null && !over);
     if (leftMs <= 0 || !hasApplication || this.#steps.hasStopped) return false;
-    progress.begin(`watch the application for ${durationText(scenario.settleMs)} after the last fault`, 0);
+    progress.begin(`watch the application for another ${durationText(leftMs)}`, 0);
     await this.#probes.settle(leftMs);
     return !this.#context.interrupted.aborted;
   }

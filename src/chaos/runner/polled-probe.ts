@@ -72,7 +72,8 @@ export async function pollProbe(
       if (counted === null) for (const one of [tally, unstalled]) one.excuse(attempt);
       else {
         tally.add(counted);
-        if (!isSpoiled(counted, stalls)) unstalled.add(withoutStalls(counted, stalls));
+        // Under a limit on outages, the part of a time-out in which the machine ran still counts.
+        if (limits.outageMs !== null || !isSpoiled(counted, stalls)) unstalled.add(withoutStalls(counted, stalls));
       }
       onAttempt?.(counted?.answer.ok ? counted.askedMs : null, unstalled.isViolated);
       const isAwaited = counted === null && clockMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);

@@ -26,8 +26,6 @@ import { knownKeys, limitMs, type RawScenario, scenarioSchema, stepsError, timeM
 import { explainSlips } from './slips.ts';
 
 const readyWithinDefault = '1m';
-/** Most clients try to connect again within this time. */
-const settleDefault = '5s';
 /** The cluster exists only for one run, and listens only on this machine. */
 const passwordDefault = 'clusterctl';
 
@@ -62,7 +60,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     setup: setup.steps,
     probes: probes.map(([name, probe]) => probeOf(name, probe)),
     steps,
-    settleMs: timeMs(data.settle ?? settleDefault),
+    settleMs: data.settle === undefined ? null : timeMs(data.settle),
     expect: expectationsOf(data.expect ?? {}),
     problemsOf: read.value.problemsOf,
   });

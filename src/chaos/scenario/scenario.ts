@@ -26,8 +26,8 @@ export interface Scenario {
   readonly setup: readonly Step[];
   readonly probes: readonly Probe[];
   readonly steps: readonly Step[];
-  /** How long the application is watched after the last fault is over. */
-  readonly settleMs: number;
+  /** How long the application is watched after the last fault is over. Null leaves it to the faults. */
+  readonly settleMs: number | null;
   readonly expect: Expectations;
   /** Returns complaints with the places in the file that they point at. */
   problemsOf(complaints: readonly Complaint[]): readonly Problem[];

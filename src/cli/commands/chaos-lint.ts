@@ -7,7 +7,7 @@ import { type Warning, warning } from '../../base/notice.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { lintScenario } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
-import { openFaults } from '../../chaos/scenario/open-end.ts';
+import { openFaults } from '../../chaos/scenario/ending.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import type { Scenario, Step } from '../../chaos/scenario/scenario.ts';
 import { bareShareWarning } from '../../faults/bare-share.ts';

@@ -58,6 +58,7 @@ const latency = { ms: 500, percentile: 100 };
 
 it.each<[string, Partial<ProbeLimits>, readonly Scripted[], string]>([
   ['a time-out in a stall', {}, [[20, 3_000, null]], 'inconclusive'],
+  ['a time-out that is an outage even without its stall', { outageMs: 1_000 }, [[1_400, 600, null]], 'failed'],
   ['a wrong answer in a stall', {}, [[20, 1_000, 1]], 'failed'],
   ['a wrong answer that a stall has made late', {}, [[20, 3_000, 1]], 'failed'],
   ['an answer that a stall has made slow', { latency }, [[100, 1_000, 0]], 'inconclusive'],

@@ -1,10 +1,13 @@
-/** Finds the faults without `for` at the end of a scenario. The run would heal them as soon as they take effect. Pure. */
+/** Decides how long a run goes on after its last step, so that its last faults can do their harm. Pure. */
 import { type Injection, isInjection, kindOf } from '../../faults/table.ts';
 import type { Scenario, Step } from './scenario.ts';
 
-/** Such a fault is kept this much longer than a probe may be down, and at most for `holdMaxMs`. */
+/** A last fault without `for` is kept this much longer than a probe may be down, and at most for `holdMaxMs`. */
 const beyondMs = 3_000;
 const holdMaxMs = 60_000;
+/** Most clients try to connect again within the first of these times. */
+const settleMinMs = 5_000;
+const settleMaxMs = 30_000;
 
 export interface OpenFault {
   readonly line: number;
@@ -34,4 +37,16 @@ export function holdMs({ steps, probes }: Pick<Scenario, 'steps' | 'probes'>, ac
     probe.type === 'polled' ? (probe.limits.outageMs ?? probe.timeoutMs) + probe.everyMs + beyondMs : 0,
   );
   return Math.min(holdMaxMs, Math.max(0, ...times));
+}
+
+/** Returns until when the application is watched after these faults. `settleMs` is what the scenario asks for. */
+export function settledAtMs(
+  faults: readonly { readonly command: string; readonly fromMs: number; readonly toMs: number }[],
+  settleMs: number | null,
+): number {
+  return faults.reduce((lastMs, { command, fromMs, toMs }) => {
+    // TCP doubles its pauses, so a connection can stay silent for as long again as it was cut.
+    const backOffMs = command.startsWith('partition ') ? Math.min(toMs - fromMs, settleMaxMs) : 0;
+    return Math.max(lastMs, toMs + (settleMs ?? Math.max(settleMinMs, backOffMs)));
+  }, 0);
 }
