@@ -3,6 +3,7 @@ import type { CommandTable } from '../command.ts';
 
 export const chaosCommands: CommandTable = {
   run: () => import('./chaos-run.ts'),
+  explore: () => import('./chaos-explore.ts'),
   init: () => import('./chaos-init.ts'),
   lint: () => import('./chaos-lint.ts'),
   record: () => import('./chaos-record.ts'),

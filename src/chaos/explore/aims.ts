@@ -1,0 +1,119 @@
+/** Chooses the processes and links that are worth a fault, from what a run has used. Pure. */
+import type { ProcessView } from '../../faults/view.ts';
+import { calledBy, groupsOf, isInCluster, type Peer, peersIn, type Topology } from '../topology.ts';
+
+/** A process, as a fault names it and as people do. */
+export interface Named {
+  readonly target: string;
+  readonly says: string;
+}
+
+export interface ProcessAim extends Named {
+  readonly group: string;
+  readonly isMember: boolean;
+  /** The groups that it calls, and its own cluster. */
+  readonly neighbours: readonly string[];
+  /** It is the first choice in its group. Unlikely faults are tried only there. */
+  readonly isMain: boolean;
+}
+
+export interface LinkAim {
+  readonly caller: Named & { readonly group: string };
+  /** The targets at the other end, all of one group. */
+  readonly servers: readonly string[];
+  readonly says: string;
+  readonly group: string;
+  readonly isMain: boolean;
+}
+
+/** Members are named by their roles, because another one leads in the next run. */
+export function processAims(topology: Topology): readonly ProcessAim[] {
+  const running = runningIn(topology);
+  return groupsOf(running).flatMap((group) => {
+    const peers = running.filter((one) => one.group === group);
+    const users = running.filter((one) => one.group !== group);
+    const isMember = peers.some(isInCluster);
+    const hasRoles = isMember && peers.length > 1;
+    const used = users.flatMap((user) => usedBy(user, group, topology));
+    const named = hasRoles ? [...used, ...rolesOf(group, topology)] : peers.map(byName);
+    const called = peers.flatMap(({ name }) => calledBy(topology, name));
+    const neighbours = groupsOf([...called, ...(hasRoles ? peers : [])]);
+    const distinct = new Map(named.map((one) => [one.target, one]));
+    return [...distinct.values()].map((one, at) => ({ ...one, group, isMember, neighbours, isMain: at === 0 }));
+  });
+}
+
+/** Returns the links of each process to the servers that it uses, and to their whole group. */
+export function linkAims(topology: Topology): readonly LinkAim[] {
+  const aims = runningIn(topology).flatMap((peer) =>
+    groupsOf(calledBy(topology, peer.name)).flatMap((group): LinkAim[] => {
+      const linkOf = (caller: Named, servers: readonly string[], says: string, isMain: boolean) => ({
+        ...{ servers, says, group, isMain },
+        caller: { ...caller, group: peer.group },
+      });
+      const [leader, follower] = rolesOf(peer.group, topology);
+      if (group === peer.group && isInCluster(peer)) return [linkOf(leader, [follower.target], follower.says, true)];
+      const callers =
+        isInCluster(peer) && peersIn(topology, peer.group).length > 1 ? [leader, follower] : [byName(peer)];
+      const servers = peersIn(topology, group).filter((one) => one !== peer);
+      const isNameable = group !== peer.group && servers.every(({ type }) => type !== 'member');
+      const all = isNameable ? [group] : servers.map(({ name }) => name);
+      const single = servers.length < 2 ? [] : serversOf(peer, group, topology);
+      return [
+        ...single.map(({ target, says }) => linkOf(byName(peer), [target], says, false)),
+        ...callers.map((caller) => linkOf(caller, all, group, caller !== follower)),
+      ];
+    }),
+  );
+  return [...new Map(aims.map((aim) => [`${aim.caller.target}=${aim.servers}`, aim])).values()];
+}
+
+/** Returns the single servers of a group whose link to the caller is worth a fault. */
+function serversOf(caller: Peer, group: string, topology: Topology): readonly Named[] {
+  const used = usedBy(caller, group, topology);
+  if (used.length > 0) return used.map((one) => (one.target === one.says ? one : { ...one, says: 'its etcd' }));
+  const called = calledBy(topology, caller.name).filter((one) => one.group === group);
+  return called.some(isInCluster) ? rolesOf(group, topology) : called.map(byName);
+}
+
+/** Returns the members of a group that the caller prefers to the others. */
+function usedBy({ name }: Peer, group: string, topology: Topology): readonly Named[] {
+  const called = calledBy(topology, name).filter((one) => one.group === group);
+  const open = called.filter((one) =>
+    topology.calls.some(({ caller, server, connections }) => caller === name && server === one.name && connections > 0),
+  );
+  if (open.length === 1 && open[0]?.type === 'etcd') return [{ target: `used-by:${name}`, says: `${name}'s etcd` }];
+  return called.length < peersIn(topology, group).length ? called.map(byName) : [];
+}
+
+function rolesOf(group: string, { processes }: Topology): readonly [leader: Named, follower: Named] {
+  const suffix = groupsOf(processes.filter(isInCluster)).length > 1 ? `:${group}` : '';
+  return [
+    { target: `leader${suffix}`, says: `${group}'s leader` },
+    { target: `follower${suffix}`, says: `${group}'s follower` },
+  ];
+}
+
+function byName({ name }: Peer): Named {
+  return { target: name, says: name };
+}
+
+function runningIn({ processes }: Topology): readonly Peer[] {
+  return processes.filter(({ type }) => type !== 'task');
+}
+
+/** Returns a healthy run of these processes, in which each kind of fault can say whether it fits. */
+export function viewsOf(topology: Topology): readonly ProcessView[] {
+  const running = runningIn(topology);
+  return running.map((peer) => {
+    const { name, group, type } = peer;
+    const leads = peersIn(topology, group)[0] === peer;
+    const declared = type === 'member' && ({ declared: { role: leads ? 'leader' : 'follower' } } as const);
+    const open = topology.calls.filter(({ caller, connections }) => caller === name && connections > 0);
+    return {
+      ...{ name, entry: isInCluster(peer) ? name : group, state: 'running', paused: false },
+      member: isInCluster(peer) ? { cluster: group, leads, ...declared } : null,
+      relay: { servers: running.map((one) => one.name), used: open.map(({ server }) => server) },
+    };
+  });
+}

@@ -1,0 +1,131 @@
+/** Lists every fault that fits a run, from the table of faults. It knows no kind by name. Pure. */
+import { shellWord } from '../../base/shell-word.ts';
+import { planFaults } from '../../faults/all-target.ts';
+import type { FaultKind, Harm, Sample } from '../../faults/kind.ts';
+import { faultWords, parseFault } from '../../faults/parse.ts';
+import { faultKinds, type Injection, isInjection } from '../../faults/table.ts';
+import type { ExplorePlan } from '../scenario/scenario.ts';
+import { groupsOf, type Topology } from '../topology.ts';
+import { type LinkAim, linkAims, type ProcessAim, processAims, viewsOf } from './aims.ts';
+
+/** A fault with its aim, but without a time. */
+export interface Candidate {
+  readonly verb: string;
+  /** As a step has it: `kill leader`. */
+  readonly words: string;
+  /** The same without its aim: `kill PROCESS`. */
+  readonly sample: string;
+  /** A clause for people: "etcd's leader is killed". */
+  readonly says: string;
+  readonly rank: number;
+  readonly harm: Harm;
+  /** `held` lasts for a time, `brief` is healed as soon as it has hit something, and `instant` leaves nothing to heal. */
+  readonly timing: 'held' | 'brief' | 'instant';
+  readonly goesBackTo: string | null;
+  readonly aim: Aim;
+}
+
+export interface Aim {
+  /** The process, or the caller of a link, as people call it. */
+  readonly process: string;
+  /** The other end, if the fault is on a link. */
+  readonly server: string | null;
+  /** The group whose service the fault disturbs. */
+  readonly group: string;
+  /** The groups in which a second fault could go unnoticed while this one lasts. */
+  readonly neighbours: readonly string[];
+  /** The targets and groups by which `only` and `except` can name it. */
+  readonly names: readonly string[];
+  readonly isMain: boolean;
+}
+
+/** A sample with its placeholders filled in. `aim` is null if it has none. */
+interface Filled {
+  readonly words: readonly string[];
+  readonly says: string | undefined;
+  readonly aim: Aim | null;
+}
+
+const processWord = /PROCESS|MEMBER/g;
+const linkWord = /CALLER|SERVER/g;
+const rankMax = 3;
+
+export function candidatesOf(topology: Topology): readonly Candidate[] {
+  const [processes, links, views] = [processAims(topology), linkAims(topology), viewsOf(topology)];
+
+  function fitting(kind: FaultKind<Injection>, [rank, sample]: Sample, { words, says, aim }: Filled): Candidate[] {
+    const parsed = parseFault([kind.type, ...words]);
+    if (!parsed.ok || !isInjection(parsed.value) || (rank === rankMax && aim?.isMain === false)) return [];
+    const plans = planFaults(parsed.value, views, { below: () => 0 });
+    if (!plans.ok) return [];
+    const harm = kind.harm?.(parsed.value) ?? 'stops';
+    const hit = topology.processes.filter(({ name }) => plans.value.some(({ targets }) => targets.includes(name)));
+    const planned = plans.value.map(({ text, process }) =>
+      process && aim ? text.replace(process, aim.process) : text,
+    );
+    return [
+      {
+        ...{ verb: kind.type, rank, harm, goesBackTo: kind.goesBackTo ?? null },
+        words: [kind.type, ...words].map(shellWord).join(' '),
+        sample: `${kind.type} ${sample}`.trim(),
+        says: says ?? planned.join(', '),
+        timing: kind.lasts ? (harm === 'resets' ? 'brief' : 'held') : 'instant',
+        aim: aim ?? aimAtAll(groupsOf(hit)),
+      },
+    ];
+  }
+
+  return faultKinds.flatMap((kind) =>
+    samplesOf(kind).flatMap((sample) => fill(sample, processes, links).flatMap((one) => fitting(kind, sample, one))),
+  );
+}
+
+function samplesOf(kind: FaultKind<Injection>): readonly Sample[] {
+  if (kind.samples !== undefined) return kind.samples;
+  const offers = [...(kind.memberOffers?.('MEMBER') ?? []), ...(kind.clusterOffers ?? [])];
+  const offered = offers.map(([, command]) => faultWords(command).slice(1).join(' '));
+  return (offered.length > 0 ? offered : ['PROCESS', '--link CALLER=SERVER', '']).map((words) => [rankMax, words]);
+}
+
+function fill([, text, says]: Sample, processes: readonly ProcessAim[], links: readonly LinkAim[]): readonly Filled[] {
+  const words = text.split(' ').filter((word) => word !== '');
+  if (text.includes('CALLER')) return links.map((link) => onLink(words, says, link));
+  if (text.match(processWord) === null) return [{ words, says, aim: null }];
+  return processes
+    .filter(({ isMember }) => isMember || !text.includes('MEMBER'))
+    .map(({ target, says: process, group, neighbours, isMain }) => ({
+      words: words.map((word) => word.replace(processWord, () => target)),
+      says: says?.replace(processWord, () => process),
+      aim: { process, server: null, group, neighbours, names: [target, group], isMain },
+    }));
+}
+
+function onLink(words: readonly string[], says: string | undefined, link: LinkAim): Filled {
+  const { caller, servers, group, isMain } = link;
+  const between = (text: string, from: string, to: string) =>
+    text.replace(linkWord, (end) => (end === 'CALLER' ? from : to));
+  const names = [caller.target, caller.group, group, ...servers];
+  return {
+    words: words.map((word) => [...new Set(servers.map((server) => between(word, caller.target, server)))].join(',')),
+    says: says && between(says, caller.says, link.says),
+    aim: { process: caller.says, server: link.says, group, neighbours: [group, caller.group], names, isMain },
+  };
+}
+
+function aimAtAll(groups: readonly string[]): Aim {
+  const group = groups.length === 1 ? groups.join() : 'all';
+  return { process: group, server: null, group, neighbours: [], names: groups, isMain: true };
+}
+
+/** Whether `only` and `except` allow a fault. */
+export function isWanted(candidate: Candidate, { only, except }: ExplorePlan): boolean {
+  const isMeant = (pattern: string) => matches(candidate, pattern);
+  return (only.length === 0 || only.some(isMeant)) && !except.some(isMeant);
+}
+
+/** Whether each word of the pattern is a word of the fault, or names something that it is aimed at. */
+export function matches({ words, aim }: Candidate, pattern: string): boolean {
+  const wordsOf = (text: string) => text.replaceAll("'", '').split(/\s+/);
+  const known = [...wordsOf(words), ...aim.names];
+  return wordsOf(pattern).every((word) => known.includes(word));
+}

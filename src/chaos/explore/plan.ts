@@ -1,0 +1,117 @@
+/** Puts the trials in order: single faults, then pairs, then sequences. The same seed gives the same order. Pure. */
+import type { Random } from '../../base/ports.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+import type { Candidate } from './candidates.ts';
+import type { Trial } from './trial.ts';
+
+export interface Plan {
+  readonly holdMs: number;
+  readonly singles: readonly Trial[];
+  readonly pairs: readonly Trial[];
+  /** Whether every violation shows while its trial runs, so that several trials can share a cluster. */
+  readonly sharesClusters: boolean;
+}
+
+/**
+ * TCP sends a lost packet again after about 3, 6, 13 and 25 s. A cut of 6 s, or of twice or half that, therefore ends just before a
+ * retransmission, and the application is not blamed for the kernel's wait.
+ */
+const holdMinMs = 6_000;
+const marginMs = 500;
+/** Leases and retries have limits that no file names, so the likeliest faults are tried again for so many times as long. */
+const longFactor = 4;
+const longRank = 2.5;
+/** Each further aim of the same fault counts as this much less likely, so that a large run sees many kinds early. */
+const rankPerAim = 0.2;
+const sequenceMax = 5;
+
+export function planOf(scenario: Scenario, candidates: readonly Candidate[], random: Random): Plan {
+  const holdMs = holdOf(scenario);
+  const seen = new Map<string, number>();
+  const ranked = candidates.map((candidate) => {
+    const earlier = seen.get(candidate.sample) ?? 0;
+    seen.set(candidate.sample, earlier + 1);
+    return { candidate, rank: candidate.rank + earlier * rankPerAim };
+  });
+  const first = (candidate: Candidate, ms = holdMs) => ({ candidate, ms, isBehind: false });
+  const outages = ranked.filter(({ candidate }) => candidate.timing === 'held' && candidate.harm === 'stops');
+  const long = outages
+    .filter(({ candidate }) => candidate.rank === 1 && candidate.aim.isMain && scenario.explore.holdMs === null)
+    .map(({ candidate, rank }) => ({ trial: [first(candidate, longFactor * holdMs)], rank: rank - 1 + longRank }));
+  const singles = ranked.map(({ candidate, rank }) => ({ trial: [first(candidate)], rank }));
+  const pairs = outages.flatMap((outer) =>
+    ranked
+      .filter(
+        ({ candidate }) =>
+          Math.max(candidate.rank, outer.candidate.rank) <= 2 && fitsBehind(candidate, outer.candidate),
+      )
+      .map(({ candidate, rank }) => ({
+        trial: [first(outer.candidate), { candidate, ms: holdMs, isBehind: true }],
+        // A process that keeps running behind a cut is the likeliest to miss something.
+        rank: rank + outer.rank + (outer.candidate.aim.server === null ? 2 : 0),
+      })),
+  );
+  return {
+    holdMs,
+    singles: inOrder([...singles, ...long], random),
+    pairs: inOrder(pairs, random),
+    sharesClusters: !judgesInTheEnd(scenario),
+  };
+}
+
+/** Returns a time in which each limit of the scenario can be broken. */
+export function holdOf({ probes, expect, explore }: Scenario): number {
+  const ofProbes = probes.flatMap((probe) =>
+    probe.type === 'polled'
+      ? probe.everyMs + (probe.limits.outageMs ?? probe.limits.latency?.ms ?? probe.timeoutMs)
+      : [],
+  );
+  const longest = Math.max(expect.writeGapMs ?? 0, ...expect.leaderless.map(({ limitMs }) => limitMs), ...ofProbes);
+  return explore.holdMs ?? holdMinMs * 2 ** Math.max(0, Math.ceil(Math.log2((longest + marginMs) / holdMinMs)));
+}
+
+function judgesInTheEnd({ probes, load, expect }: Scenario): boolean {
+  const hasShare = probes.some(
+    (probe) =>
+      probe.type === 'polled' && (probe.limits.goodPercent !== null || (probe.limits.latency?.percentile ?? 100) < 100),
+  );
+  const hasOwnLoad = load.type === 'plan' ? !load.isDefault : load.type !== 'none';
+  const { commands, http, leaderless, oneLeader, writeGapMs } = expect;
+  return (
+    hasShare || hasOwnLoad || commands.length + http.size + leaderless.length > 0 || (oneLeader ?? writeGapMs) !== null
+  );
+}
+
+/** Whether a fault changes something that the victim of `outer` cannot see. Behind a cut, `used-by` may stand for nobody. */
+function fitsBehind({ timing, goesBackTo, words, aim }: Candidate, outer: Candidate): boolean {
+  if (timing !== 'instant' || goesBackTo !== null || words.includes('used-by:')) return false;
+  return outer.aim.neighbours.includes(aim.group);
+}
+
+function inOrder(all: readonly { readonly trial: Trial; readonly rank: number }[], random: Random): readonly Trial[] {
+  return all
+    .map(({ trial, rank }) => ({ trial, place: rank + (random.below(1_000) / 1_000) * rankPerAim }))
+    .sort((a, b) => a.place - b.place)
+    .map(({ trial }) => trial);
+}
+
+/** Returns some of these faults in a row, with various times. Two may overlap. Likelier ones are drawn more often. */
+export function sequenceOf(candidates: readonly Candidate[], holdMs: number, random: Random): Trial {
+  const urn = candidates.flatMap((one) => Array.from({ length: 2 ** (3 - one.rank) }, () => one));
+  let trial: Trial = [];
+  for (let left = urn.length === 0 ? 0 : 2 + random.below(sequenceMax - 1); left > 0; left--) {
+    const [candidate, last] = [urn[random.below(urn.length)], trial.at(-1)];
+    if (candidate === undefined) break;
+    const mayOverlap =
+      last?.isBehind === false && (fitsBehind(candidate, last.candidate) || fitsBeside(candidate, last.candidate));
+    trial = [
+      ...trial,
+      { candidate, ms: Math.round(holdMs / 2 ** random.below(3)), isBehind: mayOverlap && random.below(2) === 0 },
+    ];
+  }
+  return trial;
+}
+
+function fitsBeside({ timing, aim }: Candidate, other: Candidate): boolean {
+  return timing === 'held' && aim.server === null && aim.process !== other.aim.process;
+}

@@ -1,0 +1,112 @@
+/** The result of a search, as `--json` prints it, and its summary in words. Pure. */
+import { faultKinds } from '../../faults/table.ts';
+import { counted } from '../check/describe.ts';
+import { type CheckResult, type Outcome, type ScenarioResult, severest } from '../evidence/result.ts';
+import { calledBy, type Topology } from '../topology.ts';
+import type { Failure } from './confirm.ts';
+import type { Entry } from './search.ts';
+import { titleOf } from './symptom.ts';
+import { takesBackData, trialWords } from './trial.ts';
+
+export interface Exploration {
+  readonly version: 1;
+  readonly name: string;
+  readonly outcome: Outcome;
+  readonly seed: number;
+  /** Who calls whom, in words. */
+  readonly learned: string;
+  /** How far the search got, in words. */
+  readonly summary: string;
+  /** The run without faults, and a failed run for each finding. */
+  readonly scenarios: readonly ScenarioResult[];
+  readonly findings: readonly Finding[];
+  readonly trials: readonly TrialResult[];
+}
+
+export interface Finding extends Pick<Failure, 'runs' | 'failures'> {
+  readonly title: string;
+  readonly outcome: Outcome;
+  readonly check: string;
+  readonly detail: string;
+  readonly faults: string;
+  readonly repeated: boolean;
+  readonly takesBackData: boolean;
+  /** The scenario that shows it. */
+  readonly file: string;
+  readonly evidence: string | null;
+}
+
+export interface TrialResult extends Pick<Entry, 'phase' | 'outcome' | 'detail' | 'evidence'> {
+  readonly faults: string;
+  /** The file of the finding that its failure belongs to. */
+  readonly finding: string | null;
+}
+
+export function findingOf({ trial, symptom, ran, runs, failures, isRepeated }: Failure, file: string): Finding {
+  const { check, detail, type } = symptom;
+  return {
+    title: titleOf(symptom, trial),
+    // A busy machine can make an application miss a time limit once. It is no excuse for a crash or a broken promise.
+    outcome: isRepeated || type === 'crash' || type === 'promise' ? 'failed' : 'inconclusive',
+    ...{ check, detail, faults: trialWords(trial), runs, failures, repeated: isRepeated },
+    ...{ takesBackData: takesBackData(trial), file, evidence: ran.evidence },
+  };
+}
+
+export function rateText({ failures, runs, repeated }: Finding): string {
+  return `${failures} of ${runs}${repeated ? '' : runs > 1 ? ', did not repeat' : ', not confirmed'}`;
+}
+
+/** A search in which nothing was survived has shown nothing, so it does not pass. */
+export function outcomeOf(findings: readonly Finding[], entries: readonly Entry[]): Outcome {
+  const has = (outcome: Outcome) => entries.some((entry) => entry.outcome === outcome);
+  const isOpen = has('inconclusive') || has('failed') || !has('passed');
+  return severest([...findings.map(({ outcome }) => outcome), isOpen ? 'inconclusive' : 'passed']);
+}
+
+export function learnedText(topology: Topology): string {
+  const calls = topology.processes.flatMap(({ name }) => {
+    const servers = calledBy(topology, name).map((one) => one.name);
+    return servers.length === 0 ? [] : `${name} calls ${new Intl.ListFormat('en-GB').format(servers)}`;
+  });
+  return calls.length === 0 ? 'no process was seen to call another' : calls.join('; ');
+}
+
+export function progressText(entries: readonly Entry[]): string {
+  const tried = (phase: Entry['phase']) =>
+    entries.filter((one) => one.phase === phase && one.outcome !== 'not-tried').length;
+  const singles = entries.filter(({ phase }) => phase === 'single').length;
+  return `${tried('single')} of ${counted(singles, 'single fault')} tried, ${counted(tried('pair'), 'pair')}, ${counted(tried('sequence'), 'sequence')}`;
+}
+
+/** Names the kinds of faults that were never tried, whether they fit the run or not. */
+export function summaryText(entries: readonly Entry[]): string {
+  const tried = new Set(
+    entries.flatMap(({ outcome, trial }) =>
+      outcome === 'not-tried' ? [] : trial.map(({ candidate }) => candidate.verb),
+    ),
+  );
+  const untried = faultKinds.flatMap(({ type }) => (tried.has(type) ? [] : type));
+  const undecided = entries.filter(({ outcome }) => outcome === 'inconclusive').length;
+  return [
+    progressText(entries),
+    ...(undecided === 0 ? [] : [`${undecided} inconclusive`]),
+    ...(untried.length === 0 ? [] : [`not tried: ${untried.join(', ')}`]),
+  ].join('; ');
+}
+
+/** Returns the suites for JUnit. The first has the search as a whole, and each planned trial that was survived. */
+export function suitesOf({
+  scenarios: [first, ...found],
+  trials,
+  outcome,
+  summary,
+}: Exploration): readonly ScenarioResult[] {
+  if (first === undefined) return [];
+  const survived = trials.filter((one) => one.outcome === 'passed' && one.phase !== 'sequence');
+  const checks: CheckResult[] = [
+    { name: 'search', outcome, detail: summary, witness: [] },
+    ...survived.map(({ faults }) => ({ name: faults, outcome: 'passed' as const, detail: '', witness: [] })),
+  ];
+  return [{ ...first, checks: [...first.checks, ...checks] }, ...found];
+}

@@ -1,0 +1,112 @@
+/** What is explored: the user's file, completed by the command line. Each trial is this file with steps. */
+import { relative, resolve } from 'node:path';
+import { type Document, isMap, parseDocument } from 'yaml';
+import { invariant } from '../../base/assert.ts';
+import { formatProblem } from '../../base/files/problem.ts';
+import { plainText } from '../../base/plain-text.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { formatMs } from '../../faults/words.ts';
+import { headlessOptions } from '../../run/headless.ts';
+import { planRun } from '../../run/plan.ts';
+import { processSettings } from '../../run/process-settings.ts';
+import { portVariables } from '../../run/variables.ts';
+import type { ReadySetting } from '../../supervisor/config/settings.ts';
+import { type ClusterFlags, folderOf, runOptionsOf } from '../runner/run-options.ts';
+import { parseScenario } from '../scenario/parse.ts';
+import { recoveredWithinMs } from '../scenario/parse-steps.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+import { holdOf } from './plan.ts';
+import { recovered, type WrittenStep } from './trial.ts';
+
+export interface Subject {
+  readonly file: string;
+  readonly text: string;
+  readonly scenario: Scenario;
+  readonly flags: ClusterFlags;
+}
+
+/** What a scenario has beside the subject. */
+export interface Additions {
+  readonly steps: readonly WrittenStep[];
+  readonly seed: number;
+  /** The folder of the subject's commands, as seen from the new file. */
+  readonly cwd: string;
+  readonly comment?: readonly string[];
+}
+
+/** The limit of a probe that is made from a ready check. It leaves time for an election and a few retries. */
+const readyOutage = '< 10s';
+const layout = { lineWidth: 0 } as const;
+
+/** Writes the flags into the file, and gives a file without probes those of the ready checks. The error has a line for each problem. */
+export async function completed(given: Subject): Promise<Result<Subject, readonly string[]>> {
+  const { file, scenario, flags } = given;
+  const document = documentOf(given.text);
+  const procfile = flags.procfile && relative(folderOf(scenario, file), resolve(flags.procfile));
+  const ofFlags = { procfile, members: flags.members, etcd: flags.etcd, etcdVersion: flags['etcd-version'] };
+  if ((flags.etcd ?? 'bundled') !== 'bundled' && document.has('cluster')) document.deleteIn(['cluster', 'etcdVersion']);
+  for (const [key, value] of Object.entries(ofFlags))
+    if (value != null) document.setIn(['cluster', key], String(value));
+  const { load, probes } = scenario;
+  if (probes.length === 0 && (load.type === 'none' || (load.type === 'plan' && load.isDefault)))
+    for (const [name, probe] of await readyProbes(given))
+      document.setIn(['probes', name], document.createNode(probe, { flow: true }));
+  const text = document.toString(layout);
+  const parsed = parseScenario(file, text);
+  return parsed.ok ? ok({ ...given, text, scenario: parsed.value }) : err(parsed.error.map(formatProblem));
+}
+
+async function readyProbes({ scenario, file, flags }: Subject): Promise<ReadonlyMap<string, object>> {
+  const options = { ...headlessOptions(runOptionsOf(scenario, file, flags)), stateDir: '' };
+  // The subject has passed `lint`, which reports the same problems.
+  const plan = await planRun(options, { report: () => {}, checkKeys: () => [] });
+  const probes = new Map<string, object>();
+  if (!plan.ok) return probes;
+  const { planned, config } = plan.value;
+  for (const spec of planned.specs.filter((one) => one !== planned.application && one.cluster === null)) {
+    const { all, port, cwd } = processSettings(spec, config, options);
+    const [variable = 'PORT'] = Object.keys(portVariables([{ ...spec, port }]));
+    const variables = Object.entries({ ...all.env, PS: spec.name }).map(([name, value]) =>
+      shellWord(`${name}=${value}`),
+    );
+    const setting = `cd ${shellWord(relative(folderOf(scenario, file), cwd) || '.')}; export ${variables.join(' ')} PORT=$PORT; `;
+    const question = all.ready === null || all.autostart === false ? null : questionOf(all.ready, variable, setting);
+    if (question !== null) probes.set(spec.name.replace(/^[\W_]+|[^\w.-]/g, ''), { ...question, outage: readyOutage });
+  }
+  if (scenario.app?.ready != null) probes.set('app', { http: scenario.app.ready, outage: readyOutage });
+  return probes;
+}
+
+/** Returns null for a check that cannot be asked again. `variable` has the PORT of its process, and `setting` goes before a command. */
+function questionOf(ready: ReadySetting, variable: string, setting: string): object | null {
+  const withPort = (text: string) => text.replace(/(?<=\$\{?)PORT(?=\b|_)/g, variable);
+  if (ready.type === 'port') return { tcp: withPort(`localhost:${ready.port}`) };
+  if (ready.type === 'exec') return { command: withPort(setting + ready.command) };
+  if (ready.type !== 'http') return null;
+  return { http: withPort(ready.url.replace(/^(?=\/)/, 'http://localhost:$$PORT')), status: String(ready.status) };
+}
+
+/** Returns an ordinary scenario. */
+export function scenarioText({ text, scenario }: Subject, { steps, seed, cwd, comment = [] }: Additions): string {
+  const document = documentOf(text);
+  const { contents } = document;
+  invariant(isMap(contents), 'a scenario is a map');
+  contents.flow = false;
+  // Recovery must not run out of time before a probe does.
+  const within = 2 * holdOf(scenario) > recoveredWithinMs && { within: formatMs(2 * holdOf(scenario)) };
+  const nodes = steps.map((step) =>
+    document.createNode({ ...step, ...(step === recovered && within) }, { flow: true }),
+  );
+  for (const key of ['name', 'explore', 'steps']) document.delete(key);
+  const added = { cwd, seed: String(seed), fair: 'true', steps: nodes };
+  for (const [key, value] of Object.entries(added)) document.set(key, document.createNode(value));
+  const heading = comment.flatMap((line) => plainText(line).split('\n')).map((line) => `# ${line}\n`);
+  // The first comment is about the user's file.
+  return heading.join('') + document.toString(layout).replace(/^(?:#.*\n|\n)+/, '');
+}
+
+/** All values stay the text that they are in the file: VERSION: 1.10 must not become 1.1. */
+function documentOf(text: string): Document {
+  return parseDocument(text, { schema: 'failsafe' });
+}

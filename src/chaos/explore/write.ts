@@ -1,0 +1,44 @@
+/** Writes the scenarios that a search has found, and its report. The functions throw the errors of the system. */
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { shellWord } from '../../base/shell-word.ts';
+import { folderName } from '../evidence/folder.ts';
+import { junitXml } from '../evidence/junit.ts';
+import { folderOf } from '../runner/run-options.ts';
+import type { Failure } from './confirm.ts';
+import { unwrittenFlags } from './lab.ts';
+import { explorationHtml, explorationMarkdown } from './report.ts';
+import { type Exploration, type Finding, findingOf, rateText, suitesOf } from './result.ts';
+import type { Entry } from './search.ts';
+import { type Subject, scenarioText } from './subject.ts';
+import { stepsOf } from './trial.ts';
+
+/** The scenario gets the first number that is free in `out`, so none of an earlier search is lost. */
+export function writeFinding(failure: Failure, subject: Subject, out: string): Finding {
+  mkdirSync(out, { recursive: true });
+  const fileOf = (number: number) =>
+    join(out, `${folderName(failure.symptom.subject.replaceAll(' ', '-'), number)}.yaml`);
+  let number = 1;
+  while (existsSync(fileOf(number))) number++;
+  const finding = findingOf(failure, fileOf(number));
+  const comment = [
+    `${finding.title}.`,
+    `${finding.check}: ${finding.detail}`,
+    `Failed runs: ${rateText(finding)}. Evidence: ${finding.evidence}`,
+    `Run it again: clusterctl chaos run ${[finding.file, ...unwrittenFlags(subject)].map(shellWord).join(' ')}`,
+  ];
+  const cwd = relative(out, folderOf(subject.scenario, subject.file)) || '.';
+  const text = scenarioText(subject, { steps: stepsOf(failure.trial), seed: failure.ran.result.seed, cwd, comment });
+  writeFileSync(finding.file, text, { flag: 'wx' });
+  return finding;
+}
+
+export function writeReport(result: Exploration, entries: readonly Entry[], folder: string): void {
+  const files = {
+    'result.json': `${JSON.stringify(result, null, 2)}\n`,
+    'junit.xml': junitXml(suitesOf(result)),
+    'summary.md': explorationMarkdown(result),
+    'report.html': explorationHtml(result, entries),
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+}

@@ -1,0 +1,184 @@
+/** `clusterctl chaos explore` searches for faults that an application does not survive, and writes a scenario for each. */
+
+import { randomInt } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
+import { accessSync, constants, existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { invariant } from '../../base/assert.ts';
+import { formatProblem } from '../../base/files/problem.ts';
+import { warning } from '../../base/notice.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { messageOf } from '../../base/thrown.ts';
+import { takeFolder } from '../../chaos/evidence/folder.ts';
+import { type Explored, explore } from '../../chaos/explore/explore.ts';
+import { suitesOf } from '../../chaos/explore/result.ts';
+import { notReached } from '../../chaos/explore/search.ts';
+import { completed, type Subject } from '../../chaos/explore/subject.ts';
+import { writeReport } from '../../chaos/explore/write.ts';
+import { lintScenario } from '../../chaos/runner/lint.ts';
+import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
+import { parseScenario } from '../../chaos/scenario/parse.ts';
+import { defaultProcfile } from '../../run/options.ts';
+import { reportAll } from '../../run/report.ts';
+import type { Signal } from '../../supervisor/process/machine.ts';
+import { defineCommand } from '../command.ts';
+import { complain, misused } from '../complain.ts';
+import { exitCode, signalCode } from '../exit-codes.ts';
+import { ExploreScreen } from '../explore-screen.ts';
+import { durationFlag, numberFlag, switchFlag, textFlag, unlisted, type Values } from '../flags.ts';
+import { printResult, wantsJson } from '../output.ts';
+import { remoteFlags } from '../remote-flags.ts';
+import { outputFlags, scenarioFlags } from '../shared-flags.ts';
+import { listenForSignals } from '../signals.ts';
+import { tableLines } from '../table.ts';
+import { clusterFlags, readScenarios } from './chaos-lint.ts';
+import { exitCodes, ownFlags as runFlags, seedMax, writeJunit } from './chaos-run.ts';
+
+const forDefaultMs = 10 * 60_000;
+const outDefault = 'found';
+const onlyHere =
+  'chaos explore never runs on a cluster elsewhere, because it kills members and takes back data: leave out';
+
+const ownFlags = {
+  for: durationFlag('Begin no trial after this time (default 10m)'),
+  out: textFlag(`Write scenarios into this folder (default ${outDefault})`, { type: 'folders' }),
+  jobs: numberFlag('Run so many trials at once (default: by CPU use)', 1, 64),
+  plan: switchFlag('Run without faults, and only print the trials'),
+  seed: runFlags.seed,
+  ...scenarioFlags,
+  // They are known only to be refused with the reason.
+  ...unlisted(remoteFlags),
+  report: runFlags.report,
+  junit: runFlags.junit,
+  ...outputFlags,
+  color: runFlags.color,
+};
+type OwnValues = Values<typeof ownFlags>;
+
+export const command = defineCommand({
+  summary: 'Search for faults that your application does not survive',
+  usage: '[FILE]',
+  example: 'clusterctl chaos explore shop.yaml --for 10m',
+  operands: [{ type: 'files' }],
+  flags: ownFlags,
+  async run({ words: [file, another], flags }) {
+    if (another !== undefined) return misused('chaos explore takes one file');
+    if (flags.for === 0) return misused('--for: expected a time such as 10m; --plan only prints the trials');
+    if (flags.plan && (flags.report ?? flags.junit) !== null)
+      return misused('--plan has no results for --report or --junit');
+    const given = await readSubject(file, clusterFlags(flags));
+    if (!given.ok) return refuse(given.error);
+    const subject = await completed(given.value);
+    if (!subject.ok) return refuse(subject.error);
+    const folder = prepareFolders(flags);
+    if (!folder.ok) return refuse([folder.error]);
+    // Mistakes are shown at their places in the user's own text.
+    const scenario = { ...subject.value.scenario, problemsOf: given.value.scenario.problemsOf };
+    return search({ ...subject.value, scenario }, folder.value, flags);
+  },
+});
+
+async function search(subject: Subject, folder: string, flags: OwnValues): Promise<number> {
+  const { scenario, file } = subject;
+  const interrupted = new AbortController();
+  setMaxListeners(0, interrupted.signal);
+  let signal: Signal = 'SIGINT';
+  const stop = (received: Signal) => {
+    signal = received;
+    interrupted.abort();
+  };
+  listenForSignals(
+    stop,
+    () => process.exit(signalCode(signal)),
+    () => {},
+  );
+  // The trials must also end if nobody reads the output any more.
+  process.once('exit', () => interrupted.abort());
+  const seed = flags.seed ?? scenario.seed ?? randomInt(seedMax);
+  const screen = new ExploreScreen(flags.color, wantsJson(flags));
+  const probes = scenario.probes.map(({ name }) => name).join(', ');
+  screen.note(
+    `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed' : `probes: ${probes}`}`,
+  );
+  const explored = await explore({
+    ...{ subject, seed, folder, out: flags.out ?? outDefault, keepsAll: flags.report !== null },
+    ...(flags.plan ? { forMs: 0, jobs: 1 } : { forMs: flags.for ?? forDefaultMs, jobs: flags.jobs }),
+    ...{ interrupted: interrupted.signal, listener: screen, warn: (text) => screen.warn(text) },
+  }).finally(() => screen.close());
+  if (explored.ok && !(flags.plan && explored.value.entries.length > 0)) {
+    conclude(explored.value, folder, screen, flags);
+    return interrupted.signal.aborted ? signalCode(signal) : exitCodes[explored.value.result.outcome];
+  }
+  if (flags.report === null) rmSync(folder, { recursive: true });
+  if (!explored.ok) return refuse(scenario.problemsOf(explored.error).map(formatProblem));
+  const { learned, trials } = explored.value.result;
+  const planned = trials.filter(({ detail }) => detail === notReached).map(({ phase, faults }) => ({ phase, faults }));
+  return printResult(flags, { version: 1, seed, learned, trials: planned }, tableLines(planned.map(Object.values)));
+}
+
+function conclude({ result, entries }: Explored, folder: string, screen: ExploreScreen, flags: OwnValues): void {
+  const { outcome, summary, trials } = result;
+  const isKept = flags.report !== null || outcome !== 'passed';
+  try {
+    if (isKept) writeReport(result, entries, folder);
+    else rmSync(folder, { recursive: true });
+  } catch (error) {
+    complain(warning(`the evidence is not complete: ${messageOf(error)}`));
+  }
+  if (flags.junit !== null) writeJunit(flags.junit, suitesOf(result));
+  for (const one of trials) if (one.outcome === 'inconclusive') screen.note(`? ${one.faults}: ${one.detail}`);
+  screen.note(summary);
+  screen.note(`${outcome}${isKept ? `; the report is ${join(folder, 'report.html')}` : ''}`, outcome);
+  printResult(flags, result, []);
+}
+
+/** The error has the problems that the user has not been told yet. */
+async function readSubject(file: string | undefined, flags: ClusterFlags): Promise<Result<Subject, readonly string[]>> {
+  if (flags.remote?.endpoints.length) return err([`${onlyHere} --endpoints`]);
+  if (file === undefined) return procfileSubject({ ...flags, procfile: flags.procfile ?? defaultProcfile });
+  const read = await readScenarios([file], flags);
+  const [one] = read.ok ? read.value : [];
+  if (one === undefined) return err([]);
+  if (one.scenario.cluster.remote.endpoints !== undefined) return err([`${file}: ${onlyHere} cluster.endpoints`]);
+  if (one.scenario.steps.length > 0)
+    complain(warning(`the steps of ${file} are left out: chaos explore chooses its own`));
+  return ok({ ...one, flags });
+}
+
+async function procfileSubject(
+  flags: ClusterFlags & { readonly procfile: string },
+): Promise<Result<Subject, readonly string[]>> {
+  const { procfile: file } = flags;
+  if (!existsSync(file)) return err([`there is no ${file}: name a scenario without steps, or a Procfile with -f`]);
+  const text = 'cluster: {}\n';
+  const parsed = parseScenario(file, text);
+  invariant(parsed.ok, 'a cluster alone can be explored');
+  const mistakes = await lintScenario(parsed.value, file, flags);
+  // That place is in the text above, not in the Procfile.
+  if (mistakes.length > 0) return err(mistakes.map((line) => line.replace(`${file}:1:1: `, '')));
+  return ok({ file, text, scenario: parsed.value, flags });
+}
+
+/** Returns the folder for the evidence. A search takes long, so it must not find out only in the end that it cannot write. */
+function prepareFolders({ report, junit, out }: OwnValues): Result<string, string> {
+  try {
+    let existing = out ?? outDefault;
+    while (!existsSync(existing)) existing = dirname(existing);
+    accessSync(`${existing}/`, constants.W_OK);
+    if (junit !== null) mkdirSync(dirname(junit), { recursive: true });
+    const folder = report ?? mkdtempSync(join(tmpdir(), 'clusterctl-chaos-'));
+    mkdirSync(folder, { recursive: true });
+    const others = takeFolder(folder).join(', ');
+    return others === ''
+      ? ok(folder)
+      : err(`${folder} has files that are not from an earlier run: ${others}: choose another --report`);
+  } catch (error) {
+    return err(`cannot prepare the folders for the results: ${messageOf(error)}`);
+  }
+}
+
+function refuse(problems: readonly string[]): number {
+  reportAll(problems, complain);
+  return exitCode.usage;
+}

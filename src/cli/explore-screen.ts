@@ -1,0 +1,69 @@
+/** Shows a search on the terminal: a line for each finding, and below them how far it has got. */
+import { isatty } from 'node:tty';
+import { warning } from '../base/notice.ts';
+import { plainText } from '../base/plain-text.ts';
+import type { Outcome } from '../chaos/evidence/result.ts';
+import type { ExploreListener } from '../chaos/explore/explore.ts';
+import { findingLine } from '../chaos/explore/report.ts';
+import type { Finding } from '../chaos/explore/result.ts';
+import { formatMs } from '../faults/words.ts';
+import { complain } from './complain.ts';
+import { wantsColour } from './output.ts';
+import type { ColourChoice } from './shared-flags.ts';
+
+const colours: Readonly<Record<Outcome, number>> = { passed: 32, failed: 31, inconclusive: 33 };
+const redrawMs = 500;
+/** Where no line can be replaced, as in the log of a job, the progress is printed this often. */
+const logMs = 30_000;
+
+export class ExploreScreen implements ExploreListener {
+  readonly #isQuiet: boolean;
+  readonly #isLive: boolean;
+  readonly #hasColour: boolean;
+  readonly #startMs = performance.now();
+  #timer: NodeJS.Timeout | undefined;
+
+  /** A quiet one shows nothing but warnings, because standard output is for programs. */
+  constructor(colour: ColourChoice, isQuiet: boolean) {
+    this.#isQuiet = isQuiet;
+    this.#isLive = !isQuiet && isatty(1) && process.env['TERM'] !== 'dumb';
+    this.#hasColour = wantsColour(colour);
+  }
+
+  watch(status: () => string): void {
+    const line = () => `${formatMs(1_000 * Math.round((performance.now() - this.#startMs) / 1_000))}: ${status()} …`;
+    clearInterval(this.#timer);
+    this.#timer = this.#isLive
+      ? setInterval(() => this.#draw(line()), redrawMs)
+      : setInterval(() => this.note(line()), logMs);
+  }
+
+  note(text: string, outcome?: Outcome): void {
+    if (this.#isQuiet) return;
+    this.#draw('');
+    const line = plainText(text);
+    process.stdout.write(
+      this.#hasColour && outcome !== undefined ? `\x1b[${colours[outcome]}m${line}\x1b[m\n` : `${line}\n`,
+    );
+  }
+
+  found(finding: Finding): void {
+    this.note(findingLine(finding), finding.outcome);
+    this.note(`  ${finding.detail}`);
+  }
+
+  warn(text: string): void {
+    this.#draw('');
+    complain(warning(text));
+  }
+
+  /** Ends the line with the progress. Notes can still follow. */
+  close(): void {
+    clearInterval(this.#timer);
+    this.#draw('');
+  }
+
+  #draw(status: string): void {
+    if (this.#isLive) process.stdout.write(`\r\x1b[K${status.slice(0, (process.stdout.columns || 80) - 1)}`);
+  }
+}
