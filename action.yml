@@ -5,6 +5,9 @@ inputs:
   scenarios:
     description: Scenario files, separated by spaces or new lines. Patterns such as chaos/*.yaml work.
     required: true
+  explore:
+    description: A time such as 10m. `clusterctl chaos explore` then searches so long, from the one file in `scenarios`.
+    default: ''
   flags:
     description: More flags for `clusterctl chaos run`, such as `--seed 7 --repeat 3`
     default: ''
@@ -31,6 +34,7 @@ runs:
       env:
         ACTION: ${{ github.action_path }}
         SCENARIOS: ${{ inputs.scenarios }}
+        CHAOS_EXPLORE: ${{ inputs.explore }}
         CHAOS_FLAGS: ${{ inputs.flags }}
         CHAOS_EVIDENCE: ${{ inputs.evidence }}
         CLUSTERCTL: ${{ inputs.clusterctl }}

@@ -7,19 +7,28 @@
 # CLUSTERCTL       the program (default: clusterctl)
 # CHAOS_EVIDENCE   the folder that gets the evidence (default: chaos-evidence); its junit.xml has the results of all scenarios
 # CHAOS_FLAGS      more flags for `clusterctl chaos run`, such as `--repeat 3`
+# CHAOS_EXPLORE    a time such as 10m: `clusterctl chaos explore` searches so long instead, and writes its scenarios into the evidence
 # On GitHub, the summaries go to the page of the job.
 set -u
 evidence=${CHAOS_EVIDENCE:-chaos-evidence}
 mkdir -p "$evidence" || exit
 
+if [ -n "${CHAOS_EXPLORE:-}" ]; then
+  set -- explore "$@" --for "$CHAOS_EXPLORE" --out "$evidence/found"
+else
+  set -- run "$@"
+fi
+
 # shellcheck disable=SC2086 # the flags are several words
-"${CLUSTERCTL:-clusterctl}" chaos run "$@" --report "$evidence" --junit "$evidence/junit.xml" ${CHAOS_FLAGS:-}
+"${CLUSTERCTL:-clusterctl}" chaos "$@" --report "$evidence" --junit "$evidence/junit.xml" ${CHAOS_FLAGS:-}
 code=$?
 
 if [ -n "${GITHUB_STEP_SUMMARY:-}" ]; then
   # One scenario has its evidence in the folder itself, and several have folders of their own.
   for summary in "$evidence/summary.md" "$evidence"/*/summary.md; do
     if [ -f "$summary" ]; then cat "$summary" && echo; fi
+    # The summary of a search stands for all its runs.
+    if [ "$1" = explore ]; then break; fi
   done >> "$GITHUB_STEP_SUMMARY"
 fi
 exit "$code"

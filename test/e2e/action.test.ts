@@ -67,3 +67,13 @@ it('has every input that the example uses', () => {
 it('gives no input to a shell as a part of its script', () => {
   for (const { run = '' } of action.runs.steps) expect(run).not.toContain('${{');
 });
+
+it('explores instead, and shows only the summary of the search', () => {
+  rmSync(summary, { force: true });
+  writeFileSync(join(folder, 'Procfile'), 'web: exit 1\n');
+  writeFileSync(join(folder, 'shop.yaml'), 'cluster: { procfile: Procfile }\n');
+  expect(runAction({ scenarios: 'shop.yaml', explore: '1m', flags: '--jobs 1' })).not.toBe(0);
+  const text = readFileSync(summary, 'utf8');
+  expect(text.match(/^### [^:]*/gm)).toEqual(['### chaos explore']);
+  expect(text).toContain('the run without faults must pass first');
+});

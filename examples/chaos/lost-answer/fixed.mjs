@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { read, writeIf } from './etcd.mjs';
 
-let known = await read('balance');
+let known = await read('balance').catch(() => 0); // the first deposit corrects a wrong guess
 
 async function deposit(amount) {
   const receipt = `receipts/${crypto.randomUUID()}`; // the same for every attempt

@@ -3,14 +3,17 @@ import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { read, watch } from './etcd.mjs';
 
-let cache = await read('price');
+let cache = null;
 let mustReload = false;
 
-createServer((_, response) => response.end(cache.value)).listen(process.env.PORT, '127.0.0.1');
+createServer((_, response) => response.writeHead(cache ? 200 : 503).end(cache?.value)).listen(
+  process.env.PORT,
+  '127.0.0.1',
+);
 
 for (; ; await sleep(250)) {
   try {
-    if (mustReload) cache = await read('price');
+    if (cache === null || mustReload) cache = await read('price');
     console.log(`the price is ${cache.value}; watching it after revision ${cache.revision}`);
     for await (cache of watch('price', cache.revision)) console.log(`the price is now ${cache.value}`);
   } catch (error) {

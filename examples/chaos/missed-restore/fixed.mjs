@@ -3,9 +3,12 @@ import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { read, watch } from './etcd.mjs';
 
-let cache = await read('price');
+let cache = null;
 
-createServer((_, response) => response.end(cache.value)).listen(process.env.PORT, '127.0.0.1');
+createServer((_, response) => response.writeHead(cache ? 200 : 503).end(cache?.value)).listen(
+  process.env.PORT,
+  '127.0.0.1',
+);
 
 for (; ; await sleep(250)) {
   try {

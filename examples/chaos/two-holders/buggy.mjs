@@ -4,6 +4,7 @@ import { renew, tryLock } from './etcd.mjs';
 
 const name = process.argv[2];
 const printer = `http://127.0.0.1:${process.env.CLUSTERCTL_PORT_PRINTER}`;
+const complain = (error) => console.log(`cannot print: ${error.message}`);
 
 async function work({ lease, turn }) {
   let isHeld = true;
@@ -19,7 +20,7 @@ async function work({ lease, turn }) {
   }
   async function print() {
     while (isHeld) {
-      await fetch(`${printer}/${name}/${turn}`, { method: 'POST' });
+      await fetch(`${printer}/${name}/${turn}`, { method: 'POST' }).catch(complain);
       await sleep(100);
     }
   }
@@ -28,7 +29,8 @@ async function work({ lease, turn }) {
   console.log(`${name} has lost the lock`);
 }
 
-for (; ; await sleep(250)) {
+for (let attempt = 0; ; attempt++, await sleep(250)) {
   const lock = await tryLock(3).catch(() => null);
   if (lock !== null) await work(lock);
+  else if (attempt === 40) console.log(`${name} waits for the lock`);
 }

@@ -2,5 +2,5 @@
 defaults: { cwd: . }
 processes:
   printer: { ready: port }
-  alice: { dependsOn: [etcd, printer], ready: { log: holds the lock } }
+  alice: { dependsOn: [etcd, printer], ready: { log: holds the lock|waits for the lock } }
   bob: { dependsOn: [alice] }

@@ -4,6 +4,7 @@ import { renew, tryLock } from './etcd.mjs';
 
 const name = process.argv[2];
 const printer = `http://127.0.0.1:${process.env.CLUSTERCTL_PORT_PRINTER}`;
+const complain = (error) => console.log(`cannot print: ${error.message}`);
 
 async function work({ lease, turn }) {
   let isHeld = true;
@@ -11,7 +12,7 @@ async function work({ lease, turn }) {
   async function keepLock() {
     while (isHeld) {
       try {
-        const askedAt = performance.now();
+        const askedAt = Date.now();
         isHeld = await renew(lease);
         if (isHeld) safeUntil = askedAt + 2000; // a second before the lease can end
       } catch (error) {
@@ -22,7 +23,8 @@ async function work({ lease, turn }) {
   }
   async function print() {
     while (isHeld) {
-      if (performance.now() < safeUntil) await fetch(`${printer}/${name}/${turn}`, { method: 'POST' });
+      const page = `${printer}/${name}/${turn}/${safeUntil}`; // the page may be held up on its way
+      if (Date.now() < safeUntil) await fetch(page, { method: 'POST' }).catch(complain);
       await sleep(100);
     }
   }
@@ -31,7 +33,8 @@ async function work({ lease, turn }) {
   console.log(`${name} has lost the lock`);
 }
 
-for (; ; await sleep(250)) {
+for (let attempt = 0; ; attempt++, await sleep(250)) {
   const lock = await tryLock(3).catch(() => null);
   if (lock !== null) await work(lock);
+  else if (attempt === 40) console.log(`${name} waits for the lock`);
 }

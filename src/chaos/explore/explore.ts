@@ -89,7 +89,7 @@ export async function explore(request: ExploreRequest): Promise<Result<Explored,
   const result: Exploration = {
     ...start,
     outcome: severest([outcomeOf(findings, entries), stopped === null ? 'passed' : 'inconclusive']),
-    summary: `${stopped === null ? '' : `${stopped}; `}${summaryText(search.entries)}`,
+    summary: `${stopped === null ? '' : `${stopped}; `}${summaryText(search.entries, leftOut)}`,
     scenarios: [
       ...start.scenarios,
       ...[...found].map(([{ ran }, { file }]) => ({ ...ran.result, name: basename(file, '.yaml'), file })),

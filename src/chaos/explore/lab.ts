@@ -35,13 +35,12 @@ export interface LabOptions {
   readonly warn: (text: string) => void;
 }
 
-/** A run has ended without a result. */
-export class RunError extends Error {}
-
 /** Clusters start at least this far apart, because a start takes more CPU time than the rest of a trial. */
 const staggerMs = 1_000;
 /** Another cluster starts only while this share of the processors is idle. */
 const idleShareMin = 0.35;
+/** The search goes on beside a failure that is being confirmed, even on a busy machine. */
+const jobsMin = 2;
 const jobsMax = 16;
 const bytesPerJob = 2 ** 30;
 
@@ -71,6 +70,7 @@ export class ProcessLab implements Lab {
     const before = cpuTimes();
     await pause(staggerMs, this.#options.interrupted);
     if (this.jobs !== null) return running < this.jobs;
+    if (running < jobsMin) return true;
     const after = cpuTimes();
     const memory = Math.min(totalmem(), process.constrainedMemory() || totalmem());
     const max = Math.min(jobsMax, 2 * availableParallelism(), memory / bytesPerJob);
@@ -84,7 +84,7 @@ export class ProcessLab implements Lab {
     const file = join(folder, 'scenario.yaml');
     mkdirSync(folder, { recursive: true });
     if (takeFolder(folder).length > 0)
-      throw new RunError(`${folder} has files that are not from an earlier run: choose another --report`);
+      throw new Error(`${folder} has files that are not from an earlier run: choose another --report`);
     writeFileSync(file, scenarioText(subject, { steps, seed, cwd: folderOf(subject.scenario, subject.file) }));
     const result = await this.#play([
       '--fail-fast',
@@ -126,7 +126,7 @@ export class ProcessLab implements Lab {
     }
     const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this very program has printed it
     if (result !== undefined || interrupted.aborted) return result ?? null;
-    throw new RunError(
+    throw new Error(
       `a trial has ended with ${child.signalCode ?? `code ${child.exitCode}`} and no result: ${errors.trim()}`,
     );
   }

@@ -83,8 +83,11 @@ function judgesInTheEnd({ probes, load, expect }: Scenario): boolean {
 }
 
 /** Whether a fault changes something that the victim of `outer` cannot see. Behind a cut, `used-by` may stand for nobody. */
-function fitsBehind({ timing, goesBackTo, words, aim }: Candidate, outer: Candidate): boolean {
+function fitsBehind({ timing, goesBackTo, words, harm, aim }: Candidate, outer: Candidate): boolean {
   if (timing !== 'instant' || goesBackTo !== null || words.includes('used-by:')) return false;
+  // A member that is away would come back with a restart, or hold up a rolling one.
+  const lacksMember = outer.aim.server === null && outer.aim.group === aim.group;
+  if (lacksMember && (harm === 'stops-in-turn' || aim.process === outer.aim.process)) return false;
   return outer.aim.neighbours.includes(aim.group);
 }
 

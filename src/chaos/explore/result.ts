@@ -1,5 +1,4 @@
 /** The result of a search, as `--json` prints it, and its summary in words. Pure. */
-import { faultKinds } from '../../faults/table.ts';
 import { counted } from '../check/describe.ts';
 import { type CheckResult, type Outcome, type ScenarioResult, severest } from '../evidence/result.ts';
 import { calledBy, type Topology } from '../topology.ts';
@@ -79,14 +78,12 @@ export function progressText(entries: readonly Entry[]): string {
   return `${tried('single')} of ${counted(singles, 'single fault')} tried, ${counted(tried('pair'), 'pair')}, ${counted(tried('sequence'), 'sequence')}`;
 }
 
-/** Names the kinds of faults that were never tried, whether they fit the run or not. */
-export function summaryText(entries: readonly Entry[]): string {
-  const tried = new Set(
-    entries.flatMap(({ outcome, trial }) =>
-      outcome === 'not-tried' ? [] : trial.map(({ candidate }) => candidate.verb),
-    ),
-  );
-  const untried = faultKinds.flatMap(({ type }) => (tried.has(type) ? [] : type));
+/** Names the kinds of faults that fit the run but were never tried. `leftOut` were not even planned. */
+export function summaryText(entries: readonly Entry[], leftOut: readonly Entry[]): string {
+  const verbsOf = (some: readonly Entry[]) =>
+    new Set(some.flatMap(({ trial }) => trial.map(({ candidate }) => candidate.verb)));
+  const tried = verbsOf(entries.filter(({ outcome }) => outcome !== 'not-tried'));
+  const untried = [...verbsOf([...entries, ...leftOut])].filter((verb) => !tried.has(verb)).sort();
   const undecided = entries.filter(({ outcome }) => outcome === 'inconclusive').length;
   return [
     progressText(entries),

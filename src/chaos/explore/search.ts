@@ -26,7 +26,6 @@ const batchMax = 4;
 
 export class Search {
   readonly entries: Entry[];
-  readonly findings: Failure[] = [];
   readonly #plan: Plan;
   readonly #lab: Lab;
   readonly #random: Random;
@@ -165,7 +164,7 @@ export class Search {
 
   async #followUp(entry: Entry, sighting: Sighting): Promise<void> {
     const cause = causeOf(sighting.symptom, sighting.trial);
-    const known = this.#byCause.get(cause);
+    const known = this.#findingLike(sighting);
     if (known !== undefined && (known.isRepeated || this.#lab.leftMs() <= 0)) {
       entry.finding = known;
       return;
@@ -183,12 +182,17 @@ export class Search {
   /** Returns the finding that a failure belongs to. Shrinking may have shown that its cause is known. */
   #report(failure: Failure, alike: Failure | undefined): Failure {
     const cause = causeOf(failure.symptom, failure.trial);
-    const known = this.#byCause.get(cause) ?? alike;
+    const known = this.#findingLike(failure) ?? alike;
     if (known !== undefined && (known.isRepeated || !failure.isRepeated)) return known;
     this.#byCause.set(cause, failure);
-    this.findings.push(failure);
     this.#onFinding(failure);
     return failure;
+  }
+
+  /** What also fails while all data stays has nothing to do with the data that a trial takes back. */
+  #findingLike({ symptom, trial }: Sighting | Failure): Failure | undefined {
+    const alike = [causeOf(symptom, trial, false), causeOf(symptom, trial)].map((cause) => this.#byCause.get(cause));
+    return alike.find((one) => one?.isRepeated) ?? alike.at(-1);
   }
 }
 

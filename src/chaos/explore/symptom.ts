@@ -63,11 +63,13 @@ function symptomOf(
 
 /**
  * Returns a text that is equal for failures that probably have one cause. A broken promise names its cause well enough. An outage or a
- * crash looks the same for many bugs, so there it also matters whose service was disturbed, and whether one fault was enough.
+ * crash looks the same for many bugs, so there it also matters whose service was disturbed, whether one fault was enough, and
+ * whether the probe got an error or had to wait.
  */
-export function causeOf({ key, type }: Symptom, trial: Trial): string {
+export function causeOf({ key, type, detail }: Symptom, trial: Trial, takesBack = takesBackData(trial)): string {
   const groups = [...new Set(trial.map(({ candidate }) => candidate.aim.group))].sort();
-  return JSON.stringify([key, takesBackData(trial), type !== 'promise' && [groups, trial.length > 1]]);
+  const hangs = type === 'outage' && /no answer within|not done within|answered only after|slowest answer/.test(detail);
+  return JSON.stringify([key, hangs, takesBack, type !== 'promise' && [groups, trial.length > 1]]);
 }
 
 export function titleOf({ says }: Symptom, trial: Trial): string {

@@ -1,7 +1,7 @@
 /** Follows the faults of a run with `fair: true`, to tell until when they excuse each probe. */
 import type { Run } from '../../run/run.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
-import type { FaultFacts } from '../../supervisor/observe/model.ts';
+import { type FaultFacts, isEtcd } from '../../supervisor/observe/model.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { PolledProbe } from '../scenario/scenario.ts';
 import type { Peer, Topology } from '../topology.ts';
@@ -25,8 +25,8 @@ export function excuseOf(probe: PolledProbe, context: StepContext, over: AbortSi
     // A fault is listed before it is applied, but announced only afterwards.
     for (const fault of run.faults.faults()) faults.set(fault.id, fault);
     for (const [id, atMs] of healedMs) {
-      const hit = run.supervisor.processes.filter(({ spec }) => faults.get(id)?.targets.includes(spec.name));
-      if (hit.some(({ ready }) => !ready) && clockMs() < atMs + restartMaxMs) continue;
+      const fault = faults.get(id);
+      if (fault !== undefined && isStarting(fault, run) && clockMs() < atMs + restartMaxMs) continue;
       faults.delete(id);
       healedMs.delete(id);
     }
@@ -51,6 +51,12 @@ export function excuseOf(probe: PolledProbe, context: StepContext, over: AbortSi
   });
   for (const leave of [leaveEvents, leaveChanges]) over.addEventListener('abort', leave);
   return new Excuse(probe.limits, update);
+}
+
+/** Whether a process that the fault has ended is not ready yet, or an etcd that it has hit knows no leader. */
+function isStarting({ targets, injectedMs }: FaultFacts, { observer }: Run): boolean {
+  const unready = observer.observation().processes.filter(({ name, ready }) => !ready && targets.includes(name));
+  return unready.some((one) => one.state !== 'running' || (one.startedMs ?? 0) >= injectedMs || isEtcd(one));
 }
 
 export function topologyOf({ supervisor, observer }: Run): Topology {

@@ -37,6 +37,8 @@ import { exitCodes, ownFlags as runFlags, seedMax, writeJunit } from './chaos-ru
 
 const forDefaultMs = 10 * 60_000;
 const outDefault = 'found';
+/** So many of the trials that failed alike are printed. The report has all. */
+const alikeMax = 4;
 const onlyHere =
   'chaos explore never runs on a cluster elsewhere, because it kills members and takes back data: leave out';
 
@@ -118,7 +120,7 @@ async function search(subject: Subject, folder: string, flags: OwnValues): Promi
 }
 
 function conclude({ result, entries }: Explored, folder: string, screen: ExploreScreen, flags: OwnValues): void {
-  const { outcome, summary, trials } = result;
+  const { outcome, summary, findings, trials } = result;
   const isKept = flags.report !== null || outcome !== 'passed';
   try {
     if (isKept) writeReport(result, entries, folder);
@@ -127,6 +129,11 @@ function conclude({ result, entries }: Explored, folder: string, screen: Explore
     complain(warning(`the evidence is not complete: ${messageOf(error)}`));
   }
   if (flags.junit !== null) writeJunit(flags.junit, suitesOf(result));
+  for (const { file } of findings) {
+    const alike = trials.filter(({ finding }) => finding === file).map(({ faults }) => faults);
+    const more = alike.length > alikeMax ? `; and ${alike.length - alikeMax} more` : '';
+    if (alike.length > 1) screen.note(`${file} stands for: ${alike.slice(0, alikeMax).join('; ')}${more}`);
+  }
   for (const one of trials) if (one.outcome === 'inconclusive') screen.note(`? ${one.faults}: ${one.detail}`);
   screen.note(summary);
   screen.note(`${outcome}${isKept ? `; the report is ${join(folder, 'report.html')}` : ''}`, outcome);

@@ -1,0 +1,74 @@
+import { describe, expect, it } from 'vitest';
+import { err, ok } from '../../../src/base/result.ts';
+import { viewsOf } from '../../../src/chaos/explore/aims.ts';
+import { Excuse, isExcused } from '../../../src/chaos/runner/fairness.ts';
+import { formatFault, parseFault } from '../../../src/faults/parse.ts';
+import { planFault } from '../../../src/faults/plan.ts';
+import { isInjection } from '../../../src/faults/table.ts';
+import { scenarioOf, shop } from './shop.ts';
+
+function factsOf(words: string) {
+  const parsed = parseFault(words.split(' '));
+  const plan = parsed.ok && isInjection(parsed.value) && planFault(parsed.value, viewsOf(shop), { below: () => 0 });
+  if (plan === false || !plan.ok) throw new Error(`${words} does not fit`);
+  const { command, targets, links = [] } = plan.value;
+  return { command: formatFault(command), targets, links, healsMs: command.forMs ?? null };
+}
+
+const page = 'http: "http://proxy/"';
+
+describe('a probe in a fair scenario', () => {
+  it.each([
+    [page, 'kill etcd2', false],
+    [page, 'partition --link web=etcd2', false],
+    [page, 'partition --isolate etcd2', false],
+    [page, 'partition --bridge etcd2', false],
+    [page, 'rolling-restart', false],
+    [page, 'compact', false],
+    [page, 'kill mailer', false],
+    [page, 'throttle mailer 20%', false],
+    [page, 'kill etcd1; pause etcd3', true],
+    [page, 'kill etcd1; rolling-restart', true],
+    [page, 'partition --isolate etcd1; partition --link web=etcd2', true],
+    [page, 'partition --link etcd>web', true],
+    [page, 'alarm etcd1 --nospace', true],
+    [page, 'restore', true],
+    [page, 'pause proxy', true],
+    [page, 'kill redis', true],
+    [page, 'delay 1s --link web=redis', true],
+    [page, 'cut-after 0 --link redis>web', true],
+    [`${page}, latency: < 1s`, 'delay 1s --link web=redis', false],
+    [`${page}, latency: < 1s`, 'throttle proxy 20%', true],
+    [`${page}, latency: < 1s, needs: [web, redis]`, 'delay 1s --link web=redis', true],
+    [`${page}, needs: [web]`, 'kill redis', false],
+    [`${page}, needs: [web]`, 'delay 1s --link web=redis', false],
+    [`${page}, needs: [mailer]`, 'kill mailer', true],
+    ['command: audit', 'kill mailer', true],
+    ['command: audit', 'kill etcd1', false],
+    ['command: audit', 'cut-after 0 --link redis>web', false],
+    ['command: audit', 'cut-after 0 --link redis>web --for 5s', true],
+  ])('{ %s } is excused by %s: %s', (keys, faults, expected) => {
+    const [probe] = scenarioOf(`probes: { a: { ${keys} } }`).probes;
+    const asked = shop.processes.filter(({ name }) => keys.includes(`//${name}/`));
+    expect(probe?.type === 'polled' && isExcused(probe, asked, shop, faults.split('; ').map(factsOf))).toBe(expected);
+  });
+
+  const bad = (ms: number) => ({ askedMs: ms, answeredMs: ms, answer: err('refused') });
+  const healedAt = (ms: number) => new Excuse({ outageMs: 5_000, goodPercent: null, latency: null }, () => ms);
+
+  it('counts an outage from the heal', () => {
+    const excuse = healedAt(20_000);
+    expect([excuse.weigh(bad(1_000)), excuse.weigh(bad(25_000))]).toEqual([null, null]);
+    expect(excuse.weigh(bad(25_001))).toMatchObject({
+      askedMs: 20_000,
+      answer: err('not back 5 s after the heal: refused'),
+    });
+  });
+
+  it('has no excuse before the first fault, or once it has come back', () => {
+    expect(healedAt(Number.NEGATIVE_INFINITY).weigh(bad(0))).toEqual(bad(0));
+    const excuse = healedAt(0);
+    excuse.weigh({ ...bad(1_000), answer: ok(undefined) });
+    expect(excuse.weigh(bad(1_100))).toEqual(bad(1_100));
+  });
+});

@@ -1,0 +1,152 @@
+/** The search, with a lab in which a function stands for the application. */
+import { describe, expect, it } from 'vitest';
+import { seededRandom } from '../../../src/base/prng.ts';
+import {
+  type CheckResult,
+  type ScenarioResult,
+  type StepResult,
+  severest,
+} from '../../../src/chaos/evidence/result.ts';
+import { candidatesOf } from '../../../src/chaos/explore/candidates.ts';
+import type { Lab } from '../../../src/chaos/explore/confirm.ts';
+import { planOf } from '../../../src/chaos/explore/plan.ts';
+import { explorationHtml } from '../../../src/chaos/explore/report.ts';
+import { type Finding, findingOf, outcomeOf, rateText } from '../../../src/chaos/explore/result.ts';
+import { Search } from '../../../src/chaos/explore/search.ts';
+import { symptomsOf } from '../../../src/chaos/explore/symptom.ts';
+import { trialWords, type WrittenStep } from '../../../src/chaos/explore/trial.ts';
+import { scenarioOf, shop } from './shop.ts';
+
+const scenario = scenarioOf('probes: { page: { tcp: "localhost:1", outage: < 5s } }');
+const plan = planOf(scenario, candidatesOf(shop), seededRandom(1));
+const down: CheckResult = { name: 'probe page', outcome: 'failed', detail: 'down: <script>', witness: [] };
+const crash = { ...down, name: 'process web' };
+
+/** Says what ends a run after these steps, which are joined by semicolons. */
+type Application = (steps: string) => CheckResult | 'no effect' | false;
+
+function resultOf(written: readonly WrittenStep[], application: Application): ScenarioResult {
+  const steps: StepResult[] = [];
+  const checks: CheckResult[] = [];
+  for (const step of written) {
+    const text = Object.entries(step).flat().join(' ');
+    const end = application([...steps.map((one) => one.text), text].join('; '));
+    if (typeof end === 'object') checks.push(end);
+    else
+      steps.push({
+        text,
+        name: text,
+        line: 1,
+        startMs: 0,
+        endMs: 0,
+        outcome: end ? 'inconclusive' : 'passed',
+        detail: end || '',
+      });
+    if (end) break;
+  }
+  return {
+    ...{ version: 1, name: 'shop', file: '', seed: 1, startedAt: '', startMs: 0, durationMs: 0, members: [] },
+    ...{ etcd: { program: '', version: '' }, steps, checks },
+    outcome: severest([...steps, ...checks].map(({ outcome }) => outcome)),
+  };
+}
+
+async function searched(application: Application, runsMax = 150, isInterrupted = false) {
+  let runs = 0;
+  const lab: Lab = {
+    hasRoom: async (running) => running < 3,
+    leftMs: () => (runs < runsMax ? 600_000 : 0),
+    async run(steps) {
+      if (++runs > runsMax && isInterrupted) return null;
+      const result = resultOf(steps, application);
+      return { result, symptoms: symptomsOf(result, scenario.probes), evidence: null };
+    },
+  };
+  const findings: Finding[] = [];
+  const search = new Search(plan, lab, seededRandom(1), (one) => findings.push(findingOf(one, 'found.yaml')));
+  await search.run();
+  const { entries } = search;
+  return {
+    entries,
+    findings,
+    lines: findings.map((one) => `${one.faults}: ${rateText(one)}`),
+    outcome: outcomeOf(findings, entries),
+  };
+}
+
+describe('a search', () => {
+  it('goes on to sequences if all is survived, on fewer clusters than trials', async () => {
+    const { entries, outcome } = await searched(() => false);
+    expect(outcome).toBe('passed');
+    expect(entries.filter((one) => one.outcome !== 'passed')).toEqual([]);
+    expect(entries.length).toBeGreaterThan(150);
+    expect(entries.at(-1)?.phase).toBe('sequence');
+  });
+
+  it('reports each cause once, and goes on', async () => {
+    const { findings, entries } = await searched(
+      (steps) => (/(kill|stop|restart) redis/.test(steps) && down) || (/compact/.test(steps) && crash),
+    );
+    expect(findings.map(({ title }) => title).sort()).toEqual([
+      expect.stringMatching(/^page fails when redis is/),
+      'web crashes when the cluster forgets all earlier revisions',
+    ]);
+    const failed = entries.filter(({ outcome }) => outcome === 'failed').map(({ trial }) => trialWords(trial));
+    expect(failed).toEqual(expect.arrayContaining(['kill redis --for 6s', 'stop redis --for 6s', 'restart redis']));
+  });
+
+  it('leaves a time twice as long as the shortest that has failed', async () => {
+    const { lines } = await searched((steps) => /pause web for (1\.5|3|6)s/.test(steps) && down);
+    expect(lines).toEqual(['pause web --for 3s: 3 of 3']);
+  });
+
+  it('keeps both faults of a pair that needs them', async () => {
+    const { lines } = await searched((steps) => /web=etcd for 6s; wait 3s; fault compact/.test(steps) && down);
+    expect(lines).toEqual(['partition --link web=etcd --for 6s, meanwhile compact: 3 of 3']);
+  });
+
+  it('finds the earlier trial that has damaged a shared cluster', async () => {
+    const { findings } = await searched(
+      (steps) => /fault clock.*fault (?!heal)/.test(steps) && { ...down, name: 'hashes' },
+    );
+    expect(findings).toMatchObject([{ faults: expect.stringMatching(/^clock [^,]*, then [^,]*$/), failures: 3 }]);
+  });
+
+  it.each([
+    [down, 'inconclusive'],
+    [crash, 'failed'],
+  ])('shows a failure of $name that does not repeat', async (check, expected) => {
+    let times = 0;
+    const { lines, outcome } = await searched((steps) => /kill redis/.test(steps) && times++ === 0 && check);
+    expect({ lines, outcome }).toEqual({ lines: ['kill redis --for 6s: 1 of 4, did not repeat'], outcome: expected });
+  });
+
+  it('keeps a failure that it had no time to confirm', async () => {
+    expect((await searched(() => crash, 1, true)).lines).toEqual([expect.stringMatching(/1 of 1, not confirmed$/)]);
+  });
+
+  it('says when a fault takes back data on purpose', async () => {
+    const { findings } = await searched((steps) => /restore/.test(steps) && down);
+    expect(findings).toMatchObject([{ takesBackData: true, title: expect.stringContaining('on purpose') }]);
+  });
+
+  it('does not pass if no fault has an effect, or a trial stays undecided', async () => {
+    const { entries, outcome } = await searched(() => 'no effect');
+    expect([outcome, ...new Set(entries.map((one) => one.outcome))]).toEqual(['inconclusive', 'not-tried']);
+    expect((await searched((steps) => /kill redis/.test(steps) && { ...down, outcome: 'inconclusive' })).outcome).toBe(
+      'inconclusive',
+    );
+  });
+
+  it('has a report in which what a program has printed stays text', async () => {
+    const { entries, findings, outcome } = await searched((steps) => /kill redis/.test(steps) && down, 60);
+    const page = explorationHtml(
+      { version: 1, name: 'shop', outcome, seed: 1, learned: '', summary: '', scenarios: [], findings, trials: [] },
+      entries,
+    );
+    expect(page).toContain('class="failed" title="redis is killed: probe page: down: &lt;script&gt;"');
+    expect(page).toContain('class="passed" title="web is killed: survived"');
+    expect(page).toContain('class="not-tried"');
+    expect(page).not.toContain('<script>');
+  });
+});
