@@ -45,4 +45,5 @@ class Page(http.server.BaseHTTPRequestHandler):
 
 
 etcd = connect()
+socketserver.TCPServer.allow_reuse_address = True  # or a restart fails for a minute
 socketserver.TCPServer(("127.0.0.1", int(os.environ["PORT"])), Page).serve_forever()

@@ -11,10 +11,21 @@ export async function read(member, key, headers) {
   return { value: atob(kvs[0].value), revision: Number(header.revision) };
 }
 
-/** Yields each value that a key gets after a revision. Throws if the member ends the watch. */
+/** Yields each value that a key gets after a revision. Throws if the member ends the watch, or stops answering. */
 export async function* watch(member, key, revision, headers) {
   const createRequest = { key: btoa(key), startRevision: revision + 1 };
-  const answer = await post(`${member}/v3/watch`, { createRequest }, { headers });
+  const silent = new AbortController();
+  // A gRPC client would send keep-alive pings instead.
+  const ping = () => fetch(`${member}/version`, { signal: AbortSignal.timeout(2000) }).then((answer) => answer.text());
+  const pings = setInterval(() => ping().catch((error) => silent.abort(error)), 1000);
+  try {
+    yield* valuesIn(await post(`${member}/v3/watch`, { createRequest }, { headers, signal: silent.signal }));
+  } finally {
+    clearInterval(pings);
+  }
+}
+
+async function* valuesIn(answer) {
   let rest = '';
   for await (const text of answer.body.pipeThrough(new TextDecoderStream())) {
     const lines = (rest + text).split('\n');

@@ -120,6 +120,10 @@ export class Search {
       evidence,
       symptoms: [symptom],
     } = ran;
+    if (symptom !== undefined && result.faults?.length === 0) {
+      for (const entry of batch) this.#retry(entry, 'inconclusive', `before any fault: ${symptom.detail}`);
+      return this.#followUp(newEntry([], 'single'), { trial: [], history: [], symptom, ran });
+    }
     const done = completedIn(ran, batch);
     const begun = batch.slice(0, done + 1);
     const last = begun.at(-1);

@@ -20,6 +20,7 @@ const recoveryMs = 3_000;
 
 /** The last step is always `recovered`. */
 export function stepsOf(trial: Trial): readonly WrittenStep[] {
+  if (trial.length === 0) return [recovered];
   return trial.flatMap(({ candidate: { words, timing, goesBackTo }, ms }, at) => [
     ...(goesBackTo === null ? [] : [{ fault: goesBackTo }, { wait: formatMs(2 * ms) }]),
     { fault: words, ...(timing === 'held' && { for: formatMs(ms) }) },
@@ -37,7 +38,7 @@ export function trialWords(trial: Trial): string {
 
 /** Returns the trial as a clause for people. */
 export function trialSays(trial: Trial): string {
-  return joined(trial, ({ candidate }) => candidate.says);
+  return joined(trial, ({ candidate }) => candidate.says) || 'the run starts, before any fault';
 }
 
 function joined(trial: Trial, textOf: (fault: TrialFault) => string): string {

@@ -11,7 +11,7 @@ import { calledBy, groupsOf, isInCluster, type Peer, peersIn, type Topology } fr
 import type { Attempt } from './probe-tally.ts';
 
 /** A probe without a limit on its outages has this long to come back after a heal. */
-export const comebackMs = 10_000;
+const comebackMs = 10_000;
 /** The verdict on a probe that has not come back has these words. */
 export const notBack = 'after the heal';
 /** A good answer sooner than this after a heal does not end the comeback, because other connections may still be broken. */

@@ -23,7 +23,7 @@ const down: CheckResult = { name: 'probe page', outcome: 'failed', detail: 'down
 const crash = { ...down, name: 'process web' };
 
 /** Says what ends a run after these steps, which are joined by semicolons. */
-type Application = (steps: string) => CheckResult | 'no effect' | false;
+type Application = (steps: string) => CheckResult | 'no effect' | 'no start' | false;
 
 function resultOf(written: readonly WrittenStep[], application: Application): ScenarioResult {
   const steps: StepResult[] = [];
@@ -31,6 +31,7 @@ function resultOf(written: readonly WrittenStep[], application: Application): Sc
   for (const step of written) {
     const text = Object.entries(step).flat().join(' ');
     const end = application([...steps.map((one) => one.text), text].join('; '));
+    if (end === 'no start') return { ...resultOf(written, () => crash), faults: [] };
     if (typeof end === 'object') checks.push(end);
     else
       steps.push({
@@ -119,6 +120,13 @@ describe('a search', () => {
     let times = 0;
     const { lines, outcome } = await searched((steps) => /kill redis/.test(steps) && times++ === 0 && check);
     expect({ lines, outcome }).toEqual({ lines: ['kill redis --for 6s: 1 of 4, did not repeat'], outcome: expected });
+  });
+
+  it('blames no fault for a crash at the start, and tries that fault again', async () => {
+    let times = 0;
+    const { findings, entries } = await searched(() => times++ === 0 && 'no start', 20);
+    expect(findings).toMatchObject([{ title: 'web crashes when the run starts, before any fault' }]);
+    expect(entries[0]?.outcome).toBe('passed');
   });
 
   it('keeps a failure that it had no time to confirm', async () => {
