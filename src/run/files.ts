@@ -8,7 +8,7 @@ import { withDependencies } from '../supervisor/dependency-order.ts';
 import { countOf } from '../supervisor/formation.ts';
 import { planProcesses, type Scaled, type Spec } from '../supervisor/plan.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
-import { planReload, programText, type ReloadPlan } from '../supervisor/reload-plan.ts';
+import { isSameProgram, planReload, type ReloadPlan } from '../supervisor/reload-plan.ts';
 import { procfileOf, type RunOptions } from './options.ts';
 import { planRun, type RunPlan } from './plan.ts';
 import { alsoRunning } from './planned-specs.ts';
@@ -112,7 +112,7 @@ export class SourceFiles implements RunFiles {
     const staying = this.#specs.flatMap((spec) => {
       const [now, before] = [fresh.get(spec.name), running.find(({ name }) => name === spec.name)];
       if (before === undefined || (now === undefined && counts.has(spec.entry))) return [];
-      const isSame = now !== undefined && programText(now.process) === programText(before);
+      const isSame = now !== undefined && isSameProgram(before, now.process);
       return { spec: now?.spec ?? spec, process: isSame ? now.process : before };
     });
     const added = read.value.filter(
@@ -131,16 +131,14 @@ export class SourceFiles implements RunFiles {
     if (this.#options.isIsolated) return ok([]);
     const read = await this.#readFor(withoutMissing(this.#options, this.#config), silently);
     if (!read.ok) return read;
-    const { restart, adjust } = planReload(
+    const { restart } = planReload(
       specs,
       read.value.map(({ process }) => process),
     );
+    const isChanged = ({ spec }: Prepared) => restart.includes(spec.name);
+    reportAll(warningsOf(read.value.filter(isChanged)), this.#reader.report);
     // What a generated member waits for is up to the faults that remove and replace it.
-    const changed = read.value.filter(
-      ({ spec }) => restart.includes(spec.name) || (adjust.includes(spec.name) && spec.cluster === null),
-    );
-    reportAll(warningsOf(changed), this.#reader.report);
-    return ok(changed.map(({ process }) => process));
+    return ok(read.value.filter((one) => one.spec.cluster === null || isChanged(one)).map(({ process }) => process));
   }
 
   /** Resolves to the process as it would start now. It must be one that runs. */

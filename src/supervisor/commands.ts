@@ -22,7 +22,7 @@ export interface RunFiles {
   read(): Promise<Result<readonly ProcessSpec[], string>>;
   /** Resolves to the specs of processes that the run has left out. Names that the files do not contain are skipped. */
   leftOut(names: readonly string[]): Promise<Result<readonly ProcessSpec[], string>>;
-  /** Resolves to new specs for those of these processes that are to start with other settings, because the files have changed. */
+  /** Resolves to the specs with which these processes would start now. Those that are to stay as they are may be missing. */
   current(specs: readonly ProcessSpec[]): Promise<Result<readonly ProcessSpec[], string>>;
   /** Called after the run has changed to what the files say. */
   applied(plan: ReloadPlan): void;

@@ -1,4 +1,5 @@
 /** Decides what happens to each process when a running supervisor reads its files again. Pure. */
+import { variablesMentioned } from './config/settings.ts';
 import { endpointsVariable } from './etcd/endpoint.ts';
 import { joiningEnv } from './etcd/members.ts';
 import type { Spec } from './plan.ts';
@@ -22,11 +23,20 @@ export function planReload(before: readonly ProcessSpec[], after: readonly Proce
   for (const spec of after) {
     const known = old.get(spec.name);
     if (known === undefined) plan.start.push(spec.name);
-    else if (programText(known) !== programText(spec)) plan.restart.push(spec.name);
+    else if (!isSameProgram(known, spec)) plan.restart.push(spec.name);
     else if (treatmentText(known) !== treatmentText(spec)) plan.adjust.push(spec.name);
     else plan.keep.push(spec.name);
   }
   return { ...plan, stop: before.filter((spec) => !fresh.has(spec.name)).map((spec) => spec.name) };
+}
+
+/** Whether a process can keep running. It cannot if its command names the port of another process, and that port has moved. */
+export function isSameProgram(before: ProcessSpec, after: ProcessSpec): boolean {
+  const hasMoved = (name: string) => {
+    const [old, now] = [before.env[name], after.env[name]];
+    return name.startsWith('CLUSTERCTL_PORT_') && old !== undefined && now !== undefined && old !== now;
+  };
+  return programText(before) === programText(after) && !variablesMentioned(after.command).some(hasMoved);
 }
 
 /**
@@ -34,7 +44,7 @@ export function planReload(before: readonly ProcessSpec[], after: readonly Proce
  * another came or went beside it. It gets the new addresses at its next start. Whether a generated member founds its cluster or joins it, and
  * with whom, matters only until it has data.
  */
-export function programText({ command, cwd, env, tty, generated }: ProcessSpec): string {
+function programText({ command, cwd, env, tty, generated }: ProcessSpec): string {
   const isLeftOut = (name: string) =>
     name === endpointsVariable ||
     name.startsWith('CLUSTERCTL_PORT_') ||

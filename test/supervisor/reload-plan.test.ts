@@ -103,3 +103,11 @@ describe('a reload', () => {
     expect(keepPorts([], plan(['web'])).map((spec) => spec.port)).toEqual([5000]);
   });
 });
+
+it('restarts a process whose command names a port that has moved', () => {
+  const withPort = (port: string) => {
+    const env = { CLUSTERCTL_PORT_DB: port };
+    return [process('web', { command: 'serve $CLUSTERCTL_PORT_DB', env }), process('other', { env })];
+  };
+  expect(planReload(withPort('5000'), withPort('5432'))).toMatchObject({ restart: ['web'], keep: ['other'] });
+});
