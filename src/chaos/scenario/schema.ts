@@ -431,7 +431,9 @@ export const scenarioSchema = z
         .min(1, { error: stepsError })
         .optional()
         .describe('What happens, one after the other. Without steps, the file is for chaos explore'),
-      settle: time('How long the application is watched after the last fault is over (default 5s, more after a long partition)').optional(),
+      settle: time(
+        'How long the application is watched after the last fault is over (default 5s, more after a long partition)',
+      ).optional(),
       expect: z
         .strictObject(finalExpectations, { error: expectError })
         .optional()
