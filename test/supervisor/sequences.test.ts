@@ -5,15 +5,17 @@ import { seededRandom } from '../../src/base/prng.ts';
 import { ok } from '../../src/base/result.ts';
 import type { ControlCommand } from '../../src/supervisor/control/protocol.ts';
 import { withDependencies } from '../../src/supervisor/dependency-order.ts';
-import { isFull } from '../support/sweep.ts';
+import { sweep } from '../support/sweep.ts';
 import { type Entry, instancesOf, PretendRun, type Program } from './pretend-run.ts';
 
 vi.mock('../../src/supervisor/ports/preflight.ts', () => ({ portConflicts: async () => ({ refused: new Map() }) }));
 beforeEach(() => void vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] }));
 afterEach(() => void vi.useRealTimers());
 
+/** `SEQUENCES=10000` tries more. */
+const seedCount = Number(process.env['SEQUENCES'] ?? sweep(2_000));
 const seedsInBatch = 250;
-const batches = Array.from({ length: isFull ? 40 : 1 }, (_, at) => at * seedsInBatch);
+const batches = Array.from({ length: Math.ceil(seedCount / seedsInBatch) }, (_, at) => at * seedsInBatch);
 
 it.each(batches)(
   'runs all that is wanted and able, with current settings, and answers every command (seeds from %i)',
