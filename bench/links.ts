@@ -72,8 +72,11 @@ async function startRun(name: string, tap: 'on' | 'off' | null): Promise<Way & {
   closers.push(() => cluster.close());
   const shown = await execa(resolve('bin/clusterctl'), ['status', '--json'], { env: cluster.env });
   const { pid }: RunStatus = JSON.parse(shown.stdout);
-  const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').trim().split(' ').map(Number);
-  const launchers = children.filter((child) => readFileSync(`/proc/${child}/comm`, 'latin1').startsWith('tap:'));
+  const launchersBelow = (parent: number) =>
+    (readFileSync(`/proc/${parent}/task/${parent}/children`, 'latin1').match(/\d+/g) ?? [])
+      .filter((child) => readFileSync(`/proc/${child}/comm`, 'latin1').startsWith('tap:'))
+      .map(Number);
+  const launchers = launchersBelow(pid).flatMap(launchersBelow);
   const orders = `http://127.0.0.1:${clientPort}/?${tap === 'off' ? '' : `port=${echoPort}`}`;
   return { name, between: tap === null ? [] : [pid, ...launchers], orders, echoPort };
 }

@@ -397,6 +397,7 @@ export class FaultController {
     const stopped = this.#options.processes.all().find((one) => one.name === target && one.isPartlySuspended());
     if (stopped !== undefined) {
       // Somebody has sent SIGSTOP without us.
+      stopped.pids();
       stopped.signal('SIGCONT');
       return ok({ text: `${target} goes on`, faults: [] });
     }

@@ -5,14 +5,14 @@ import { system } from '../base/system/system.ts';
 import type { LinkRule } from './link-backend.ts';
 import { endsOf } from './links.ts';
 import type { FaultProcess } from './processes.ts';
-import type { LauncherFacts } from './tap/launchers.ts';
+import { isComplete, type LauncherFacts } from './tap/launchers.ts';
 
 /** A process at one end of a link. */
 interface End {
   readonly name: string;
   readonly pids: readonly number[];
-  /** Absent unless it runs under the tap. */
-  readonly launcher: LauncherFacts | undefined;
+  /** Empty unless it runs under the tap. The clients of a scenario can have further launchers under its name. */
+  readonly launchers: readonly LauncherFacts[];
 }
 
 /** Returns a clause for each gap. Members speak only TCP, and processes that are down speak nothing. Takes some milliseconds. */
@@ -24,7 +24,7 @@ export function gapsOf(
   const names = endsOf(rules);
   const ends = processes
     .filter(({ name, isEtcd }) => !isEtcd && names.includes(name))
-    .map(({ name, pids }) => ({ name, pids: pids(), launcher: launchers.findLast((one) => one.name === name) }))
+    .map(({ name, pids }) => ({ name, pids: pids(), launchers: launchers.filter((one) => one.name === name) }))
     .filter(({ pids }) => pids.length > 0);
   return [...datagramGaps(rules, ends), ...ends.flatMap((end) => [...unixGaps(end, rules, ends), ...hiddenGaps(end)])];
 }
@@ -32,7 +32,7 @@ export function gapsOf(
 function datagramGaps(rules: readonly LinkRule[], ends: readonly End[]): string[] {
   const isOpen = ({ from, to, cut }: LinkRule) => {
     const both = ends.filter(({ name }) => name === from || name === to);
-    return both.length === 2 && !(cut && both.every(({ launcher }) => launcher?.isComplete));
+    return both.length === 2 && !(cut && both.every(({ launchers }) => isComplete(launchers)));
   };
   const open = new Set(rules.filter(isOpen).map(({ to }) => to));
   const exposed = ends.filter(({ name }) => open.has(name));
@@ -42,16 +42,18 @@ function datagramGaps(rules: readonly LinkRule[], ends: readonly End[]): string[
 }
 
 function unixGaps(server: End, rules: readonly LinkRule[], ends: readonly End[]): string[] {
-  if (server.launcher === undefined) return [];
+  if (server.launchers.length === 0) return [];
   const others = rules.flatMap(({ from, to }) => (from === server.name ? to : to === server.name ? from : []));
   const paths = unixPathsOf(server.pids);
-  return ends.flatMap(({ name, launcher }) => {
-    const path = others.includes(name) ? launcher?.unixPaths.find((one) => paths.has(one)) : undefined;
+  return ends.flatMap(({ name, launchers }) => {
+    const path = others.includes(name)
+      ? launchers.flatMap(({ unixPaths }) => unixPaths).find((one) => paths.has(one))
+      : undefined;
     return path === undefined ? [] : `${name} still reaches ${server.name} at the unix socket ${plainText(path)}`;
   });
 }
 
-function hiddenGaps({ name, pids, launcher }: End): string[] {
-  const hidden = launcher === undefined ? undefined : pids.find(isHidden);
+function hiddenGaps({ name, pids, launchers }: End): string[] {
+  const hidden = launchers.length === 0 ? undefined : pids.find(isHidden);
   return hidden === undefined ? [] : [`the tap cannot see process ${hidden} of ${name}, and may miss its connections`];
 }

@@ -17,13 +17,13 @@ export interface FaultProcess {
   readonly isWanted: boolean;
   /** Whether a fault has killed or stopped it since its last start. */
   readonly wasEndedByFault: boolean;
-  /** Returns whether the kernel has suspended its process group, or null on systems that cannot tell. */
+  /** Returns whether the kernel has suspended all that a pause or `pids` has last found, or null on systems that cannot tell. */
   isSuspended(): boolean | null;
   /** Returns whether any process of its group is suspended, which the supervisor shows as paused. */
   isPartlySuspended(): boolean;
-  /** Sends a signal to its process group. The supervisor does not show the process as paused then. */
+  /** Sends a signal to its group, and to what `pids` has last found. The supervisor does not show the process as paused then. */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void;
-  /** Returns the ids of all processes in its group. */
+  /** Returns the ids of all its processes, also of daemons and of children in other sessions. Takes some milliseconds. */
   pids(): readonly number[];
   /** Returns the names of the processes that it waits for when it is started, directly or indirectly. */
   needs(): ReadonlySet<string>;

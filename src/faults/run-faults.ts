@@ -9,10 +9,9 @@ import { leadersIn } from '../supervisor/observe/cluster-progress.ts';
 import { isEtcd, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
-import { trySignal } from '../supervisor/process/alive.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { isWanted } from '../supervisor/process/process-status.ts';
-import { isGroupPartlySuspended, isGroupSuspended, pidsOfGroup } from '../supervisor/process/scan.ts';
+import { isGroupPartlySuspended } from '../supervisor/process/scan.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { AdminBackend } from './admin-backend.ts';
 import type { ClusterFabric } from './cluster-fabric.ts';
@@ -192,10 +191,10 @@ class SupervisedFaultProcesses implements FaultProcesses {
       paused: process.paused,
       isWanted: isWanted(process),
       wasEndedByFault: this.#endedAt.get(process) === process.starts,
-      isSuspended: () => isGroupSuspended(process.pid),
+      isSuspended: () => (process.group === null ? false : process.group.isSuspended()),
       isPartlySuspended: () => isGroupPartlySuspended(process.pid),
-      signal: (signal) => void trySignal(-process.pid, signal),
-      pids: () => pidsOfGroup(process.pid),
+      signal: (signal) => process.group?.signalParts(signal),
+      pids: () => (process.over ? [] : (process.group?.findParts() ?? [])),
       needs: () => needs(process.spec.name),
       starts: process.starts,
       isEtcd: process.spec.endpoint !== null,
@@ -209,6 +208,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
   async kill(name: string): Promise<void> {
     const process = this.#find(name);
     this.#noteEnd(process);
+    noteParts(process);
     process?.kill();
     await process?.until(() => process.over);
   }
@@ -216,6 +216,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
   async control(command: 'start' | 'stop' | 'restart', name: string): Promise<Outcome> {
     const process = this.#find(name);
     if (command === 'stop') this.#noteEnd(process);
+    if (command !== 'start') noteParts(process);
     const isDoubtful = command === 'restart' && process?.state.type === 'running' && this.#standIns.isSuspect(name);
     return isDoubtful ? this.#restartSuspect(name) : this.#execute(command, name);
   }
@@ -247,6 +248,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
   }
 
   async rollingRestart(names: readonly string[]): Promise<Outcome> {
+    for (const name of names) noteParts(this.#find(name));
     const done = await this.#supervisor.execute({ command: 'rolling-restart', names });
     return done.ok ? success : done;
   }
@@ -270,4 +272,9 @@ class SupervisedFaultProcesses implements FaultProcesses {
   #find(name: string): SupervisedProcess | undefined {
     return this.#supervisor.processes.find(({ spec }) => spec.name === name);
   }
+}
+
+/** Call this before a process is ended: some children are known only by their parent. Members have none, and `kill all` must be swift. */
+function noteParts(process: SupervisedProcess | undefined): void {
+  if (process?.state.type === 'running' && process.spec.endpoint === null) process.group?.findParts();
 }

@@ -14,7 +14,6 @@ import { addressesMax, Tap } from '../../src/faults/tap/tap.ts';
 import { isAlive } from '../../src/supervisor/process/alive.ts';
 import { type ProcessGroup, type Streams, startGroup } from '../../src/supervisor/process/group.ts';
 import { loadTerminals, usualSize } from '../../src/supervisor/process/on-terminal.ts';
-import { isGroupSuspended, pidsOfGroup } from '../../src/supervisor/process/scan.ts';
 import { watchListeners, whyNoTap } from '../support/tap.ts';
 import { settled, until } from '../support/until.ts';
 
@@ -249,9 +248,9 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
     const { id } = web.group;
     await until(() => web.text === `${id}\n`);
     const [, launcher, , session] = readFileSync(`/proc/${id}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
-    expect([Number(session), pidsOfGroup(id).includes(Number(launcher))]).toEqual([id, false]);
+    expect([Number(session), web.group.findParts().includes(Number(launcher))]).toEqual([id, false]);
     web.group.pause();
-    await until(() => isGroupSuspended(id));
+    await until(() => web.group.isSuspended());
     web.group.signal('SIGTERM');
     expect([await web.result(), web.text, isAlive(Number(launcher))]).toEqual([3, `${id}\nonce\n`, false]);
   });

@@ -47,7 +47,6 @@ it.each([
 
 it.each([
   ['loss 5% --member db', /^loss needs Raft messages/],
-  ['partition --isolate db --mode drop', /^--mode drop needs Raft messages/],
   ['delay 1s --member db --messages MsgApp', /^--messages needs Raft messages/],
   ['partition --isolate etcd1 --mode refuse', /use --mode reset$/],
   ['partition --link client=db', /^client and db have no link/],
@@ -61,6 +60,31 @@ it.each([
   expect(planned(words)).toMatch(reason);
 });
 
+function planOf(words: string, among: readonly ProcessView[] = views) {
+  const command = parseFault(words.split(' '));
+  if (!command.ok || !isInjection(command.value)) throw new Error(`${words} is no fault`);
+  return planFault(command.value, among, { below: () => 0 });
+}
+
+it.each([
+  ['', ['hold', 'drop']],
+  [' --mode hold', ['hold', 'hold']],
+  [' --mode drop', ['drop', 'drop']],
+])('partition%s treats Raft messages and packets as %s', (flag, modes) => {
+  expect(planOf(`partition --link etcd1>etcd2,db>etcd1${flag}`)).toMatchObject({
+    value: { links: modes.map((mode) => ({ mode })) },
+  });
+});
+
+it('says so if used-by: has to choose among several members', () => {
+  const doubt = expect.stringContaining('web.1 uses several members (etcd2, etcd1)');
+  expect(planOf('pause used-by:web.1')).toMatchObject({ value: { text: doubt, doubt } });
+  const loyal = view('app', [], { relay: { servers: members, used: ['db', 'etcd1'] } });
+  expect(planOf('pause used-by:app', [...views, loyal])).toMatchObject({
+    value: { text: 'etcd1 is paused (SIGSTOP)' },
+  });
+});
+
 const tapped = (name: string, member: ProcessView['member'] = null) =>
   view(name, [], { member, relay: { servers: ['etcd1', 'etcd2', 'web', 'db'], used: [], isTapped: true } });
 const realMembers = members.map((name) => tapped(name, { cluster: 'c', leads: name === 'etcd1' }));
@@ -68,9 +92,7 @@ const bundledMembers = views.slice(0, 2);
 
 /** Shows a link of the relay as `a~b`, and any other as `a>b`. */
 function routes(words: string, among: readonly ProcessView[]): string {
-  const command = parseFault(words.split(' '));
-  if (!command.ok || !isInjection(command.value)) throw new Error(`${words} is no fault`);
-  const plan = planFault(command.value, among, { below: () => 0 });
+  const plan = planOf(words, among);
   if (!plan.ok) return plan.error;
   return (plan.value.links ?? []).map(({ from, to, isRelayed }) => `${from}${isRelayed ? '~' : '>'}${to}`).join(' ');
 }

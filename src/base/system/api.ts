@@ -12,6 +12,8 @@ export interface System {
   processes(): ProcessTable;
   /** Like `processes`, but with their environments, and without waiting for a program in the event loop. */
   environments(): Promise<EnvironmentTable>;
+  /** The same for callers that cannot wait. On macOS this blocks while `ps` runs. */
+  environmentsNow(): EnvironmentTable;
   /** Returns what a descriptor of a process refers to, such as `socket:[42]`. Empty if it is closed, or if the system does not tell. */
   openFile(pid: number, descriptor: number): string;
   /** Kills a process and its descendants, including those in other sessions. Never rejects. */

@@ -20,6 +20,7 @@ export const linux: System = {
   isZombie: (pid) => /\) Z [^)]*$/.test(readProc(`${pid}/stat`) ?? ''),
   processes: () => table,
   environments: async () => table,
+  environmentsNow: () => table,
   openFile,
   killTree,
   searchScript,

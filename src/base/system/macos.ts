@@ -13,6 +13,8 @@ import { type ListedProcess, parseLsof, parsePs, psColumns } from './listings.ts
 
 const ps = '/bin/ps';
 const lsof = '/usr/sbin/lsof';
+/** ps prints the environment behind the command, but not that of Apple's own programs. */
+const withEnvironments = ['-axEww', ...psColumns, '-o', 'command='];
 /** The output may have thousands of processes with their environments. A program that takes longer than the time-out is stuck. */
 const listing = {
   env: { LC_ALL: 'C', TZ: 'UTC' },
@@ -32,7 +34,8 @@ export const macos: System = {
   status: (pid) => parsePs(outputOf(ps, ['-p', String(pid), ...psColumns])).get(pid) ?? null,
   isZombie: () => false, // launchd reaps orphans at once
   processes,
-  environments,
+  environments: async () => environmentsIn(await laterOutputOf(ps, withEnvironments)),
+  environmentsNow: () => environmentsIn(outputOf(ps, withEnvironments)),
   openFile: () => '',
   killTree,
   searchScript,
@@ -64,9 +67,8 @@ function processes(): ProcessTable {
   };
 }
 
-/** ps prints the environment behind the command, but not that of Apple's own programs. */
-async function environments(): Promise<EnvironmentTable> {
-  const listed = parsePs(await laterOutputOf(ps, ['-axEww', ...psColumns, '-o', 'command=']));
+function environmentsIn(output: string): EnvironmentTable {
+  const listed = parsePs(output);
   return {
     ids: () => [...listed.keys()],
     status: (pid) => listed.get(pid) ?? null,

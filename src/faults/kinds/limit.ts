@@ -156,11 +156,12 @@ export function limiting(command: LimitCommand, tools: FaultTools, limits: SoftL
   };
   /** Gives each process the limit that `limitOf` returns, if any. */
   const change = (pids: readonly number[], limitOf: (pid: number) => string | undefined) => {
+    const own = new Set(living());
     const changeOne = async (pid: number) => {
       const wanted = limitOf(pid);
-      if (wanted === undefined || !living().includes(pid)) return success;
+      if (wanted === undefined || !own.has(pid)) return success;
       const set = await limits.set(pid, limit, wanted);
-      return living().includes(pid) ? set : success;
+      return set.ok || living().includes(pid) ? set : success;
     };
     return Promise.all(pids.map((pid) => limits.turns.take(() => changeOne(pid))));
   };

@@ -15,6 +15,8 @@ interface ThrottleCommand extends CommandOn<'throttle'> {
 
 /** The time in which a process runs once and stands still once. */
 const periodMs = 50;
+/** Looking for new children outside of the process group takes some milliseconds, so it is done once in this many periods. */
+const searchPeriods = 10;
 /** How long a process may take to stand still. */
 const timeoutMs = 5000;
 
@@ -60,7 +62,8 @@ function throttling({ target, share }: ThrottleCommand, tools: FaultTools): Step
     if (process.state === 'running' || signal === 'SIGCONT') process.signal(signal);
   };
   const goOn = async (over: AbortSignal) => {
-    while (!over.aborted) {
+    for (let period = 1; !over.aborted; period++) {
+      if (period % searchPeriods === 0) findProcess(target, tools)?.pids();
       send('SIGSTOP');
       await pause(periodMs * (1 - share), over);
       send('SIGCONT');
@@ -72,6 +75,7 @@ function throttling({ target, share }: ThrottleCommand, tools: FaultTools): Step
   return {
     async begin(over) {
       const process = processCalled(target, tools);
+      process.pids();
       process.signal('SIGSTOP');
       // On a busy machine, a thread may have to wait for its turn before it takes the signal.
       const isSuspended = await pollUntil(() => process.isSuspended() !== false, { timeoutMs, signal: over });

@@ -2,6 +2,7 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { parentPort } from 'node:worker_threads';
 import { invariant } from '../../base/assert.ts';
+import { isComplete } from '../tap/launchers.ts';
 import { Tap } from '../tap/tap.ts';
 import { Channel } from './channel.ts';
 import type { ProxyCommands, SupervisorCommands } from './commands.ts';
@@ -45,7 +46,7 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     openTap: () => tap.open(),
     launchers: () => tap.launchers.facts,
     openFirewall(program) {
-      const ignoresMute = (name: string) => tap.launchers.facts.some((one) => one.name === name && one.isComplete);
+      const ignoresMute = (name: string) => isComplete(tap.launchers.facts.filter((one) => one.name === name));
       proxy.dropping = { firewall: new Firewall(program), ignoresMute, onFailed: report };
     },
     async close() {

@@ -35,6 +35,11 @@ const answerMs = 5_000;
 /** Further unix sockets of one process are not remembered. */
 const unixPathsMax = 1_024;
 
+/** Whether the present cuts apply to all sockets of the process that has these launchers. */
+export function isComplete(launchers: readonly LauncherFacts[]): boolean {
+  return launchers.length > 0 && launchers.every((one) => one.isComplete);
+}
+
 export class Launchers {
   readonly #all = new Set<Launcher>();
   #cuts: readonly Link[] = [];

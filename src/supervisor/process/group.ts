@@ -4,6 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { errnoCode } from '../../base/go/errno.ts';
+import type { ProcessStatus, ProcessTable } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { trySignal } from './alive.ts';
@@ -12,6 +13,7 @@ import type { GroupLeader, TerminalSize } from './leader.ts';
 import type { Exit, Signal } from './machine.ts';
 import { startOnPipes } from './on-pipes.ts';
 import { startOnTerminal, type TerminalLeader } from './on-terminal.ts';
+import { partsOf, type RunningInstance } from './parts.ts';
 import type { Pipes } from './pipes.ts';
 import { groupExists, type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
 import type { ProcessSpec } from './spec.ts';
@@ -19,6 +21,12 @@ import type { ProcessSpec } from './spec.ts';
 /** The explanation of the system error E2BIG. */
 const tooLong =
   'its command and variables are longer than the system takes (on Linux 128 KiB each, 2 MiB together): put long values into files';
+
+/** A pause looks this often for processes that were started while it was suspending the others. */
+const pauseRoundsMax = 10;
+
+/** By what the orphans of an instance are recognised. */
+type Origin = Pick<RunningInstance, 'tag' | 'launcherId'>;
 
 /** Adds the tag that marks everything which the process starts. A supervisor inside another one adds to the tag of that. */
 export function taggedEnvironment(env: ProcessSpec['env'], tag: string): ProcessSpec['env'] {
@@ -38,16 +46,24 @@ export function startGroup(
 ): ProcessGroup | null {
   const { cwd, launcher } = program;
   const idOf = ({ pid }: { readonly pid: number }) => (launcher === undefined ? pid : commandOf(pid));
+  const tag = env[tagVariable]?.split('/').at(-1) ?? '';
+  const originOf = ({ pid }: { readonly pid: number }) => ({ tag, launcherId: launcher === undefined ? null : pid });
   try {
     if ('terminal' in streams) {
       const leader = startOnTerminal(program, env, streams.terminal);
-      return new ProcessGroup(leader, idOf(leader), leader, []);
+      return new ProcessGroup(leader, idOf(leader), leader, [], originOf(leader));
     }
     const { pipes } = streams;
     const leader = startOnPipes(program, env, pipes, (error) => failed(exitOf(error, cwd)));
     if (leader === null) return null;
     // The sockets are looked up before the process can choose other outputs.
-    return new ProcessGroup(leader, idOf(leader), null, pipes === null ? outputsOf(leader.pid) : [pipes.id]);
+    return new ProcessGroup(
+      leader,
+      idOf(leader),
+      null,
+      pipes === null ? outputsOf(leader.pid) : [pipes.id],
+      originOf(leader),
+    );
   } catch (error) {
     failed(exitOf(error, cwd));
     return null;
@@ -72,13 +88,24 @@ export class ProcessGroup {
   readonly outputs: readonly string[];
   /** The processes that had left the group at the last survey. */
   #strays: readonly number[] = [];
+  /** Null if the group has no process. */
+  readonly #origin: Origin | null;
+  /** What `findParts` has last found. */
+  #parts: ReadonlyMap<number, ProcessStatus> = new Map();
   #paused = false;
   /** The daemon that the leader has started, which gets all signals as well. */
   #daemon: number | null = null;
   /** The group has no member any more, so the system may give its id to another one. */
   #isGone = false;
 
-  constructor(leader: GroupLeader, id: number, terminal: TerminalLeader | null, outputs: readonly string[]) {
+  constructor(
+    leader: GroupLeader,
+    id: number,
+    terminal: TerminalLeader | null,
+    outputs: readonly string[],
+    origin: Origin | null = null,
+  ) {
+    this.#origin = origin;
     this.id = id;
     this.leader = leader;
     this.terminal = terminal;
@@ -107,18 +134,65 @@ export class ProcessGroup {
     return this.#paused;
   }
 
+  /**
+   * Returns the ids of all processes of the instance, also of those that have left the group. They are remembered for `signalParts`, and
+   * end with the instance. This reads all processes of the machine.
+   */
+  findParts(): readonly number[] {
+    if (this.#origin === null) return [];
+    const table = system.environmentsNow();
+    const known = [...this.#livingOutsiders(table), ...(this.#daemon === null ? [] : [this.#daemon])];
+    this.#parts = partsOf(
+      { ...this.#origin, groupId: this.#isGone ? 0 : this.id, outputs: this.outputs, known },
+      table,
+    );
+    return [...this.#parts.keys()];
+  }
+
+  /** Sends a signal to the group, and to the other processes that `findParts` has just found. */
+  signalParts(signal: 'SIGSTOP' | 'SIGCONT'): void {
+    this.#send(signal);
+    for (const [pid, { groupId }] of this.#parts) if (groupId !== this.id) trySignal(pid, signal);
+  }
+
+  /** Returns whether the kernel has suspended all that `findParts` has found, or null if the system does not tell. */
+  isSuspended(): boolean | null {
+    const table = system.processes();
+    const living = [...this.#parts.keys()].flatMap((pid) => table.status(pid) ?? []);
+    return table.ids().length === 0 ? null : living.length > 0 && living.every(({ isSuspended }) => isSuspended);
+  }
+
+  /** Returns the remembered parts outside of the group whose ids have not gone to other processes. */
+  #livingOutsiders(table: Pick<ProcessTable, 'status'> = system.processes()): readonly number[] {
+    return [...this.#parts].flatMap(([pid, { groupId, startedAt }]) =>
+      groupId !== this.id && table.status(pid)?.startedAt === startedAt ? pid : [],
+    );
+  }
+
+  /** Suspends all processes of the instance. */
   pause(): void {
     this.#paused = true;
     this.#send('SIGSTOP');
+    const told = new Set<number>();
+    for (let round = 0; round < pauseRoundsMax; round++) {
+      const fresh = this.findParts().filter((pid) => this.#parts.get(pid)?.groupId !== this.id && !told.has(pid));
+      if (fresh.length === 0) return;
+      this.signalParts('SIGSTOP');
+      for (const pid of fresh) told.add(pid);
+    }
   }
 
   resume(): void {
-    if (this.#paused) this.#send('SIGCONT');
+    if (!this.#paused) return;
     this.#paused = false;
+    // The children come first, or their parents could notice that they are suspended.
+    for (const pid of this.#livingOutsiders().toReversed()) trySignal(pid, 'SIGCONT');
+    this.#send('SIGCONT');
   }
 
   signal(signal: Signal): void {
     this.#send(signal);
+    if (signal === 'SIGKILL') for (const pid of this.#livingOutsiders()) trySignal(pid, signal);
     this.resume(); // a suspended process reacts to no signal but SIGKILL
   }
 
@@ -141,8 +215,8 @@ export class ProcessGroup {
   /** Finds what is left of the instance with this tag. */
   async survey(scan: ProcessScan, tag: string): Promise<Leftovers> {
     const leftovers = await scan.leftovers({ groupId: this.id, tag, outputs: this.outputs });
-    this.#strays = leftovers.strays;
-    return this.#isGone ? { ...leftovers, group: false } : leftovers;
+    this.#strays = [...new Set([...leftovers.strays, ...this.#livingOutsiders()])];
+    return { group: leftovers.group && !this.#isGone, strays: this.#strays };
   }
 
   /** Names the group, and the processes that had left it at the last survey. */

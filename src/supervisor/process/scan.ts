@@ -96,7 +96,7 @@ interface Found {
 /** Finds the processes of the instances. `bare` are living processes without an environment; those in `knownBare` are not checked again. */
 function taggedProcesses(
   table: EnvironmentTable,
-  requests: readonly Request[],
+  requests: readonly Instance[],
   knownBare: ReadonlySet<number>,
 ): { readonly found: ReadonlyMap<string, readonly Found[]>; readonly bare: ReadonlySet<number> } {
   const bare = new Set<number>();
@@ -131,15 +131,9 @@ export function outputsOf(pid: number): string[] {
   return [...new Set(outputs)];
 }
 
-/** Returns the ids of the living processes of a group. */
-export function pidsOfGroup(groupId: number): readonly number[] {
-  return [...(membersOf(system.processes(), groupId)?.keys() ?? [])];
-}
-
-/** Returns true if every living process of a group is suspended, and null if the system does not tell. */
-export function isGroupSuspended(groupId: number): boolean | null {
-  const members = membersOf(system.processes(), groupId);
-  return members === null ? null : members.size > 0 && [...members.values()].every((one) => one.isSuspended);
+/** Returns the processes that have the tag or an output of the instance. */
+export function carriersOf(instance: Instance, table: EnvironmentTable): readonly number[] {
+  return (taggedProcesses(table, [instance], new Set()).found.get(instance.tag) ?? []).map(({ pid }) => pid);
 }
 
 /** Returns whether any process of a group is suspended. False if the system does not tell. */

@@ -1,0 +1,36 @@
+/** Finds all processes that a running instance consists of, so that a fault can hit the whole of it. */
+import type { EnvironmentTable, ProcessStatus } from '../../base/system/api.ts';
+import { carriersOf, type Instance } from './scan.ts';
+
+export interface RunningInstance extends Instance {
+  /** Its daemon, and what has belonged to it earlier. */
+  readonly known: readonly number[];
+  /** The group of its launcher, which adopts its orphans but is no part of it. Null if it has none. */
+  readonly launcherId: number | null;
+}
+
+/** Returns the members of its group, its orphans, and all their descendants, in whichever session. */
+export function partsOf(instance: RunningInstance, table: EnvironmentTable): Map<number, ProcessStatus> {
+  const { groupId, launcherId, known } = instance;
+  const all = new Map<number, ProcessStatus>();
+  const children = new Map<number, number[]>();
+  for (const pid of table.ids()) {
+    const status = pid === process.pid ? null : table.status(pid);
+    if (status === null) continue;
+    all.set(pid, status);
+    if (!children.has(status.parentId)) children.set(status.parentId, []);
+    children.get(status.parentId)?.push(pid);
+  }
+  const withDescendants = (roots: readonly number[]) => {
+    const tree = new Set(roots);
+    for (const pid of tree) for (const child of children.get(pid) ?? []) tree.add(child);
+    return tree;
+  };
+  // Ready checks carry the tag too. Unlike orphans they are below the supervisor, unless that is the first process of a container.
+  const ours = withDescendants(process.pid === 1 ? [] : [process.pid]);
+  const orphans = carriersOf(instance, { ...table, ids: () => [...all.keys()].filter((pid) => !ours.has(pid)) });
+  const groups = new Set([groupId, launcherId, ...known]);
+  const members = [...all].flatMap(([pid, status]) => (status.groupId > 0 && groups.has(status.groupId) ? pid : []));
+  const parts = withDescendants([...members, ...known, ...orphans]);
+  return new Map([...all].filter(([pid, status]) => parts.has(pid) && status.groupId !== launcherId));
+}
