@@ -8,6 +8,8 @@ export interface System {
   status(pid: number): ProcessStatus | null;
   /** Returns true for a process that has ended, and that nobody is going to reap soon. It is cheap enough for polling. */
   isZombie(pid: number): boolean;
+  /** Returns what a process runs. On macOS this blocks while `ps` runs. */
+  program(pid: number): RunningProgram;
   /** Returns a table for one look at the processes. On macOS its first use blocks while `ps` runs. */
   processes(): ProcessTable;
   /** Like `processes`, but with their environments, and without waiting for a program in the event loop. */
@@ -59,6 +61,13 @@ export interface ProcessStatus {
   /** A text that tells the process from a later one with the same id. */
   readonly startedAt: string;
   readonly cpuSeconds: number;
+}
+
+export interface RunningProgram {
+  /** Its words, with blanks between them. Empty if the process has ended. */
+  readonly command: string;
+  /** Whether it has a handler for the signal with this number. Null if the system does not tell. */
+  catches(signal: number): boolean | null;
 }
 
 export interface ProcessTable {

@@ -18,6 +18,13 @@ export const linux: System = {
   status,
   // In a container whose first process does not reap its children, every orphan stays as a zombie.
   isZombie: (pid) => /\) Z [^)]*$/.test(readProc(`${pid}/stat`) ?? ''),
+  program: (pid) => ({
+    command: (readProc(`${pid}/cmdline`) ?? '').replaceAll('\0', ' '),
+    catches(signal) {
+      const [, mask] = /^SigCgt:\s+([\da-f]+)$/m.exec(readProc(`${pid}/status`) ?? '') ?? [];
+      return mask === undefined ? null : ((BigInt(`0x${mask}`) >> BigInt(signal - 1)) & 1n) === 1n;
+    },
+  }),
   processes: () => table,
   environments: async () => table,
   environmentsNow: () => table,

@@ -33,6 +33,7 @@ export const macos: System = {
   name: 'macOS',
   status: (pid) => parsePs(outputOf(ps, ['-p', String(pid), ...psColumns])).get(pid) ?? null,
   isZombie: () => false, // launchd reaps orphans at once
+  program: (pid) => ({ command: outputOf(ps, ['-ww', '-p', String(pid), '-o', 'command=']), catches: () => null }),
   processes,
   environments: async () => environmentsIn(await laterOutputOf(ps, withEnvironments)),
   environmentsNow: () => environmentsIn(outputOf(ps, withEnvironments)),

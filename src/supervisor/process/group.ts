@@ -8,6 +8,7 @@ import type { ProcessStatus, ProcessTable } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import { reasonOf } from '../../base/thrown.ts';
 import { trySignal } from './alive.ts';
+import { receiversOf } from './behind-shell.ts';
 import { commandOf, type Program } from './launcher.ts';
 import type { GroupLeader, TerminalSize } from './leader.ts';
 import type { Exit, Signal } from './machine.ts';
@@ -196,9 +197,9 @@ export class ProcessGroup {
     this.resume(); // a suspended process reacts to no signal but SIGKILL
   }
 
-  /** Sends a signal to the daemon or the leader alone. */
+  /** Sends a signal to the daemon or the leader alone, or to the program behind a leader that is a shell. */
   signalFirst(signal: Signal): void {
-    if (this.#daemon !== null || !this.#isGone) trySignal(this.pid, signal);
+    if (this.#daemon !== null || !this.#isGone) for (const pid of receiversOf(this.pid, signal)) trySignal(pid, signal);
   }
 
   #send(signal: NodeJS.Signals): void {
