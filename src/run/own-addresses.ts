@@ -16,9 +16,12 @@ export function seenBy(caller: string, specs: readonly ProcessSpec[], ports: Rel
     specs.map(async (spec) => {
       const { name: server, port, endpoint } = spec;
       if (server === caller) return spec;
+      const relayed = (real: number) => ports.portFor({ caller, server }, { host: 'localhost', port: real });
+      const named = Object.entries(spec.ports ?? {}).map(async ([key, real]) => [key, await relayed(real)] as const);
       return {
         ...spec,
-        port: port === null ? null : await ports.portFor({ caller, server }, { host: 'localhost', port }),
+        ports: Object.fromEntries(await Promise.all(named)),
+        port: port === null ? null : await relayed(port),
         endpoint: endpoint && { ...endpoint, url: await relayedUrl(caller, server, endpoint.url, ports) },
       };
     }),

@@ -94,7 +94,7 @@ it('resets the connections of a process, but never those of its ready check', as
 
 it('turns the relay on for a scenario, and says why a process that does not use it shows no effect', async () => {
   const { all, exitCode } = await clusterctl('chaos', 'run', 'cut.yaml');
-  expect(all).toMatch(/cut: web and db for 5s \(after \d+ ms\)/);
+  expect(all).toMatch(/cut: web and db for 5s(?:; no packet is dropped .*)? \(after \d+ ms\)/);
   expect(all).toContain('no connection on these links has passed the relay');
   expect(exitCode).toBe(3);
 });

@@ -19,22 +19,8 @@ import { settled, until } from '../support/until.ts';
 
 const source = fileURLToPath(new URL('../../src/faults/tap/tap.c', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'clusterctl-tap-test-'));
-const [program, likeDocker] = [join(folder, 'tap'), join(folder, 'like-docker')];
+const [program, otherKernel] = [join(folder, 'tap'), join(folder, 'other-kernel')];
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-
-/** Runs its arguments under a filter that refuses pidfd_getfd, as Docker's does. */
-const likeDockerSource = `#include <errno.h>
-#include <linux/filter.h>
-#include <linux/seccomp.h>
-#include <sys/prctl.h>
-#include <sys/syscall.h>
-#include <unistd.h>
-int main(int count, char **words) {
-  struct sock_filter code[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0), BPF_JUMP(BPF_JMP | BPF_JEQ, SYS_pidfd_getfd, 0, 1),
-    BPF_STMT(BPF_RET, SECCOMP_RET_ERRNO | EPERM), BPF_STMT(BPF_RET, SECCOMP_RET_ALLOW)};
-  prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);
-  return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){4, code}) || execv(words[1], words + 1);
-}`;
 
 /** Listens on all addresses, prints its port and then what each connection has sent, and echoes that. */
 const server = `const server = net.createServer((s) => s.on('error', () => {}).on('data', (text) => { console.log('got ' + text); s.write(text); }));
@@ -96,7 +82,7 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       source,
       source.replace('tap.c', 'tap-cuts.c'),
     ]);
-    await execa('cc', ['-o', likeDocker, '-x', 'c', '-'], { input: likeDockerSource });
+    await execa('cc', ['-o', otherKernel, join(import.meta.dirname, '../testdata/links/other-kernel.c')]);
   });
 
   beforeEach(async () => {
@@ -120,7 +106,7 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
 
   describe.each([
     ['borrows', []],
-    ['replaces', [likeDocker]],
+    ['replaces', [otherKernel, 'docker']],
   ])('where it %s sockets', (way, words) => {
     beforeEach(() => {
       wrapper = words;
@@ -195,6 +181,21 @@ describe.skipIf(whyNoTap !== null)(`the launcher${whyNoTap ?? ''}`, () => {
       u.connect(${dbPort}, '127.0.0.1', () => { console.log(u.remoteAddress().port === ${dbPort}); u.close(); });`;
     expect(await outputOf('web', node(script))).toBe('true\ntrue');
     expect(calls()).toEqual([]);
+  });
+
+  it('lets datagrams flow again when the relay dies during a cut', async () => {
+    const receiver = `const u = dgram.createSocket('udp4', (text) => console.log('got ' + text));
+      u.bind(0, '127.0.0.1', () => console.log(u.address().port))`;
+    const { db, port } = await startDb(node(receiver));
+    await tap.launchers.setCuts([{ from: 'web', to: 'db' }]);
+    start(
+      'web',
+      node(`const u = dgram.createSocket('udp4'); setInterval(() => u.send('hello', ${port}, '127.0.0.1'), 20)`),
+    );
+    await until(async () => (await tap.launchers.hitCuts()).length > 0, { everyMs: 20 });
+    expect(db.text).toBe(`${port}\n`);
+    tap.close();
+    await until(() => db.text.includes('got hello'));
   });
 
   it('lets a call go ahead with a warning when the relay dies before it answers', async () => {

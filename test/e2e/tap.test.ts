@@ -59,7 +59,8 @@ describe.skipIf(whyNoTap !== null)(`a run under the tap${whyNoTap ?? ''}`, () =>
     ['--halves a,c --mode refuse', 'ac bd ca db'],
     ['--bridge a --mode reset', 'ab ac ad ba bc ca cb da'],
     ['--ring', 'ab ad ba bc cb cd da dc'],
-    ['--link a>b,c=d', 'ac ad ba bc bd ca cb da db'],
+    ['--link a>b,c=d', 'ac ad bc bd ca cb da db'], // a handshake needs both directions
+    ['--link a>b,c=d --mode hold', 'ac ad ba bc bd ca cb da db'],
   ])('partition %s leaves %s', async (how, left) => {
     await run.inject('partition', ...how.split(' '));
     const cutMs = Date.now();
