@@ -1,6 +1,6 @@
 /** Finds what a fault on the relay's links leaves untouched, so that the fault can say it. */
 import { plainText } from '../base/plain-text.ts';
-import { isHidden, unixPathsOf } from '../base/system/proc.ts';
+import { filesOf, isHidden, udpSockets, unixPathsOf } from '../base/system/proc.ts';
 import { system } from '../base/system/system.ts';
 import type { LinkRule } from './link-backend.ts';
 import { endsOf } from './links.ts';
@@ -26,7 +26,11 @@ export function gapsOf(
     .filter(({ name, isEtcd }) => !isEtcd && names.includes(name))
     .map(({ name, pids }) => ({ name, pids: pids(), launchers: launchers.filter((one) => one.name === name) }))
     .filter(({ pids }) => pids.length > 0);
-  return [...datagramGaps(rules, ends), ...ends.flatMap((end) => [...unixGaps(end, rules, ends), ...hiddenGaps(end)])];
+  return [
+    ...datagramGaps(rules, ends),
+    ...multicastGaps(rules, ends),
+    ...ends.flatMap((end) => [...unixGaps(end, rules, ends), ...hiddenGaps(end)]),
+  ];
 }
 
 function datagramGaps(rules: readonly LinkRule[], ends: readonly End[]): string[] {
@@ -39,6 +43,18 @@ function datagramGaps(rules: readonly LinkRule[], ends: readonly End[]): string[
   const users = system.udpUsers(exposed.flatMap(({ pids }) => pids));
   const receivers = exposed.filter(({ pids }) => pids.some((pid) => users.includes(pid)));
   return receivers.length === 0 ? [] : [`UDP to ${receivers.map(({ name }) => name).join(', ')} is not hit`];
+}
+
+/** The kernel does not tell which sockets are in a group. But those of one group on one machine are bound to the same address. */
+function multicastGaps(rules: readonly LinkRule[], ends: readonly End[]): string[] {
+  const tapped = ends.filter(({ launchers }) => launchers.length > 0);
+  const owners = new Map(tapped.flatMap(({ name, pids }) => pids.flatMap(filesOf).map((file) => [file, name])));
+  const sockets = udpSockets().filter(({ file }) => owners.has(file));
+  const bound = new Set(sockets.map(({ file, local }) => `${owners.get(file)} ${local}`));
+  const shared = sockets.find(({ file, local }) =>
+    rules.some(({ from, to }) => to === owners.get(file) && bound.has(`${from} ${local}`)),
+  );
+  return shared === undefined ? [] : [`multicast and broadcast to UDP port ${shared.localPort} are not hit`];
 }
 
 function unixGaps(server: End, rules: readonly LinkRule[], ends: readonly End[]): string[] {

@@ -85,7 +85,7 @@ function portHolder(port: number): PortHolder | null {
 }
 
 function connections(pids: readonly number[]): Connection[] {
-  const sockets = new Map(tcpSockets('established').map(({ file, ...ports }) => [file, ports]));
+  const sockets = new Map(tcpSockets('established').map(({ file, local, ...ports }) => [file, ports]));
   return pids.flatMap((pid) =>
     filesOf(pid).flatMap((file) => {
       const ports = sockets.get(file);

@@ -11,6 +11,8 @@ const socketStates = { established: '01', connecting: '02', listening: '0A' } as
 interface InetSocket {
   /** What a descriptor of the socket refers to, such as `socket:[42]`. */
   readonly file: string;
+  /** The host and the port, in the kernel's notation. */
+  readonly local: string;
   readonly localPort: number;
   readonly remotePort: number;
 }
@@ -88,7 +90,7 @@ function inetSockets(protocol: string, state?: string): InetSocket[] {
     .flatMap((line) => {
       const [, local = '', remote = '', found, , , , , , inode] = line.trim().split(/\s+/);
       if (state !== undefined && found !== state) return [];
-      return { file: `socket:[${inode}]`, localPort: portOf(local), remotePort: portOf(remote) };
+      return { file: `socket:[${inode}]`, local, localPort: portOf(local), remotePort: portOf(remote) };
     });
 }
 
