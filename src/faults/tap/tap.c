@@ -104,6 +104,10 @@ static bool is_loopback(Host host) {
   return host.family == AF_INET ? host.bytes[0] == 127 : memcmp(host.bytes, &in6addr_loopback, 16) == 0;
 }
 
+static bool is_any(Host host) {
+  return memcmp(host.bytes, &in6addr_any, host.size) == 0;
+}
+
 static void set_loopback(Host host) {
   memcpy(host.bytes, host.family == AF_INET ? (const void *)"\177\0\0\1" : &in6addr_loopback, host.size);
 }
@@ -255,12 +259,11 @@ static ino_t inspect(struct seccomp_notif *call, Address *to) {
   if (got != (ssize_t)size || (to->any.sa_family != AF_INET && to->any.sa_family != AF_INET6)) return 0;
   if (to->any.sa_family == AF_INET6 && size < offsetof(struct sockaddr_in6, sin6_scope_id)) return 0;
   Host host = host_of(to);
-  if (memcmp(host.bytes, &in6addr_any, host.size) == 0) set_loopback(host); /* The kernel does the same. */
   char path[64], protocol[32] = {0};
   snprintf(path, sizeof path, "/proc/%u/fd/%d", call->pid, (int)call->data.args[0]);
   if (getxattr(path, "system.sockprotoname", protocol, sizeof protocol - 1) < 0 || strstr(protocol, "TCP") == NULL) return 0;
   bool is_same_family = (strstr(protocol, "v6") != NULL) == (to->any.sa_family == AF_INET6);
-  return is_same_family && shares_network(call) && is_local(host) ? inode_at(path) : 0;
+  return is_same_family && shares_network(call) && (is_any(host) || is_local(host)) ? inode_at(path) : 0;
 }
 
 /* Returns a descriptor for the caller's own socket, or -1. Docker, for one, refuses this. */
@@ -341,6 +344,13 @@ static int connect_replacement(struct seccomp_notif *call, Address *to) {
   return result;
 }
 
+/* The kernel takes 0.0.0.0 for the address to which the socket is bound, or else, like ::, for loopback. `own` may be -1. */
+static void resolve_any(int own, Host host) {
+  Address bound = {.v6 = {0}};
+  if (host.family == AF_INET && getsockname(own, &bound.any, &(socklen_t){sizeof bound}) == 0) memcpy(host.bytes, host_of(&bound).bytes, 4);
+  if (is_any(host)) set_loopback(host);
+}
+
 /* Carries out connect() in the caller's place. Returns 0, a negative errno, or CONTINUE. */
 static int redirect(struct seccomp_notif *call) {
   Address to = {.v6 = {0}};
@@ -354,6 +364,7 @@ static int redirect(struct seccomp_notif *call) {
     return -EINPROGRESS;
   }
   int own = borrow_socket(call);
+  if (is_any(host_of(&to))) resolve_any(own, host_of(&to));
   if (own < 0) return connect_replacement(call, &to);
   int result = connect_borrowed(call, own, &to);
   close(own);
