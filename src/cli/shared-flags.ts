@@ -66,7 +66,7 @@ export const processFlags = {
   'client-port': portFlag('Client port of the first generated member'),
   'etcd-flags': textFlag('Flags of etcd for generated members'),
   etcd: textFlag('Etcd to run: bundled, system, or a path', { type: 'wordsOrFiles', words: ['bundled', 'system'] }),
-  'etcd-version': valueFlag('Bundled etcd's version (default 3.6)', parseReleaseName, oneOf(...releaseNames)),
+  'etcd-version': valueFlag("Bundled etcd's version (default 3.6)", parseReleaseName, oneOf(...releaseNames)),
   'state-dir': textFlag('Data of generated clusters (default .clusterctl)', folders),
   grace: { ...durationFlag('Time from the stop signal to SIGKILL (default 10s)'), aliases: ['t', 'timeout'] },
   'stop-signal': valueFlag(
