@@ -5,5 +5,5 @@ import { endsAsItSays, otherClusters } from '../support/other-clusters.ts';
 const rounds = Array.from({ length: Number(process.env['APPLICATION_ROUNDS'] ?? 10) }, (_, at) => at + 1);
 
 describe.concurrent.for(rounds)('in round %i', () => {
-  it.for(otherClusters)('the example $name ends as it says', endsAsItSays);
+  it.for(otherClusters)('the example $name $how', endsAsItSays);
 });

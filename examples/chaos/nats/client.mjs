@@ -1,41 +1,23 @@
-// Just enough of a NATS client for requests with answers in JSON.
-import { randomUUID } from 'node:crypto';
+// A queue on JetStream, in the text protocol of NATS. If this program crashes or hangs, clusterctl starts another.
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
 
-const ports = ['N1', 'N2', 'N3'].map((name) => Number(process.env[`CLUSTERCTL_PORT_${name}`]) + 1);
-let turn = 0;
-
-/** Asks the next server. Resolves to its answer, or to null if there is none within a second. */
-function request(subject, body) {
-  const socket = connect(ports[turn++ % ports.length], '127.0.0.1').setTimeout(1000, () => socket.destroy());
-  const inbox = `_INBOX.${randomUUID()}`;
-  socket.write(`CONNECT {"verbose":false}\r\nSUB ${inbox} 1\r\n`);
-  socket.write(`PUB ${subject} ${inbox} ${Buffer.byteLength(body)}\r\n${body}\r\n`);
-  return new Promise((resolve) => {
-    socket.on('close', () => resolve(null));
-    createInterface(socket)
-      .on('error', () => {}) // `close` follows
-      .on('line', (line) => line.startsWith('{') && resolve(JSON.parse(line)));
-  }).finally(() => socket.destroy());
-}
-
-/** Repeats a request to JetStream until it succeeds, or finds that there is no such message. */
-export async function insist(subject, body) {
-  for (; ; await sleep(100)) {
-    const answer = await request(`$JS.API.${subject}`, JSON.stringify(body));
-    if (answer !== null && (answer.error === undefined || answer.error.code === 404)) return answer;
-  }
-}
-
-/** Resolves to whether the write was acknowledged. */
-export async function write(key, value) {
-  return (await request(`orders.${key}`, value))?.seq > 0;
-}
-
-/** Resolves to the value, or to null if there is none. */
-export async function read(key) {
-  const { message } = await insist('STREAM.MSG.GET.ORDERS', { last_by_subj: `orders.${key}` });
-  return message === undefined ? null : atob(message.data);
+const server = connect(process.env.NODE_PORT_CLIENT, '127.0.0.1');
+const lines = createInterface(server)[Symbol.asyncIterator]();
+const nextLine = async () => (await lines.next()).value;
+const request = (subject, body) => server.write(`PUB ${subject} inbox.${process.pid} ${body.length}\r\n${body}\r\n`);
+server.write(`CONNECT {"verbose":false,"headers":true}\r\nSUB inbox.${process.pid} 1\r\n`);
+let head = '';
+for await (const line of createInterface(process.stdin)) {
+  const { op, value } = JSON.parse(line);
+  // The last message has certainly reached clusterctl by now, so the server may forget it.
+  if (head.includes('$JS.ACK')) server.write(`PUB ${head.split(' ')[3]} 0\r\n\r\n`);
+  if (op === 'enqueue') request('orders', value);
+  else request('$JS.API.CONSUMER.MSG.NEXT.ORDERS.shop', '{"batch":1,"no_wait":true}');
+  for (head = ''; !head.match(/^H?MSG/); head = await nextLine()) if (head === 'PING') server.write('PONG\r\n');
+  const body = await nextLine();
+  const isDone = op === 'enqueue' ? /"seq": ?[1-9]/.test(body) : head.includes('$JS.ACK');
+  const isEmpty = op === 'dequeue' && body.startsWith('NATS/1.0 404');
+  if (!isDone && !isEmpty) throw new Error(body);
+  console.log(JSON.stringify({ value: isEmpty ? null : body }));
 }

@@ -1,6 +1,6 @@
 defaults: { cwd: . }
 processes:
-  n1: &server { ready: { http: /varz } }
+  n1: &server { ports: [client, route], ready: { http: /varz } }
   n2: *server
   n3: *server
   stream: { dependsOn: [n1, n2, n3], ready: finished }

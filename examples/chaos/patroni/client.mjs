@@ -1,26 +1,16 @@
-// A client through psql, which tries the servers until it finds the one that accepts writes.
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+// A set in a table, through psql. If psql fails, this program ends, and clusterctl starts another.
+import { execFileSync } from 'node:child_process';
+import { createInterface } from 'node:readline';
 
-export const apiPorts = [process.env.CLUSTERCTL_PORT_DB1, process.env.CLUSTERCTL_PORT_DB2];
-const hosts = apiPorts.map((port) => `127.0.0.1:${Number(port) + 1}`);
-const url = `postgresql://postgres@${hosts.join()}/postgres?target_session_attrs=read-write`;
+const url = `postgresql://postgres@127.0.0.1:${process.env.NODE_PORT_SQL}/postgres`;
+const query = (sql) => String(execFileSync('psql', ['-XAt', '-c', sql, url])).match(/.+/g) ?? [];
 
-export async function query(sql) {
-  // SIGKILL, because a commit that is cancelled while it waits for the standby counts as a success.
-  const options = { timeout: 2000, killSignal: 'SIGKILL' };
-  return (await promisify(execFile)('psql', ['-XAt', '-c', sql, url], options)).stdout.trim();
-}
-
-/** Resolves to whether the write was acknowledged. */
-export function write(key, value) {
-  return query(`insert into orders values ('${key}', '${value}')`).then(
-    () => true,
-    () => false,
-  );
-}
-
-/** Resolves to the value, or to null if there is none. */
-export async function read(key) {
-  return (await query(`select state from orders where id = '${key}'`)) || null;
+for await (const line of createInterface(process.stdin)) {
+  const { op, value } = JSON.parse(line);
+  if (op === 'read') console.log(JSON.stringify({ value: query('select id from orders') }));
+  else if (query('show transaction_read_only')[0] === 'on') console.log('{"failed": "this is a standby"}');
+  else {
+    query(`insert into orders values (${Number(value)})`);
+    console.log('{}');
+  }
 }

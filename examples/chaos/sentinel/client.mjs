@@ -1,33 +1,14 @@
-// A client as Sentinel's manual describes it: it asks for the primary, and stays there until a write fails.
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+// A client as Sentinel's manual describes it: it asks its sentinel for the primary, and stays there until a command fails.
+import { execFileSync } from 'node:child_process';
+import { createInterface } from 'node:readline';
 
-let primary = null;
+const ask = (port, ...words) => String(execFileSync('valkey-cli', ['-e', '-p', port, ...words])).match(/.+/g) ?? [];
+const findPrimary = () => ask(process.env.NODE_PORT, 'sentinel', 'get-master-addr-by-name', 'shop')[1];
 
-/** Resolves to the lines of the answer. */
-async function ask(port, ...words) {
-  const { stdout } = await promisify(execFile)('valkey-cli', ['-e', '-p', port, ...words], { timeout: 2000 });
-  return stdout.split('\n');
-}
-
-async function findPrimary() {
-  const [, port] = await ask(process.env.CLUSTERCTL_PORT_S1, 'sentinel', 'get-master-addr-by-name', 'shop');
-  return port;
-}
-
-/** Resolves to whether the write was acknowledged. */
-export async function write(key, value) {
-  try {
-    primary ??= await findPrimary();
-    return (await ask(primary, 'set', key, value))[0] === 'OK';
-  } catch {
-    primary = null;
-    return false;
-  }
-}
-
-/** Resolves to the value, or to null if there is none. */
-export async function read(key) {
-  const [value] = await ask(await findPrimary(), 'get', key);
-  return value === '' ? null : value;
+// An error ends this program, and clusterctl starts another.
+const primary = findPrimary();
+for await (const line of createInterface(process.stdin)) {
+  const { op, key, value } = JSON.parse(line);
+  if (op === 'add') ask(primary, 'sadd', key, value);
+  console.log(JSON.stringify(op === 'add' ? {} : { value: ask(findPrimary(), 'smembers', key) }));
 }

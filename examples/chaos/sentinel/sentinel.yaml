@@ -2,11 +2,11 @@
 # It fails: a primary that is cut off goes on acknowledging writes, and loses them when it becomes a replica of the new one.
 # It needs valkey-server and valkey-cli.
 cluster: { procfile: Procfile }
-load: { command: node load.mjs }
+load: { workload: set, nodes: [s1, s2, s3], client: node client.mjs, clients: 3, rate: 10/s }
 steps:
   - { wait: 1s }
-  - { fault: partition --isolate leader } # from replicas and sentinels; the client still reaches it
+  - { fault: partition --isolate leader } # from replicas and sentinels; the clients still reach it
   - { wait: new-leader, within: 60s }
   - { fault: heal --all }
   - { wait: caught-up, within: 60s }
-expect: { lostWrites: 0, linearizable: false } # the second check would only tell the same
+expect: { consistency: eventual }

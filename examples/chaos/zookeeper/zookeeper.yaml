@@ -1,0 +1,15 @@
+# yaml-language-server: $schema=../chaos.schema.json
+# It passes: all clients see the writes in one order. With `consistency: linearizable` it fails, because a server that is cut off goes on
+# answering reads for a while. The line with `sync` in client.py mends that. It needs ZooKeeper, and Python with kazoo.
+cluster: { procfile: Procfile, readyWithin: 2m }
+load: { workload: register, nodes: ensemble, client: python3 client.py, operations: [read, write], rate: 60/s }
+steps:
+  - { wait: 1s }
+  - { fault: partition --isolate follower, for: 3s }
+  - { wait: caught-up, within: 60s }
+  - { fault: partition --isolate leader }
+  - { wait: new-leader, within: 60s }
+  - { wait: 2s }
+  - { fault: heal --all }
+  - { wait: caught-up, within: 60s }
+expect: { consistency: sequential }
