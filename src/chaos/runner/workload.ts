@@ -36,8 +36,8 @@ export async function startWorkload(
   let load: WorkloadRun | undefined;
   try {
     const nodes = await Promise.all(chosen.map((node) => storeNode(node, plan, context)));
-    interrupted.throwIfAborted();
     load = new WorkloadRun({ ...spec, nodes });
+    if (interrupted.aborted) load.cancel();
     interrupted.addEventListener('abort', () => load?.cancel());
     await load.start();
     return ok(load);
@@ -108,7 +108,7 @@ function startClient(
   const logStart = fstatSync(errors).size;
   const shell = runShell(way.launcher === undefined ? command : 'exec "$@"', {
     cwd: place.cwd,
-    env: taggedEnvironment({ PYTHONUNBUFFERED: '1', ...process.env, ...place.variables, ...way.env }, tag),
+    env: taggedEnvironment({ PYTHONUNBUFFERED: '1', ...run.sharedEnvironment(place.variables), ...way.env }, tag),
     stdio: ['pipe', 'pipe', errors],
     args: way.launcher === undefined ? [] : ['sh', ...way.launcher, '/bin/sh', 'sh', '-c', command],
   });

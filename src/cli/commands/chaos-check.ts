@@ -13,7 +13,7 @@ import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { exitCode } from '../exit-codes.ts';
 import { choiceFlag, durationFlag, optional, type Values, valueFlag } from '../flags.ts';
-import { endWithOutput, outputTaken, print, printResult, wantsJson } from '../output.ts';
+import { outputTaken, print, printResult, wantsJson } from '../output.ts';
 import { outputFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
 
@@ -94,10 +94,10 @@ async function convert(name: string, format: NonNullable<CheckFlags['to']>): Pro
   const model = format.startsWith('elle') ? 'transactions' : 'operations';
   if (model === 'transactions' && history.value.workload !== 'register')
     return misused(`${file}: only a register can be written as transactions: use --to edn or --to json`);
-  endWithOutput();
-  for (const line of jepsenLines(history.value, { syntax: format.endsWith('edn') ? 'edn' : 'json', model }))
-{print(`${line}\n`);
-await outputTaken();}
+  for (const line of jepsenLines(history.value, { syntax: format.endsWith('edn') ? 'edn' : 'json', model })) {
+    print(`${line}\n`);
+    await outputTaken();
+  }
   return exitCode.ok;
 }
 

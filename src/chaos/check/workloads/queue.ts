@@ -104,9 +104,10 @@ function orderOf(queue: Queue): Order {
       if (own === undefined ? allow.includes('lost') : isInTime(own)) return;
       const text = `${shown(delivery.answer)} came out of ${keyText(key)} before ${shown(earlier.value)}`;
       const witness = [earlier, later, delivery, own];
-      if ((own === undefined || allow.includes('repeated')) && isInTime(unanswered[used])) {used++;
-if (own !== undefined) found.redelivered++;}
-      else if (own === undefined) found.lost ??= failed('write-lost', `${text}, which never came out`, witness);
+      if ((own === undefined || allow.includes('repeated')) && isInTime(unanswered[used])) {
+        used++;
+        if (own !== undefined) found.redelivered++;
+      } else if (own === undefined) found.lost ??= failed('write-lost', `${text}, which never came out`, witness);
       else found.reordered ??= failed('queue-order', `${text}, which was enqueued first`, witness);
     });
   }

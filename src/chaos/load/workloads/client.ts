@@ -46,7 +46,7 @@ export class Client {
   /** Rejects if the load is closed, or if the history cannot be written. */
   async ask(request: Request, phase: Phase): Promise<Attempt> {
     const { signal, record, newNumber } = this.#context;
-    signal.throwIfAborted();
+    if (signal.aborted) throw new Error('the run has ended before the final reads');
     const timeoutMs = this.#timeoutMs(phase);
     this.#session ??= { name: `c${newNumber()}`, connection: this.node.connect(this.#side) };
     const { name, connection } = this.#session;

@@ -1,0 +1,81 @@
+import { expect, it } from 'vitest';
+import { jepsenLines } from '../../../../src/chaos/check/jepsen/write.ts';
+import { type WorkloadHistory, workloads } from '../../../../src/chaos/check/workloads/history.ts';
+import { seeds } from '../../../support/sweep.ts';
+import { changesOf, correctOperations, historyOf, objectionsTo, parsed } from './histories.ts';
+
+const fails = (history: WorkloadHistory) => objectionsTo(history).some((one) => one.startsWith('failed'));
+
+it.for(workloads)('a %s gets the same verdict after it was written as EDN or JSON', { timeout: 60_000 }, (workload) => {
+  for (const seed of seeds(3))
+    for (const changed of changesOf(correctOperations(workload, seed, 6))) {
+      // Jepsen's format does not tell a refused cas from one that has failed.
+      const operations = changed.filter(({ answer }) => answer !== false);
+      const twins = operations.flatMap((one) => [one, { ...one, key: 'y' }]);
+      for (const [syntax, history] of [
+        ['edn', historyOf(workload, operations)],
+        ['json', historyOf(workload, twins)],
+      ] as const) {
+        const text = [...jepsenLines(history, { syntax, model: 'operations' })].join('\n');
+        const again = parsed(syntax === 'json' ? JSON.stringify(JSON.parse(text), null, seed % 2) : text);
+        expect(fails(again), text).toBe(fails(history));
+      }
+    }
+});
+
+it('reads what Clojure prints: records, sets, comments, exceptions and the nemesis', () => {
+  const history = parsed(String.raw`; a set
+    [#jepsen.history.Op{:process 0, :type :invoke, :f :add, :value 12345678901234567890N}
+     {:process :nemesis :type :info :f :start :value [:isolated {"n1" #{"n2"}, [1] \]}]}
+     #_{:process 9}
+     {:process 0, :type :info, :f :add,
+      :error #error {:cause "a \"]\" ; b", :at (java.net.Socket ##Inf 1/2), :when #inst "2020"}}
+     {:process 1 :type :invoke :f :read :value nil} {:process 1 :type :ok :f :read :value #{12345678901234567890N #_ 4}}]`);
+  expect(history).toMatchObject({
+    workload: 'set',
+    hasClock: false,
+    operations: [
+      { line: 2, outcome: 'unknown' },
+      { line: 7, answer: ['12345678901234567890'] },
+    ],
+  });
+});
+
+it('takes a drain for the end of a queue', () => {
+  const log = [
+    'invoke :enqueue 1',
+    'ok :enqueue 1',
+    'invoke :enqueue 2',
+    'ok :enqueue 2',
+    'invoke :drain nil',
+    'ok :drain [1]',
+  ];
+  expect(objectionsTo(parsed(log.map((line) => `0 :${line}`).join('\n')))).toEqual([
+    'failed lost values: "2" never came out of x',
+  ]);
+});
+
+it('writes a cas as a transaction for Elle', () => {
+  const history = parsed('3 :invoke :cas [1 2]\n3 :ok :cas [1 2]');
+  expect([...jepsenLines(history, { syntax: 'edn', model: 'transactions' })]).toEqual([
+    '{:index 0, :time 0, :type :invoke, :process 0, :f :txn, :value [[:r "x" nil] [:w "x" 2]]}',
+    '{:index 1, :time 1000000, :type :ok, :process 0, :f :txn, :value [[:r "x" 1] [:w "x" 2]]}',
+  ]);
+});
+
+it.for([
+  ['[{:process 0 :type :invoke :f :read}', 'h:1: a bracket is never closed'],
+  ['\n{:process 0 :type :ok :f :read}', 'h:2: process 0 has not invoked this read'],
+  ['0 :invoke :read nil\n0 :invoke :read nil', 'h:2: process 0 still waits for the operation of line 1'],
+  ['{"process":0,"type":"invoke","f":"txn"}', 'h:1: clusterctl does not check transactions: use Elle'],
+  ['0 :invoke :transfer 1', 'h:1: f: expected one of read'],
+  ['0 :invoke :drain nil', 'h:1: this drain has no answer'],
+  ['{:process}', 'a map has a key without a value'],
+  ['{:a "b}', 'a text does not end'],
+  ['[1]', 'expected an operation as a map, not 1'],
+  ['[}', '} closes nothing'],
+  ['['.repeat(101), 'more than 100 brackets'],
+  ['[]', 'h: holds no operations'],
+] as const)('refuses %j', ([text, message]) => {
+  expect(() => parsed(text)).toThrow(message);
+});

@@ -1,0 +1,140 @@
+/** Workloads on stores in this process, and what they make of HTTP. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { PassThrough } from 'node:stream';
+import { afterAll, describe, expect, it } from 'vitest';
+import { filled, replyOf } from '../../../src/chaos/load/workloads/http-messages.ts';
+import { LineConnection } from '../../../src/chaos/load/workloads/line-connection.ts';
+import type { WorkloadPlan } from '../../../src/chaos/load/workloads/plan.ts';
+import { WorkloadRun } from '../../../src/chaos/load/workloads/workload-run.ts';
+import { objectionsTo, parsed } from '../check/workloads/histories.ts';
+
+const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** Returns what a client program prints. `isLate` is true after the first pass. */
+type Program = (request: Record<string, string>, node: string, isLate: boolean) => string;
+
+function correct(): Program {
+  const values = new Map<unknown, unknown>();
+  return ({ op, key, value, expected }) => {
+    const old = values.get(key) ?? null;
+    if (op === 'write' || old === expected) values.set(key, value);
+    return `${JSON.stringify({ value: op === 'cas' ? old === expected : old })}\n`;
+  };
+}
+
+/** Resolves to the checks that have not passed. */
+async function perform(program: Program, settleWithinMs = 300): Promise<readonly string[]> {
+  let isLate = false;
+  const nodes = ['n1', 'n2'].map((name) => ({
+    name,
+    connect() {
+      const [input, output] = [new PassThrough(), new PassThrough()];
+      createInterface(input).on('line', (line) => output.write(program(JSON.parse(line), name, isLate)));
+      return new LineConnection({ input, output, ended: new Promise(() => {}), kill: async () => {} });
+    },
+  }));
+  const plan: WorkloadPlan = {
+    workload: 'register',
+    guarantees: { consistency: 'eventual', allow: [] },
+    operations: ['read', 'write', 'cas'],
+    client: { type: 'program', command: '' },
+    ...{ nodes: null, from: 'outside', clients: 2, keys: 2, perSecond: 100, timeoutMs: 1_000, settleWithinMs },
+  };
+  const history = join(mkdtempSync(join(folder, 'case-')), 'history.jsonl');
+  const run = new WorkloadRun({ plan, nodes, seed: 1, history });
+  try {
+    await run.start();
+    isLate = true;
+    await run.finish();
+  } finally {
+    await run.close();
+  }
+  return objectionsTo(parsed(readFileSync(history, 'utf8')));
+}
+
+/** Returns a correct program, except where `change` returns another output. */
+function except(change: (...given: Parameters<Program>) => string | false): Program {
+  const program = correct();
+  return (...given) => change(...given) || program(...given);
+}
+
+describe.concurrent('a workload', { timeout: 60_000 }, () => {
+  const oneKey = correct();
+  it.for<[string, Program]>([
+    ['not "connected": write other output to stderr', () => 'connected\n'],
+    ['an answer has no field "result"', () => '{"result":null}\n'],
+    ['expected a value, or null for none (answer with', () => '{}\n'],
+    ['write one line for each operation', () => '{"value":null}\n{}\n'],
+    ['with a line feed, and flush it', () => '{"value":null}'],
+    ['returned "" (nothing was written yet', () => '{"value":""}\n'],
+    ['returned null (expected the effect of write k1 = "1")', () => '{"value":null}\n'],
+    ['use the key, or set keys: 1', (request, ...rest) => oneKey({ ...request, key: '' }, ...rest)],
+    ['the key has another value', except(({ op }) => op === 'cas' && '{"value":true}\n')],
+    ['the key has that value', except(({ op }) => op === 'cas' && '{"value":false}\n')],
+    ['set operations: [read, write]', except(({ op }) => op === 'cas' && '{"error":""}\n')],
+  ])('names the mistake of a client: %s', async ([text, program]) => {
+    await expect(perform(program)).rejects.toThrow(text);
+  });
+
+  it('passes a store whose followers refuse everything', async () => {
+    expect(
+      await perform(
+        except((_, node) => node === 'n1' && '{"failed":"no leader"}\n'),
+        30_000,
+      ),
+    ).toEqual([]);
+  });
+
+  const lagging = (reads: number) => {
+    let left = reads;
+    return except(
+      ({ op }, node, isLate) => isLate && op === 'read' && node === 'n2' && left-- > 0 && '{"value":null}\n',
+    );
+  };
+
+  it('waits for a node that catches up', async () => {
+    expect(await perform(lagging(3), 30_000)).toEqual([]);
+  });
+
+  it('fails a node that never does', async () => {
+    expect(await perform(lagging(Infinity))).toContainEqual(expect.stringContaining('failed final reads'));
+  });
+});
+
+it('keeps values text in addresses and bodies', () => {
+  const template = {
+    method: 'PUT',
+    url: 'http://localhost:$NODE_PORT/$KEY',
+    body: '{"$set":"$VALUE$$X"}',
+    headers: {},
+    path: null,
+    failed: [],
+  };
+  const request = filled(
+    new Map([['write', template]]),
+    { type: 'write', key: 'a/b?c', value: '"$KEY$&' },
+    { NODE_PORT: '1' },
+  );
+  expect(request.ok && [request.value.url.href, JSON.parse(request.value.body)]).toEqual([
+    'http://localhost:1/a%2Fb%3Fc',
+    { $set: '"$KEY$&$X' },
+  ]);
+});
+
+it.for([
+  ['read', 200, '007\n', null, { value: '007' }],
+  ['read', 404, 'not found', null, { value: null }],
+  ['read', 200, '{"kvs":[{"v":"7"}]}', 'kvs.0.v', { value: '7' }],
+  ['read', 200, '<html>', 'v', { type: 'mistake' }],
+  ['write', 404, '', null, { type: 'unknown' }],
+  ['write', 503, '', null, { type: 'unknown' }],
+  ['write', 421, '', null, { type: 'failed' }],
+  ['cas', 412, '', null, { value: false }],
+  ['cas', 200, 'false', null, { value: false }],
+] as const)('reads the answer to a %s with status %i and %j', ([type, status, body, path, reply]) => {
+  expect(replyOf('register', type, { path, failed: [421] }, { status, body })).toMatchObject(reply);
+});

@@ -1,0 +1,37 @@
+import { expect, it } from 'vitest';
+import { formatProblem } from '../../../src/base/files/problem.ts';
+import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
+import { workloadReferences } from '../../../src/chaos/scenario/workload-references.ts';
+
+const run = { names: ['n1'], entries: ['n1'], declared: ['kv'], variables: [], hasEtcd: false };
+
+function mistakesIn(load: string, expected = ''): readonly string[] {
+  const parsed = parseScenario('a.yaml', `load: { ${load} }\nexpect: { ${expected} }\nsteps: [{ wait: 1s }]`);
+  if (!parsed.ok) return parsed.error.map(formatProblem);
+  const { load: choice, problemsOf } = parsed.value;
+  return choice.type === 'workload' ? problemsOf([...workloadReferences(choice.plan, run)]).map(formatProblem) : [];
+}
+
+const set = 'workload: set, client: c';
+const http = (add: string) => `workload: set, http: { read: GET http://localhost/$KEY, add: ${add} }`;
+
+it.for<[string, string, string?]>([
+  ['a.yaml:1:9: load.client: this is for a workload', 'client: c'],
+  ['a.yaml:2:11: expect.consistency: this is for a workload', 'puts: 5', 'consistency: eventual'],
+  ['expected register, set, counter, queue or lock', 'workload: bank'],
+  ['expected either http or client', 'workload: set'],
+  ['load.puts: this is not for a workload', `${set}, puts: 5`],
+  ['load.rate: expected more than 0', `${set}, rate: 0/s`],
+  ['a set has no operation cas', `${set}, operations: [read, add, cas]`],
+  ['a set needs the operation read', `${set}, operations: [add]`],
+  ['a set is linearizable or eventual', set, 'consistency: sequential'],
+  ['a workload has checks of its own', set, 'watches: true'],
+  ['there is no cluster or process db (there are kv, n1)', `${set}, nodes: db`],
+  ['expected a method and an address', http('http://localhost/')],
+  ['the request does not send $VALUE', http('PUT http://localhost/$KEY')],
+  ['the request does not send $KEY', http('PUT http://localhost/$VALUE')],
+  ['$PORT has no value in add', http('PUT http://localhost:$PORT/$KEY/$VALUE')],
+  ['unknown key bdy (known are request, body', http('{ request: PUT http://localhost/, bdy: x }')],
+])('says %s', ([message, load, expected]) => {
+  expect(mistakesIn(load, expected)).toEqual([expect.stringContaining(message)]);
+});
