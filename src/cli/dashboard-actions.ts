@@ -26,6 +26,6 @@ export async function actOn(
     : controlCommands.find((one) => one === word);
   if (verb !== 'run' || command === undefined) return err(`there is no command ${words.join(' ')}`);
   const names = rest.filter((one) => !one.startsWith('--'));
-  const done = await supervisor.execute({ command, names, ...(rest.includes('--tty') && { tty: true }) });
+  const done = await supervisor.execute({ command, names, ...(rest.includes('--tty') && { tty: true }) }, 'user');
   return done.ok ? ok('done') : done;
 }

@@ -16,6 +16,8 @@ export interface ForegroundCommand {
    * code that shells report.
    */
   readonly ended: Promise<number>;
+  /** Undefined if it could not be started. */
+  readonly pid: number | undefined;
   kill(signal: NodeJS.Signals): void;
 }
 
@@ -42,7 +44,7 @@ export function runInForeground(
     complain(`cannot run ${program}: ${whyNot(program, cwd, code, cause)}`);
     return code === 'ENOENT' ? 127 : 126;
   });
-  return { ended, kill: (signal) => child.kill(signal) };
+  return { ended, pid: child.pid, kill: (signal) => child.kill(signal) };
 }
 
 function whyNot(program: string, cwd: string, code: string | undefined, cause: unknown): string {
