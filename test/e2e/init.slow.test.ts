@@ -15,8 +15,8 @@ it('writes a stack that does what process-compose.yaml says', async () => {
   prepare:
     command: |
       # It's a script.
-      for word in a b; do
-        printf $$word >> made
+      for PORT in a b; do
+        printf $$PORT >> made
       done
   greet:
     command: '[[ -f made ]] && echo "$$TEXT $(cat made) {{.PC_REPLICA_NUM}}"'

@@ -1,5 +1,7 @@
 /** What `init` has learnt about a project, whichever file it comes from. Pure. */
+
 import type { RawSettings } from '../../supervisor/config/schema.ts';
+import { isOurs, protect } from '../../supervisor/env-file/template.ts';
 
 export interface Stack {
   /** The files that the processes come from. */
@@ -34,6 +36,10 @@ export class EntryNames {
 /** Returns the process that runs a script. A Procfile has no continuation lines, so a script of several lines goes into a variable. */
 export function scriptProcess(name: string, script: string, shell: string, settings: RawSettings): StackProcess {
   if (!script.trim().includes('\n')) return { name, command: script.trim(), settings };
-  const env = { ...settings.env, PROCESS_SCRIPT: script };
+  // The script may set PORT itself, so its variables are left to the shell.
+  const verbatim = script.replace(/\$\{?(\w+)/g, (mention, variable) =>
+    isOurs(variable) ? protect(mention) : mention,
+  );
+  const env = { ...settings.env, PROCESS_SCRIPT: verbatim };
   return { name, command: `${shell} -c "$PROCESS_SCRIPT"`, settings: { ...settings, env } };
 }
