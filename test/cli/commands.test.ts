@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { noticeText } from '../../src/base/notice.ts';
-import { flagWarnings } from '../../src/cli/arguments.ts';
+import { findFlag, flagWarnings } from '../../src/cli/arguments.ts';
 import { listAllCommands, listCommands } from '../../src/cli/command.ts';
 import { commands } from '../../src/cli/command-table.ts';
 import { type Flag, valuesOf } from '../../src/cli/flags.ts';
@@ -44,10 +44,11 @@ const effective: Readonly<Record<string, string>> = {
   wait: `${target} ${json} for deadline`,
   'fault list': `${target} ${json} for`,
   'chaos run': `${json} ${remote} seed repeat until-fail fail-fast etcd etcd-version members procfile formation report junit color`,
+  'chaos explore': `${json} ${remote} for out jobs plan seed etcd etcd-version members procfile formation report junit color`,
   'chaos init': `${json} from`,
   'chaos lint': `${json} ${remote} etcd etcd-version members procfile formation`,
   'chaos record': `${target} ${json}`,
-  'chaos check': `${json} write-gap`,
+  'chaos check': `${json} write-gap consistency allow to`,
   replay: `${json} basedir color tui`,
   check: `${envFiles} ${json} config formation base-port set-ports portable`,
   'check --portable': `${envFiles} ${json} base-port portable`,
@@ -77,8 +78,11 @@ async function warnings(...argv: string[]): Promise<string[]> {
 describe('a flag', () => {
   it.each(Object.entries(effective))('gets a warning if it has no effect on %s', async (form, names) => {
     const quiet: string[] = [];
+    const { command } = await parsed(...form.replace('% ', '').split(' '));
     for (const [name, flag] of flags) {
-      const line = (form.includes('%') ? form : `${form} %`).replace('%', example(name, flag));
+      // Commands may give one name different values, as they do with --for.
+      const found = await findFlag(commands, command, [], `--${name}`);
+      const line = (form.includes('%') ? form : `${form} %`).replace('%', example(name, found?.flag ?? flag));
       if ((await warnings(...line.split(' '))).length === 0) quiet.push(name);
     }
     expect(quiet.sort()).toEqual((names.match(/\S+/g) ?? []).sort());

@@ -26,6 +26,7 @@ const files = {
   'Procfile.idle': 'idle: echo $$ > pid.new; mv pid.new pid; exec sleep 1000',
   'short.yaml': 'cluster: { procfile: Procfile.idle }\nsteps:\n  - { fault: pause idle, for: 100ms }\n',
   'long.yaml': 'cluster: { procfile: Procfile.idle }\nsteps:\n  - { fault: pause idle, for: 1000s }\n',
+  'search.yaml': 'cluster: { members: 3 }\nload: { puts: 10/s }\n',
   'wrong.yaml': 'steps:\n  - { fault: kil leader }\n',
 };
 
@@ -132,6 +133,11 @@ it('runs a scenario with progress, and reports one that has mistakes', async () 
   expect(await call('run_scenario', { file: 'short.yaml', seed: 7 }, { onprogress })).toMatch(/seed 7\n.*\npassed$/s);
   expect(progress).toContain('short.yaml with seed 7');
   expect(await call('run_scenario', { file: 'wrong.yaml' })).toMatch(/^error: .*wrong.yaml:2.*exit code 2/s);
+});
+
+it('lists the trials of a search', async () => {
+  const { call } = await connect();
+  expect(await call('explore', { file: 'search.yaml', plan: true })).toMatch(/^(?!error).*kill leader/s);
 });
 
 it.each(['cancels', 'leaves'])('stops the processes of a scenario when the agent %s', async (what) => {

@@ -128,6 +128,29 @@ export const tools: Readonly<Record<string, Tool>> = {
     changes: 'a run of its own',
     words: ({ file, ...flags }) => ['chaos', 'run', ...flagWords(flags), '--', file],
   }),
+  explore: tool({
+    description:
+      'Searches for faults that the application does not survive, on new clusters beside the run, and writes a scenario for each into the folder found. ' +
+      'Exit code 1 means that it has found some, 2 that the file has mistakes, and 3 that it was inconclusive.',
+    input: z.strictObject({
+      file: word
+        .optional()
+        .describe('Path of a scenario without steps; without it, the Procfile with its ready checks'),
+      seconds: z.int().min(1).max(3_600).default(300).describe('No trial begins after this time'),
+      seed: z.int().min(0).optional().describe('Repeats the order of an earlier search'),
+      plan: z.boolean().default(false).describe('Only list the trials'),
+    }),
+    changes: 'a run of its own',
+    words: ({ file, seconds, plan, ...flags }) => [
+      'chaos',
+      'explore',
+      `--for=${seconds}s`,
+      `--plan=${plan}`,
+      ...flagWords(flags),
+      '--',
+      ...(file === undefined ? [] : [file]),
+    ],
+  }),
 };
 
 /** Checks a tool against its own input, and returns it in the form that the table holds. */
