@@ -137,7 +137,20 @@ export class UserClients {
     if (outcome.ok) clients.answered(asked, authText(outcome.value), key);
     else if (loggedErrors.has(outcome.error)) clients.answered(asked, answerText.error(outcome.error.message), key);
     checkRefusal(this.#cluster, reply);
+    if (outcome.ok && path === '/etcdserverpb.Auth/UserChangePassword')
+      for (const login of this.#logins) if (login.name === key) this.#script.run(this.#useAtOnce(login));
     return reply;
+  }
+
+  /** Uses a token right after its password has changed, while some members do not know that yet. Every user may ask for their own roles. */
+  async #useAtOnce(login: Login): Promise<void> {
+    this.#check(login, await this.#administer(auth('UserGet', { name: login.name }), { token: login.token }));
+  }
+
+  async #administer(request: AuthRequest, options: CallOptions): Promise<Use> {
+    // The answer is compared with that of the entry, which also depends on the user's rights.
+    const reply = await this.#ask(request, options);
+    return { reply, mayLag: false, refusal: () => (reply?.outcome.ok === false ? reply.outcome.error : null) };
   }
 
   async #logIn(options: CallOptions): Promise<Login | undefined> {
@@ -164,11 +177,7 @@ export class UserClients {
     const { model } = this.#cluster.checks;
     const action = this.#random.below(12);
     if (action < 8) return this.#askForKeys(options);
-    if (action < 10) {
-      // The answer is compared with that of the entry, which also depends on the user's rights.
-      const reply = await this.#ask(this.#requests.any(this.#now.users), options);
-      return { reply, mayLag: false, refusal: () => (reply?.outcome.ok === false ? reply.outcome.error : null) };
-    }
+    if (action < 10) return this.#administer(this.#requests.any(this.#now.users), options);
     if (action < 11) {
       const leased = ({ revision }: Moment) =>
         model.keys.all(revision).flatMap(({ key, version }) => (version.lease === 0n ? [] : [key]));
