@@ -31,6 +31,14 @@ describe('clusterctl chaos check', () => {
     expect(await check('nosuch.jsonl', 'bad.jsonl')).toEqual({ code: 2, stdout: '', stderr });
   });
 
+  it('reads a history of Jepsen that is one long line, and refuses flags that do not fit it', async () => {
+    const events = Array.from({ length: 4000 }, (_, at) => ({ process: 0, type: at % 2 ? 'ok' : 'invoke', f: 'read' }));
+    writeFileSync(join(cwd, 'long.json'), JSON.stringify(events));
+    expect(await check('long.json')).toMatchObject({ code: 0, stdout: expect.stringContaining('2000 operations') });
+    const stderr = 'clusterctl: long.json: --allow: a register that is linearizable can allow nothing\n';
+    expect(await check('long.json', '--allow', 'lost')).toMatchObject({ code: 2, stderr });
+  });
+
   it('exits 3 if there is too much to search', async () => {
     const operation = { client: 1, call: 1, return: 2 };
     const lines = Array.from({ length: 4001 }, (_, at) => [

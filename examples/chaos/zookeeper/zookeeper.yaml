@@ -5,7 +5,9 @@ cluster: { procfile: Procfile, readyWithin: 2m }
 load: { workload: register, nodes: ensemble, client: python3 client.py, operations: [read, write], rate: 60/s }
 steps:
   - { wait: 1s }
-  - { fault: partition --isolate follower, for: 3s }
+  - { fault: partition --isolate follower }
+  - { wait: 3s }
+  - { fault: heal --all }
   - { wait: caught-up, within: 60s }
   - { fault: partition --isolate leader }
   - { wait: new-leader, within: 60s }

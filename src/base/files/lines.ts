@@ -12,16 +12,22 @@ const lineFeed = 0x0a;
 export function readLines(file: string | 0, lineBytesMax: number, take: (line: string) => boolean): void {
   const descriptor = file === 0 ? 0 : openSync(file, 'r');
   try {
-    let rest = Buffer.alloc(0);
+    /** The start of a line that has no end yet. It is joined only once, however long it gets. */
+    let rest: Buffer[] = [];
+    let restBytes = 0;
+    const buffer = Buffer.allocUnsafe(chunkBytes);
     for (;;) {
-      const chunk = Buffer.allocUnsafe(chunkBytes);
-      const read = readSync(descriptor, chunk);
-      const bytes = Buffer.concat([rest, chunk.subarray(0, read)]);
-      const end = read === 0 ? bytes.length : bytes.lastIndexOf(lineFeed) + 1;
-      if (bytes.length - end > lineBytesMax) throw new Error(`has a line of more than ${lineBytesMax} bytes`);
-      const lines = end === 0 ? [] : textOfBytes(bytes.subarray(0, end)).replace(/\n$/, '').split('\n');
-      if (!lines.every((line) => take(line)) || read === 0) return;
-      rest = bytes.subarray(end);
+      const chunk = buffer.subarray(0, readSync(descriptor, buffer));
+      const end = chunk.lastIndexOf(lineFeed) + 1;
+      if (end > 0 || chunk.length === 0) {
+        const bytes = Buffer.concat([...rest, chunk.subarray(0, end)]);
+        const lines = bytes.length === 0 ? [] : textOfBytes(bytes).replace(/\n$/, '').split('\n');
+        if (!lines.every((line) => take(line)) || chunk.length === 0) return;
+        [rest, restBytes] = [[], 0];
+      }
+      rest.push(Buffer.from(chunk.subarray(end)));
+      restBytes += chunk.length - end;
+      if (restBytes > lineBytesMax) throw new Error(`has a line of more than ${lineBytesMax} bytes`);
     }
   } finally {
     if (descriptor !== 0) closeSync(descriptor);

@@ -9,8 +9,8 @@ import type { Finding } from '../check/check.ts';
 import type { CheckResult } from '../evidence/result.ts';
 import type { Expectations, PromiseName } from '../scenario/scenario.ts';
 
-/** The longest line. A read of many keys is one line. */
-const lineBytesMax = 16 * 1024 * 1024;
+/** The longest line. A read of many keys is one line, and a whole history of Jepsen may be. */
+const lineBytesMax = 256 * 1024 * 1024;
 
 /** The checkers that look after each promise. */
 const checkersOf: Readonly<Record<PromiseName, readonly string[]>> = {

@@ -37,7 +37,7 @@ export class EdnReader {
 
   /** Throws if the line is neither EDN nor JSON. */
   push(text: string, line: number): void {
-    for (const token of text.match(tokens) ?? []) {
+    for (const [token] of text.matchAll(tokens)) {
       const closer = token.length > 2 ? undefined : closers.get(token);
       if (closer !== undefined) {
         if (this.#outer.push(this.#open) > depthMax) throw new Error(`more than ${depthMax} brackets are open`);

@@ -61,5 +61,5 @@ export interface StoreNode {
   connect(side: 'outside' | 'inside'): Connection;
 }
 
-/** A longer answer is not read. It would not fit into a line of the history. */
+/** A longer answer is not read, so that an endless one does not take all memory. */
 export const answerBytesMax = 8 * 1024 * 1024;
