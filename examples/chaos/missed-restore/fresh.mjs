@@ -5,7 +5,7 @@ const value = String(Date.now());
 
 async function put(member) {
   const body = JSON.stringify({ key: btoa('price'), value: btoa(value) });
-  const answer = await fetch(`${member}/v3/kv/put`, { method: 'POST', body, signal: AbortSignal.timeout(1000) });
+  const answer = await fetch(`${member}/v3/kv/put`, { method: 'POST', body, signal: AbortSignal.timeout(4000) });
   if (!answer.ok) throw new Error(await answer.text());
 }
 

@@ -39,8 +39,15 @@ export interface Sighting extends Pick<Failure, 'trial' | 'symptom' | 'ran'> {
 
 const runsWanted = 3;
 
-/** When the time is up, it still repeats the failure, but no longer shrinks it. After an interruption, it returns what it knows. */
-export async function confirm({ trial, history, symptom, ran }: Sighting, lab: Lab): Promise<Failure> {
+/**
+ * When the time is up, it still repeats the failure, but no longer shrinks it. After an interruption, it returns what it knows. `onOther`
+ * gets the runs that fail in another way.
+ */
+export async function confirm(
+  { trial, history, symptom, ran }: Sighting,
+  lab: Lab,
+  onOther: (sighting: Sighting) => void,
+): Promise<Failure> {
   const keyOf = (one: Trial) => JSON.stringify(stepsOf(one));
   const seen = { trial: history, symptom, ran, runs: 1, failures: 1, isRepeated: false };
   const known = new Map([[keyOf(history), seen]]);
@@ -50,6 +57,9 @@ export async function confirm({ trial, history, symptom, ran }: Sighting, lab: L
     const again = await lab.run(stepsOf(one));
     if (again === null || again.result.outcome === 'inconclusive') return false;
     const same = again.symptoms.find(({ key }) => key === symptom.key);
+    const [other] = again.symptoms;
+    const met = again.result.faults?.length === 0 ? [] : one;
+    if (same === undefined && other !== undefined) onOther({ trial: met, history: met, symptom: other, ran: again });
     const record = recordOf(one);
     const failure = same && { symptom: same, ran: again, failures: record.failures + 1, isRepeated: true };
     known.set(keyOf(one), { ...record, runs: record.runs + 1, ...failure });

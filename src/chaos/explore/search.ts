@@ -177,10 +177,13 @@ export class Search {
     if (waiting !== undefined) return void waiting.push([entry, sighting]);
     const alike: [Entry, Sighting][] = [];
     this.#confirming.set(cause, alike);
-    entry.finding = this.#report(await confirm(sighting, this.#lab), known);
+    const others: Sighting[] = [];
+    entry.finding = this.#report(await confirm(sighting, this.#lab, (other) => others.push(other)), known);
     this.#byCause.set(cause, entry.finding);
     this.#confirming.delete(cause);
     for (const later of alike) await this.#followUp(...later);
+    for (const other of others)
+      if (this.#findingLike(other) === undefined) await this.#followUp(newEntry(other.trial, entry.phase), other);
   }
 
   /** Returns the finding that a failure belongs to. Shrinking may have shown that its cause is known. */

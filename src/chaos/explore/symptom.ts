@@ -6,6 +6,8 @@ import { type Trial, takesBackData, trialSays } from './trial.ts';
 
 /** In the order in which one tends to cause the next. */
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;
+/** So many words of a forbidden line say what it is about. Later ones tend to be data. */
+const lineWords = 5;
 
 export interface Symptom {
   readonly type: (typeof types)[number];
@@ -17,6 +19,8 @@ export interface Symptom {
   readonly says: string;
   /** Equal for two runs that fail in the same way. */
   readonly key: string;
+  /** Tells bugs with the same key apart: the beginning of a forbidden line, or whether a probe had to wait or got an error. */
+  readonly manner: string;
   readonly detail: string;
 }
 
@@ -42,6 +46,7 @@ function symptomOf(
     says,
     key,
     detail,
+    manner: '',
   });
   // Instances of an entry have the same bugs, and which member has a role changes from run to run.
   const crashed = check === 'application' ? 'app' : /^process (.+?)(?:\.\d+)?$/.exec(check)?.[1];
@@ -52,24 +57,23 @@ function symptomOf(
   const { name } = probe;
   if (probe.type === 'log') {
     // One pattern, such as `panic`, can match the lines of different bugs.
-    const words = detail.slice(detail.indexOf(': ')).match(/[\w.-]+/g) ?? [];
-    const constant = words.filter((word) => !/\d/.test(word) && !processes.has(word));
-    return symptom('promise', name, `${name} is violated when`, `${check} ${constant.join(' ')}`);
+    const line = detail.slice(detail.indexOf(': '));
+    const words = (line.match(/[\w.-]+/g) ?? []).filter((word) => !/\d/.test(word) && !processes.has(word));
+    return { ...symptom('promise', name, `${name} is violated when`), manner: words.slice(0, lineWords).join(' ') };
   }
-  if (detail.includes(notBack)) return symptom('outage', name, `${name} stays down after`);
+  const manner = /no answer within|not done within|answered only after|slowest answer/.test(detail) ? 'waits' : 'error';
+  if (detail.includes(notBack)) return { ...symptom('outage', name, `${name} stays down after`), manner };
   const isSlow = /^(?:the slowest|within)/.test(detail);
-  return symptom('outage', name, `${name} ${isSlow ? 'is too slow' : 'fails'} when`, check);
+  return { ...symptom('outage', name, `${name} ${isSlow ? 'is too slow' : 'fails'} when`, check), manner };
 }
 
 /**
  * Returns a text that is equal for failures that probably have one cause. A broken promise names its cause well enough. An outage or a
- * crash looks the same for many bugs, so there it also matters whose service was disturbed, whether one fault was enough, and
- * whether the probe got an error or had to wait.
+ * crash looks the same for many bugs, so there it also matters whose service was disturbed, and whether one fault was enough.
  */
-export function causeOf({ key, type, detail }: Symptom, trial: Trial, takesBack = takesBackData(trial)): string {
+export function causeOf({ key, type, manner }: Symptom, trial: Trial, takesBack = takesBackData(trial)): string {
   const groups = [...new Set(trial.map(({ candidate }) => candidate.aim.group))].sort();
-  const hangs = type === 'outage' && /no answer within|not done within|answered only after|slowest answer/.test(detail);
-  return JSON.stringify([key, hangs, takesBack, type !== 'promise' && [groups, trial.length > 1]]);
+  return JSON.stringify([key, manner, takesBack, type !== 'promise' && [groups, trial.length > 1]]);
 }
 
 export function titleOf({ says }: Symptom, trial: Trial): string {

@@ -129,6 +129,14 @@ describe('a search', () => {
     expect(entries[0]?.outcome).toBe('passed');
   });
 
+  it('follows up another failure that it meets while it shrinks one', async () => {
+    const { lines } = await searched(
+      (steps) => (/kill redis for 6s/.test(steps) && down) || (/kill redis for 1.5s/.test(steps) && crash),
+      60,
+    );
+    expect(lines).toEqual(['kill redis --for 6s: 3 of 3', 'kill redis --for 1.5s: 3 of 3']);
+  });
+
   it('keeps a failure that it had no time to confirm', async () => {
     expect((await searched(() => crash, 1, true)).lines).toEqual([expect.stringMatching(/1 of 1, not confirmed$/)]);
   });
