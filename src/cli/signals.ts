@@ -1,6 +1,8 @@
 /** What signals mean for a run in this terminal. */
 import { launch } from '../base/launch/handover.ts';
 import type { IsolatedRun } from '../run/isolated.ts';
+import { trySignal } from '../supervisor/process/alive.ts';
+import { programsBehind, receiversOf } from '../supervisor/process/behind-shell.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
 import { signalCode } from './exit-codes.ts';
 import { hasTerminal } from './terminal-use.ts';
@@ -34,6 +36,20 @@ export function listenForSignals(
     else onSignal('SIGHUP');
   });
   return onSignal;
+}
+
+/** Passes signals on to a command in the foreground, which may be a shell with the program behind it. */
+export function passSignalsOn(pid: number): void {
+  const pass = (signal: Signal, receivers: () => Iterable<number>) =>
+    process.on(signal, () => {
+      for (const one of receivers()) trySignal(one, signal);
+    });
+  // The terminal sends Ctrl-C to the command as well, and the command decides when to end.
+  process.on('SIGINT', () => {});
+  for (const signal of ['SIGUSR1', 'SIGUSR2'] as const) pass(signal, () => receiversOf(pid, signal));
+  // The shell has to end too, or it would go on with the rest of its line.
+  for (const signal of ['SIGTERM', 'SIGHUP'] as const)
+    pass(signal, () => new Set([pid, ...programsBehind(pid, signal)]));
 }
 
 /** Removes the folders of a run if a signal comes before the run has begun. Call the returned function once it handles signals itself. */

@@ -19,3 +19,14 @@ it('USR1 and USR2 reach the program of a line, and kill neither its shell nor th
   }
   expect((await processes()).map(({ state }) => state)).toEqual(lines.map(() => 'running'));
 });
+
+it('exec passes signals on to the program of its line, and leaves nothing behind', async () => {
+  write({ 'a.cjs': program });
+  const started = run('exec', 'node a.cjs; echo rest');
+  await started.seen(/up/);
+  started.child.kill('SIGUSR1');
+  await started.seen(/got SIGUSR1/);
+  started.child.kill('SIGTERM');
+  await started.seen(/clean/);
+  expect((await started.ended).code).toBe(143);
+});

@@ -17,7 +17,8 @@ beforeAll(async () => {
 afterAll(() => installation.remove());
 beforeEach(async () => {
   cwd = mkdtempSync(join(tmpdir(), 'clusterctl-cwd-'));
-  server = createServer();
+  // A ready check may connect, and its connection would keep the server from closing.
+  server = createServer((socket) => socket.destroy());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const address = server.address();
   port = typeof address === 'object' && address !== null ? address.port : 0;

@@ -27,6 +27,7 @@ import { exitCode } from '../exit-codes.ts';
 import type { Values } from '../flags.ts';
 import { runOptions } from '../run-options.ts';
 import { fileFlags, runFlags } from '../shared-flags.ts';
+import { passSignalsOn } from '../signals.ts';
 
 const ownFlags = {
   ...fileFlags,
@@ -112,10 +113,7 @@ export async function exec(
   const cwd = ofEntry === null ? here : ownFolder;
   const { runInForeground } = await import('../foreground.ts');
   const child = runInForeground(file, rest, env, cwd);
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
-    // The terminal sends Ctrl-C to the command as well, and the command decides when to end.
-    process.on(signal, () => signal !== 'SIGINT' && child.kill(signal));
-  }
+  if (child.pid !== undefined) passSignalsOn(child.pid);
   const code = await child.ended;
   etcd.value.close();
   return code;
