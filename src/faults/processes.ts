@@ -23,7 +23,10 @@ export interface FaultProcess {
   isPartlySuspended(): boolean;
   /** Sends a signal to its group, and to what `pids` has last found. The supervisor does not show the process as paused then. */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void;
-  /** Returns the ids of all its processes, also of daemons and of children in other sessions. Takes some milliseconds. */
+  /**
+   * Returns the ids of all its processes, also of daemons and of children in other sessions. The results of one call of `all` share one look
+   * at the machine, which takes some milliseconds.
+   */
   pids(): readonly number[];
   /** Returns the names of the processes that it waits for when it is started, directly or indirectly. */
   needs(): ReadonlySet<string>;

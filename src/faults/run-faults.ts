@@ -9,6 +9,7 @@ import { leadersIn } from '../supervisor/observe/cluster-progress.ts';
 import { isEtcd, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
+import { sharedTable } from '../supervisor/process/parts.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { isWanted } from '../supervisor/process/process-status.ts';
 import { isGroupPartlySuspended } from '../supervisor/process/scan.ts';
@@ -182,6 +183,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
     const { processes } = this.#supervisor;
     const needs = (name: string) =>
       withDependencies(new Map(processes.map(({ spec }) => [spec.name, spec.dependsOn])), [name]);
+    const table = sharedTable();
     return processes.map((process) => ({
       name: process.spec.name,
       entry: process.spec.entry,
@@ -194,7 +196,7 @@ class SupervisedFaultProcesses implements FaultProcesses {
       isSuspended: () => (process.group === null ? false : process.group.isSuspended()),
       isPartlySuspended: () => isGroupPartlySuspended(process.pid),
       signal: (signal) => process.group?.signalParts(signal),
-      pids: () => (process.over ? [] : (process.group?.findParts() ?? [])),
+      pids: () => (process.over ? [] : (process.group?.findParts(table) ?? [])),
       needs: () => needs(process.spec.name),
       starts: process.starts,
       isEtcd: process.spec.endpoint !== null,

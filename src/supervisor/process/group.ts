@@ -14,7 +14,7 @@ import type { GroupLeader, TerminalSize } from './leader.ts';
 import type { Exit, Signal } from './machine.ts';
 import { startOnPipes } from './on-pipes.ts';
 import { startOnTerminal, type TerminalLeader } from './on-terminal.ts';
-import { partsOf, type RunningInstance } from './parts.ts';
+import { partsOf, type RunningInstance, sharedTable } from './parts.ts';
 import type { Pipes } from './pipes.ts';
 import { groupExists, type Leftovers, outputsOf, type ProcessScan, tagVariable } from './scan.ts';
 import type { ProcessSpec } from './spec.ts';
@@ -139,9 +139,8 @@ export class ProcessGroup {
    * Returns the ids of all processes of the instance, also of those that have left the group. They are remembered for `signalParts`, and
    * end with the instance. This reads all processes of the machine.
    */
-  findParts(): readonly number[] {
+  findParts(table = sharedTable()): readonly number[] {
     if (this.#origin === null) return [];
-    const table = system.environmentsNow();
     const known = [...this.#livingOutsiders(table), ...(this.#daemon === null ? [] : [this.#daemon])];
     this.#parts = partsOf(
       { ...this.#origin, groupId: this.#isGone ? 0 : this.id, outputs: this.outputs, known },

@@ -1,5 +1,6 @@
 /** Finds all processes that a running instance consists of, so that a fault can hit the whole of it. */
 import type { EnvironmentTable, ProcessStatus } from '../../base/system/api.ts';
+import { system } from '../../base/system/system.ts';
 import { carriersOf, type Instance } from './scan.ts';
 
 export interface RunningInstance extends Instance {
@@ -16,7 +17,7 @@ export function partsOf(instance: RunningInstance, table: EnvironmentTable): Map
   const children = new Map<number, number[]>();
   for (const pid of table.ids()) {
     const status = pid === process.pid ? null : table.status(pid);
-    if (status === null) continue;
+    if (status === null || status.groupId === 0) continue; // the kernel's threads have no group
     all.set(pid, status);
     if (!children.has(status.parentId)) children.set(status.parentId, []);
     children.get(status.parentId)?.push(pid);
@@ -30,7 +31,26 @@ export function partsOf(instance: RunningInstance, table: EnvironmentTable): Map
   const ours = withDescendants(process.pid === 1 ? [] : [process.pid]);
   const orphans = carriersOf(instance, { ...table, ids: () => [...all.keys()].filter((pid) => !ours.has(pid)) });
   const groups = new Set([groupId, launcherId, ...known]);
-  const members = [...all].flatMap(([pid, status]) => (status.groupId > 0 && groups.has(status.groupId) ? pid : []));
+  const members = [...all].flatMap(([pid, status]) => (groups.has(status.groupId) ? pid : []));
   const parts = withDescendants([...members, ...known, ...orphans]);
   return new Map([...all].filter(([pid, status]) => parts.has(pid) && status.groupId !== launcherId));
+}
+
+/** Returns a table that reads nothing before it is used, and nothing twice, so that several searches can share it. */
+export function sharedTable(): EnvironmentTable {
+  const table = remembered<void, EnvironmentTable>(() => system.environmentsNow());
+  return {
+    ids: remembered<void, readonly number[]>(() => table().ids()),
+    status: remembered((pid: number) => table().status(pid)),
+    environment: remembered((pid: number) => table().environment(pid)),
+  };
+}
+
+function remembered<Key, Value>(read: (key: Key) => Value): (key: Key) => Value {
+  const known = new Map<Key, { readonly value: Value }>();
+  return (key) => {
+    const entry = known.get(key) ?? { value: read(key) };
+    known.set(key, entry);
+    return entry.value;
+  };
 }

@@ -93,7 +93,7 @@ def with_send_timeout(one, to, seconds):
 
 def from_bound_address(one, to, seconds):
     if one.family == AF_INET:
-        one.bind(("127.0.0.9", 0))
+        one.bind(("127.0.0.2", 0))
     one.setsockopt(SOL_SOCKET, SO_KEEPALIVE, 1)
     return [polling(one, to, seconds), one.getsockopt(SOL_SOCKET, SO_KEEPALIVE)]
 
