@@ -34,7 +34,7 @@ const againMs = 50;
 const cutShortMs = 20;
 /** Commands are repeated less often, because each one is a new process. */
 const commandAgainMs = 500;
-/** Shorter stalls of the machine can explain that no answer came in time, but not a wrong one. */
+/** Stalls of the machine explain wrong answers only if they last this long, and for most of the wait. */
 const harmfulStallMs = 1_000;
 const tooSoon = 'the fault is over too soon to tell';
 
@@ -130,7 +130,8 @@ class Failures {
   /** Returns the result, which is inconclusive instead of failed if stalls explain it. */
   excuse(result: CheckResult, stalls: Stalls): CheckResult {
     const stalledMs = stalls.within({ fromMs: this.#startMs, toMs: clockMs() });
-    return this.#count > 0 && stalledMs < harmfulStallMs ? result : stalls.excuse(result);
+    const isBrief = stalledMs < Math.max(harmfulStallMs, (clockMs() - this.#startMs) / 2);
+    return this.#count > 0 && isBrief ? result : stalls.excuse(result);
   }
 
   /** What to append to the detail of a passed check. Empty if the first attempt passed. */
