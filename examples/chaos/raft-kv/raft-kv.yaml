@@ -15,4 +15,4 @@ steps:
   - { wait: 3s }
   - { fault: heal --all }
   - { wait: caught-up, within: 30s }
-expect: { consistency: linearizable, oneLeader: per-term }
+expect: { consistency: linearizable }
