@@ -38,11 +38,9 @@ interface Report {
 
 const checkFlags = {
   'write-gap': durationFlag('Fail if no write was acknowledged for this long'),
-  consistency: optional(choiceFlag('For a workload: linearizable, sequential or eventual', ...consistencies)),
-  allow: valueFlag('For a workload: lost, repeated, reordered or expired', parseAnomalies),
-  to: optional(
-    choiceFlag("Print in Jepsen's format: edn, json, elle-edn, elle-json", 'edn', 'json', 'elle-edn', 'elle-json'),
-  ),
+  consistency: optional(choiceFlag('What the store of a workload promises', ...consistencies)),
+  allow: valueFlag('What it does not rule out', parseAnomalies, oneOf(...anomalies)),
+  to: optional(choiceFlag("Print in Jepsen's format", 'edn', 'json', 'elle-edn', 'elle-json')),
 };
 type CheckFlags = Values<typeof checkFlags>;
 
