@@ -118,7 +118,7 @@ describe('the log pane in a terminal', () => {
     await screen.shows(/ · many/);
     screen.type('?');
     await screen.shows(/Help/);
-    screen.type(' '.repeat(4));
+    screen.type(' '.repeat(2));
     await screen.shows(/\^F +Search the whole history/);
   });
 });

@@ -197,7 +197,7 @@ describe('the dashboard', () => {
     terminal.type('\x1b[15~');
     await terminal.shows(/\^S +Stop the selected process/);
     terminal.type('\x1b');
-    await terminal.shows(/━━ Members/);
+    await terminal.shows(/━━ Processes/);
     terminal.type('\x13');
     expect(await terminal.ended).toBe(0); // no process runs any more
 
@@ -217,7 +217,7 @@ describe('the dashboard', () => {
     await terminal.wrote(/\[\?1049l[\s\S]*Stopped/);
     terminal.type('fg\r');
     await terminal.wrote(/Stopped[\s\S]*\[\?1049h/);
-    await terminal.shows(/━━ Members/);
+    await terminal.shows(/━━ Processes/);
     terminal.type('qq');
     await terminal.wrote(/\[\?1049h[\s\S]*\[\?1049l[\s\S]*clusterctl: ran /);
     terminal.type('exit\r');
