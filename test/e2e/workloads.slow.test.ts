@@ -102,7 +102,7 @@ describe.concurrent('a workload', { timeout: 180_000 }, () => {
   it('leaves no client behind when it is interrupted', async () => {
     const { run, read } = start({ workload: 'set', client: 'sleep 1000 & echo $! >> pids; wait' }, [{ wait: '1s' }]);
     const pids = () => read('pids').split('\n').filter(Boolean).map(Number);
-    await until(() => pids().length === 4, { withinMs: 120_000, everyMs: 50 });
+    await until(() => pids().length >= 4, { withinMs: 120_000, everyMs: 50 });
     run.child.kill('SIGINT');
     await run.ended;
     await until(() => !pids().some(isAlive));

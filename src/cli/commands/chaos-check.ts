@@ -11,6 +11,7 @@ import { readHistory } from '../../chaos/runner/judge.ts';
 import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
+import { oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
 import { choiceFlag, durationFlag, optional, type Values, valueFlag } from '../flags.ts';
 import { outputTaken, print, printResult, wantsJson } from '../output.ts';

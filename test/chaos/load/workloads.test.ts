@@ -100,6 +100,12 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
     expect(await perform(lagging(3), 30_000)).toEqual([]);
   });
 
+  it('tries again if a new client loses its first final read', async () => {
+    let left = 2;
+    const losing = except(({ op }, node, isLate) => isLate && op === 'read' && node === 'n2' && left-- > 0 && ' ');
+    expect(await perform(losing, 30_000)).toEqual([]);
+  });
+
   it('fails a node that never does', async () => {
     expect(await perform(lagging(Infinity))).toContainEqual(expect.stringContaining('failed final reads'));
   });

@@ -47,7 +47,7 @@ export class Client {
   async ask(request: Request, phase: Phase): Promise<Attempt> {
     const { signal, record, newNumber } = this.#context;
     if (signal.aborted) throw new Error('the run has ended before the final reads');
-    const timeoutMs = this.#timeoutMs(phase);
+    const timeoutMs = this.#timeoutMs();
     this.#session ??= { name: `c${newNumber()}`, connection: this.node.connect(this.#side) };
     const { name, connection } = this.#session;
     const call = now();
@@ -73,11 +73,11 @@ export class Client {
     this.#session = null;
   }
 
-  /** A program gets extra time to start. Otherwise a slow one would be replaced before each first answer. */
-  #timeoutMs(phase: Phase): number {
+  /** A program gets extra time to start, or a slow one would be replaced before each first answer. But there must be time for another try. */
+  #timeoutMs(): number {
     const { timeoutMs, settleWithinMs, client } = this.#context.plan;
     if (this.isConnected || client.type === 'http') return timeoutMs;
-    return phase === 'steps' ? timeoutMs + 2 * (this.#startMs ?? 0) : Math.max(timeoutMs, settleWithinMs);
+    return timeoutMs + Math.min(2 * (this.#startMs ?? Infinity), settleWithinMs / 2);
   }
 
   #read({ type }: Request, reply: Reply): { type: Reply['type']; answer: Answer; error: string } {

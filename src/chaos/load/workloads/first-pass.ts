@@ -138,7 +138,7 @@ export class FirstPass {
       return outcome === 'unknown' && error.startsWith('status')
         ? `${tried}; failed lists the statuses of refusals`
         : tried;
-    if (error.startsWith('no answer')) return 'the client has to end each answer with a line feed, and flush it';
+    if (error.startsWith('no answer')) return `end each answer with a line feed, and flush it; ${tried}`;
     return type === 'cas' ? 'for a store without cas, set operations: [read, write]' : '';
   }
 }

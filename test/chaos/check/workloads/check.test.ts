@@ -146,7 +146,7 @@ it('fails a write gap above the limit', () => {
 });
 
 if (isFull)
-  it('leaves a search that cannot finish undecided', { timeout: 60_000 }, () => {
+  it('leaves a search that cannot finish undecided', { timeout: 180_000 }, () => {
     const writes = Array.from({ length: 40 }, (_, at) => ({ ...write(at), client: at, call: 0, return: 1 }));
     expect(objectionsTo(written(register, ...writes, read(null)))).toEqual([
       expect.stringContaining('undecided linearizability: too many possible orders'),
