@@ -39,7 +39,7 @@ const shop = `cluster: { procfile: Procfile }
 settle: 100ms
 probes:
   page: { http: "http://localhost:$CLUSTERCTL_PORT_WEB/", outage: < 3s }
-explore: { only: [kill store], hold: 1s }
+explore: { only: [kill store], except: [kill all], hold: 1s }
 `;
 
 function project(scenario = shop) {
@@ -86,7 +86,7 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
     await exitsWith(1, project(fair.replace('< 3s', '< 3s, needs: [web]')).chaos('run shop.yaml --fail-fast'));
   });
 
-  it('keeps what it has found at Ctrl-C, and leaves no process', async () => {
+  it('keeps what it has found at Ctrl-C, and leaves no process', async ({ expect }) => {
     const { chaos, cwd, read } = project(shop.replace('kill store', 'kill store, restart web'));
     const run = chaos('explore shop.yaml --jobs 2 --report report', 'crash');
     await run.seen(/✗ web crashes when store is killed/);
@@ -99,7 +99,7 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
   it('runs one trial at a time if two copies disturb each other, and does not pass without a trial', async () => {
     const run = await exitsWith(
       3,
-      project(shop.replace('hold: 1s', 'hold: 8s')).chaos('explore shop.yaml --for 1ms', 'lock'),
+      project(shop.replace('hold: 1s', 'hold: 5s')).chaos('explore shop.yaml --for 1ms', 'lock'),
     );
     expect(run.stdout.toString()).toMatch(/one trial runs at a time.*0 of 1 single fault tried/s);
   });
