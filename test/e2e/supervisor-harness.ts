@@ -54,7 +54,7 @@ export interface Workplace {
   readonly installation: Installation;
   readonly cwd: string;
   /** Starts a run in `cwd`, or in `folder` if that is given. `input` is its standard input. */
-  run(args: readonly string[], env?: Readonly<Record<string, string>>, folder?: string, input?: string): Run;
+  run(args: readonly string[], env?: Readonly<NodeJS.ProcessEnv>, folder?: string, input?: string): Run;
 }
 
 /**
@@ -112,7 +112,7 @@ export interface Ended {
 export interface RunOptions {
   readonly cwd: string;
   readonly args: readonly string[];
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: Readonly<NodeJS.ProcessEnv>;
   readonly input?: string;
 }
 
