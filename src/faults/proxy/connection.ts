@@ -50,6 +50,7 @@ export class Connection {
   #bytes = 0;
   #hasCallerEnded = false;
   #isHalfOpen = false;
+  #awaitsAnswer = false;
   /** The server has refused the connection. The caller learns that only when its attempt could have arrived. */
   #isRefused = false;
 
@@ -80,8 +81,13 @@ export class Connection {
     return this.#isHalfOpen || (this.#hasCallerEnded && this.#lanes.up.isHeld);
   }
 
+  /** Whether the last bytes have come from the caller. */
+  get awaitsAnswer(): boolean {
+    return this.#awaitsAnswer;
+  }
+
   /** Which packets of its sockets the current rules drop. */
-  get gates(): readonly Gate[] {
+  get gates(): readonly [caller: Gate, server: Gate] {
     const [caller, server] = this.#sockets;
     const rules = this.#options.rules();
     const isLost = (direction: Direction) => isDropping(rules) && drops(rules[direction]);
@@ -155,6 +161,7 @@ export class Connection {
     source.on('data', (chunk: Buffer) => {
       if (isBroken) return;
       this.#bytes += chunk.length;
+      this.#awaitsAnswer = direction === 'up';
       const allowed = this.#allowed(direction, chunk);
       if (allowed.length < chunk.length) {
         this.#options.count(direction, 'hit', 1);

@@ -3,6 +3,8 @@
  * the tap. Each of these says who calls whom, so nothing here depends on how a connection has arrived.
  */
 import type { Server, Socket } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { pollUntil } from '../../base/poll-until.ts';
 import type { Random } from '../../base/ports.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { tcpSockets } from '../../base/system/proc.ts';
@@ -31,6 +33,9 @@ export const socketOptions = { allowHalfOpen: true, noDelay: true } as const;
 
 /** The most connections of one caller to one server. One more replaces the oldest that was abandoned behind a cut, or else is reset. */
 export const connectionsMax = 4_096;
+
+/** A cut waits this long at most for the answers to requests that have arrived while it was being prepared. */
+const lastAnswersMs = 200;
 
 interface Counter extends Link {
   passed: number;
@@ -71,6 +76,24 @@ export class LinkProxy {
     this.#random = random;
     this.#onCall = onCall;
     this.#connectionsMax = max;
+  }
+
+  /**
+   * Call this before `setRules`. While the firewall is being set, the kernel still acknowledges requests. Their callers would wait for an
+   * answer with nothing to send again, so TCP_USER_TIMEOUT would not fire, which is rare behind a real firewall. So callers are cut first,
+   * and those requests get their answers.
+   */
+  async prepareCuts(rules: readonly LinkRule[]): Promise<void> {
+    const cut = rules.filter(drops).flatMap(({ from, to }) => this.#routes.get(keyOf(from, to)) ?? []);
+    const connections = cut.flatMap((route) => (route.rules.up.cut ? [] : [...route.connections]));
+    if (this.dropping === null || connections.length === 0) return;
+    const before = connections.map(({ bytes }) => bytes);
+    this.#setNewGates(connections.map(({ gates: [caller] }) => ({ ...caller, isDeaf: true })));
+    // The sockets are read between these two turns.
+    await nextTurn();
+    await nextTurn();
+    const busy = connections.filter(({ bytes }, at) => bytes !== before[at]);
+    await pollUntil(() => !busy.some(({ awaitsAnswer }) => awaitsAnswer), { timeoutMs: lastAnswersMs });
   }
 
   /** Replaces the rules of all links. They apply to open connections at once. Fails if the firewall does. */

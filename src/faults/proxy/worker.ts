@@ -28,6 +28,7 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
   parentPort,
   {
     async setRules(rules) {
+      await proxy.prepareCuts(rules);
       const set = proxy.setRules(rules);
       socks.applyRules();
       await Promise.all([ports.applyRules(), tap.applyRules(rules)]);

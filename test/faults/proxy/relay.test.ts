@@ -2,7 +2,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { ok } from '../../../src/base/result.ts';
 import type { LinkRule } from '../../../src/faults/link-backend.ts';
+import { Firewall } from '../../../src/faults/proxy/firewall.ts';
 import { laneBytesMax } from '../../../src/faults/proxy/lane.ts';
 import { wholeLink } from '../../../src/faults/proxy/link-policy.ts';
 import { OwnPorts } from '../../../src/faults/proxy/own-ports.ts';
@@ -104,6 +106,19 @@ it('holds one direction of one caller, and delivers its bytes and its end after 
   expect([db.text, db.fate]).toEqual(['', 'open']);
   await setRules([]);
   expect([await fateOf(db), db.text]).toEqual(['ended', 'held']);
+});
+
+it('delivers a request that the kernel has acknowledged while the firewall was being set', async () => {
+  const { web, db } = await pair();
+  const firewall = new Firewall('');
+  vi.spyOn(firewall, 'set')
+    .mockReturnValue(ok(undefined))
+    .mockImplementationOnce(() => ok(void web.socket.write('question')));
+  proxy.dropping = { firewall, ignoresMute: () => false, onFailed: expect.fail };
+  const rules = [up({ cut: true, mode: 'drop' })];
+  await proxy.prepareCuts(rules);
+  await setRules(rules);
+  await until(() => db.text === 'question');
 });
 
 it('delays bytes, and sends them at once when the delay is healed', async () => {
