@@ -52,6 +52,7 @@ const late = {
   pprof: 'src/server/pprof/pages.ts',
   'string-width': 'string-width',
   mcp: 'src/cli/mcp/server.ts',
+  init: 'src/cli/init/set-up.ts',
   'load-dashboard': 'src/cli/load-dashboard.ts',
 };
 const dashboard = 'src/ui/open.ts';
