@@ -39,7 +39,7 @@ const shop = `cluster: { procfile: Procfile }
 settle: 100ms
 probes:
   page: { http: "http://localhost:$CLUSTERCTL_PORT_WEB/", outage: < 3s }
-explore: { only: [kill store], except: [kill all], hold: 1s }
+explore: { only: [kill store], except: [kill all], hold: 2900ms }
 `;
 
 function project(scenario = shop) {
@@ -99,7 +99,7 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
   it('runs one trial at a time if two copies disturb each other, and does not pass without a trial', async () => {
     const run = await exitsWith(
       3,
-      project(shop.replace('hold: 1s', 'hold: 5s')).chaos('explore shop.yaml --for 1ms', 'lock'),
+      project(shop.replace('hold: 2900ms', 'hold: 5s')).chaos('explore shop.yaml --for 1ms', 'lock'),
     );
     expect(run.stdout.toString()).toMatch(/one trial runs at a time.*0 of 1 single fault tried/s);
   });
