@@ -62,6 +62,16 @@ async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepCon
   const isDirect = relay === null || plan.from === 'outside' || (client.type === 'program' && launcher !== undefined);
   const inside = isDirect ? real : portVariables(await seenBy(name, specs, relay));
   const own = nodeVariables(node);
+  // Without the tap, each process knows the others at ports of its own, and names those in its redirects.
+  const views = [real, ...(relay?.tap === null ? specs.map(({ env }) => env) : [])];
+  const nameOf = (port: number) => Object.keys(real).find((one) => views.some((view) => view[one] === String(port)));
+  const route = (port: number, isRelayed: boolean): Result<number, string> => {
+    const variable = nameOf(port);
+    if (variable !== undefined) return ok(Number((isRelayed ? inside : real)[variable]));
+    return isRelayed
+      ? err(`a request to port ${port} would escape the partition: name it in clusterctl.yaml`)
+      : ok(port);
+  };
   return {
     name,
     connect(side) {
@@ -69,8 +79,9 @@ async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepCon
         const way = side === 'inside' ? { launcher, env: { ...inside, ...own } } : { launcher: undefined, env: own };
         return new LineConnection(startClient(client.command, name, way, context));
       }
-      const route = side === 'inside' && !isDirect ? routeThrough(real, inside) : ok;
-      return new HttpConnection({ ...client, workload, variables: { ...context.place.variables, ...own }, route });
+      const variables = { ...context.place.variables, ...own };
+      const isRelayed = side === 'inside' && !isDirect;
+      return new HttpConnection({ ...client, workload, variables, route: (port) => route(port, isRelayed) });
     },
   };
 }
@@ -83,15 +94,6 @@ function nodeVariables(node: ProcessSpec): Variables {
     NODE: node.name,
     ...Object.fromEntries(ports.map(([name, port]) => [name.replace('CLUSTERCTL_PORT_NODE', 'NODE_PORT'), port])),
     ...(etcdPort !== undefined && { NODE_PORT: etcdPort }),
-  };
-}
-
-/** Leads each port of the run to its place in the relay. A redirect may name either of the two. */
-function routeThrough(real: Variables, relayed: Variables): (port: number) => Result<number, string> {
-  return (port) => {
-    const name = Object.keys(real).find((one) => [real[one], relayed[one]].includes(String(port)));
-    if (name !== undefined) return ok(Number(relayed[name]));
-    return err(`a request to port ${port} would escape the partition: name that port in clusterctl.yaml`);
   };
 }
 
