@@ -1,8 +1,10 @@
 /** The settings of `clusterctl.yaml`, reloads and rolling restarts, with real processes. */
+
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { defaultGraceMs } from '../../src/run/options.ts';
 import type { RunStatus } from '../../src/supervisor/control/protocol.ts';
 import { bundledEtcd } from '../support/member.ts';
 import { freePorts } from '../support/ports.ts';
@@ -310,7 +312,7 @@ describe('clusterctl.yaml', () => {
     await run.seen(/b \| restarting/);
     expect((await command('run', 'stop', 'a', 'b'))[2]).toBe(0);
     expect((await status()).processes.map((one) => one.state)).toEqual(['stopped', 'stopped', 'running']);
-    expect((await run.endBy('SIGINT')).tookMs).toBeLessThan(2_000);
+    expect((await run.endBy('SIGINT')).tookMs).toBeLessThan(defaultGraceMs);
   });
 
   it('stops a run at once while something waits', async () => {
@@ -322,7 +324,7 @@ describe('clusterctl.yaml', () => {
     await run.seen(/restarting in 3600 s/);
     const { code, tookMs } = await run.endBy('SIGINT');
     expect(code).toBe(0);
-    expect(tookMs).toBeLessThan(2_000);
+    expect(tookMs).toBeLessThan(defaultGraceMs);
     expect(run.stdout.toString()).not.toContain('never');
   });
 
@@ -344,7 +346,7 @@ processes:
     await run.seen(/sub all 2/);
     await run.seen(/stubborn/);
     await run.seen(/c \| cannot start: there is no folder .*nosuch/);
-    expect((await run.endBy('SIGTERM')).tookMs).toBeLessThan(2_500);
+    expect((await run.endBy('SIGTERM')).tookMs).toBeLessThan(defaultGraceMs);
     expect(run.lines).toContain('a | got int');
     expect(run.lines.find((line) => line.includes('killing'))).toMatch(/^b \| still running after 0.2 s/);
   });

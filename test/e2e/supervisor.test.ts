@@ -1,10 +1,12 @@
 /** The built command. What it makes of the collected Procfiles is compared in supervisor-goreman.test.ts and supervisor-foreman.test.ts. */
+
 import { spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { execaSync } from 'execa';
 import { beforeEach, describe, expect, it } from 'vitest';
+import { defaultGraceMs } from '../../src/run/options.ts';
 import { freePorts } from '../support/ports.ts';
 import { isLinux, isRunning, setsid } from '../support/processes.ts';
 import { type Run, workplace } from './supervisor-harness.ts';
@@ -93,7 +95,7 @@ describe('clusterctl start', () => {
     await run.seen(/up/);
     const { code, tookMs } = await run.endBy('SIGINT');
     expect(code).toBe(0);
-    expect(tookMs).toBeLessThan(2_000);
+    expect(tookMs).toBeLessThan(defaultGraceMs);
     expect(run.lines).toEqual(
       expect.arrayContaining(['a | got int', 'a | exited with code 0', 'b | terminated by SIGINT']),
     );
@@ -112,7 +114,7 @@ describe('clusterctl start', () => {
     const { code, tookMs } = await run.endBy('SIGINT');
     expect(code).toBe(0);
     expect(tookMs).toBeGreaterThan(950);
-    expect(tookMs).toBeLessThan(1_300 + 700); // 0.3 s are promised, the rest allows for a busy machine
+    expect(tookMs).toBeLessThan(defaultGraceMs);
     expect(run.lines.filter((line) => line.endsWith('terminated by SIGKILL')).length).toBe(3);
   });
 
@@ -121,7 +123,7 @@ describe('clusterctl start', () => {
     await run.seen(/(?:\| ready\n[\s\S]*){2}/);
     const { code, tookMs } = await run.endBy('SIGINT', 'SIGINT');
     expect(code).toBe(0);
-    expect(tookMs).toBeLessThan(2_000);
+    expect(tookMs).toBeLessThan(defaultGraceMs);
   });
 
   it('leaves no background job and no process that made its own session', async () => {
@@ -132,7 +134,7 @@ describe('clusterctl start', () => {
     // macOS hides the environment of its own programs.
     if (isLinux) await expect.poll(() => sleeps().length).toBe(4);
     const { tookMs } = await run.endBy('SIGINT');
-    expect(tookMs).toBeLessThan(3_000);
+    expect(tookMs).toBeLessThan(defaultGraceMs);
     expect(run.survivors()).toEqual([]);
   });
 
