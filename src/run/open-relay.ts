@@ -46,7 +46,7 @@ export async function openRelay(proxy: ProxyThread, report: Report): Promise<Res
   const socket = await proxy.ask('openTap');
   if (!socket.ok) return fail(`cannot open the tap: ${socket.error}`);
   const loss =
-    launcher.value.said === 'replaces' ? '; without pidfd_getfd, they lose options set before connect()' : '';
+    launcher.value.output === 'replaces' ? '; without pidfd_getfd, they lose options set before connect()' : '';
   report(`links: the tap sends TCP connections between the processes through the relay${loss}`);
   if (!library.ok) report(warning(`links: signals can interrupt connect() under the tap: ${library.error}`));
   const tap = [launcher.value.path, socket.value, library.ok ? library.value.path : ''];

@@ -12,7 +12,7 @@ export interface TapProgram {
   /** It stays valid until `close`, whatever happens to the cache. */
   readonly path: string;
   /** What its test has printed. */
-  readonly said: string;
+  readonly output: string;
   close(): void;
 }
 
@@ -63,12 +63,12 @@ async function openChecked(name: Name, bytes: Buffer): Promise<Result<TapProgram
     ? await outputOf('/bin/sh', ['-c', 'LD_PRELOAD=$0 /bin/sh -c : 2>&1', file.path], ifMissing)
     : await outputOf(file.path, ['--check'], ifMissing);
   // The loader only warns of a library that it cannot use.
-  if (checked.ok && !(isLibrary && checked.value !== '')) return ok({ ...file, said: checked.value });
+  if (checked.ok && !(isLibrary && checked.value !== '')) return ok({ ...file, output: checked.value });
   file.close();
   return checked.ok ? err(checked.value) : checked;
 }
 
-function writePublic(name: string, bytes: Buffer): Omit<TapProgram, 'said'> {
+function writePublic(name: string, bytes: Buffer): Omit<TapProgram, 'output'> {
   const path = join(newFolder(), name);
   const close = () => rmSync(dirname(path), { recursive: true, force: true });
   try {
@@ -82,7 +82,7 @@ function writePublic(name: string, bytes: Buffer): Omit<TapProgram, 'said'> {
 }
 
 /** The file has only a descriptor, so nobody can delete it, and it is never left behind. */
-function writeNameless(name: string, bytes: Buffer): Omit<TapProgram, 'said'> {
+function writeNameless(name: string, bytes: Buffer): Omit<TapProgram, 'output'> {
   const file = writePublic(name, bytes);
   try {
     const descriptor = openSync(file.path, 'r');

@@ -55,13 +55,13 @@ export async function lintScenario(
     return [`${file}: -m needs a Procfile: name one with -f or cluster.procfile, or use --members`];
   if (options.procfile !== null && !existsSync(options.procfile))
     return ofKey('procfile', `there is no ${options.procfile}`);
-  const said: string[] = [];
+  const output: string[] = [];
   // The state folder of the run will be a new one, so that of the project does not have to be trusted.
   const plan = await planRun(
     { ...options, stateDir: '' },
-    { report: (notice) => said.push(noticeText(notice)), checkKeys: () => [] },
+    { report: (notice) => output.push(noticeText(notice)), checkKeys: () => [] },
   );
-  if (!plan.ok) return said.flatMap((message) => linesOf([{ path: ['cluster'], target: 'key', message }]));
+  if (!plan.ok) return output.flatMap((message) => linesOf([{ path: ['cluster'], target: 'key', message }]));
   const etcd = etcdProblem(plan.value);
   const contents = contentsOf(plan.value);
   const { remote } = plan.value;

@@ -313,8 +313,8 @@ export class StepRunner {
     const exit = await program.endedWithin(withinMs, this.#context.interrupted);
     await this.#context.end(program);
     if (exit === null) return this.#late(startMs, `not done within ${withinMs} ms`);
-    const said = lastWords(program);
-    return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: said === '' ? describeExit(exit) : said };
+    const output = lastWords(program);
+    return { outcome: exit.code === 0 ? 'passed' : 'failed', detail: output === '' ? describeExit(exit) : output };
   }
 }
 
@@ -322,9 +322,9 @@ export class StepRunner {
 function withAnswers(done: Verdict, answers: readonly CheckResult[]): Verdict {
   const bad =
     answers.find(({ outcome }) => outcome === 'failed') ?? answers.find(({ outcome }) => outcome !== 'passed');
-  const said = bad === undefined ? answers.map(({ detail }) => detail) : [`expected ${bad.name}: ${bad.detail}`];
+  const output = bad === undefined ? answers.map(({ detail }) => detail) : [`expected ${bad.name}: ${bad.detail}`];
   const { outcome, when } = bad ?? done;
-  return { outcome, detail: [done.detail, ...said].filter((text) => text !== '').join('; '), when };
+  return { outcome, detail: [done.detail, ...output].filter((text) => text !== '').join('; '), when };
 }
 
 /** Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for one wait. */

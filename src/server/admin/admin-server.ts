@@ -116,13 +116,13 @@ export class AdminServer {
       for (let end = pending.indexOf('\n'); end >= 0; end = pending.indexOf('\n')) {
         const line = pending.slice(0, end);
         pending = pending.slice(end + 1);
-        void this.#hear(client, line);
+        void this.#onMessage(client, line);
       }
       if (pending.length > adminLineBytesMax) socket.destroy();
     });
   }
 
-  async #hear(client: Client, line: string): Promise<void> {
+  async #onMessage(client: Client, line: string): Promise<void> {
     const request = parseAdminRequest(line);
     if (!request.ok) {
       this.#send(client, { ...request.error, ok: false });

@@ -78,8 +78,8 @@ export async function applyConfigFile(defaults: EtcdFlags, text: string, release
     if (assigned.ok) flags = assigned.value;
     else if (Object.hasOwn(legacyFlags, setting.flag)) continue;
     else if (isUrlList(setting.flag)) {
-      const said = setting.flag === 'advertise-client-urls' ? 'advertise-peer-urls' : setting.flag; // etcd names the wrong flag here
-      return { type: 'badUrls', text: `unexpected error setting up ${said}: ${assigned.error}\n` };
+      const flag = setting.flag === 'advertise-client-urls' ? 'advertise-peer-urls' : setting.flag; // etcd names the wrong flag here
+      return { type: 'badUrls', text: `unexpected error setting up ${flag}: ${assigned.error}\n` };
     } else if (setting.flag === 'initial-cluster-state') {
       return { type: 'invalid', error: `unexpected clusterState ${JSON.stringify(text.value)}` };
     } else return { type: 'invalid', error: assigned.error };

@@ -63,9 +63,9 @@ export class AnswerParser {
     const head = parseHead(this.#head.slice(0, end));
     this.#head = '';
     const isChunked = head.headers.get('transfer-encoding')?.toLowerCase() === 'chunked';
-    const said = head.headers.get('content-length') ?? '';
+    const declared = head.headers.get('content-length') ?? '';
     this.#expected = isChunked ? 'size' : 'plain';
-    if (!isChunked) this.#left = /^\d{1,15}$/.test(said) ? Number(said) : Number.POSITIVE_INFINITY;
+    if (!isChunked) this.#left = /^\d{1,15}$/.test(declared) ? Number(declared) : Number.POSITIVE_INFINITY;
     this.#events.head(head);
     if (this.#left === 0) this.#end();
     return end + 4 - before;

@@ -59,20 +59,20 @@ function upgraded(reply: Extract<ControlReply, { readonly ok: true }>): ControlR
 }
 
 /**
- * Calls `hear` with the events of a run. If `sinceMs` (Unix time) is not null, the events since then come first. Resolves when the
+ * Calls `onMessage` with the events of a run. If `sinceMs` (Unix time) is not null, the events since then come first. Resolves when the
  * supervisor closes its end. The error says why it refuses.
  */
 export function followSupervisor(
   address: ControlAddress,
   sinceMs: number | null,
-  hear: (event: RunEvent) => void,
+  onMessage: (event: RunEvent) => void,
 ): Promise<Result<void, string>> {
   return new Promise((resolve) => {
     let outcome: Result<void, string> = err('nobody answers');
     const { socket } = converse(address, { command: 'events', sinceMs }, (line) => {
       const heard = parseLine<ControlReply | EventLine>(line);
       if (heard === null) return;
-      if ('event' in heard) hear(upgradeEvent(heard.event));
+      if ('event' in heard) onMessage(upgradeEvent(heard.event));
       else outcome = heard.ok ? ok(undefined) : err(heard.error);
     });
     socket.on('close', () => resolve(outcome));
@@ -80,19 +80,19 @@ export function followSupervisor(
 }
 
 /**
- * Calls `hear` with what these processes print from now on, one NDJSON record at a time. Without names it is what all of them print.
+ * Calls `onMessage` with what these processes print from now on, one NDJSON record at a time. Without names it is what all of them print.
  * Resolves when the supervisor closes its end. The error says why it refuses.
  */
 export function followLines(
   address: ControlAddress,
   names: readonly string[],
-  hear: (record: string) => void,
+  onMessage: (record: string) => void,
 ): Promise<Result<void, string>> {
   return new Promise((resolve) => {
     let outcome: Result<void, string> | undefined;
     const { socket } = converse(address, { command: 'lines', names }, (line) => {
       if (outcome !== undefined) {
-        hear(line);
+        onMessage(line);
         return;
       }
       const reply = parseLine<ControlReply>(line);
@@ -110,17 +110,17 @@ export interface DistantTerminal {
   readonly ended: Promise<Result<void, string>>;
 }
 
-/** Connects to the terminal of a process, and calls `hear` with what it shows. */
+/** Connects to the terminal of a process, and calls `onMessage` with what it shows. */
 export function openTerminal(
   address: ControlAddress,
   request: Omit<TerminalRequest, 'command'>,
-  hear: (bytes: Buffer) => void,
+  onMessage: (bytes: Buffer) => void,
 ): DistantTerminal {
   let outcome: Result<void, string> = err('nobody answers');
   const conversation = converse(address, { command: 'terminal', ...request }, (line) => {
     const heard = parseLine<ControlReply | TerminalOutput>(line);
     if (heard === null) return;
-    if ('output' in heard) hear(Buffer.from(heard.output, 'base64'));
+    if ('output' in heard) onMessage(Buffer.from(heard.output, 'base64'));
     else outcome = heard.ok ? ok(undefined) : err(heard.error);
   });
   return {
@@ -152,21 +152,21 @@ export function supervisorGone(address: ControlAddress): Promise<void> {
 }
 
 /**
- * Sends the request and calls `hear` with each line that comes back, until either side closes. Over TCP it hears only a supervisor that
- * knows the token. If the sender does not know the token, `hear` gets one refusal, and the connection is closed. `send` sends another line
+ * Sends the request and calls `onMessage` with each line that comes back, until either side closes. Over TCP it hears only a supervisor that
+ * knows the token. If the sender does not know the token, `onMessage` gets one refusal, and the connection is closed. `send` sends another line
  * after the request.
  */
 function converse(
   address: ControlAddress,
   request: AnyRequest,
-  hear: (line: string) => void,
+  onMessage: (line: string) => void,
 ): { readonly socket: Socket; send(line: string): void } {
   const socket = typeof address === 'string' ? createConnection(address) : createConnection(address.port, address.host);
   socket.setEncoding('utf8');
   socket.on('error', () => {}); // `close` follows
   if (typeof address === 'string') {
     socket.write(`${JSON.stringify(request)}\n`);
-    onLines(socket, hear);
+    onLines(socket, onMessage);
     return { socket, send: (line) => void socket.write(`${line}\n`) };
   }
   const client = newNonce();
@@ -184,26 +184,26 @@ function converse(
       waiting.forEach(send);
       return;
     }
-    const said = proven?.check(line) ?? null;
-    if (said !== null) {
-      hear(said);
+    const verified = proven?.check(line) ?? null;
+    if (verified !== null) {
+      onMessage(verified);
       return;
     }
     const refusal: ControlReply = { ok: false, error: unproven };
-    hear(JSON.stringify(refusal));
+    onMessage(JSON.stringify(refusal));
     socket.destroy();
   });
   return { socket, send };
 }
 
-function onLines(socket: Socket, hear: (line: string) => void): void {
+function onLines(socket: Socket, onMessage: (line: string) => void): void {
   let pending = '';
   socket.on('data', (chunk: string) => {
     const lines = chunk.split('\n');
     lines[0] = pending + (lines[0] ?? '');
     pending = lines.pop() ?? '';
     if (pending.length > lineLengthMax) socket.destroy();
-    for (const line of lines) if (!socket.destroyed) hear(line);
+    for (const line of lines) if (!socket.destroyed) onMessage(line);
   });
 }
 

@@ -37,10 +37,10 @@ export interface RemoteTerminal {
 
 export interface Handler {
   answer(request: AnyRequest): Promise<ControlReply>;
-  /** Calls `hear` for each event until the returned function is called. If `sinceMs` is not null, the events since then come first. */
-  follow(sinceMs: number | null, hear: (event: RunEvent) => void): () => void;
-  /** Calls `hear` with what these processes print, in whole lines of JSON, until the returned function is called. */
-  lines(names: readonly string[], hear: (records: Buffer) => void): () => void;
+  /** Calls `onMessage` for each event until the returned function is called. If `sinceMs` is not null, the events since then come first. */
+  follow(sinceMs: number | null, onMessage: (event: RunEvent) => void): () => void;
+  /** Calls `onMessage` with what these processes print, in whole lines of JSON, until the returned function is called. */
+  lines(names: readonly string[], onMessage: (records: Buffer) => void): () => void;
   /** Connects `viewer` to the terminal of a process. Returns null if it has none any more. */
   terminal(name: string, viewer: TerminalViewer): RemoteTerminal | null;
 }

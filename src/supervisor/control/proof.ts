@@ -35,7 +35,7 @@ export class ProvenLines {
   readonly #token: string;
   readonly #nonces: Nonces;
   readonly #self: End;
-  #said = 0;
+  #sent = 0;
   #heard = 0;
 
   constructor(token: string, nonces: Nonces, self: End) {
@@ -46,7 +46,7 @@ export class ProvenLines {
 
   /** Returns the line to send, without its newline: `PROOF LINE`. */
   prove(line: string): string {
-    return `${this.#proofOf(this.#self, this.#said++, line)} ${line}`;
+    return `${this.#proofOf(this.#self, this.#sent++, line)} ${line}`;
   }
 
   /** Returns what the other end said in such a line, or null if its sender does not know the token. */

@@ -30,10 +30,10 @@ const unfinishedBytesMax = 64 * 1024;
 export interface LogChannel {
   /** Reads a stream of the process to its end. */
   attach(stream: Readable, kind: 'stdout' | 'stderr', pid: number): void;
-  /** Passes the lines of attached streams to `hear` as well, in whole blocks that it must not keep, until `signal` aborts. */
-  listen(hear: (block: Buffer) => void, signal: AbortSignal): void;
+  /** Passes the lines of attached streams to `onData` as well, in whole blocks that it must not keep, until `signal` aborts. */
+  listen(onData: (block: Buffer) => void, signal: AbortSignal): void;
   /** The same for a line that stays unfinished, with a newline added. It may come again when it has grown, and `listen` gets it later. */
-  listenToUnfinished(hear: (block: Buffer) => void, signal: AbortSignal): void;
+  listenToUnfinished(onData: (block: Buffer) => void, signal: AbortSignal): void;
   /** Keeps its lines in this history from now on. */
   keepIn(history: HistoryWriter): void;
   /** Logs a line of the supervisor about the process. `event` says the same to programs. */
@@ -127,7 +127,7 @@ export class LogMux {
       history?.append(now.getTime(), kind === 'stdout' ? 'o' : 'e', block);
       if (style === 'ndjson') this.#output.write(lineRecords(block, head(now), pid, kind));
       else printText(block, line, now, style);
-      for (const hear of listeners) hear(block);
+      for (const onData of listeners) onData(block);
       if (this.#taps.size > 0) this.#tell(name, lineRecords(block, head(now), pid, kind));
     };
     const note = (text: string, event: LogEvent) => {
@@ -154,7 +154,7 @@ export class LogMux {
         onCounts: () => {
           const block = Buffer.concat([end(), Buffer.of(0x0a)]);
           history?.keepUnfinished(Date.now(), stream, block);
-          for (const hear of unfinishedListeners) hear(block);
+          for (const onData of unfinishedListeners) onData(block);
         },
         onRests: () => {
           const record = eventRecord(end().toString(), head(new Date()), { type: 'unfinished-line', stream: kind });
@@ -170,8 +170,8 @@ export class LogMux {
         const printOwn = (block: Buffer, line: Unfinished) => print(block, kind, pid, line);
         streams.push(this.#attach(stream, printOwn, { name, show: showPart }, (line) => pendingOf(kind, line)));
       },
-      listen: (hear, signal) => addUntil(listeners, hear, signal),
-      listenToUnfinished: (hear, signal) => addUntil(unfinishedListeners, hear, signal),
+      listen: (onData, signal) => addUntil(listeners, onData, signal),
+      listenToUnfinished: (onData, signal) => addUntil(unfinishedListeners, onData, signal),
       keepIn: (writer) => {
         history = writer;
         writer.onCongestion = (congested) => this.#setCongested(writer, congested);
@@ -195,7 +195,7 @@ export class LogMux {
     of: Pick<Unfinished, 'name' | 'show'>,
     pendingOf: (line: Unfinished) => PendingLine,
   ): Attached {
-    const hear = (chunk: Buffer) => {
+    const onData = (chunk: Buffer) => {
       const block = splitter.push(chunk);
       if (block !== null) {
         pending.finished();
@@ -205,7 +205,7 @@ export class LogMux {
       pending.grown();
       this.#unfinished?.grown(line);
     };
-    const { stream, headroom } = this.#reader.read(from, hear);
+    const { stream, headroom } = this.#reader.read(from, onData);
     const splitter = new LineSplitter(lineBytesMax, headroom);
     const line: Unfinished = {
       bytes: () => splitter.unfinishedBytes,

@@ -60,17 +60,17 @@ export class LinePrefixer {
   }
 
   /**
-   * Passes whole lines to `hear`, each after the prefix, whose characters are bytes. They come in pieces that change after the call. Does
+   * Passes whole lines to `onData`, each after the prefix, whose characters are bytes. They come in pieces that change after the call. Does
    * nothing and returns false if the lines or the prefix are too long.
    */
-  prefix(lines: Buffer, prefix: string, hear: (piece: Buffer) => void): boolean {
+  prefix(lines: Buffer, prefix: string, onData: (piece: Buffer) => void): boolean {
     if (lines.length > linesBytesMax || prefix.length > prefixBytesMax) return false;
     const prefixBytes = this.#memory.write(prefix, 0, 'latin1');
     lines.copy(this.#memory, linesAt);
     const end = linesAt + lines.length;
     for (let from = linesAt; from < end; from = this.#code.taken.value) {
       const to = this.#code.prefix(from, end, resultAt, resultAt + resultBytes, 0, prefixBytes);
-      hear(this.#memory.subarray(resultAt, to));
+      onData(this.#memory.subarray(resultAt, to));
     }
     return true;
   }

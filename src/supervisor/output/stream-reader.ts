@@ -18,10 +18,10 @@ export class StreamReader {
    * Reads `stream` from now on. The returned stream takes its place: it can be paused, resumed and destroyed, and emits 'close'. `headroom`
    * is how many bytes of memory before each chunk may be written to.
    */
-  read(stream: Readable, hear: (chunk: Buffer) => void): { readonly stream: Readable; readonly headroom: number } {
+  read(stream: Readable, onData: (chunk: Buffer) => void): { readonly stream: Readable; readonly headroom: number } {
     const handle: unknown = '_handle' in stream ? stream._handle : null;
     if (!(stream instanceof Socket) || handle === null) {
-      stream.on('data', hear);
+      stream.on('data', onData);
       return { stream, headroom: 0 };
     }
     // The stream that Node makes for a child reads into new memory each time. To choose the memory, a second stream must be made of the
@@ -33,7 +33,7 @@ export class StreamReader {
       onread: {
         buffer: this.#memory.subarray(headroomBytes),
         callback: (count: number) => {
-          hear(this.#memory.subarray(headroomBytes, headroomBytes + count));
+          onData(this.#memory.subarray(headroomBytes, headroomBytes + count));
           return true;
         },
       },

@@ -29,7 +29,7 @@ export class Bursts {
     this.#debounceMs = debounceMs;
   }
 
-  hear(file: string, nowMs: number): void {
+  noteChange(file: string, nowMs: number): void {
     if (this.#restless.has(file)) {
       this.#restless.set(file, nowMs);
       return;
@@ -48,7 +48,7 @@ export class Bursts {
   /** Returns the burst that has ended, or null. A restless file that has come to rest begins one, so that its last version is not lost. */
   take(nowMs: number): Burst | null {
     for (const [file, lastMs] of this.#restless)
-      if (nowMs >= lastMs + this.#patienceMs && this.#restless.delete(file)) this.hear(file, nowMs);
+      if (nowMs >= lastMs + this.#patienceMs && this.#restless.delete(file)) this.noteChange(file, nowMs);
     if (nowMs < this.#endMs) return null;
     const changes = [...this.#changes];
     this.#changes.clear();

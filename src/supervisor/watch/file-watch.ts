@@ -51,15 +51,15 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
       events.onNote(`${files[0]} is written after each restart: if the process does that itself, ${advice}`);
     events.onChanged(files);
   };
-  const hear = (path: string) => {
-    bursts.hear(path, performance.now());
+  const noteChange = (path: string) => {
+    bursts.noteChange(path, performance.now());
     schedule();
   };
 
   /** The files that count. A folder that is moved or deleted may be reported without what was in it. */
   const known = new Set<string>();
   const removeFolder = (folder: string) => {
-    for (const path of known) if (path.startsWith(`${folder}/`) && known.delete(path)) hear(path);
+    for (const path of known) if (path.startsWith(`${folder}/`) && known.delete(path)) noteChange(path);
   };
   // What does not exist yet may become a file or a folder, and is watched as both.
   const unknown = new Set(paths.bases.filter((path) => isFolder(path) === null));
@@ -72,9 +72,9 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
     if (kind === 'unlink') known.delete(path);
     else known.add(path);
     const wasThere = isScanning && kind === 'add' && !(mtimeMs > sinceMs && mtimeMs <= Date.now());
-    if (!wasThere) hear(path);
+    if (!wasThere) noteChange(path);
   });
-  watcher.on('remove', (path) => (known.delete(path) ? hear(path) : removeFolder(path)));
+  watcher.on('remove', (path) => (known.delete(path) ? noteChange(path) : removeFolder(path)));
   watcher.on('ready', () => {
     isScanning = false;
     events.onNote(

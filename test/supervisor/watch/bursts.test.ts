@@ -5,7 +5,7 @@ import { Bursts, Loops } from '../../../src/supervisor/watch/bursts.ts';
 function burstsOf(changed: (nowMs: number) => readonly (string | false)[]) {
   const bursts = new Bursts(200);
   return Array.from({ length: 400 }, (_, at) => at * 50).flatMap((nowMs) => {
-    for (const file of changed(nowMs)) if (file !== false) bursts.hear(file, nowMs);
+    for (const file of changed(nowMs)) if (file !== false) bursts.noteChange(file, nowMs);
     const burst = nowMs >= bursts.dueMs ? bursts.take(nowMs) : null;
     return burst === null ? [] : [{ nowMs, ...burst }];
   });
