@@ -1,5 +1,6 @@
 // `npm run sim:mutants`: plants one bug after the other in the simulated member, and reports after how many seeds, and by which check, each
 // was found. A bug counts as found only if the unchanged code passes the same seed.
+import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +14,7 @@ const usage = `Usage: npm run sim:mutants -- [NAME…] [--seeds N] [--from S] [-
 
   NAME…          only these mutants
   --changed REV  only those in files that have changed since this commit
-  --sample N     at most so many of them, evenly spread
+  --sample N     at most so many of them
   --seeds N      seeds that each has to survive, and as many with trials and busy ones after them (default: 300)
   --from S       the first of them (default: 1)
   --known        begin with the seed that killed each of them before, and then with seeds of the same kind
@@ -83,13 +84,14 @@ async function inChangedFiles(names) {
   return names.filter((name) => [...all.get(name).edits.keys()].some((source) => changed.has(source)));
 }
 
-/** Returns the mutants that --sample asks for. */
+/** Returns the mutants that --sample asks for. Their names decide, so a further changed file leaves most of the sample as it is. */
 function sampleOf(names) {
   const length = Number(values.sample ?? names.length);
   if (length >= names.length) return names;
   if (!Number.isInteger(length) || length < 1) throw new Error(`--sample needs a number above 0, not ${values.sample}`);
   console.log(`planting ${length} of ${names.length}`);
-  return Array.from({ length }, (_, index) => names[Math.floor((index * names.length) / length)]);
+  const rank = (name) => createHash('sha256').update(name).digest().readUInt32BE();
+  return names.toSorted((a, b) => rank(a) - rank(b)).slice(0, length);
 }
 
 async function work() {
