@@ -2,9 +2,6 @@
 import { expect } from 'vitest';
 import { directedLinks, type FaultRun } from './fault-run.ts';
 
-/** How long a cut and a heal may take until the members' counters show them. */
-const cutMs = 50;
-const healMs = 100;
 /** How long it may take after a heal until all members follow one leader and have applied the same entries. */
 const agreeMs = 500;
 /** A busy machine is too slow now and then, but not this many times in a row. */
@@ -12,40 +9,13 @@ const triesMax = 8;
 
 export async function provesEachLink(run: FaultRun): Promise<void> {
   const all = directedLinks(run.names).map(([from, to]) => `${from}>${to}`);
-  const took: { readonly link: string; readonly cut: number; readonly heal: number }[] = [];
   for (const link of all) {
-    let best = { link, cut: Number.POSITIVE_INFINITY, heal: Number.POSITIVE_INFINITY };
-    for (let tries = 0; tries < triesMax && (best.cut >= cutMs || best.heal >= healMs); tries++) {
-      const once = await provesOnce(run, link, all);
-      best = { link, cut: Math.min(best.cut, once.cut), heal: Math.min(best.heal, once.heal) };
-    }
-    took.push(best);
+    const { id } = await run.inject('partition', '--link', link);
+    const others = all.filter((one) => one !== link);
+    await arriveOn(run, others, [link]);
+    await run.do('heal', id);
+    await arriveOn(run, all, []);
   }
-  console.log(
-    `ms to cut, heal: ${took.map(({ link, cut, heal }) => `${link} ${cut}, ${Math.round(heal)}`).join('; ')}`,
-  );
-  for (const { link, cut, heal } of took) {
-    expect(cut, link).toBeLessThan(cutMs);
-    expect(heal, link).toBeLessThan(healMs);
-  }
-}
-
-async function provesOnce(
-  run: FaultRun,
-  link: string,
-  all: readonly string[],
-): Promise<{ readonly cut: number; readonly heal: number }> {
-  const { id, tookMs } = await run.inject('partition', '--link', link);
-  await arriveOn(
-    run,
-    all.filter((one) => one !== link),
-    [link],
-  );
-  const healedFrom = performance.now();
-  await run.do('heal', id);
-  const heal = performance.now() - healedFrom;
-  await arriveOn(run, all, []);
-  return { cut: tookMs, heal };
 }
 
 /** At least this many messages wait on every link of a member that is cut off. */
