@@ -138,12 +138,12 @@ export class UserClients {
     else if (loggedErrors.has(outcome.error)) clients.answered(asked, answerText.error(outcome.error.message), key);
     checkRefusal(this.#cluster, reply);
     if (outcome.ok && path === '/etcdserverpb.Auth/UserChangePassword')
-      for (const login of this.#logins) if (login.name === key) this.#script.run(this.#useAtOnce(login));
+      for (const login of this.#logins) if (login.name === key) this.#script.run(this.#tryOldToken(login));
     return reply;
   }
 
   /** Uses a token right after its password has changed, while some members do not know that yet. Every user may ask for their own roles. */
-  async #useAtOnce(login: Login): Promise<void> {
+  async #tryOldToken(login: Login): Promise<void> {
     this.#check(login, await this.#administer(auth('UserGet', { name: login.name }), { token: login.token }));
   }
 
