@@ -125,7 +125,9 @@ steps:
     const enable = ['user add root:pw', 'user grant-role root root', 'auth enable'].map(
       (line) => `{ etcdctl: ${line} }`,
     );
-    expect(await resultsOf(`cluster: { members: 1 }\nsteps: [${enable.join()}]`)).toContainEqual(
+    // Among so many watchers, some begin a new watch during the wait, which is refused.
+    const scenario = `cluster: { members: 1 }\nload: { puts: 5/s, watchers: 40 }\nsteps: [${enable.join()}, { wait: 3s }]`;
+    expect(await resultsOf(scenario)).toContainEqual(
       expect.stringMatching(/^inconclusive load: .*refuses its login: etcdserver: user name is empty .*cluster\.auth/),
     );
   });

@@ -1,7 +1,9 @@
 /** Runs the clients of a load: starts operations when they are due, and does the last reads. Each restore begins another such run. */
+
 import { invariant } from '../../base/assert.ts';
 import type { Timer } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
+import { isAboutRights } from '../../etcd/client/call-failure.ts';
 import { environmentUser } from '../../etcd/client/environment-user.ts';
 import { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import type { LoadSpec, LoadTarget } from './api.ts';
@@ -217,8 +219,14 @@ export class LoadRun {
   async #finishWatches(): Promise<void> {
     const limit = this.#clients[0]?.clock.after(watchesMs, () => this.#watchPause.end());
     for (const client of this.#watchClients) client.finish(this.#journal.revision);
-    await Promise.all(this.#watches);
+    if (this.#watches.length > 0) await Promise.all([this.#endWatchesIfRefused(), ...this.#watches]);
     limit?.cancel();
+  }
+
+  /** Watches cannot catch up on a cluster that refuses their user. The last reads then say why. */
+  async #endWatchesIfRefused(): Promise<void> {
+    const answer = await this.#firstRead();
+    if (!answer.ok && isAboutRights(answer.error)) this.#watchPause.end();
   }
 
   #track(work: Promise<void>): void {
