@@ -125,8 +125,8 @@ steps:
     const enable = ['user add root:pw', 'user grant-role root root', 'auth enable'].map(
       (line) => `{ etcdctl: ${line} }`,
     );
-    // Among so many watchers, some begin a new watch during the wait, which is refused.
-    const scenario = `cluster: { members: 1 }\nload: { puts: 5/s, watchers: 40 }\nsteps: [${enable.join()}, { wait: 3s }]`;
+    // Among so many watchers, some are behind when their next watch is refused.
+    const scenario = `cluster: { members: 1 }\nload: { puts: 50/s, watchers: 100 }\nsteps: [{ wait: 1s }, ${enable.join()}]`;
     expect(await resultsOf(scenario)).toContainEqual(
       expect.stringMatching(/^inconclusive load: .*refuses its login: etcdserver: user name is empty .*cluster\.auth/),
     );
