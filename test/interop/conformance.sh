@@ -34,6 +34,8 @@ chmod -R u+w "$work/tests"
 lists=("$here/conformance.txt")
 [ "$release" = 3.6 ] || lists+=("$here/conformance-$release.txt")
 if [ $# -gt 0 ]; then tests=("$@"); else mapfile -t tests < <(grep -hv '^#' "${lists[@]}"); fi
+# 3.7 tries TLS for peers and for clients in one sub-test.
+[ "$release" = 3.6 ] || mapfile -t tests < <(printf '%s\n' "${tests[@]}" | sed -E 's#/Peer(Auto)?TLS$#&_and_Client\1TLS#')
 # passes ENTRY: runs TestName, TestName/SubTest, or TestName/Group of sub-tests. Its output is in $log.
 passes() {
   local entry=$1
