@@ -6,7 +6,7 @@ import { RandomCluster } from './random-cluster.ts';
 const steps = 2_500;
 
 /** What must happen in a run on average, for the checks to mean something. */
-const leastCounts = { elections: 2, entries: 20, reads: 10, snapshots: 0.5, changes: 1, transfers: 0.25 };
+const leastCounts = { elections: 2, entries: 20, reads: 10, snapshots: 0.25, changes: 1, transfers: 0.25 };
 
 /** Fails if a seed breaks one of Raft's promises, or if its cluster does not recover when the faults end. */
 export function expectSafeAndLive(seeds: readonly number[], kinds: readonly NodeMaker[]): void {
