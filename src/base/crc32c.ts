@@ -1,25 +1,29 @@
 /**
  * CRC-32C (Castagnoli), the checksum of etcd's WAL and .snap files (Go hash/crc32 with crc32.Castagnoli).
  *
- * Hot path: every byte of the WAL passes through here twice, when it is written and when it is read back, and HashKV passes the whole
- * database. This is slicing-by-16 over one flat table: sixteen look-ups for sixteen bytes instead of as many dependent steps. V8 checks no
+ * Hot path: every byte of the WAL passes through here twice, when it is written and when it is read back. Long inputs are folded
+ * first. This is slicing-by-16 over one flat table: sixteen look-ups for sixteen bytes instead of as many dependent steps. V8 checks no
  * bounds of a table that is a constant, which halves the time. Every index is within them, which the casts say.
  */
+import { type Crc, withFolding } from './crc-fold.ts';
 
 /** The Castagnoli polynomial, bits reflected. */
 const polynomial = 0x82f63b78;
 const slices = 16;
 
-type Checksum = (previous: number, bytes: Uint8Array, start?: number, end?: number) => number;
+export const crc32cByTable: Crc = newChecksum();
+const folded = withFolding(crc32cByTable);
 
 /**
  * Returns the checksum of everything that `previous` covers, followed by `bytes[start, end)`, as an unsigned 32-bit number. `previous` is 0
  * for nothing. `crc32c(crc32c(0, a), b)` is the checksum of a followed by b.
  */
-export const crc32c: Checksum = newChecksum();
+export function crc32c(previous: number, bytes: Uint8Array, start = 0, end = bytes.length): number {
+  return folded(previous, bytes, start, end);
+}
 
 /** The tables are local, because the bundler turns the constants of a module into variables. */
-function newChecksum(): Checksum {
+function newChecksum(): Crc {
   // Table k begins at k << 8, and advances a byte by k further zero bytes. They are filled on first use, so that an import costs nothing.
   const tables = new Int32Array(slices << 8);
 
@@ -27,7 +31,7 @@ function newChecksum(): Checksum {
   let viewed: Uint8Array = new Uint8Array(0);
   let view = new DataView(viewed.buffer);
 
-  return (previous, bytes, start = 0, end = bytes.length) => {
+  return (previous, bytes, start, end) => {
     if (tables[1] === 0) fill(tables);
     let crc = ~previous;
     let at = start;

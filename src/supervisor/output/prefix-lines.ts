@@ -2,29 +2,17 @@
  * Puts a prefix before each line of a block. This is the one loop that sees every byte that processes print, so it is WebAssembly: that
  * takes a quarter of the CPU time of calls to Buffer for each line. `prefix-lines.wat` is its source.
  */
-import { prefixCode } from './prefix-code.ts';
+import { loadWasm, type Wasm } from '../../base/wasm.ts';
 
-/** What is needed here of the standard namespace, which the types of Node leave out. */
-declare namespace WebAssembly {
-  class Memory {
-    constructor(size: { readonly initial: number; readonly maximum: number });
-    readonly buffer: ArrayBuffer;
-  }
-  class Module {
-    constructor(code: Uint8Array);
-  }
-  class Instance {
-    constructor(module: Module, imports: { readonly lines: { readonly memory: Memory } });
-    readonly exports: unknown;
-  }
-}
+/** `prefix-lines.wat` in base64. It is written by `UPDATE_GOLDEN=1 npx vitest run test/base/wasm.test.ts`. */
+export const prefixCode =
+  'AGFzbQEAAAABCwFgBn9/f39/fwF/Ag8BA2VudgZtZW1vcnkCAAEDAgEABgYBfwFBAAsHEgIFdGFrZW4DAAZwcmVmaXgAAArLAQHIAQIBfwJ+AkADQCAAIAFPDQEgAiAFaiABIABraiADSw0BQQAhBgNAIAIgBmogBCAGaikDADcDACAGQQhqIQYgBiAFSQ0ACyACIAVqIQIDQCAAKQMAIQcgAiAHNwMAIAdCipSo0KDBgoUKhSEHIAdCgYKEiJCgwIABfSAHQn+Fg0KAgYKEiJCgwIB/gyEIIAhQBEAgAEEIaiEAIAJBCGohAgwBCwsgCHpCA4inQQFqIQYgACAGaiEAIAIgBmohAgwACwsgACQAIAIL';
 
 interface Code {
   prefix(from: number, end: number, to: number, limit: number, prefix: number, prefixBytes: number): number;
   readonly taken: { readonly value: number };
 }
 
-const pageBytes = 64 * 1024;
 /** How far beyond its areas the code may read and write. */
 const slackBytes = 8;
 const prefixBytesMax = 1024;
@@ -38,25 +26,15 @@ export class LinePrefixer {
   readonly #memory: Buffer;
   readonly #code: Code;
 
-  private constructor(memory: WebAssembly.Memory) {
-    const module = new WebAssembly.Module(Buffer.from(prefixCode, 'base64'));
-    this.#memory = Buffer.from(memory.buffer);
-    // A cast, because `prefix-lines.wat` says what it exports.
-    this.#code = new WebAssembly.Instance(module, { lines: { memory } }).exports as Code;
+  private constructor({ memory, exports }: Wasm<Code>) {
+    this.#memory = memory;
+    this.#code = exports;
   }
 
-  /**
-   * Returns null if the system does not grant the addresses. V8 reserves several gigabytes of them for any WebAssembly, which `ulimit -v`
-   * may forbid.
-   */
+  /** Returns null if this process cannot run WebAssembly. */
   static create(): LinePrefixer | null {
-    const pages = Math.ceil((resultAt + resultBytes + slackBytes) / pageBytes);
-    try {
-      return new LinePrefixer(new WebAssembly.Memory({ initial: pages, maximum: pages }));
-    } catch (error) {
-      if (error instanceof RangeError) return null;
-      throw error;
-    }
+    const wasm = loadWasm<Code>(prefixCode, resultAt + resultBytes + slackBytes);
+    return wasm === null ? null : new LinePrefixer(wasm);
   }
 
   /**

@@ -1,7 +1,7 @@
 ;; Copies lines and puts a prefix before each. This loop sees every byte that processes print, so it works on words of eight bytes.
 ;; It may read and write up to seven bytes beyond its areas.
 (module
-  (import "lines" "memory" (memory 1))
+  (import "env" "memory" (memory 1))
 
   ;; How far the last call has read.
   (global $taken (mut i32) (i32.const 0))

@@ -1,14 +1,9 @@
-import { readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import loadWabt from 'wabt';
 import { prefixLines } from '../../../src/supervisor/output/line-format.ts';
 import { Output } from '../../../src/supervisor/output/output.ts';
-import { prefixCode } from '../../../src/supervisor/output/prefix-code.ts';
 import { LinePrefixer } from '../../../src/supervisor/output/prefix-lines.ts';
 
-const folder = fileURLToPath(new URL('../../../src/supervisor/output/', import.meta.url));
 const prefixer = LinePrefixer.create();
 
 /** Returns what comes of the lines, or null if they are refused. */
@@ -65,17 +60,5 @@ describe('lines with prefixes', () => {
     output.writeLines(Buffer.from('one\ntwo\n'), 'web | ');
     await output.flush(1_000);
     expect(Buffer.concat(written).toString()).toBe('web | one\nweb | two\n');
-  });
-});
-
-describe('the code for them', () => {
-  it('is what prefix-lines.wat says', async () => {
-    const module = (await loadWabt()).parseWat('prefix-lines.wat', readFileSync(`${folder}prefix-lines.wat`, 'utf8'));
-    module.validate();
-    const code = Buffer.from(module.toBinary({}).buffer).toString('base64');
-    if (process.env['UPDATE_GOLDEN'] === '1') {
-      const file = `${folder}prefix-code.ts`;
-      writeFileSync(file, readFileSync(file, 'utf8').replace(prefixCode, code));
-    } else expect(prefixCode).toBe(code);
   });
 });
