@@ -1,8 +1,10 @@
 /** HashKV as etcd defines it: the CRC-32C of the records that its database has of the changes. */
-import { crc32c } from '../../../src/base/crc32c.ts';
+import { crc32cByTable } from '../../../src/base/crc32c.ts';
 import { encodeKeyValue } from '../../../src/etcd/proto/mvccpb.ts';
 import type { KeyChange, KeyHistory } from './key-history.ts';
 
+/** The table alone, so that a mistake in folding shows. */
+const crc32c = (previous: number, bytes: Uint8Array) => crc32cByTable(previous, bytes, 0, bytes.length);
 const deleted = { value: '', createRevision: 0, modRevision: 0, version: 0, lease: 0n };
 /** Each record is hashed again and again. */
 const records = new WeakMap<KeyChange, Uint8Array>();

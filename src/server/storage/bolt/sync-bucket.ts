@@ -65,9 +65,6 @@ export class SyncCursor {
   readonly #branches: Level[] = [];
   #leaf: Page;
   #index: number;
-  /** Leaves that were read at once, in order, and the index of the next one. */
-  #ahead: readonly Page[] = [];
-  #aheadAt = 0;
   #window = 1;
 
   constructor(pager: SyncPager, bucket: NamedBucket, from: Uint8Array) {
@@ -142,20 +139,14 @@ export class SyncCursor {
   /** Returns the leaf below the current child of the last branch. The leaves after it are read at the same time. */
   #leafAhead({ page, index }: Level): Page {
     const id = page.childPage(index);
-    const known = this.#ahead[this.#aheadAt];
-    if (known?.id === id) {
-      this.#aheadAt++;
-      return known;
-    }
     const cached = this.#window <= shortScanPages ? this.#pager.cached(id) : null;
-    if (cached !== null) return cached;
+    const known = cached ?? this.#pager.ahead(id, this.#bucketName);
+    if (known !== null) return known;
     const windowMax = Math.max(1, Math.floor(windowBytesMax / this.#pager.pageSize));
     this.#window = Math.min(this.#window * 2, windowMax);
     const ids: number[] = [];
     for (let i = index; i < page.count && ids.length < this.#window; i++) ids.push(page.childPage(i));
-    const run = this.#pager.readRun(ids, 0, windowBytesMax, this.#bucketName);
-    this.#ahead = run;
-    this.#aheadAt = 1;
-    return run[0] ?? this.#pager.load(id, this.#bucketName);
+    this.#pager.readAhead(ids, windowBytesMax, this.#bucketName);
+    return this.#pager.ahead(id, this.#bucketName) ?? this.#pager.load(id, this.#bucketName);
   }
 }

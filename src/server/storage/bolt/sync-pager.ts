@@ -20,6 +20,8 @@ export class SyncPager implements PageSource {
   readonly #file: DiskFile;
   readonly #cache: PageCache;
   #current: Meta;
+  /** Consecutive pages that were read ahead, and not checked yet. A scan in steps finds them again with the cursor of its next step. */
+  #ahead: { readonly first: number; readonly bytes: Uint8Array } | null = null;
 
   constructor(path: string, file: DiskFile, meta: Meta, cacheBytesMax: number, sums: PageSums | null) {
     this.path = path;
@@ -45,6 +47,7 @@ export class SyncPager implements PageSource {
       // Pages above the old high-water mark were never read.
       for (let id = page; id < Math.min(page + pages, highWater); id++) this.#cache.delete(id);
     }
+    this.#ahead = null;
     this.#current = meta;
   }
 
@@ -55,7 +58,7 @@ export class SyncPager implements PageSource {
   load(id: number, bucket: string): Page {
     const cached = this.#cache.get(id);
     if (cached !== null) return cached;
-    const page = this.#guard(bucket, () => this.#readAlone(id));
+    const page = this.#guard(bucket, () => this.#pageFrom(this.#readPages(id, this.pageSize), id));
     this.#cache.add(page);
     return page;
   }
@@ -64,9 +67,20 @@ export class SyncPager implements PageSource {
     return this.#cache.get(id);
   }
 
-  /** Returns the pages `ids` from `from` on that one read of at most `bytesMax` reaches, but at least one. They are not cached. */
-  readRun(ids: readonly number[], from: number, bytesMax: number, bucket: string): Page[] {
-    return this.#guard(bucket, () => this.#readPagesOf(ids, from, bytesMax));
+  /** Reads as many of the pages `ids` as one read of at most `bytesMax` reaches, for `ahead`. They are not cached. */
+  readAhead(ids: readonly number[], bytesMax: number, bucket: string): void {
+    const [first = 0] = ids;
+    const last = ids[runEnd(ids, 0, Math.max(1, Math.floor(bytesMax / this.pageSize))) - 1] ?? first;
+    this.#ahead = { first, bytes: this.#guard(bucket, () => this.#readPages(first, (last + 1 - first) * this.pageSize)) };
+  }
+
+  /** Returns a page if it was read ahead. Throws as `load` does. */
+  ahead(id: number, bucket: string): Page | null {
+    if (this.#ahead === null) return null;
+    const { first, bytes } = this.#ahead;
+    const start = (id - first) * this.pageSize;
+    if (start < 0 || start >= bytes.length) return null;
+    return this.#guard(bucket, () => this.#pageFrom(bytes.subarray(start), id));
   }
 
   #guard<T>(bucket: string, read: () => T): T {
@@ -80,26 +94,14 @@ export class SyncPager implements PageSource {
     }
   }
 
-  #readPagesOf(ids: readonly number[], from: number, bytesMax: number): Page[] {
-    const first = ids[from] ?? 0;
-    const to = runEnd(ids, from, Math.max(1, Math.floor(bytesMax / this.pageSize)));
-    const last = ids[to - 1] ?? first;
-    const bytes = this.#readPages(first, (last + 1 - first) * this.pageSize);
-    return ids.slice(from, to).map((id) => {
-      const start = (id - first) * this.pageSize;
-      const end = start + checkedBytes(this, bytes.subarray(start, start + this.pageSize), id);
-      // A page that extends beyond the end of the run is read separately.
-      return end <= bytes.length ? soundPage(this, bytes.subarray(start, end), id) : this.#readAlone(id);
-    });
-  }
-
-  #readAlone(id: number): Page {
-    const first = this.#readPages(id, this.pageSize);
+  /** Returns the page with which `read` begins. If it extends beyond that, the rest is read. */
+  #pageFrom(read: Uint8Array, id: number): Page {
+    const first = read.subarray(0, this.pageSize);
     const length = checkedBytes(this, first, id);
-    if (length === this.pageSize) return soundPage(this, first, id);
+    if (length <= read.length) return soundPage(this, length === first.length ? first : read.subarray(0, length), id);
     const bytes = Buffer.allocUnsafeSlow(length);
-    bytes.set(first);
-    this.#fill(bytes.subarray(this.pageSize), id + 1);
+    bytes.set(read);
+    this.#fill(bytes.subarray(read.length), id + read.length / this.pageSize);
     return soundPage(this, bytes, id);
   }
 

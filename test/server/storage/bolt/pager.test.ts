@@ -2,8 +2,10 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../src/base/prng.ts';
 import { Edits } from '../../../../src/server/storage/bolt/edits.ts';
+import type { Meta } from '../../../../src/server/storage/bolt/meta.ts';
 import { Node } from '../../../../src/server/storage/bolt/node.ts';
 import { Pager } from '../../../../src/server/storage/bolt/pager.ts';
+import { SyncPager } from '../../../../src/server/storage/bolt/sync-pager.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
 import { bytes, latin1 } from './model.ts';
 
@@ -70,4 +72,16 @@ describe('a pager', () => {
     for (let id = 2; id < 52; id++) expect(latin1((await pager.load(id)).value(0))).toBe(`value ${id - 2}`);
     expect(Array.from({ length: 50 }, (_, i) => pager.cached(i + 2)).filter((page) => page !== null)).toHaveLength(10);
   });
+});
+
+it('pages that were read ahead are whole, and last until the next commit', async () => {
+  const long = 'long'.repeat(700);
+  const { file, highWater } = await pagerOf([leafPage(2, 'short'), leafPage(3, long), leafPage(6, 'far')], 0);
+  const meta = { pageSize, highWater } as Meta;
+  const pager = new SyncPager('/db', file, meta, 0, null);
+  const values = () => [2, 3, 6].map((id) => pager.ahead(id, 'key')).map((page) => page && latin1(page.value(0)));
+  pager.readAhead([2, 3, 6], 3 * pageSize, 'key');
+  expect(values()).toEqual(['short', long, null]);
+  pager.moveTo(meta, [{ page: 2, pages: 1 }]);
+  expect(values()).toEqual([null, null, null]);
 });
