@@ -9,7 +9,9 @@ import { toolCalledAs } from './tool-name.ts';
 
 const dist = join(process.execPath, 'dist');
 const load = mount(process.execPath);
-const program = toolCalledAs(process.argv0) ?? takeToolCommand() ?? 'clusterctl';
+/** `library/host-process.ts` starts its hosts under these names. */
+const host = /^clusterctl-((?:member-)?host)$/.exec(process.argv0)?.[1];
+const program = host ?? toolCalledAs(process.argv0) ?? takeToolCommand() ?? 'clusterctl';
 // The executable ignores this variable, but the threads of a member would obey it. A member starts no program that could want it.
 if (program === 'etcd') delete process.env['NODE_OPTIONS'];
 load(join(dist, `${program}.js`));
