@@ -7,42 +7,28 @@ import { invariant } from '../../../base/assert.ts';
 import type { Result } from '../../../base/result.ts';
 import type { RpcError } from '../../../etcd/grpc/status.ts';
 import {
-  authDisableRequest,
   authDisableResponse,
-  authEnableRequest,
   authEnableResponse,
-  authenticateRequest,
   authenticateResponse,
-  authRoleAddRequest,
   authRoleAddResponse,
-  authRoleDeleteRequest,
   authRoleDeleteResponse,
-  authRoleGetRequest,
   authRoleGetResponse,
-  authRoleGrantPermissionRequest,
   authRoleGrantPermissionResponse,
-  authRoleListRequest,
   authRoleListResponse,
-  authRoleRevokePermissionRequest,
   authRoleRevokePermissionResponse,
-  authStatusRequest,
   authStatusResponse,
   authUserAddRequest,
   authUserAddResponse,
   authUserChangePasswordRequest,
   authUserChangePasswordResponse,
-  authUserDeleteRequest,
   authUserDeleteResponse,
-  authUserGetRequest,
   authUserGetResponse,
-  authUserGrantRoleRequest,
   authUserGrantRoleResponse,
-  authUserListRequest,
   authUserListResponse,
-  authUserRevokeRoleRequest,
   authUserRevokeRoleResponse,
 } from '../../../etcd/proto/etcdserverpb-auth.ts';
 import type { ResponseHeader } from '../../../etcd/proto/etcdserverpb-kv.ts';
+import type { MethodPath } from '../../../etcd/proto/methods.ts';
 import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import type { ApplyResponse, AuthAnswer } from '../../apply/response.ts';
 import { refuseLongName } from '../../auth/names.ts';
@@ -53,7 +39,7 @@ import type { Check } from './caller-rights.ts';
 import { ResponseHeaders } from './headers.ts';
 import { type InvalidLogin, logIn, type PasswordHasher } from './login.ts';
 import type { MethodRegistry } from './registry.ts';
-import { always, unary } from './unary.ts';
+import { always, unaryAdder } from './unary.ts';
 
 /** Encodes the response to a question. */
 type EncodeAnswer = (answer: AuthAnswer, header: ResponseHeader) => Uint8Array;
@@ -69,6 +55,7 @@ export function registerAuth(
   passwords: PasswordHasher,
   invalidLogin: InvalidLogin,
 ): void {
+  const addUnary = unaryAdder(server, admission);
   const headers = new ResponseHeaders(member);
   const header = () => headers.header(member.store.revision);
 
@@ -77,45 +64,35 @@ export function registerAuth(
       if (outcome.ok) call.respond(encode(outcome.value));
       else call.fail(outcome.error);
     });
-  const change = (name: string, field: number, request: { decode(raw: Uint8Array): unknown }, response: HeaderOnly) =>
-    server.addUnary(
-      `/etcdserverpb.Auth/${name}`,
-      unary(admission, {
-        decode: request.decode,
-        needsLatestUsers: always,
-        answer: (_request, call, raw) => propose(call, field, raw, () => response.encode({ header: header() })),
-      }),
-    );
-  const ask = (name: string, field: number, request: { decode(raw: Uint8Array): unknown }, encode: EncodeAnswer) =>
-    server.addUnary(
-      `/etcdserverpb.Auth/${name}`,
-      unary(admission, {
-        decode: request.decode,
-        needsLatestUsers: always,
-        answer: (_request, call, raw) =>
-          propose(call, field, raw, (applied) => {
-            invariant(applied.type === 'auth', `${name} is not answered with ${applied.type}`);
-            return encode(applied.answer, header());
-          }),
-      }),
-    );
+  const change = (path: MethodPath, field: number, response: HeaderOnly) =>
+    addUnary(path, {
+      needsLatestUsers: always,
+      answer: (_request, call, raw) => propose(call, field, raw, () => response.encode({ header: header() })),
+    });
+  const ask = (path: MethodPath, field: number, encode: EncodeAnswer) =>
+    addUnary(path, {
+      needsLatestUsers: always,
+      answer: (_request, call, raw) =>
+        propose(call, field, raw, (applied) => {
+          invariant(applied.type === 'auth', `${path} is not answered with ${applied.type}`);
+          return encode(applied.answer, header());
+        }),
+    });
 
-  change('AuthEnable', internalField.authEnable, authEnableRequest, authEnableResponse);
-  change('AuthDisable', internalField.authDisable, authDisableRequest, authDisableResponse);
-  change('UserDelete', internalField.authUserDelete, authUserDeleteRequest, authUserDeleteResponse);
-  change('UserGrantRole', internalField.authUserGrantRole, authUserGrantRoleRequest, authUserGrantRoleResponse);
-  change('UserRevokeRole', internalField.authUserRevokeRole, authUserRevokeRoleRequest, authUserRevokeRoleResponse);
-  change('RoleDelete', internalField.authRoleDelete, authRoleDeleteRequest, authRoleDeleteResponse);
+  change('/etcdserverpb.Auth/AuthEnable', internalField.authEnable, authEnableResponse);
+  change('/etcdserverpb.Auth/AuthDisable', internalField.authDisable, authDisableResponse);
+  change('/etcdserverpb.Auth/UserDelete', internalField.authUserDelete, authUserDeleteResponse);
+  change('/etcdserverpb.Auth/UserGrantRole', internalField.authUserGrantRole, authUserGrantRoleResponse);
+  change('/etcdserverpb.Auth/UserRevokeRole', internalField.authUserRevokeRole, authUserRevokeRoleResponse);
+  change('/etcdserverpb.Auth/RoleDelete', internalField.authRoleDelete, authRoleDeleteResponse);
   change(
-    'RoleGrantPermission',
+    '/etcdserverpb.Auth/RoleGrantPermission',
     internalField.authRoleGrantPermission,
-    authRoleGrantPermissionRequest,
     authRoleGrantPermissionResponse,
   );
   change(
-    'RoleRevokePermission',
+    '/etcdserverpb.Auth/RoleRevokePermission',
     internalField.authRoleRevokePermission,
-    authRoleRevokePermissionRequest,
     authRoleRevokePermissionResponse,
   );
 
@@ -127,87 +104,67 @@ export function registerAuth(
   };
   const refuseStatus: Check = (permissions, requester) =>
     member.release.authStatusIsFor === 'root' ? permissions.requireAdmin(requester) : null;
-  server.addUnary(
-    '/etcdserverpb.Auth/AuthStatus',
-    unary(admission, {
-      decode: authStatusRequest.decode,
-      answer: (_request, call) =>
-        member.linearizableRead((error) => answerStatus(call, error ?? admission.rights.refuse(call, refuseStatus))),
-    }),
-  );
-  ask('UserGet', internalField.authUserGet, authUserGetRequest, (answer, header) =>
+  addUnary('/etcdserverpb.Auth/AuthStatus', {
+    answer: (_request, call) =>
+      member.linearizableRead((error) => answerStatus(call, error ?? admission.rights.refuse(call, refuseStatus))),
+  });
+  ask('/etcdserverpb.Auth/UserGet', internalField.authUserGet, (answer, header) =>
     authUserGetResponse.encode({ header, roles: expect(answer, 'names').names }),
   );
-  ask('UserList', internalField.authUserList, authUserListRequest, (answer, header) =>
+  ask('/etcdserverpb.Auth/UserList', internalField.authUserList, (answer, header) =>
     authUserListResponse.encode({ header, users: expect(answer, 'names').names }),
   );
-  ask('RoleGet', internalField.authRoleGet, authRoleGetRequest, (answer, header) =>
+  ask('/etcdserverpb.Auth/RoleGet', internalField.authRoleGet, (answer, header) =>
     authRoleGetResponse.encode({ header, perm: expect(answer, 'permissions').permissions }),
   );
-  ask('RoleList', internalField.authRoleList, authRoleListRequest, (answer, header) =>
+  ask('/etcdserverpb.Auth/RoleList', internalField.authRoleList, (answer, header) =>
     authRoleListResponse.encode({ header, roles: expect(answer, 'names').names }),
   );
 
-  server.addUnary(
-    '/etcdserverpb.Auth/RoleAdd',
-    unary(admission, {
-      decode: authRoleAddRequest.decode,
-      needsLatestUsers: always,
-      refuse: (_call, { name }) => refuseLongName(name),
-      answer: (_request, call, raw) =>
-        propose(call, internalField.authRoleAdd, raw, () => authRoleAddResponse.encode({ header: header() })),
-    }),
-  );
+  addUnary('/etcdserverpb.Auth/RoleAdd', {
+    needsLatestUsers: always,
+    refuse: (_call, { name }) => refuseLongName(name),
+    answer: (_request, call, raw) =>
+      propose(call, internalField.authRoleAdd, raw, () => authRoleAddResponse.encode({ header: header() })),
+  });
 
   const withHash = (call: UnaryCall, password: string, then: (hashedPassword: string) => void): void =>
     void passwords.hash(password).then((hash: Result<string, RpcError>) => {
       if (hash.ok) then(Buffer.from(hash.value).toString('base64'));
       else call.fail(hash.error);
     });
-  server.addUnary(
-    '/etcdserverpb.Auth/UserAdd',
-    unary(admission, {
-      decode: authUserAddRequest.decode,
-      needsLatestUsers: always,
-      refuse: (_call, { name }) => refuseLongName(name),
-      answer: (request, call) => {
-        const add = (hashedPassword: string): void => {
-          const raw = authUserAddRequest.encode({ ...request, password: '', hashedPassword });
-          propose(call, internalField.authUserAdd, raw, () => authUserAddResponse.encode({ header: header() }));
-        };
-        if (request.options?.noPassword === true) add('');
-        else withHash(call, request.password, add);
-      },
-    }),
-  );
-  server.addUnary(
-    '/etcdserverpb.Auth/UserChangePassword',
-    unary(admission, {
-      decode: authUserChangePasswordRequest.decode,
-      needsLatestUsers: always,
-      answer: (request, call) => {
-        const encode = () => authUserChangePasswordResponse.encode({ header: header() });
-        const change = (hashedPassword: string): void => {
-          const raw = authUserChangePasswordRequest.encode({ ...request, password: '', hashedPassword });
-          propose(call, internalField.authUserChangePassword, raw, encode);
-        };
-        if (request.password === '') change(request.hashedPassword);
-        else withHash(call, request.password, change);
-      },
-    }),
-  );
-  server.addUnary(
-    '/etcdserverpb.Auth/Authenticate',
-    unary(admission, {
-      decode: authenticateRequest.decode,
-      isForAnyone: true,
-      answer: (request, call) =>
-        void logIn({ member, passwords, invalidLogin }, request, call).then((token) => {
-          if (token.ok) call.respond(authenticateResponse.encode({ header: header(), token: token.value }));
-          else call.fail(token.error);
-        }),
-    }),
-  );
+  addUnary('/etcdserverpb.Auth/UserAdd', {
+    needsLatestUsers: always,
+    refuse: (_call, { name }) => refuseLongName(name),
+    answer: (request, call) => {
+      const add = (hashedPassword: string): void => {
+        const raw = authUserAddRequest.encode({ ...request, password: '', hashedPassword });
+        propose(call, internalField.authUserAdd, raw, () => authUserAddResponse.encode({ header: header() }));
+      };
+      if (request.options?.noPassword === true) add('');
+      else withHash(call, request.password, add);
+    },
+  });
+  addUnary('/etcdserverpb.Auth/UserChangePassword', {
+    needsLatestUsers: always,
+    answer: (request, call) => {
+      const encode = () => authUserChangePasswordResponse.encode({ header: header() });
+      const change = (hashedPassword: string): void => {
+        const raw = authUserChangePasswordRequest.encode({ ...request, password: '', hashedPassword });
+        propose(call, internalField.authUserChangePassword, raw, encode);
+      };
+      if (request.password === '') change(request.hashedPassword);
+      else withHash(call, request.password, change);
+    },
+  });
+  addUnary('/etcdserverpb.Auth/Authenticate', {
+    isForAnyone: true,
+    answer: (request, call) =>
+      void logIn({ member, passwords, invalidLogin }, request, call).then((token) => {
+        if (token.ok) call.respond(authenticateResponse.encode({ header: header(), token: token.value }));
+        else call.fail(token.error);
+      }),
+  });
 }
 
 function expect<Type extends AuthAnswer['type']>(

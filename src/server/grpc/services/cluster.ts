@@ -2,15 +2,10 @@
 import type { Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import {
-  memberAddRequest,
   memberAddResponse,
-  memberListRequest,
   memberListResponse,
-  memberPromoteRequest,
   memberPromoteResponse,
-  memberRemoveRequest,
   memberRemoveResponse,
-  memberUpdateRequest,
   memberUpdateResponse,
 } from '../../../etcd/proto/etcdserverpb-cluster.ts';
 import { parsePeerUrls } from '../../cluster/peer-urls.ts';
@@ -20,34 +15,31 @@ import { Admission } from './admission.ts';
 import { tokenOf } from './caller-rights.ts';
 import { ResponseHeaders } from './headers.ts';
 import type { MethodRegistry } from './registry.ts';
-import { always, unary } from './unary.ts';
+import { always, unaryAdder } from './unary.ts';
 
 /** The most characters of all peer URLs of a member. They are parsed and sorted before anybody asks who the caller is. */
 const urlCharsMax = 8192;
 
 export function registerCluster(server: MethodRegistry, member: MemberApi, admission = new Admission(member)): void {
+  const addUnary = unaryAdder(server, admission);
   const headers = new ResponseHeaders(member);
   const { rights } = admission;
   const answerList = (call: UnaryCall): void => {
     call.respond(memberListResponse.encode({ header: headers.header(0), members: member.members() }));
   };
-  server.addUnary(
-    '/etcdserverpb.Cluster/MemberList',
-    unary(admission, {
-      decode: memberListRequest.decode,
-      refuse: (call) => rights.refuseStranger(call),
-      answer: (request, call) => {
-        if (!request.linearizable) {
-          answerList(call);
-          return;
-        }
-        member.linearizableRead((error) => {
-          if (error === null) answerList(call);
-          else call.fail(error);
-        });
-      },
-    }),
-  );
+  addUnary('/etcdserverpb.Cluster/MemberList', {
+    refuse: (call) => rights.refuseStranger(call),
+    answer: (request, call) => {
+      if (!request.linearizable) {
+        answerList(call);
+        return;
+      }
+      member.linearizableRead((error) => {
+        if (error === null) answerList(call);
+        else call.fail(error);
+      });
+    },
+  });
   const answerMembers = (
     call: UnaryCall,
     change: Promise<Result<readonly ClusterMember[], RpcError>>,
@@ -66,51 +58,34 @@ export function registerCluster(server: MethodRegistry, member: MemberApi, admis
     peerUrls.join().length <= urlCharsMax && parsePeerUrls(peerUrls).ok
       ? rights.refuseAllButRoot(call)
       : rpcErrors.memberBadUrls;
-  server.addUnary(
-    '/etcdserverpb.Cluster/MemberAdd',
-    unary(admission, {
-      decode: memberAddRequest.decode,
-      needsLatestUsers: hasLeader,
-      refuse: refuseUrls,
-      answer: ({ peerUrls, isLearner }, call) => {
-        const urls = parsePeerUrls(peerUrls);
-        if (!urls.ok) {
-          call.fail(rpcErrors.memberBadUrls);
-          return;
-        }
-        void member.addMember(urls.value, isLearner, call).then((outcome) => {
-          if (outcome.ok) call.respond(memberAddResponse.encode({ header: headers.header(0), ...outcome.value }));
-          else call.fail(outcome.error);
-        });
-      },
-    }),
-  );
-  server.addUnary(
-    '/etcdserverpb.Cluster/MemberRemove',
-    unary(admission, {
-      decode: memberRemoveRequest.decode,
-      needsLatestUsers: hasLeader,
-      refuse: (call) => rights.refuseAllButRoot(call),
-      answer: ({ id }, call) => answerMembers(call, member.removeMember(id, call), memberRemoveResponse),
-    }),
-  );
-  server.addUnary(
-    '/etcdserverpb.Cluster/MemberUpdate',
-    unary(admission, {
-      decode: memberUpdateRequest.decode,
-      needsLatestUsers: always,
-      refuse: refuseUrls,
-      answer: ({ id, peerUrls }, call) =>
-        answerMembers(call, member.updateMember(id, peerUrls, call), memberUpdateResponse),
-    }),
-  );
-  server.addUnary(
-    '/etcdserverpb.Cluster/MemberPromote',
-    unary(admission, {
-      decode: memberPromoteRequest.decode,
-      refuse: (call) => rights.refuseAllButRoot(call),
-      answer: ({ id }, call) =>
-        answerMembers(call, member.promoteMember(id, call, tokenOf(call)), memberPromoteResponse),
-    }),
-  );
+  addUnary('/etcdserverpb.Cluster/MemberAdd', {
+    needsLatestUsers: hasLeader,
+    refuse: refuseUrls,
+    answer: ({ peerUrls, isLearner }, call) => {
+      const urls = parsePeerUrls(peerUrls);
+      if (!urls.ok) {
+        call.fail(rpcErrors.memberBadUrls);
+        return;
+      }
+      void member.addMember(urls.value, isLearner, call).then((outcome) => {
+        if (outcome.ok) call.respond(memberAddResponse.encode({ header: headers.header(0), ...outcome.value }));
+        else call.fail(outcome.error);
+      });
+    },
+  });
+  addUnary('/etcdserverpb.Cluster/MemberRemove', {
+    needsLatestUsers: hasLeader,
+    refuse: (call) => rights.refuseAllButRoot(call),
+    answer: ({ id }, call) => answerMembers(call, member.removeMember(id, call), memberRemoveResponse),
+  });
+  addUnary('/etcdserverpb.Cluster/MemberUpdate', {
+    needsLatestUsers: always,
+    refuse: refuseUrls,
+    answer: ({ id, peerUrls }, call) =>
+      answerMembers(call, member.updateMember(id, peerUrls, call), memberUpdateResponse),
+  });
+  addUnary('/etcdserverpb.Cluster/MemberPromote', {
+    refuse: (call) => rights.refuseAllButRoot(call),
+    answer: ({ id }, call) => answerMembers(call, member.promoteMember(id, call, tokenOf(call)), memberPromoteResponse),
+  });
 }

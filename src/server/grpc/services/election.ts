@@ -1,23 +1,14 @@
 /** v3electionpb.Election. `src/server/concurrency` does the work. */
 import { err, ok } from '../../../base/result.ts';
 import { type RpcError, statusCode } from '../../../etcd/grpc/status.ts';
-import {
-  campaignRequest,
-  campaignResponse,
-  leaderRequest,
-  leaderResponse,
-  proclaimRequest,
-  proclaimResponse,
-  resignRequest,
-  resignResponse,
-} from '../../../etcd/proto/v3electionpb.ts';
+import { leaderRequest, leaderResponse } from '../../../etcd/proto/v3electionpb.ts';
 import { campaign, leaderOf, observe, proclaim, resign } from '../../concurrency/election.ts';
 import type { LocalServices } from '../local-services.ts';
 import type { StreamCall } from '../stream-call.ts';
 import type { Admission } from './admission.ts';
 import type { LeaderLoss } from './leader-loss.ts';
 import { MemberEtcd } from './member-etcd.ts';
-import { recipe } from './recipe.ts';
+import { recipeAdder } from './recipe.ts';
 import type { MethodRegistry } from './registry.ts';
 import { noRequest, streamDecodeError } from './unary.ts';
 
@@ -29,37 +20,21 @@ export function registerElection(
   admission: Admission,
   leaderLoss: LeaderLoss,
 ): void {
-  server.addUnary(
-    '/v3electionpb.Election/Campaign',
-    recipe(
-      admission,
-      local,
-      campaignRequest,
-      campaignResponse,
-      (etcd, { name, lease, value }, signal) => campaign(etcd, name, lease, value, signal),
-      true,
-    ),
+  const addRecipe = recipeAdder(server, admission, local);
+  addRecipe('/v3electionpb.Election/Campaign', (etcd, { name, lease, value }, signal) =>
+    campaign(etcd, name, lease, value, signal),
   );
-  server.addUnary(
-    '/v3electionpb.Election/Proclaim',
-    recipe(admission, local, proclaimRequest, proclaimResponse, async (etcd, { leader, value }, signal) => {
-      if (leader === null) return err(missingLeader);
-      const header = await proclaim(etcd, leader, value, signal);
-      return header.ok ? ok({ header: header.value }) : header;
-    }),
-  );
-  server.addUnary(
-    '/v3electionpb.Election/Leader',
-    recipe(admission, local, leaderRequest, leaderResponse, (etcd, { name }, signal) => leaderOf(etcd, name, signal)),
-  );
-  server.addUnary(
-    '/v3electionpb.Election/Resign',
-    recipe(admission, local, resignRequest, resignResponse, async (etcd, { leader }) => {
-      if (leader === null) return err(missingLeader);
-      const header = await resign(etcd, leader);
-      return header.ok ? ok({ header: header.value }) : header;
-    }),
-  );
+  addRecipe('/v3electionpb.Election/Proclaim', async (etcd, { leader, value }, signal) => {
+    if (leader === null) return err(missingLeader);
+    const header = await proclaim(etcd, leader, value, signal);
+    return header.ok ? ok({ header: header.value }) : header;
+  });
+  addRecipe('/v3electionpb.Election/Leader', (etcd, { name }, signal) => leaderOf(etcd, name, signal));
+  addRecipe('/v3electionpb.Election/Resign', async (etcd, { leader }) => {
+    if (leader === null) return err(missingLeader);
+    const header = await resign(etcd, leader);
+    return header.ok ? ok({ header: header.value }) : header;
+  });
   server.addStream('/v3electionpb.Election/Observe', (call) => {
     const refusal = admission.refuse('stream', call, false);
     if (refusal !== null) {

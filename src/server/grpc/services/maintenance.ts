@@ -7,21 +7,14 @@ import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.
 import {
   alarmAction,
   alarmMember,
-  alarmRequest,
   alarmResponse,
-  defragmentRequest,
   defragmentResponse,
   downgradeAction,
-  downgradeRequest,
   downgradeResponse,
-  hashKvRequest,
   hashKvResponse,
-  hashRequest,
   hashResponse,
-  moveLeaderRequest,
   moveLeaderResponse,
   type StatusResponse,
-  statusRequest,
   statusResponse,
 } from '../../../etcd/proto/etcdserverpb-maintenance.ts';
 import { internalField } from '../../../etcd/proto/raft-internal.ts';
@@ -34,7 +27,7 @@ import { Admission } from './admission.ts';
 import { ResponseHeaders } from './headers.ts';
 import type { MethodRegistry } from './registry.ts';
 import { type SnapshotEvents, snapshotStream } from './snapshot-stream.ts';
-import { always, unary } from './unary.ts';
+import { always, unaryAdder } from './unary.ts';
 
 /** Events that an operator may want to know about. */
 export interface MaintenanceEvents extends SnapshotEvents {
@@ -56,127 +49,100 @@ export function registerMaintenance(
   admission = new Admission(member),
   events = unheard,
 ): void {
+  const addUnary = unaryAdder(server, admission);
   const headers = new ResponseHeaders(member);
   const { rights } = admission;
   const refuse = (call: UnaryCall): RpcError | null => rights.refuseAllButRoot(call);
-  server.addUnary(
-    '/etcdserverpb.Maintenance/Status',
-    unary(admission, {
-      decode: statusRequest.decode,
-      refuse: member.release.statusIsFor === 'root' ? refuse : (call) => rights.refuseStranger(call),
-      learnerMayAnswer: () => true,
-      answer: (_request, call) => {
-        const header = headers.header(member.store.revision);
-        call.respond(statusResponse.encode({ header, ...statusOf(member) }));
-      },
-    }),
-  );
-  server.addUnary(
-    '/etcdserverpb.Maintenance/Hash',
-    unary(admission, {
-      decode: hashRequest.decode,
-      refuse,
-      answer: (_request, call) =>
-        member.hash((outcome) => {
-          if (!outcome.ok) call.fail(outcome.error);
-          else {
-            const { hash, revision } = outcome.value;
-            call.respond(hashResponse.encode({ header: headers.header(revision), hash }));
-          }
-        }),
-    }),
-  );
-  server.addUnary(
-    '/etcdserverpb.Maintenance/HashKV',
-    unary(admission, {
-      decode: hashKvRequest.decode,
-      refuse,
-      answer: (request, call) =>
-        member.hashKv(request.revision, (outcome) => {
-          if (!outcome.ok) call.fail(outcome.error);
-          else {
-            const { currentRevision, ...hashed } = outcome.value;
-            call.respond(hashKvResponse.encode({ header: headers.header(currentRevision), ...hashed }));
-          }
-        }),
-    }),
-  );
+  addUnary('/etcdserverpb.Maintenance/Status', {
+    refuse: member.release.statusIsFor === 'root' ? refuse : (call) => rights.refuseStranger(call),
+    learnerMayAnswer: () => true,
+    answer: (_request, call) => {
+      const header = headers.header(member.store.revision);
+      call.respond(statusResponse.encode({ header, ...statusOf(member) }));
+    },
+  });
+  addUnary('/etcdserverpb.Maintenance/Hash', {
+    refuse,
+    answer: (_request, call) =>
+      member.hash((outcome) => {
+        if (!outcome.ok) call.fail(outcome.error);
+        else {
+          const { hash, revision } = outcome.value;
+          call.respond(hashResponse.encode({ header: headers.header(revision), hash }));
+        }
+      }),
+  });
+  addUnary('/etcdserverpb.Maintenance/HashKV', {
+    refuse,
+    answer: (request, call) =>
+      member.hashKv(request.revision, (outcome) => {
+        if (!outcome.ok) call.fail(outcome.error);
+        else {
+          const { currentRevision, ...hashed } = outcome.value;
+          call.respond(hashKvResponse.encode({ header: headers.header(currentRevision), ...hashed }));
+        }
+      }),
+  });
   server.addStream('/etcdserverpb.Maintenance/Snapshot', snapshotStream(member, admission, events), {
     endsByItself: true,
   });
-  server.addUnary(
-    '/etcdserverpb.Maintenance/Defragment',
-    unary(admission, {
-      decode: defragmentRequest.decode,
-      refuse,
-      answer: (_request, call) => {
-        events.defragmenting();
-        void member.defragment().then((outcome) => {
-          events.defragmented();
-          if (outcome.ok) call.respond(defragmentResponse.encode({ header: null }));
-          else call.fail(outcome.error);
+  addUnary('/etcdserverpb.Maintenance/Defragment', {
+    refuse,
+    answer: (_request, call) => {
+      events.defragmenting();
+      void member.defragment().then((outcome) => {
+        events.defragmented();
+        if (outcome.ok) call.respond(defragmentResponse.encode({ header: null }));
+        else call.fail(outcome.error);
+      });
+    },
+  });
+  addUnary('/etcdserverpb.Maintenance/MoveLeader', {
+    refuse,
+    answer: ({ targetId }, call) => {
+      void member.moveLeader(targetId, call).then((outcome) => {
+        if (outcome.ok) call.respond(moveLeaderResponse.encode({ header: null }));
+        else call.fail(outcome.error);
+      });
+    },
+  });
+  addUnary('/etcdserverpb.Maintenance/Downgrade', {
+    needsLatestUsers: always,
+    refuse,
+    answer: ({ action, version }, call) => {
+      void changeDowngrade(member, action, version, call).then((outcome) => {
+        if (outcome.ok) {
+          const header = headers.header(member.store.revision);
+          call.respond(downgradeResponse.encode({ header, version: outcome.value }));
+        } else call.fail(outcome.error);
+      });
+    },
+  });
+  addUnary('/etcdserverpb.Maintenance/Alarm', {
+    needsLatestUsers: ({ action }) => action !== alarmAction.get,
+    refuse: (call, { action }) => (action === alarmAction.get ? rights.refuseStranger(call) : refuse(call)),
+    answer: (request, call, raw) => {
+      // This is checked before the request reaches the log, because real members exit when they apply an unknown action.
+      if (request.action < alarmAction.get || request.action > alarmAction.deactivate) {
+        call.fail({
+          code: statusCode.invalidArgument,
+          message: `etcdserver: unknown alarm action ${request.action}`,
         });
-      },
-    }),
-  );
-  server.addUnary(
-    '/etcdserverpb.Maintenance/MoveLeader',
-    unary(admission, {
-      decode: moveLeaderRequest.decode,
-      refuse,
-      answer: ({ targetId }, call) => {
-        void member.moveLeader(targetId, call).then((outcome) => {
-          if (outcome.ok) call.respond(moveLeaderResponse.encode({ header: null }));
-          else call.fail(outcome.error);
-        });
-      },
-    }),
-  );
-  server.addUnary(
-    '/etcdserverpb.Maintenance/Downgrade',
-    unary(admission, {
-      decode: downgradeRequest.decode,
-      needsLatestUsers: always,
-      refuse,
-      answer: ({ action, version }, call) => {
-        void changeDowngrade(member, action, version, call).then((outcome) => {
-          if (outcome.ok) {
-            const header = headers.header(member.store.revision);
-            call.respond(downgradeResponse.encode({ header, version: outcome.value }));
-          } else call.fail(outcome.error);
-        });
-      },
-    }),
-  );
-  server.addUnary(
-    '/etcdserverpb.Maintenance/Alarm',
-    unary(admission, {
-      decode: alarmRequest.decode,
-      needsLatestUsers: ({ action }) => action !== alarmAction.get,
-      refuse: (call, { action }) => (action === alarmAction.get ? rights.refuseStranger(call) : refuse(call)),
-      answer: (request, call, raw) => {
-        // This is checked before the request reaches the log, because real members exit when they apply an unknown action.
-        if (request.action < alarmAction.get || request.action > alarmAction.deactivate) {
-          call.fail({
-            code: statusCode.invalidArgument,
-            message: `etcdserver: unknown alarm action ${request.action}`,
-          });
+        return;
+      }
+      const answer = (outcome: Result<ApplyResponse, RpcError>): void => {
+        if (!outcome.ok) {
+          call.fail(outcome.error);
           return;
         }
-        const answer = (outcome: Result<ApplyResponse, RpcError>): void => {
-          if (!outcome.ok) {
-            call.fail(outcome.error);
-            return;
-          }
-          const applied = outcome.value;
-          invariant(applied.type === 'alarm', `an alarm request is not answered with ${applied.type}`);
-          const header = headers.header(member.store.revision);
-          call.respond(alarmResponse.encode({ header, alarms: applied.alarms }));
-        };
-        rights.propose(call, internalField.alarm, raw, answer);
-      },
-    }),
-  );
+        const applied = outcome.value;
+        invariant(applied.type === 'alarm', `an alarm request is not answered with ${applied.type}`);
+        const header = headers.header(member.store.revision);
+        call.respond(alarmResponse.encode({ header, alarms: applied.alarms }));
+      };
+      rights.propose(call, internalField.alarm, raw, answer);
+    },
+  });
 }
 
 async function changeDowngrade(

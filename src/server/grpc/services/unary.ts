@@ -2,8 +2,10 @@
 
 import { type RpcError, statusCode } from '../../../etcd/grpc/status.ts';
 import { ProtoError } from '../../../etcd/proto/codec.ts';
+import { type MethodPath, messagesOf, type RequestOf } from '../../../etcd/proto/methods.ts';
 import type { UnaryCall, UnaryHandler } from '../unary-call.ts';
 import type { Admission } from './admission.ts';
+import type { MethodRegistry } from './registry.ts';
 
 /** Answers one decoded request. `raw` contains the original bytes. Both are valid only during the call. */
 export type Answer<Request> = (request: Request, call: UnaryCall, raw: Uint8Array) => void;
@@ -23,6 +25,16 @@ export interface UnaryMethod<Request> {
   readonly needsLatestUsers?: (request: Request) => boolean;
   /** Returns why the caller may not make this request, or null. Default: whatever `answer` checks. */
   readonly refuse?: (call: UnaryCall, request: Request) => RpcError | null;
+}
+
+/** Returns a function that adds a method to `server`. The table of methods says how its requests are decoded. */
+export function unaryAdder(server: MethodRegistry, admission: Admission) {
+  return <Path extends MethodPath>(
+    path: Path,
+    method: Omit<UnaryMethod<Readonly<RequestOf<Path>>>, 'decode'>,
+  ): void => {
+    server.addUnary(path, unary(admission, { decode: messagesOf(path).request.decode, ...method }));
+  };
 }
 
 /** Returns a handler that follows etcd's order: it decodes the request, asks whether the member accepts the call, and then answers. */
