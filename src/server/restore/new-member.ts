@@ -16,6 +16,7 @@ import { bucketKeyBytes, mainOf, restoredRevisionMax, writeBucketKey } from '../
 import type { Backend } from '../storage/backend/backend.ts';
 import { openBackend } from '../storage/backend/open.ts';
 import { BoltDb } from '../storage/bolt/db.ts';
+import { lastKey } from '../storage/bolt/tree.ts';
 import { lockFile } from '../storage/directory-lock.ts';
 import { nodeDisk } from '../storage/node-disk.ts';
 import { putMember } from '../storage/schema/cluster.ts';
@@ -76,8 +77,8 @@ async function forgetCluster(path: string): Promise<number> {
     }
     const meta = await tx.createBucketIfMissing(Buffer.from(buckets.meta));
     for (const key of ['consistent_index', 'term']) meta.delete(Buffer.from(key));
-    const last = (await tx.createBucketIfMissing(Buffer.from(buckets.key))).cursor();
-    const revision = (await last.last()) ? mainOf(last.key) : 0;
+    const last = await lastKey(await tx.createBucketIfMissing(Buffer.from(buckets.key)));
+    const revision = last === null ? 0 : mainOf(last);
     await tx.commit();
     return revision;
   } finally {

@@ -1,7 +1,6 @@
 /** A view of the database after one commit. It stays the same while the transaction is open, whatever is written meanwhile. */
 import { invariant } from '../../../base/assert.ts';
 import { decodeBucketValue, printName, type StoredBucket } from './bucket-value.ts';
-import { Cursor } from './cursor.ts';
 import { BoltUsageError, CorruptDatabaseError } from './errors.ts';
 import type { Items } from './items.ts';
 import type { Meta } from './meta.ts';
@@ -31,7 +30,7 @@ export class ReadTx {
   }
 
   /**
-   * Allows the pages that only this transaction sees to be reused. Buckets and cursors of the transaction must not be used after this.
+   * Allows the pages that only this transaction sees to be reused. Buckets of the transaction must not be used after this.
    * Idempotent.
    */
   close(): void {
@@ -68,10 +67,6 @@ export class ReadBucket implements Tree {
     const decoded = decodeBucketValue(item.value, this.pager.highWater);
     if (!decoded.ok) throw new CorruptDatabaseError(this.pager.path, null, `${printName(name)}: ${decoded.error}`);
     return new ReadBucket(this.pager, decoded.value, this.#assertOpen);
-  }
-
-  cursor(): Cursor {
-    return new Cursor(this);
   }
 
   /** Visits a range of items in order, many per turn of the event loop. */

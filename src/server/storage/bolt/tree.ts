@@ -27,6 +27,16 @@ export async function findItem(tree: Tree, key: Uint8Array): Promise<Item | null
   return index < 0 ? null : { value: items.value(index), isBucket: items.isBucket(index) };
 }
 
+/** Resolves to the greatest key, or to null if there is none. Leaves may be empty. */
+export async function lastKey(tree: Tree, below = tree.root()): Promise<Uint8Array | null> {
+  const items = await below;
+  for (let index = items.count - 1; index >= 0; index--) {
+    const key = items.isLeaf ? items.key(index) : await lastKey(tree, tree.load(items.child(index)));
+    if (key !== null) return key;
+  }
+  return null;
+}
+
 /** The keys from `from` on and below `to`. Null means no bound. */
 export interface KeyRange {
   readonly from: Uint8Array | null;

@@ -7,7 +7,6 @@ import { applyEdits } from './apply-edits.ts';
 import { balanceTree } from './balance.ts';
 import { decodeBucketValue, encodeBucketValue, encodeInlineBucket, fitsInline, printName } from './bucket-value.ts';
 import { writeU64 } from './bytes.ts';
-import { Cursor } from './cursor.ts';
 import { Edits } from './edits.ts';
 import { BoltUsageError, CorruptDatabaseError } from './errors.ts';
 import type { Items } from './items.ts';
@@ -102,11 +101,6 @@ export class WriteBucket implements Tree {
   async get(key: Uint8Array): Promise<Uint8Array | null> {
     const item = await findItem(this, key);
     return item === null || item.isBucket ? null : item.value;
-  }
-
-  /** Returns a cursor over the current items. The bucket must not be changed while it is in use. */
-  cursor(): Cursor {
-    return new Cursor(this);
   }
 
   /** Visits a range of items in order. Puts and deletes of the visitor take effect after the scan. */

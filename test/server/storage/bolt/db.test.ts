@@ -5,6 +5,7 @@ import { seededRandom } from '../../../../src/base/prng.ts';
 import { BoltDb, type BoltOptions } from '../../../../src/server/storage/bolt/db.ts';
 import { BoltUsageError } from '../../../../src/server/storage/bolt/errors.ts';
 import { decodeMetaPage } from '../../../../src/server/storage/bolt/meta.ts';
+import { lastKey } from '../../../../src/server/storage/bolt/tree.ts';
 import { keyBytesMax, type WriteBucket } from '../../../../src/server/storage/bolt/write-bucket.ts';
 import { SimDisk } from '../../../simulator/world/disk.ts';
 import { check } from '../../../support/bolt-check.ts';
@@ -411,13 +412,12 @@ describe('a database', () => {
   });
 });
 
-describe('a cursor', () => {
-  it('moves over the keys of a sorted set', async () => {
+describe('the last key', () => {
+  it('is the greatest one, or null in an empty bucket', async () => {
     await fc.assert(
       fc.asyncProperty(
         fc.uniqueArray(fc.string({ minLength: 1, maxLength: 6, unit: 'grapheme-ascii' }), { maxLength: 300 }),
-        fc.array(fc.string({ minLength: 1, maxLength: 6, unit: 'grapheme-ascii' }), { maxLength: 10 }),
-        async (keys, sought) => {
+        async (keys) => {
           const db = await BoltDb.open(await newDisk(), path, { pageSize: 1024 });
           const tx = db.beginWrite();
           const bucket = await tx.createBucket(bytes('b'));
@@ -425,23 +425,8 @@ describe('a cursor', () => {
           await tx.commit();
           const sorted = [...keys].sort((a, b) => Buffer.compare(bytes(a), bytes(b)));
           await db.read(async (read) => {
-            const cursor = ((await read.bucket(bytes('b'))) ?? expect.fail()).cursor();
-            const up: string[] = [];
-            for (let on = await cursor.first(); on; on = await cursor.next()) up.push(latin1(cursor.key));
-            expect(up).toEqual(sorted);
-            const down: string[] = [];
-            for (let on = await cursor.last(); on; on = await cursor.prev()) down.push(latin1(cursor.key));
-            expect(down).toEqual(sorted.toReversed());
-            for (const key of sought) {
-              const at = sorted.findIndex((one) => Buffer.compare(bytes(one), bytes(key)) >= 0);
-              expect(await cursor.seek(bytes(key))).toBe(at >= 0);
-              expect(latin1(cursor.key)).toBe(sorted[at] ?? '');
-              if (at < 0) continue;
-              expect(cursor.value.length).toBe(40);
-              expect(cursor.isBucket).toBe(false);
-              expect(await cursor.prev()).toBe(at > 0);
-              expect(latin1(cursor.key)).toBe(sorted[at - 1] ?? '');
-            }
+            const last = await lastKey((await read.bucket(bytes('b'))) ?? expect.fail());
+            expect(last && latin1(last)).toBe(sorted.at(-1) ?? null);
           });
           await db.close();
         },
