@@ -4,6 +4,7 @@
  */
 
 import { assignFlag, type ParsedFlags } from '../../base/go/flags.ts';
+import { isObject } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Release } from '../../etcd/releases.ts';
 import type { EtcdFlags } from './environment.ts';
@@ -37,7 +38,7 @@ export async function applyConfigFile(defaults: EtcdFlags, text: string, release
   if (!parsed.ok) return { type: 'invalid', error: `error converting YAML to JSON: yaml: ${parsed.error}` };
   if (parsed.value === null)
     return { type: 'applied', flags: defaults, clientCommonNames: [], durations: [], removedKeys: [] };
-  if (!isMapping(parsed.value)) {
+  if (!isObject(parsed.value)) {
     return invalid(`cannot unmarshal ${jsonKind(parsed.value)} into Go value of type embed.configYAML`);
   }
 
@@ -100,10 +101,6 @@ function invalid(problem: string): FileOutcome {
 }
 
 type Mapping = Readonly<Record<string, unknown>>;
-
-function isMapping(value: unknown): value is Mapping {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 type Setting =
   | { readonly type: 'flag'; readonly flag: FlagName; readonly value: unknown; readonly path: string }
@@ -219,7 +216,7 @@ function settingsOf(document: Mapping): Setting[] {
 function sectionSettings(name: string, path: string, value: unknown): Setting[] {
   const section = sections[name];
   if (section === undefined || value === null) return [];
-  if (!isMapping(value)) return [{ type: 'mismatch', path: `configYAML.${path}`, value, goType: section.goType }];
+  if (!isObject(value)) return [{ type: 'mismatch', path: `configYAML.${path}`, value, goType: section.goType }];
   const settings: Setting[] = [];
   const struct = section.goType.slice(section.goType.indexOf('.') + 1);
   for (const [key, inner] of Object.entries(value)) {

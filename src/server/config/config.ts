@@ -64,14 +64,6 @@ export interface PeerDialling {
   readonly serverName: string | null;
 }
 
-export interface TracingConfig {
-  readonly enabled: boolean;
-  readonly address: string;
-  readonly serviceName: string;
-  readonly instanceId: string;
-  readonly samplesPerMillion: number;
-}
-
 export interface EtcdConfig {
   /** The release of etcd that this member behaves like. */
   readonly release: Release;
@@ -119,12 +111,10 @@ export interface EtcdConfig {
   readonly backendBatchIntervalMs: number;
   /** 0 means the default, 10 000. */
   readonly backendBatchLimit: number;
-  readonly backendFreelistType: string;
   readonly bootstrapDefragThresholdMegabytes: number;
   /** 0 means the default of 2 GiB; negative means no quota. */
   readonly quotaBackendBytes: number;
   readonly unsafeNoFsync: boolean;
-  readonly memoryMlock: boolean;
 
   readonly maxTxnOps: number;
   readonly maxRequestBytes: number;
@@ -159,7 +149,6 @@ export interface EtcdConfig {
 
   readonly enablePprof: boolean;
   readonly metrics: 'basic' | 'extensive';
-  readonly tracing: TracingConfig;
   readonly log: LogConfig;
   readonly featureGates: SetGates;
 }
@@ -213,11 +202,9 @@ export function buildConfig(
     maxWals: values['max-wals'],
     backendBatchIntervalMs: timerMs(values['backend-batch-interval']),
     backendBatchLimit: values['backend-batch-limit'],
-    backendFreelistType: values['backend-bbolt-freelist-type'],
     bootstrapDefragThresholdMegabytes: values['bootstrap-defrag-threshold-megabytes'],
     quotaBackendBytes: values['quota-backend-bytes'],
     unsafeNoFsync: values['unsafe-no-fsync'],
-    memoryMlock: values['memory-mlock'],
     maxTxnOps: values['max-txn-ops'],
     maxRequestBytes: values['max-request-bytes'],
     maxConcurrentStreams: values['max-concurrent-streams'],
@@ -242,13 +229,6 @@ export function buildConfig(
     warningApplyDurationMs: values['warning-apply-duration'].ms,
     enablePprof: values['enable-pprof'],
     metrics: values.metrics === 'extensive' ? 'extensive' : 'basic', // any other text means basic, as in etcd
-    tracing: {
-      enabled: values['enable-distributed-tracing'],
-      address: values['distributed-tracing-address'],
-      serviceName: values['distributed-tracing-service-name'],
-      instanceId: values['distributed-tracing-instance-id'],
-      samplesPerMillion: values['distributed-tracing-sampling-rate'],
-    },
     featureGates: values['feature-gates'],
     ...derived,
   };

@@ -2,6 +2,7 @@
  * The frames of a WebSocket (RFC 6455), as a server reads and writes them. There are no extensions, as in etcd, which is why this is not
  * left to a package. The texts of violations are those of etcd's library, because the client gets them in the last frame.
  */
+import { isUtf8 } from 'node:buffer';
 
 export const opcode = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const;
 
@@ -139,7 +140,7 @@ export class FrameReader {
   #close(payload: Buffer): string | null {
     const code = payload.length < 2 ? null : payload.readUInt16BE(0);
     if (code !== null && !isCloseCode(code)) return 'invalid close code';
-    if (code !== null && !isText(payload.subarray(2))) return 'invalid utf8 payload in close frame';
+    if (code !== null && !isUtf8(payload.subarray(2))) return 'invalid utf8 payload in close frame';
     this.#isClosed = true;
     this.#sink.closed(code);
     return null;
@@ -149,15 +150,6 @@ export class FrameReader {
 /** Returns whether a client may send this code (RFC 6455 §7.4). */
 function isCloseCode(code: number): boolean {
   return (code >= 1000 && code <= 1003) || (code >= 1007 && code <= 1013) || (code >= 3000 && code <= 4999);
-}
-
-function isText(bytes: Uint8Array): boolean {
-  try {
-    new TextDecoder('utf-8', { fatal: true }).decode(bytes);
-    return true;
-  } catch {
-    return false;
-  }
 }
 
 /** Returns a frame of the server, which has no mask. A message may have several frames; only the last is final. */

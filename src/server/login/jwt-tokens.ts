@@ -4,6 +4,8 @@
  *
  * Verifying a signature takes 50 µs and more, so the last tokens are remembered.
  */
+
+import { parseObject } from '../../base/json-check.ts';
 import type { Clock } from '../../base/ports.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type RpcError, statusCode } from '../../etcd/grpc/status.ts';
@@ -101,10 +103,5 @@ function encode(value: object): string {
 
 /** Returns null for anything but an object. */
 function decode(text: string): Readonly<Record<string, unknown>> | null {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(text, 'base64url').toString());
-    return typeof value === 'object' && value !== null ? { ...value } : null;
-  } catch {
-    return null;
-  }
+  return parseObject(Buffer.from(text, 'base64url').toString());
 }

@@ -2,6 +2,8 @@
  * Compares the hashes of members (etcd server/etcdserver/corrupt.go). Equal histories have equal hashes if they cover the same revisions
  * and were compacted at the same revision. If one of these differs, the hashes cannot be compared. Pure.
  */
+
+import { quorumOf } from '../../../base/quorum.ts';
 import type { KvHash } from '../../mvcc/store-types.ts';
 import type { KvHashReport } from '../api.ts';
 import type { PeerHash, PeerHashError } from '../peers.ts';
@@ -73,7 +75,7 @@ export function compareCompactHashes(
     groups.set(answer.value.hash, [...(groups.get(answer.value.hash) ?? []), id]);
   }
   if (groups.size === 1) return checked === peers.length ? { type: 'equal' } : { type: 'incomplete', checked };
-  const quorum = Math.floor((peers.length + 1) / 2) + 1;
+  const quorum = quorumOf(peers.length + 1);
   const all = [...groups].map(([hash, ids]) => ({ hash, ids }));
   const minority = all.filter(({ ids }) => ids.length < quorum);
   return minority.length < all.length ? { type: 'differ', groups: minority } : { type: 'undecidable', groups: all };
