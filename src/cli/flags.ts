@@ -1,5 +1,6 @@
 /** How a flag of `clusterctl` is declared: its parser, its spellings, its line in the help, and what completes its value. Pure. */
 import { parseDuration } from '../base/duration.ts';
+import { listed } from '../base/english.ts';
 import type { FlagValues, Flag as GoFlag } from '../base/go/flags.ts';
 import { parseGoBool } from '../base/go/number.ts';
 import { err, ok, type Result } from '../base/result.ts';
@@ -84,7 +85,7 @@ export function choiceFlag<const T extends readonly [string, ...string[]]>(
 ): Flag<T[number]> {
   const parse = (text: string) => {
     const word: T[number] | undefined = allowed.find((one) => one === text);
-    return word === undefined ? err(`expected ${allowed.slice(0, -1).join(', ')} or ${allowed.at(-1)}`) : ok(word);
+    return word === undefined ? err(`expected ${listed(allowed, 'or')}`) : ok(word);
   };
   return { summary, value: oneOf(...allowed), default: allowed[0], standsAlone: false, parse };
 }

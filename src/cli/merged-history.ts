@@ -2,13 +2,13 @@
 
 import { displayWidth } from '../base/display-width.ts';
 import { warning } from '../base/notice.ts';
+import { timeOfDay } from '../base/time-of-day.ts';
 import { ClockSteps, orderAfter } from '../supervisor/history/clock-steps.ts';
 import type { HistoryRecord, HistoryStream } from '../supervisor/history/format.ts';
 import { HistoryReader } from '../supervisor/history/reader.ts';
 import { readUnfinished } from '../supervisor/history/unfinished.ts';
 import { linePrefix, type OutputStyle, prefixLines, prefixLinesForTerminal } from '../supervisor/output/line-format.ts';
 import { LinePattern } from '../supervisor/output/line-pattern.ts';
-import { clockText } from '../supervisor/output/log-mux.ts';
 import { eventRecord, lineRecords } from '../supervisor/output/ndjson-format.ts';
 import { restsAfterMs } from '../supervisor/output/pending-line.ts';
 import { complain } from './complain.ts';
@@ -204,7 +204,7 @@ export function printLines(
     }
     const before = lines[at - 1];
     if (before?.timeMs !== timeMs || before.name !== name) {
-      prefix = linePrefix(name, names.indexOf(name), clockText(new Date(timeMs)), style);
+      prefix = linePrefix(name, names.indexOf(name), timeOfDay(timeMs), style);
     }
     return format(bytes, prefix);
   });

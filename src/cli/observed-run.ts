@@ -2,6 +2,7 @@
 
 import { type Warning, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { exactTimeOfDay } from '../base/time-of-day.ts';
 import type { Run } from '../run/run.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { RunStatus } from '../supervisor/control/protocol.ts';
@@ -47,15 +48,7 @@ async function observedRun(flags: TargetValues): Promise<Result<ObservedRun, str
     : ok({ status: reply.status, observation: reply.observation });
 }
 
-/** Formats a local time, as in `15:04:05.123`. */
-export function momentText(atMs: number): string {
-  const at = new Date(atMs);
-  const two = (part: number) => String(part).padStart(2, '0');
-  const ms = String(at.getMilliseconds()).padStart(3, '0');
-  return `${two(at.getHours())}:${two(at.getMinutes())}:${two(at.getSeconds())}.${ms}`;
-}
-
 /** Returns a warning that earlier events are gone. Use it when there are as many events as a run keeps. */
 export function eventsGone(firstMs: number): Warning {
-  return warning(`a run keeps its last ${eventsMax} events: what was before ${momentText(firstMs)} is gone`);
+  return warning(`a run keeps its last ${eventsMax} events: what was before ${exactTimeOfDay(firstMs)} is gone`);
 }

@@ -1,6 +1,7 @@
 /** Runs a plan in this terminal, from its files to the exit code: screen, signals, and what is said at the end. */
 
 import { isatty } from 'node:tty';
+import { deferred } from '../base/deferred.ts';
 import { errnoCode } from '../base/go/errno.ts';
 import { warning } from '../base/notice.ts';
 import type { Result } from '../base/result.ts';
@@ -65,14 +66,8 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
   process.stderr.on('error', (error) => {
     if (!isFull(error)) run.stop();
   });
-  let giveUp: () => void = () => {};
-  const givenUp = new Promise<void>((resolve) => {
-    giveUp = resolve;
-  });
-  let stopReading: () => void = () => {};
-  const stoppedReading = new Promise<void>((resolve) => {
-    stopReading = resolve;
-  });
+  const { promise: givenUp, resolve: giveUp } = deferred();
+  const { promise: stoppedReading, resolve: stopReading } = deferred();
   let isInterrupted = false;
   let isOver = false;
   const interrupt = listenForSignals(

@@ -2,6 +2,7 @@
 
 import { uintFlag } from '../base/go/flags.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { tryOr } from '../base/try-or.ts';
 import { parseReleaseName, releaseNames } from '../etcd/releases.ts';
 import { parseFormation } from '../supervisor/formation.ts';
 import { files, folders, oneOf } from './completion/wanted.ts';
@@ -239,9 +240,5 @@ function parseAge(text: string): Result<number, string> {
 }
 
 function parsePattern(text: string): Result<RegExp, string> {
-  try {
-    return ok(new RegExp(text, 'u'));
-  } catch {
-    return err('expected a regular expression');
-  }
+  return tryOr(() => ok(new RegExp(text, 'u')), err('expected a regular expression'));
 }

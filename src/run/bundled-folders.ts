@@ -6,6 +6,7 @@ import { errnoCode } from '../base/go/errno.ts';
 import { isPacked } from '../base/own-files.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
+import { tryOr } from '../base/try-or.ts';
 import { controlFolder } from '../supervisor/control/path.ts';
 import type { BundledFolders } from '../supervisor/etcd/binary.ts';
 import { programsFolder } from './programs.ts';
@@ -48,9 +49,5 @@ function foldersOfLinks(folder: string): BundledFolders {
 }
 
 function leadsHere(link: string): boolean {
-  try {
-    return realpathSync(link) === process.execPath;
-  } catch {
-    return false;
-  }
+  return tryOr(() => realpathSync(link) === process.execPath, false);
 }

@@ -5,6 +5,7 @@ import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
+import { tryOr } from '../base/try-or.ts';
 import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
 import { type Config, emptyConfig, overEnv, type Settings } from '../supervisor/config/settings.ts';
 import { effectiveTemplates, type Variable } from '../supervisor/env-file/merge.ts';
@@ -132,15 +133,6 @@ function withEnvFiles(
  */
 function entriesBeside(file: string): readonly string[] {
   return procfilesIn(dirname(file)).flatMap((name) =>
-    orNone(() => parseProcfile(name, readTextFile(name).text).entries.map((entry) => entry.name)),
+    tryOr(() => parseProcfile(name, readTextFile(name).text).entries.map((entry) => entry.name), []),
   );
-}
-
-/** Returns nothing if that cannot be read. */
-function orNone(read: () => readonly string[]): readonly string[] {
-  try {
-    return read();
-  } catch {
-    return [];
-  }
 }

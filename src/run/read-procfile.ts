@@ -1,5 +1,3 @@
-/** Reads and parses the Procfile that the user means, and says what is wrong with it. */
-import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { DecodedText } from '../base/decode-text.ts';
 import { readTextFile } from '../base/files/text-file.ts';
@@ -7,6 +5,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { type Procfile, parseProcfile } from '../supervisor/procfile/parse.ts';
+import { namesIn } from '../supervisor/small-files.ts';
 import { type Refusal, type Report, reportProblems } from './report.ts';
 
 /** No more Procfiles are suggested in place of a missing one. */
@@ -70,12 +69,8 @@ const backup = /(?:~|\.(?:bak|old|orig|rej))$/;
 
 /** Returns the paths of the Procfiles in a folder, such as Procfile.dev. None if it cannot be read. */
 export function procfilesIn(folder: string): readonly string[] {
-  try {
-    const names = readdirSync(folder).filter((name) => /^procfile|\.procfile$/i.test(name) && !backup.test(name));
-    return names.sort().map((name) => join(folder, name));
-  } catch {
-    return [];
-  }
+  const names = namesIn(folder).filter((name) => /^procfile|\.procfile$/i.test(name) && !backup.test(name));
+  return names.sort().map((name) => join(folder, name));
 }
 
 /** Suggests the Procfiles that a folder does have. Null if it has none. */

@@ -7,6 +7,7 @@ import { cacheFolder, readPrivateFile, writePrivateFile } from '../base/launch/c
 import { hasOwnFile, readOwnFile } from '../base/own-files.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
+import { tryOr } from '../base/try-or.ts';
 
 export interface TapProgram {
   /** It stays valid until `close`, whatever happens to the cache. */
@@ -42,7 +43,7 @@ async function openFirstThatRuns(folder: string, name: Name): Promise<Result<Tap
   const hash = createHash('sha256').update(Buffer.concat([...sources.values()]));
   const cacheName = `${name.replace('tap-', '')}-${process.arch}-${hash.digest('hex').slice(0, 16)}`;
   const given = hasOwnFile(join(folder, name)) ? readOwnFile(join(folder, name)) : null;
-  for (const copy of [given, ifCacheWorks(() => readPrivateFile(cacheFolder(), cacheName))]) {
+  for (const copy of [given, tryOr(() => readPrivateFile(cacheFolder(), cacheName), null)]) {
     // An empty file would run as a shell script, and succeed.
     if (copy === null || copy.toString('latin1', 1, 4) !== 'ELF') continue;
     const opened = await openChecked(name, copy);
@@ -50,7 +51,8 @@ async function openFirstThatRuns(folder: string, name: Name): Promise<Result<Tap
   }
   const compiled = await compile(name, sources);
   if (!compiled.ok) return compiled;
-  ifCacheWorks(() => writePrivateFile(cacheFolder(), cacheName, () => compiled.value));
+  // Without a cache, each run compiles the programs again.
+  tryOr(() => writePrivateFile(cacheFolder(), cacheName, () => compiled.value), null);
   return openChecked(name, compiled.value);
 }
 
@@ -107,15 +109,6 @@ async function compile(name: Name, sources: ReadonlyMap<string, Buffer>): Promis
 
 function newFolder(): string {
   return mkdtempSync(join(tmpdir(), 'clusterctl-tap-'));
-}
-
-/** Without a cache, each run compiles the programs again. */
-function ifCacheWorks<T>(use: () => T): T | null {
-  try {
-    return use();
-  } catch {
-    return null;
-  }
 }
 
 /** Runs a program. The error is `ifMissing` if it cannot be started, or else the line in which it names its failure. */

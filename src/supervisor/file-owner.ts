@@ -3,6 +3,7 @@
  * may also belong to the user who called sudo. If others can write to a folder, they could put a file there that decides what is run.
  */
 import { lstatSync, statSync } from 'node:fs';
+import { tryOr } from '../base/try-or.ts';
 import { readIfThere } from './small-files.ts';
 
 /** `CLUSTERCTL_TRUST=alice,1002` names more owners whose files are obeyed. `*` stands for everybody. */
@@ -27,13 +28,7 @@ export function distrustOf(path: string, alsoTrusted: readonly string[] = []): s
 
 /** Returns the owner of the path and, if it is a link, the owner of its target. */
 function ownersOf(path: string): number[] {
-  return [lstatSync, statSync].flatMap((stat) => {
-    try {
-      return [stat(path).uid];
-    } catch {
-      return [];
-    }
-  });
+  return [lstatSync, statSync].flatMap((stat) => tryOr(() => [stat(path).uid], []));
 }
 
 /** Returns the user's name, or the number itself if no account has it. */

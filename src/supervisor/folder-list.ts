@@ -3,10 +3,10 @@
  * path and is named after a hash of it, so writers need no lock.
  */
 import { createHash } from 'node:crypto';
-import { readdirSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { makeFolder } from './make-folder.ts';
-import { readIfThere, removeIfThere } from './small-files.ts';
+import { namesIn, readIfThere, removeIfThere } from './small-files.ts';
 
 /** Returns the folders in the list for which `isThere` holds, and removes the others from it. */
 export function listedFolders(list: string, isThere: (folder: string) => boolean): string[] {
@@ -29,14 +29,5 @@ export function addFolder(list: string, folder: string): void {
     writeFileSync(file, `${path}\n`, { mode: 0o600 });
   } catch {
     // A home that is full or read-only must not keep a run from starting.
-  }
-}
-
-/** Returns the names in a folder, or none if it cannot be read. */
-export function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
   }
 }

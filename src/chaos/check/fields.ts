@@ -2,6 +2,8 @@
  * Reads the fields of a JSON object. A mistake is reported with the name of its field. The reader then continues with a harmless value, so
  * that one run finds every mistake in a file.
  */
+
+import { listed } from '../../base/english.ts';
 import { abridged } from '../../base/shortened.ts';
 
 /** Is told what is wrong with a field, such as `kvs[2].value`, and how to correct it. */
@@ -92,7 +94,7 @@ export class Fields {
     const value = this.#read(name);
     const word = words.find((one) => one === value);
     if (word !== undefined) return word;
-    this.#expected(name, `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`, value);
+    this.#expected(name, listed(words, 'or'), value);
     return words[0];
   }
 

@@ -1,4 +1,6 @@
 /** Ranges of keys, and the order of keys in which they are ranges. */
+
+import { bisect } from '../../base/bisect.ts';
 import type { Texts } from './texts.ts';
 
 export type KeyRange =
@@ -76,13 +78,6 @@ export class KeyOrder {
 
   /** Returns the first place whose key is beyond a boundary. */
   #placeWhere(isBeyond: (key: string) => boolean): number {
-    let low = 0;
-    let high = this.#sorted.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (isBeyond(this.#sorted[middle] ?? '')) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return bisect(0, this.#sorted.length, (place) => !isBeyond(this.#sorted[place] ?? ''));
   }
 }

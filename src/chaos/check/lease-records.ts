@@ -1,4 +1,6 @@
 /** What clients did with each lease, and how long it must therefore have lived. */
+
+import { bisect } from '../../base/bisect.ts';
 import type { History } from './history.ts';
 import { nobody } from './revision-order.ts';
 import { sortedPlaces } from './sort-numbers.ts';
@@ -124,17 +126,11 @@ export class LeaseRecord {
 
   /** Returns the lives in which a client may have used the lease between two times. */
   livesBetween(fromMs: number, toMs: number): readonly LeaseLife[] {
-    let low = 0;
-    let high = this.lives.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.lives[middle] as LeaseLife).callMs <= toMs) low = middle + 1;
-      else high = middle;
-    }
-    let first = low;
+    const end = bisect(0, this.lives.length, (at) => (this.lives[at] as LeaseLife).callMs <= toMs);
+    let first = end;
     // A life ends at the latest when the next one has begun.
     while (first > 0 && (this.lives[first]?.returnMs ?? Number.POSITIVE_INFINITY) > fromMs) first--;
-    return this.lives.slice(first, low);
+    return this.lives.slice(first, end);
   }
 
   /** Returns the lives that an operation may have been about. There was one before the first grant if somebody used it. */

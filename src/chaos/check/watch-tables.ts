@@ -124,18 +124,6 @@ export class Messages {
   endEventOf(message: number): number {
     return message + 1 < this.count ? (this.#firstEvents[message + 1] as number) : this.#events.count;
   }
-
-  /** Returns the message that an event came with. */
-  messageOf(event: number): number {
-    let low = 0;
-    let high = this.count - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if (this.firstEventOf(middle) <= event) low = middle;
-      else high = middle - 1;
-    }
-    return low;
-  }
 }
 
 /** The events of all messages. */

@@ -1,5 +1,6 @@
 /** Remembers which faults of a run have taken effect, and tells when each one does and when it is over. */
 
+import { type Deferred, deferred } from '../../base/deferred.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import { fromUnixMs } from '../clock.ts';
 import type { FaultPeriod } from '../evidence/result.ts';
@@ -8,14 +9,8 @@ import { clockMs } from '../recording/recorder.ts';
 interface Watched {
   /** How long it took until the effect was seen, or null if it has not been. */
   afterMs: number | null;
-  readonly effective: Moment;
-  readonly healed: Moment;
-}
-
-/** An event that happens at most once, such as the heal of a fault. */
-interface Moment {
-  readonly passed: Promise<void>;
-  readonly pass: () => void;
+  readonly effective: Deferred;
+  readonly healed: Deferred;
 }
 
 export class FaultWatch {
@@ -29,7 +24,7 @@ export class FaultWatch {
       if (event.type === 'fault-effective') {
         const fault = this.#of(event.id);
         fault.afterMs = event.afterMs;
-        fault.effective.pass();
+        fault.effective.resolve();
       }
       if (event.type === 'fault-injected') {
         const { id, command, text, injectedMs } = event.fault;
@@ -38,7 +33,7 @@ export class FaultWatch {
       if (event.type === 'fault-healed') {
         const period = this.#periods.get(event.id);
         if (period !== undefined) period.toMs = clockMs();
-        this.#of(event.id).healed.pass();
+        this.#of(event.id).healed.resolve();
       }
     });
   }
@@ -51,34 +46,26 @@ export class FaultWatch {
   /** Resolves when the effect of a fault has been seen, to the milliseconds that it took. Null means that the fault is over without it. */
   async effect(id: string): Promise<number | null> {
     const fault = this.#of(id);
-    await Promise.race([fault.effective.passed, fault.healed.passed]);
+    await Promise.race([fault.effective.promise, fault.healed.promise]);
     return fault.afterMs;
   }
 
   /** Resolves when the fault is over. */
   healed(id: string): Promise<void> {
-    return this.#of(id).healed.passed;
+    return this.#of(id).healed.promise;
   }
 
   /** From now on, all faults count as over. */
   close(): void {
     this.#leave();
-    for (const { healed } of this.#faults.values()) healed.pass();
+    for (const { healed } of this.#faults.values()) healed.resolve();
   }
 
   #of(id: string): Watched {
     const known = this.#faults.get(id);
     if (known !== undefined) return known;
-    const watched = { afterMs: null, effective: newMoment(), healed: newMoment() };
+    const watched = { afterMs: null, effective: deferred(), healed: deferred() };
     this.#faults.set(id, watched);
     return watched;
   }
-}
-
-function newMoment(): Moment {
-  let pass = () => {};
-  const passed = new Promise<void>((resolve) => {
-    pass = resolve;
-  });
-  return { passed, pass };
 }

@@ -1,5 +1,6 @@
 /** Fetches a page of the application to its end, and compares it with what a probe requires. */
 import { connectUnverified, type GetOptions, type HttpAnswer, httpGet } from '../../base/http-get.ts';
+import { parseJson, valueAt } from '../../base/json-value.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import { quoted } from '../../supervisor/observe/role-answers.ts';
@@ -23,22 +24,14 @@ export function getPage(url: string, expected: number, options: GetOptions): Pro
 function bodyProblem(body: string, { contains, json }: WantedPage): string | null {
   if (contains !== undefined && !body.includes(contains)) return `without ${quoted(contains)}: ${quoted(body)}`;
   if (json === undefined) return null;
-  let document: unknown;
-  try {
-    document = JSON.parse(body);
-  } catch {
-    return `without JSON: ${quoted(body)}`;
-  }
+  const document = parseJson(body);
+  if (document === undefined) return `without JSON: ${quoted(body)}`;
   for (const [path, wanted] of Object.entries(json)) {
-    const found = path.split('.').reduce(fieldOf, document);
+    const found = valueAt(document, path);
     if (found === undefined) return `without a value at ${path}: ${quoted(body)}`;
     if (found !== wanted) return `with ${valueText(found)} at ${path}, expected ${valueText(wanted)}`;
   }
   return null;
-}
-
-function fieldOf(value: unknown, key: string): unknown {
-  return typeof value === 'object' && value !== null && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined;
 }
 
 function valueText(value: unknown): string {

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { unreachable } from '../../base/assert.ts';
+import { deferred } from '../../base/deferred.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
 import { ok, type Result } from '../../base/result.ts';
@@ -117,16 +118,13 @@ export class StepRunner {
     if (!this.#hasStopped) await this.#rechecks.beforeHeal();
     await this.close();
     if (stopped.aborted) return ok(undefined);
-    let stop = () => {};
-    const calledOff = new Promise<null>((resolve) => {
-      stop = () => resolve(null);
-    });
+    const { promise: calledOff, resolve: stop } = deferred();
     stopped.addEventListener('abort', stop);
     const healed = await Promise.race([run.faults.execute({ type: 'heal', ids: 'all' }), calledOff]);
     stopped.removeEventListener('abort', stop);
     if (healed?.ok === false) return healed;
     // What could not be healed would never be over.
-    if (healed !== null) await Promise.all(this.#lasting);
+    if (healed !== undefined) await Promise.all(this.#lasting);
     return ok(undefined);
   }
 

@@ -4,8 +4,9 @@ import * as z from 'zod';
 import { parseDuration } from '../../base/duration.ts';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandsSchema } from '../../faults/remote/read-commands.ts';
+import { isPattern } from '../../supervisor/config/clusters.ts';
 import { addressees, milestones } from './scenario.ts';
-import { guaranteeKeys, requestSchema, workloadKeys } from './workload-schema.ts';
+import { guaranteeKeys, requestSchema, text, workloadKeys } from './workload-schema.ts';
 
 const timeMaxMs = 24 * 60 * 60 * 1000;
 const repeatMax = 10_000;
@@ -59,10 +60,6 @@ function limit(description: string) {
     .string({ error })
     .regex(new RegExp(`^(?:<=?\\s*)?${timePattern}$`), { error })
     .describe(description);
-}
-
-function text(error: string) {
-  return z.string({ error }).trim().min(1, { error });
 }
 
 function words(description: string, error: string) {
@@ -323,15 +320,6 @@ const needsError = 'expected processes or clusters, as in [web, db]';
 const shareError = 'expected a share above 0% and up to 100%, such as 99%';
 const latencyError = 'expected a limit such as < 200ms, or p99 < 200ms';
 const patternError = 'expected a regular expression, such as "panic|FATAL"';
-
-function isPattern(text: string): boolean {
-  try {
-    new RegExp(text, 'u');
-    return true;
-  } catch {
-    return false;
-  }
-}
 
 const probeSchema = z
   .strictObject(

@@ -1,12 +1,13 @@
 /** The keys that a workload adds to `load` and `expect`. */
 import * as z from 'zod';
+import { listed } from '../../base/english.ts';
 import { anomalies, consistencies, operationsOf, workloads } from '../check/workloads/history.ts';
 
 function oneOf<const Word extends string>(words: readonly Word[]) {
-  return z.enum(words, { error: `expected ${words.slice(0, -1).join(', ')} or ${words.at(-1)}` });
+  return z.enum(words, { error: `expected ${listed(words, 'or')}` });
 }
 
-function text(error: string) {
+export function text(error: string) {
   return z.string({ error }).trim().min(1, { error });
 }
 

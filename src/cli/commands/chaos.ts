@@ -1,4 +1,6 @@
 /** `clusterctl chaos WORD …` breaks clusters by scripts, and checks that they keep their promises. */
+
+import { listed } from '../../base/english.ts';
 import { defineCommand } from '../command.ts';
 import { misused } from '../complain.ts';
 
@@ -35,8 +37,6 @@ export const command = defineCommand({
   subcommands,
   async run({ words: [word] }) {
     const known = Object.keys(await subcommands());
-    return misused(
-      `chaos ${word === undefined ? 'needs' : `has no ${word}, but`} ${known.slice(0, -1).join(', ')} or ${known.at(-1)}`,
-    );
+    return misused(`chaos ${word === undefined ? 'needs' : `has no ${word}, but`} ${listed(known, 'or')}`);
   },
 });

@@ -1,5 +1,7 @@
 /** `clusterctl check --portable` shows what other tools would make of the Procfile. */
 import { dirname, relative } from 'node:path';
+import { listed } from '../../base/english.ts';
+import { counted } from '../../chaos/check/describe.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfileText, usable } from '../../run/read-procfile.ts';
@@ -40,22 +42,13 @@ function linesOf(file: string, entries: readonly string[], { differences }: Port
   const lines = differences.map((one) => `${file}:${one.line}:${one.column}: ${describe(one)}`);
   const last =
     differences.length === 0
-      ? `portable: ${listOf(tools)} run the same (${entries.join(', ')})`
+      ? `portable: ${listed(tools, 'and')} run the same (${entries.join(', ')})`
       : `not portable: ${counted(differences.length, 'difference')} in ${counted(new Set(differences.map((one) => one.line)).size, 'line')}`;
   return [...lines, last];
 }
 
 function describe({ tools: group, message, hint }: Difference): string {
-  return `in ${listOf(group)}, ${message} (${hint})`;
-}
-
-function listOf(names: readonly string[]): string {
-  const last = names.at(-1) ?? '';
-  return names.length < 2 ? last : `${names.slice(0, -1).join(', ')} and ${last}`;
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+  return `in ${listed(group, 'and')}, ${message} (${hint})`;
 }
 
 /** Returns the result for programs: what each tool takes every line for, and the differences. */

@@ -1,5 +1,6 @@
 /** `clusterctl events` follows what happens in a run: leaders, elections, faults, and members that start and end. */
 import { plainText } from '../../base/plain-text.ts';
+import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { followSupervisor } from '../../supervisor/control/client.ts';
 import { eventText } from '../../supervisor/observe/event-text.ts';
 import { eventsMax } from '../../supervisor/observe/model.ts';
@@ -9,7 +10,7 @@ import { complain, failed } from '../complain.ts';
 import { findSupervisorToShow, hasEnded } from '../control-target.ts';
 import { exitCode } from '../exit-codes.ts';
 import type { Values } from '../flags.ts';
-import { eventsGone, momentText } from '../observed-run.ts';
+import { eventsGone } from '../observed-run.ts';
 import { wantsJson } from '../output.ts';
 import { lineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
 
@@ -35,7 +36,7 @@ async function events(flags: OwnValues): Promise<number> {
   const followed = await followSupervisor(target.value.address, sinceMs, (event) => {
     const line = wantsJson(flags)
       ? runEventRecord(event, null)
-      : `${momentText(event.atMs)}  ${plainText(eventText(event))}\n`;
+      : `${exactTimeOfDay(event.atMs)}  ${plainText(eventText(event))}\n`;
     process.stdout.write(line);
     if (past === 0) firstMs = event.atMs;
     if (event.atMs < askedMs && ++past === eventsMax) complain(eventsGone(firstMs));

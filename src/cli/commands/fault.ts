@@ -1,5 +1,6 @@
 /** `clusterctl fault VERB …` breaks the processes of a running supervisor, and heals them. */
 
+import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { bareShareWarning } from '../../faults/bare-share.ts';
 import { flagsOf, parseFault } from '../../faults/parse.ts';
 import { faultVerbs, verbCalled, verbs } from '../../faults/table.ts';
@@ -12,7 +13,6 @@ import { wantedOfFault } from '../completion/fault-words.ts';
 import { oneOf } from '../completion/wanted.ts';
 import { findSupervisor } from '../control-target.ts';
 import type { Values } from '../flags.ts';
-import { momentText } from '../observed-run.ts';
 import { printResult } from '../output.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
@@ -79,5 +79,10 @@ function linesOf({ text, faults }: FaultReply, isList: boolean): readonly string
 }
 
 function row({ id, text, injectedMs, effectiveMs }: FaultFacts): string[] {
-  return [id, momentText(injectedMs), effectiveMs === null ? 'not yet' : `after ${effectiveMs - injectedMs} ms`, text];
+  return [
+    id,
+    exactTimeOfDay(injectedMs),
+    effectiveMs === null ? 'not yet' : `after ${effectiveMs - injectedMs} ms`,
+    text,
+  ];
 }

@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import { plainText } from '../../base/plain-text.ts';
 import { err, ok } from '../../base/result.ts';
+import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { chronicleOf } from '../../chaos/evidence/chronicle.ts';
 import type { RecordedRun } from '../../chaos/recording/read.ts';
 import { Replay } from '../../chaos/recording/replay.ts';
@@ -10,7 +11,6 @@ import { defineCommand } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { type DashboardSettings, dashboardSettings } from '../dashboard-settings.ts';
 import { exitCode, signalCode } from '../exit-codes.ts';
-import { momentText } from '../observed-run.ts';
 import { type OutputValues, printResult } from '../output.ts';
 import { outputFlags, projectFlags, screenFlags } from '../shared-flags.ts';
 import { wantsDashboard } from '../terminal-use.ts';
@@ -43,7 +43,7 @@ function printStory(recorded: RecordedRun, run: Replay, flags: OutputValues): nu
   const observation = run.observationAt(run.toMs, true);
   const { startedMs, atMs, events } = observation;
   const leaders = timelineOf(events).periods;
-  const moments = chronicleOf(recorded, observation).map((moment) => `${momentText(moment.atMs)}  ${moment.text}`);
+  const moments = chronicleOf(recorded, observation).map((moment) => `${exactTimeOfDay(moment.atMs)}  ${moment.text}`);
   const lines = [...moments, ...leaderTable(leaders, atMs)];
   return printResult(flags, { version: 1, startedMs, atMs, leaders, events }, lines.map(plainText));
 }

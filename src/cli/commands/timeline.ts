@@ -2,6 +2,7 @@
 
 import { pause } from '../../base/pause.ts';
 import { plainText } from '../../base/plain-text.ts';
+import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import type { Run } from '../../run/run.ts';
 import { durationText, eventText } from '../../supervisor/observe/event-text.ts';
 import { type LeaderPeriod, timelineOf } from '../../supervisor/observe/leader-timeline.ts';
@@ -9,7 +10,7 @@ import { eventsMax, type RunEvent } from '../../supervisor/observe/model.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import { durationFlag } from '../flags.ts';
-import { eventsGone, momentText, observedCluster } from '../observed-run.ts';
+import { eventsGone, observedCluster } from '../observed-run.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { reachFlags } from '../remote-flags.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
@@ -56,7 +57,7 @@ async function watch({ observer }: Run, durationMs: number | null, onEvent: (eve
 }
 
 function lineOf(event: RunEvent): string {
-  return `${momentText(event.atMs)}  ${eventText(event)}`;
+  return `${exactTimeOfDay(event.atMs)}  ${eventText(event)}`;
 }
 
 /** Returns an empty line and who led when, or nothing if nobody did. The last leader has led until `nowMs`. */
@@ -65,8 +66,8 @@ export function leaderTable(periods: readonly LeaderPeriod[], nowMs: number): st
   const rows = periods.map(({ cluster, leader, term, fromMs, toMs, downtimeMs }) => [
     leader,
     String(term ?? '-'),
-    momentText(fromMs),
-    toMs === null ? '-' : momentText(toMs),
+    exactTimeOfDay(fromMs),
+    toMs === null ? '-' : exactTimeOfDay(toMs),
     durationText((toMs ?? nowMs) - fromMs),
     downtimeMs === null ? '-' : durationText(downtimeMs),
     cluster,

@@ -6,7 +6,7 @@ import type { Problem } from '../../base/files/problem.ts';
 import { readTextFile } from '../../base/files/text-file.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { namesIn } from '../../supervisor/folder-list.ts';
+import { namesIn } from '../../supervisor/small-files.ts';
 import { maybe } from './foreign-file.ts';
 import { fromScripts } from './package-scripts.ts';
 import { EntryNames, type Stack, type StackProcess } from './stack.ts';

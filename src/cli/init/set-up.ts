@@ -1,14 +1,13 @@
 /** Sets up the working folder: finds its processes, and writes the files that it does not have yet. */
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
-import { errnoCode } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { defaultOptions, defaultProcfile } from '../../run/options.ts';
 import { configFile } from '../../run/read-config.ts';
 import { configJsonSchema, parseConfig } from '../../supervisor/config/parse.ts';
-import { namesIn } from '../../supervisor/folder-list.ts';
 import { parseProcfile } from '../../supervisor/procfile/parse.ts';
+import { createIfMissing, namesIn } from '../../supervisor/small-files.ts';
 import { findApplications } from './applications.ts';
 import { missingFor } from './missing.ts';
 import { fromMprocs } from './mprocs.ts';
@@ -80,7 +79,7 @@ export function setUp(stack: Stack): SetUp {
   };
   const written: string[] = [];
   const kept: string[] = [];
-  for (const [file, content] of Object.entries(files)) (create(file, content) ? written : kept).push(file);
+  for (const [file, content] of Object.entries(files)) (createIfMissing(file, content) ? written : kept).push(file);
 
   const entries = processes.map(({ name }) => name);
   const known = { entries, specs: entries.map((name) => ({ name, entry: name })) };
@@ -104,15 +103,4 @@ function lostSettings({ processes, defaults = {}, groups = {} }: Stack, config: 
   return owners
     .filter(({ settings }) => Object.keys(settings).length > 0)
     .map(({ name, settings }) => `${config} exists already; it would have had ${name}: ${JSON.stringify(settings)}`);
-}
-
-/** Returns false if the file exists. */
-function create(file: string, content: string): boolean {
-  try {
-    writeFileSync(file, content, { flag: 'wx' });
-    return true;
-  } catch (error) {
-    if (errnoCode(error) === 'EEXIST') return false;
-    throw error;
-  }
 }

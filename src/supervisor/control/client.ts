@@ -3,6 +3,7 @@
 import { createConnection, type Socket } from 'node:net';
 import { errnoCode } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { tryOr } from '../../base/try-or.ts';
 import type { RunEvent } from '../observe/model.ts';
 import { upgradeEvent, upgradeFault, upgradeObservation } from '../observe/upgrade.ts';
 import { newNonce, nonceOf, ProvenLines } from './proof.ts';
@@ -209,10 +210,6 @@ function onLines(socket: Socket, onMessage: (line: string) => void): void {
 
 /** Returns null if the text is not JSON. */
 function parseLine<T>(text: string): T | null {
-  try {
-    // The supervisor belongs to this user and is this program, perhaps of another version, so its lines keep to the protocol.
-    return JSON.parse(text) as T;
-  } catch {
-    return null;
-  }
+  // The supervisor belongs to this user and is this program, perhaps of another version, so its lines keep to the protocol.
+  return tryOr(() => JSON.parse(text) as T, null);
 }

@@ -6,8 +6,10 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { addFolder, listedFolders, namesIn } from '../folder-list.ts';
+import { tryOr } from '../../base/try-or.ts';
+import { addFolder, listedFolders } from '../folder-list.ts';
 import { makeFolder } from '../make-folder.ts';
+import { namesIn } from '../small-files.ts';
 
 /** What a supervisor runs. Supervisors with the same source have the same socket. */
 export type Source =
@@ -100,9 +102,5 @@ function keyOf(source: Source): string {
 
 /** Returns the absolute path without links, or with them if it does not exist. */
 export function realPath(path: string): string {
-  try {
-    return realpathSync(path);
-  } catch {
-    return resolve(path);
-  }
+  return tryOr(() => realpathSync(path), resolve(path));
 }

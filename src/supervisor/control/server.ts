@@ -1,6 +1,7 @@
 /** Listens for the remote control of a supervisor on a private socket, and on a loopback port if that is asked for. */
-import { chmodSync, statSync, unlinkSync } from 'node:fs';
+import { chmodSync, statSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
+import { removeIfThere } from '../small-files.ts';
 import { askSupervisor } from './client.ts';
 import { ControlConnection, closeGraceMs, type Handler } from './connection.ts';
 import type { RunStatus } from './protocol.ts';
@@ -42,7 +43,7 @@ export class ControlServer {
   static async listen(path: string, handler: Handler): Promise<Listening> {
     const other = await askSupervisor(path, { command: 'status', names: [] });
     if (other?.ok === true) return { type: 'taken', by: other.status };
-    remove(path);
+    removeIfThere(path);
     const server = new ControlServer(path, null, handler);
     await new Promise<void>((resolve, reject) => {
       server.#server.once('error', reject);
@@ -78,7 +79,7 @@ export class ControlServer {
 
   /** Takes no more requests. Resolves when the answers to those under way have been read. */
   async close(): Promise<void> {
-    if (this.#path !== null) remove(this.#path);
+    if (this.#path !== null) removeIfThere(this.#path);
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     const connections = [...this.#served, ...this.#strangers];
     const timer = setTimeout(() => {
@@ -118,13 +119,5 @@ function fileAt(path: string): string | null {
     return `${dev} ${ino}`;
   } catch {
     return null;
-  }
-}
-
-function remove(path: string): void {
-  try {
-    unlinkSync(path);
-  } catch {
-    // The file does not exist, or listen() will say why it cannot be replaced.
   }
 }

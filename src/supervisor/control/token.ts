@@ -3,10 +3,10 @@
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto';
 import { closeSync, fstatSync, openSync, renameSync, writeFileSync } from 'node:fs';
 import { readBytes } from '../../base/files/text-file.ts';
-import { errnoCode } from '../../base/go/errno.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { distrustOf } from '../file-owner.ts';
+import { createIfMissing } from '../small-files.ts';
 import { controlFolder, type Source, socketPath } from './path.ts';
 
 const tokenBytes = 32;
@@ -26,11 +26,9 @@ export function renewToken(file: string): Result<string, string> {
 /** Returns the token in the file. If the file is missing, creates it for this user alone. The error says what is wrong with it. */
 export function readOrMakeToken(file: string): Result<string, string> {
   try {
-    writeFileSync(file, newToken(), { flag: 'wx', mode: 0o600 });
+    createIfMissing(file, newToken(), 0o600);
   } catch (error) {
-    if (errnoCode(error) !== 'EEXIST') {
-      return err(`cannot write the token: ${messageOf(error)}`);
-    }
+    return err(`cannot write the token: ${messageOf(error)}`);
   }
   return readToken(file);
 }

@@ -1,5 +1,6 @@
 /** Talks to bundled members over their admin sockets (etcd/admin-protocol.ts). */
 import { createConnection, type Socket } from 'node:net';
+import { tryOr } from '../../base/try-or.ts';
 import {
   type AdminAnswer,
   type AdminMessage,
@@ -186,10 +187,6 @@ class Connection {
 }
 
 function parse(line: string): AdminAnswer | AdminPush | null {
-  try {
-    // The line comes from a child of ours, at a path that only this user can reach. A bundled member keeps to the protocol.
-    return JSON.parse(line) as AdminAnswer | AdminPush;
-  } catch {
-    return null;
-  }
+  // The line comes from a child of ours, at a path that only this user can reach. A bundled member keeps to the protocol.
+  return tryOr(() => JSON.parse(line) as AdminAnswer | AdminPush, null);
 }

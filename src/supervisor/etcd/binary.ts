@@ -1,21 +1,9 @@
 /** Decides which `etcd` the supervised processes find first on their PATH, and describes it. */
-import {
-  accessSync,
-  closeSync,
-  constants,
-  existsSync,
-  mkdtempSync,
-  openSync,
-  readFileSync,
-  readSync,
-  realpathSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-} from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, realpathSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join, resolve } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
+import { isProgram, startOf } from '../process/direct-command.ts';
 
 export interface EtcdChoice {
   /** PATH for the supervised processes. */
@@ -60,13 +48,13 @@ export function chooseEtcd(
           ? 'not on the PATH: install it, or choose the bundled one with --etcd bundled'
           : `${found} (system)`,
       isBundled: false,
-      isProgram: found !== null && isProgram(found),
+      isProgram: found !== null && isBinary(found),
       close() {},
     });
   }
   if (choice === 'bundled') {
     const etcd = join(bundled.first, 'etcd');
-    if (!isExecutable(etcd)) return err(`no bundled etcd at ${etcd}: run npm run build`);
+    if (!isProgram(etcd)) return err(`no bundled etcd at ${etcd}: run npm run build`);
     return ok({
       path: pathOf(bundled.first, path, bundled.last),
       description: `${join(bundled.last, 'etcd')} (bundled)`,
@@ -84,20 +72,20 @@ function givenEtcd(target: string, own: string, pathWith: (folder: string) => st
     return err(`--etcd: there is no ${target} (give bundled, system, or a binary or its folder)`);
   const isFolder = statSync(target).isDirectory();
   const etcd = isFolder ? join(target, 'etcd') : target;
-  if (!isExecutable(etcd)) return err(`--etcd: ${etcd} is not an executable file`);
+  if (!isProgram(etcd)) return err(`--etcd: ${etcd} is not an executable file`);
 
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-'));
   symlinkSync(realpathSync(etcd), join(folder, 'etcd'));
   if (isFolder) {
     for (const name of programs.slice(1)) {
-      if (isExecutable(join(target, name))) symlinkSync(realpathSync(join(target, name)), join(folder, name));
+      if (isProgram(join(target, name))) symlinkSync(realpathSync(join(target, name)), join(folder, name));
     }
   }
   return ok({
     path: pathWith(folder),
     description: realpathSync(etcd),
     isBundled: isSameScript(etcd, own) || isSingleExecutable(etcd),
-    isProgram: isProgram(etcd),
+    isProgram: isBinary(etcd),
     close: () => rmSync(folder, { recursive: true, force: true }),
   });
 }
@@ -108,13 +96,13 @@ function pathOf(...parts: readonly string[]): string {
 
 /** Returns the file that a shell would run for `name`, or null if there is none. */
 export function findOnPath(name: string, path: string): string | null {
-  const folder = path.split(delimiter).find((one) => one !== '' && isExecutable(join(one, name)));
+  const folder = path.split(delimiter).find((one) => one !== '' && isProgram(join(one, name)));
   return folder === undefined ? null : join(folder, name);
 }
 
 /** Whether both files are scripts with the same text. The one that starts the bundled member is the same in all builds. */
 function isSameScript(file: string, other: string): boolean {
-  if (isProgram(file) || !existsSync(other) || statSync(file).size !== statSync(other).size) return false;
+  if (isBinary(file) || !existsSync(other) || statSync(file).size !== statSync(other).size) return false;
   return readFileSync(file).equals(readFileSync(other));
 }
 
@@ -124,24 +112,8 @@ function isSingleExecutable(file: string): boolean {
 }
 
 /** Whether the kernel runs the file itself, not an interpreter named in its first line. Also false if it cannot be read, or is clusterctl. */
-function isProgram(file: string): boolean {
+function isBinary(file: string): boolean {
   if (isSingleExecutable(file)) return false;
-  const start = Buffer.alloc(2);
-  try {
-    const descriptor = openSync(file, 'r');
-    readSync(descriptor, start);
-    closeSync(descriptor);
-  } catch {
-    return false;
-  }
-  return start.toString('latin1') !== '#!';
-}
-
-function isExecutable(file: string): boolean {
-  try {
-    accessSync(file, constants.X_OK);
-    return statSync(file).isFile();
-  } catch {
-    return false;
-  }
+  const start = startOf(file, 2);
+  return start !== null && start.toString('latin1') !== '#!';
 }

@@ -5,6 +5,7 @@
 
 import { isAbsolute, join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { valueAt } from '../../base/json-value.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { EtcdSettings } from '../config/settings.ts';
@@ -140,12 +141,8 @@ function assigned(command: string, name: string): string | null {
 
 /** Reads flags from a config file. With such a file, etcd looks at nothing else. `content` is the parsed YAML. */
 export function fileOption(content: unknown): EtcdOption {
-  const security = valueIn(content, 'client-transport-security');
-  return (flag) => textOf(valueIn(content, flag)) ?? textOf(valueIn(security, flag));
-}
-
-function valueIn(map: unknown, key: string): unknown {
-  return typeof map === 'object' && map !== null && Object.hasOwn(map, key) ? Reflect.get(map, key) : null;
+  const security = valueAt(content, 'client-transport-security');
+  return (flag) => textOf(valueAt(content, flag)) ?? textOf(valueAt(security, flag));
 }
 
 function textOf(value: unknown): string | null {

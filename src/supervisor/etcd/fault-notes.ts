@@ -3,6 +3,7 @@
  * fault, the next one finds the note and puts everything in order.
  */
 import { closeSync, existsSync, openSync, renameSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import { tryOr } from '../../base/try-or.ts';
 import { readIfThere, removeIfThere } from '../small-files.ts';
 
 export type FaultNote =
@@ -35,12 +36,8 @@ export function snapshotFolder(dataDir: string): string {
 
 export function readFaultNote(dataDir: string): FaultNote | null {
   const text = readIfThere(noteOf(dataDir));
-  try {
-    // This program has written the file, perhaps in an earlier run.
-    return text === '' ? null : (JSON.parse(text) as FaultNote);
-  } catch {
-    return null;
-  }
+  // This program has written the file, perhaps in an earlier run.
+  return tryOr(() => JSON.parse(text) as FaultNote, null);
 }
 
 /** Writes the note, whole or not at all. Throws if it cannot. Must be called before what it describes is done. */

@@ -4,11 +4,12 @@
  */
 
 import { createHash } from 'node:crypto';
-import { readdirSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { type Source, sourceText } from '../control/path.ts';
+import { namesIn } from '../small-files.ts';
 
 /** How much history is kept of each process. */
 export interface HistoryLimits {
@@ -48,7 +49,7 @@ export function historyFile(folder: string, name: string): string {
 
 /** Returns the names of the processes that have a history in the folder, sorted. Empty if there is no folder. */
 export function historyNames(folder: string): string[] {
-  return list(folder)
+  return namesIn(folder)
     .filter((file) => file.endsWith(suffix))
     .map((file) => decodeURIComponent(file.slice(0, -suffix.length)))
     .sort();
@@ -70,16 +71,8 @@ export function olderFile(file: string, age: number): string {
 /** Returns the ages of the older files that exist, oldest first. */
 export function agesOf(folder: string, name: string): number[] {
   const start = `${encodeURIComponent(name)}${suffix}.`;
-  return list(folder)
+  return namesIn(folder)
     .filter((file) => file.startsWith(start) && /^\d{1,3}$/.test(file.slice(start.length)))
     .map((file) => Number(file.slice(start.length)))
     .sort((a, b) => b - a);
-}
-
-function list(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
 }

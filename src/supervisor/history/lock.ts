@@ -1,12 +1,12 @@
 /** Lets only one supervisor at a time write the log history of a source. In one file, the lines of two runs would read as those of one. */
 
-import { closeSync, openSync, unlinkSync, writeSync } from 'node:fs';
+import { unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { errnoCode } from '../../base/go/errno.ts';
 import { system } from '../../base/system/system.ts';
 import { makeFolder } from '../make-folder.ts';
 import { isAlive } from '../process/alive.ts';
-import { readIfThere, removeIfThere } from '../small-files.ts';
+import { createIfMissing, readIfThere, removeIfThere } from '../small-files.ts';
 
 const lockName = 'writer';
 /** Stands for a start time that the system has not told. */
@@ -23,7 +23,7 @@ export function lockHistory(folder: string): HistoryLock {
   const file = join(folder, lockName);
   const mine = `${process.pid} ${startOf(process.pid)}\n`;
   for (;;) {
-    if (tryCreate(file, mine)) return { type: 'locked', release: () => removeIfThere(file) };
+    if (createIfMissing(file, mine, 0o600)) return { type: 'locked', release: () => removeIfThere(file) };
     const pid = livingOwner(file);
     if (pid !== null) return { type: 'taken', pid };
     removeStale(file);
@@ -36,18 +36,6 @@ function removeStale(file: string): void {
     unlinkSync(file);
   } catch (error) {
     if (errnoCode(error) !== 'ENOENT') throw error;
-  }
-}
-
-function tryCreate(file: string, text: string): boolean {
-  try {
-    const descriptor = openSync(file, 'wx', 0o600);
-    writeSync(descriptor, text);
-    closeSync(descriptor);
-    return true;
-  } catch (error) {
-    if (errnoCode(error) === 'EEXIST') return false;
-    throw error;
   }
 }
 

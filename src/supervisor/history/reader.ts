@@ -1,5 +1,6 @@
 /** Reads the log history of a process, from the start and as it grows. */
 import { closeSync, fstatSync, openSync, readSync, type Stats, statSync } from 'node:fs';
+import { tryOr } from '../../base/try-or.ts';
 import { ClockSteps, orderAfter } from './clock-steps.ts';
 import { agesOf, historyFile, olderFile } from './files.ts';
 import { decodeRecords, type HistoryRecord, headerBytesMax, parseHeader } from './format.ts';
@@ -140,17 +141,9 @@ export class HistoryReader {
 }
 
 function tryStat(file: string): Stats | null {
-  try {
-    return statSync(file);
-  } catch {
-    return null;
-  }
+  return tryOr(() => statSync(file), null);
 }
 
 function tryOpen(file: string): number | null {
-  try {
-    return openSync(file, 'r');
-  } catch {
-    return null;
-  }
+  return tryOr(() => openSync(file, 'r'), null);
 }

@@ -1,5 +1,6 @@
 /** Keeps the line that a stream has left unfinished in a file beside the history, which has whole lines only. The file has one record. */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { tryOr } from '../../base/try-or.ts';
 import { removeIfThere } from '../small-files.ts';
 import { historyFile } from './files.ts';
 import { decodeRecords, type HistoryRecord, headerText } from './format.ts';
@@ -27,13 +28,9 @@ export function removeUnfinished(folder: string, name: string, stream: ProcessSt
 
 /** Returns the unfinished lines of a process, each with a newline added. */
 export function readUnfinished(folder: string, name: string): readonly HistoryRecord[] {
-  return processStreams.flatMap((stream) => {
-    try {
-      return decodeRecords(readFileSync(fileOf(folder, name, stream))).records;
-    } catch {
-      return [];
-    }
-  });
+  return processStreams.flatMap((stream) =>
+    tryOr(() => decodeRecords(readFileSync(fileOf(folder, name, stream))).records, []),
+  );
 }
 
 function fileOf(folder: string, name: string, stream: ProcessStream): string {

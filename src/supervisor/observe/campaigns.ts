@@ -1,5 +1,6 @@
 /** Tells how elections came about, from the messages between members: who asked for votes and why, and who voted how. Pure. */
 
+import { groupBy } from '../../base/group-by.ts';
 import { quorumOf } from '../../base/quorum.ts';
 import { latencyText } from './format.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
@@ -54,14 +55,7 @@ function asksForVote({ seen, type }: MessageFacts): boolean {
 /** Returns all attempts, in the order in which they began. */
 export function campaignsOf(observation: Pick<Observation, 'processes' | 'messages' | 'events'>): readonly Campaign[] {
   const nameOf = namesIn(observation);
-  const attempts = new Map<string, MessageFacts[]>();
-  for (const message of observation.messages) {
-    if (!asksForVote(message)) continue;
-    const id = `${message.from} ${message.term}`;
-    const known = attempts.get(id);
-    if (known === undefined) attempts.set(id, [message]);
-    else known.push(message);
-  }
+  const attempts = groupBy(observation.messages.filter(asksForVote), ({ from, term }) => `${from} ${term}`);
   return [...attempts.values()].flatMap((asked) => campaignOf(asked, observation, nameOf));
 }
 

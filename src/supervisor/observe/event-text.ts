@@ -1,5 +1,6 @@
 /** Describes the events of a run in words. Pure. */
 import { unreachable } from '../../base/assert.ts';
+import { listed } from '../../base/english.ts';
 import type { RunEvent } from './model.ts';
 
 /** Returns what happened as a sentence, without its time. */
@@ -46,7 +47,7 @@ export function inTerm(term: number | null): string {
 
 /** Says that these members, two or more, claim to lead. */
 export function rivalsText(names: readonly string[]): string {
-  return `${names.slice(0, -1).join(', ')} and ${names.at(-1)} ${names.length === 2 ? 'both' : 'all'} claim to lead`;
+  return `${listed(names, 'and')} ${names.length === 2 ? 'both' : 'all'} claim to lead`;
 }
 
 /** Formats a duration, as in `12 ms`, `1.25 s` or `75 s`. */

@@ -1,5 +1,6 @@
 /** Reads the role of a member of a declared cluster from what it has answered or logged. */
 
+import { parseJson, valueAt } from '../../base/json-value.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { abridged } from '../../base/shortened.ts';
 import type { RolePatterns, RoleQuery } from '../config/clusters.ts';
@@ -50,7 +51,7 @@ export function answerReader(
   };
   if (path === null) return (answer) => roleIn(answer.trim());
   return (answer) => {
-    const json = parsed(answer);
+    const json = parseJson(answer);
     if (json === undefined) return err(`the answer is no JSON: ${quoted(answer)}`);
     const text = textAt(json, path);
     const role = text === null ? ok(noRole(`the answer has no value at ${path}`)) : roleIn(text);
@@ -90,22 +91,10 @@ function termOf(text: string | null): number | null {
   return text !== null && /^\d+$/.test(text) && Number.isSafeInteger(Number(text)) ? Number(text) : null;
 }
 
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
-
 /** Returns the text, number or boolean at a path such as `members.0.state`, as a text. Null if there is none. */
 function textAt(json: unknown, path: string): string | null {
-  let value = json;
-  for (const key of path.split('.')) {
-    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, key)) return null;
-    value = Reflect.get(value, key);
-  }
-  return typeof value === 'object' ? null : String(value);
+  const value = valueAt(json, path);
+  return value === undefined || typeof value === 'object' ? null : String(value);
 }
 
 /** Returns the beginning of a text on one line, in quotes. */

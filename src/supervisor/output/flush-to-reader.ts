@@ -1,5 +1,6 @@
 /** Writes what is left for a reader that may be slow, such as a pager, or that may never read. */
 import { Socket } from 'node:net';
+import { deferred } from '../../base/deferred.ts';
 import type { Output } from './output.ts';
 
 /** Longer than anybody waits, and the longest that a timer takes. */
@@ -14,10 +15,7 @@ export async function flushToReader(output: Output, stream: NodeJS.WritableStrea
     await output.flush(timeoutMs);
     return;
   }
-  let giveUp: () => void = () => {};
-  const stalled = new Promise<void>((resolve) => {
-    giveUp = resolve;
-  });
+  const { promise: stalled, resolve: giveUp } = deferred();
   // Only Node knows when a part of a write has been taken. It looks at each interval, and compares with what it saw the last time.
   stream.setTimeout(timeoutMs / 2, giveUp);
   await Promise.race([output.flush(foreverMs), stalled]);

@@ -3,6 +3,7 @@
  * of a stream keep their order.
  */
 import type { Readable } from 'node:stream';
+import { timeOfDay } from '../../base/time-of-day.ts';
 import type { HistoryWriter } from '../history/history.ts';
 import { lastLines } from './last-lines.ts';
 import {
@@ -274,13 +275,8 @@ function prefixClock(name: string, colourIndex: number): (now: Date, style: Line
   let [second, prefix] = [-1, ''];
   return (now, style) => {
     const wanted = Math.floor(now.getTime() / 1000);
-    if (wanted !== second) prefix = linePrefix(name, colourIndex, clockText(now), style);
+    if (wanted !== second) prefix = linePrefix(name, colourIndex, timeOfDay(now.getTime()), style);
     second = wanted;
     return prefix;
   };
-}
-
-/** Returns the local time, as in `15:04:05`. */
-export function clockText(time: Date): string {
-  return [time.getHours(), time.getMinutes(), time.getSeconds()].map((part) => String(part).padStart(2, '0')).join(':');
 }

@@ -3,6 +3,7 @@
  * into its own name, as in `tap:123`, and ends in the same way as the command. Only Linux has one.
  */
 import { readFileSync } from 'node:fs';
+import { tryOr } from '../../base/try-or.ts';
 import { trySignal } from './alive.ts';
 import type { DirectCommand } from './direct-command.ts';
 import type { ProcessSpec } from './spec.ts';
@@ -28,19 +29,11 @@ export function underLauncher(launcher: readonly string[] | undefined, program: 
 export function commandOf(launcherPid: number): number {
   const sleeper = new Int32Array(new SharedArrayBuffer(4));
   for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; Atomics.wait(sleeper, 0, 0, pollMs)) {
-    const stat = statOf(launcherPid);
+    const stat = tryOr(() => readFileSync(`/proc/${launcherPid}/stat`, 'latin1'), '');
     const [, pid] = /^\d+ \(\w+:(\d+)\)/.exec(stat) ?? [];
     if (pid !== undefined) return Number(pid);
     if (stat === '' || stat.includes(') Z ')) return launcherPid;
   }
   trySignal(launcherPid, 'SIGKILL');
   throw new Error(`its launcher has not started it within ${timeoutMs / 1_000} s`);
-}
-
-function statOf(pid: number): string {
-  try {
-    return readFileSync(`/proc/${pid}/stat`, 'latin1');
-  } catch {
-    return ''; // it has ended
-  }
 }

@@ -2,6 +2,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import picomatch from 'picomatch';
+import { tryOr } from '../../base/try-or.ts';
 import { IgnoredFiles } from './ignored-files.ts';
 import { escapeGlob, type WatchSettings } from './settings.ts';
 
@@ -129,9 +130,5 @@ function withoutEndSlash(pattern: string): string {
 
 /** Returns null if there is nothing at this path. */
 export function isFolder(path: string): boolean | null {
-  try {
-    return statSync(path).isDirectory();
-  } catch {
-    return null;
-  }
+  return tryOr(() => statSync(path).isDirectory(), null);
 }

@@ -3,6 +3,7 @@
  * read on from there. It follows the file as it grows, and keeps eight numbers for a page of lines, however long they are.
  */
 import { closeSync, fstatSync, readSync } from 'node:fs';
+import { bisect } from '../../base/bisect.ts';
 import type { HistoryStream } from '../../supervisor/history/format.ts';
 import { type PageCache, PageTable, pageLines } from './page-table.ts';
 import { startPosition, type VisitLine, type WalkPosition, walkLines } from './record-walker.ts';
@@ -110,14 +111,7 @@ export class FileIndex {
   lineAt(orderMs: number, from: number): number {
     if (from >= this.lines) return this.lines;
     const firstPage = Math.floor(from / pageLines);
-    let low = firstPage + 1;
-    let high = this.#marks.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#marks[middle]?.orderMs ?? 0) < orderMs) low = middle + 1;
-      else high = middle;
-    }
-    const page = low - 1;
+    const page = bisect(firstPage + 1, this.#marks.length, (at) => (this.#marks[at]?.orderMs ?? 0) < orderMs) - 1;
     return page * pageLines + this.#page(page).lineAt(orderMs, page === firstPage ? from % pageLines : 0);
   }
 

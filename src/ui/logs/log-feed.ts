@@ -80,11 +80,6 @@ export class LogFeed {
     this.#wanted = direction;
   }
 
-  /** Call this when somebody else has changed the view. */
-  touch(): void {
-    this.#changed = true;
-  }
-
   /** Call this before the view is drawn anyway. */
   untouch(): void {
     this.#changed = false;

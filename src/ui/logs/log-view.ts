@@ -4,12 +4,13 @@
  */
 
 import { displayWidth } from '../../base/display-width.ts';
+import { timeOfDay } from '../../base/time-of-day.ts';
 import { containedText, linePrefix } from '../../supervisor/output/line-format.ts';
 import type { Theme } from '../theme.ts';
 import { LineLayout, type Row } from './line-layout.ts';
 import { writtenText } from './line-text.ts';
 import type { MergedCursor, MergedLines } from './merged-lines.ts';
-import { clock, type LineFacts, type LineRows, lineRows, markRow, paintRow } from './row-view.ts';
+import { type LineFacts, type LineRows, lineRows, markRow, paintRow } from './row-view.ts';
 import { Selection } from './selection.ts';
 import { factsOf, type LinePlace, ShownLines, samePlace } from './shown-lines.ts';
 import { type Highlight, matchesIn } from './styled-line.ts';
@@ -210,10 +211,10 @@ function* pagerPieces(lines: ShownLines, cursor: MergedCursor, colour: boolean):
         return;
       }
       const { process, line } = lines.placeOf(place);
-      if (process === null) piece += `── mark ${clock(lines.marks.orderOf(line), false)} ──\n`;
+      if (process === null) piece += `── mark ${timeOfDay(lines.marks.orderOf(line))} ──\n`;
       else {
         const { timeMs, name, colourIndex, bytes } = factsOf(process, line);
-        const prefix = linePrefix(name, colourIndex, clock(timeMs, false), style);
+        const prefix = linePrefix(name, colourIndex, timeOfDay(timeMs), style);
         piece += `${prefix}${textOf(bytes.toString('utf8'))}\n`;
       }
     }

@@ -1,4 +1,6 @@
 /** Where the 1024 lines of one page of a history file are, and when they arrived. The arrays for this are used again. Pure. */
+
+import { bisect } from '../../base/bisect.ts';
 import type { HistoryStream } from '../../supervisor/history/format.ts';
 
 /** The number of lines in a page. Reading that many to find one of them is still cheap (200 KB of zap lines, 0.1 ms). */
@@ -47,14 +49,7 @@ export class PageTable {
 
   /** Returns the first line from `from` on that is ordered at or after `orderMs`, or `count` if all are before. */
   lineAt(orderMs: number, from: number): number {
-    let low = from;
-    let high = this.count;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.orderMs(middle) < orderMs) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return bisect(from, this.count, (line) => this.orderMs(line) < orderMs);
   }
 }
 

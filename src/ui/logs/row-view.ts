@@ -1,6 +1,7 @@
 /** Lays out one log line as rows of the pane, with time, name, level and message, cut or wrapped. Pure. */
 
 import { characterAt, displayWidth } from '../../base/display-width.ts';
+import { exactTimeOfDay, timeOfDay } from '../../base/time-of-day.ts';
 import type { HistoryStream } from '../../supervisor/history/format.ts';
 import { processStyle, type StyleName, type Theme } from '../theme.ts';
 import { padTo, shortName } from '../view-model/line.ts';
@@ -160,7 +161,7 @@ function selecting(theme: Theme): Theme {
 
 /** Returns a mark across the pane. */
 export function markRow(timeMs: number, width: number, theme: Theme): string {
-  const text = `── mark ${clock(timeMs, false)} `;
+  const text = `── mark ${timeOfDay(timeMs)} `;
   return theme.paint('accent', (text + '─'.repeat(Math.max(0, width - text.length))).slice(0, width));
 }
 
@@ -184,14 +185,7 @@ const levelStyles: Readonly<Record<Level, StyleName>> = {
 
 /** Returns the time with a space after it, or an empty text if there is no room. */
 function timeText(timeMs: number, width: number): string {
-  return width < timeWidthMin ? '' : `${clock(timeMs, width >= millisecondsWidthMin)} `;
-}
-
-/** Formats a local time, as in `15:04:05`, with `.123` if `milliseconds` is true. */
-export function clock(timeMs: number, milliseconds: boolean): string {
-  const time = new Date(timeMs);
-  const parts = [time.getHours(), time.getMinutes(), time.getSeconds()].map((part) => String(part).padStart(2, '0'));
-  return parts.join(':') + (milliseconds ? `.${String(time.getMilliseconds()).padStart(3, '0')}` : '');
+  return width < timeWidthMin ? '' : `${width >= millisecondsWidthMin ? exactTimeOfDay(timeMs) : timeOfDay(timeMs)} `;
 }
 
 function padded(name: string, columns: number): string {

@@ -3,6 +3,7 @@
  * and go on by one. Pure.
  */
 
+import { groupBy } from '../../base/group-by.ts';
 import { clockMsText } from '../../supervisor/observe/format.ts';
 import type { MessageFacts, Observation, RunEvent } from '../../supervisor/observe/model.ts';
 import { type NameOf, namesIn } from '../../supervisor/observe/process-names.ts';
@@ -23,7 +24,10 @@ const skewMs = 10;
 
 /** Returns all steps, oldest first. */
 export function stepsOf({ messages, events }: Pick<Observation, 'messages' | 'events'>): readonly Step[] {
-  const received = grouped(messages.filter(({ seen }) => seen === 'received'));
+  const received = groupBy(
+    messages.filter(({ seen }) => seen === 'received'),
+    identityOf,
+  );
   const sent = messages
     .filter(({ seen }) => seen === 'sent')
     .map((message): Step => {
@@ -38,16 +42,6 @@ export function stepsOf({ messages, events }: Pick<Observation, 'messages' | 'ev
   });
   const happened = events.map((event): Step => ({ type: 'event', atMs: event.atMs, event }));
   return [...sent, ...heard, ...happened].sort((a, b) => a.atMs - b.atMs);
-}
-
-function grouped(messages: readonly MessageFacts[]): Map<string, MessageFacts[]> {
-  const groups = new Map<string, MessageFacts[]>();
-  for (const message of messages) {
-    const group = groups.get(identityOf(message));
-    if (group === undefined) groups.set(identityOf(message), [message]);
-    else group.push(message);
-  }
-  return groups;
 }
 
 function identityOf({ type, from, to, term, index, logTerm, reject }: MessageFacts): string {

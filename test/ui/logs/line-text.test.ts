@@ -1,9 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { displayWidth } from '../../../src/base/display-width.ts';
+import { timeOfDay } from '../../../src/base/time-of-day.ts';
 import { levelOf } from '../../../src/ui/logs/level.ts';
 import { lineSpans, shownText } from '../../../src/ui/logs/line-text.ts';
-import { clock, lineRows, nameColumns, paintRow } from '../../../src/ui/logs/row-view.ts';
+import { lineRows, nameColumns, paintRow } from '../../../src/ui/logs/row-view.ts';
 import { columnsFrom, matchesIn, paintRange, styledLine, wrapped } from '../../../src/ui/logs/styled-line.ts';
 import { plainText, visibleWidth } from '../../../src/ui/terminal/ansi.ts';
 import { themeOf } from '../../../src/ui/theme.ts';
@@ -214,7 +215,7 @@ describe('a line in rows', () => {
       const highlights = matchesIn(rows.body, /needle/u, 'current-match');
       return paintRow(rows, 0, options, { highlights, matches: true, selected: false }, dark);
     };
-    const time = clock(0, false);
+    const time = timeOfDay(0);
     expect([0, 80, 160].map((offset) => painted(offset).startsWith(dark.paint('current-match', time)))).toEqual([
       true,
       false,

@@ -1,5 +1,6 @@
 /** Runs the checkers of a workload on each key of its history. */
 import { Duration } from '../../../base/duration.ts';
+import { groupBy } from '../../../base/group-by.ts';
 import { type CheckLimits, type Finding, findingsOf, type Verdicts } from '../check.ts';
 import { counted } from '../describe.ts';
 import type { Verdict } from '../verdict.ts';
@@ -7,7 +8,6 @@ import { checkCounter } from './counter.ts';
 import { andMore, failed, passed, undecided } from './describe.ts';
 import { finalState } from './final-state.ts';
 import {
-  groupBy,
   hasChanged,
   isWrite,
   type KeyHistory,

@@ -1,7 +1,9 @@
 /** Checks a lock: it has one holder at a time, and each holder gets a higher fencing token than those before it. */
+
+import { groupBy } from '../../../base/group-by.ts';
 import type { Verdict } from '../verdict.ts';
 import { failed, keyText, undecided } from './describe.ts';
-import { groupBy, hasChanged, type KeyHistory, type Objections, type Operation } from './history.ts';
+import { hasChanged, type KeyHistory, type Objections, type Operation } from './history.ts';
 import { Sweep, sortedBy } from './sweep.ts';
 
 /** A client holds a lock from the answer to its acquire until it first tries to release it. */

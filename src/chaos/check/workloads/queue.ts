@@ -2,6 +2,8 @@
  * Checks a queue: every acknowledged value comes out, once, and not before one that was enqueued earlier. A dequeue without an answer may
  * have taken one value. One that finds nothing counts only at the end, because most queues answer so while they fail over.
  */
+
+import { groupBy } from '../../../base/group-by.ts';
 import { counted } from '../describe.ts';
 import { shown } from '../fields.ts';
 import type { Verdict } from '../verdict.ts';
@@ -9,7 +11,6 @@ import { andMore, failed, keyText, passed, undecided } from './describe.ts';
 import {
   answered,
   byUniqueValue,
-  groupBy,
   type KeyHistory,
   mayHaveChanged,
   type Objections,

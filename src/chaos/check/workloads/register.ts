@@ -1,4 +1,6 @@
 /** Checks a register with compare-and-set, which has no value at first. */
+
+import { groupBy } from '../../../base/group-by.ts';
 import { shown } from '../fields.ts';
 import { anything, never, type OperationOnKey } from '../key-operations.ts';
 import { contradictionIn } from '../linearizability.ts';
@@ -9,7 +11,6 @@ import type { Verdict } from '../verdict.ts';
 import { failed, keyText, undecided } from './describe.ts';
 import {
   byUniqueValue,
-  groupBy,
   hasChanged,
   type KeyHistory,
   mayHaveChanged,

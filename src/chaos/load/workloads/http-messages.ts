@@ -1,5 +1,6 @@
 /** Turns an operation into an HTTP request, and the response into its reply. Pure. */
 import { invariant } from '../../../base/assert.ts';
+import { parseJson, valueAt } from '../../../base/json-value.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { shownUrl } from '../../../base/shown-url.ts';
 import { shown } from '../../check/fields.ts';
@@ -68,28 +69,15 @@ export function replyOf(
   if (failed.includes(status)) return { type: 'failed', reason };
   if (denials[type]?.includes(status)) return answer(type === 'cas' ? false : null);
   if (status < 200 || status > 299) return { type: 'unknown', reason };
-  const json = parsed(text);
+  const json = parseJson(text);
   if (path !== null) {
     if (json === undefined) return { type: 'mistake', reason: `path needs JSON, but the answer is ${shown(text)}` };
     // Many servers leave out fields that are empty or false.
-    return answer(path.split('.').reduce(fieldOf, json) ?? (type === 'cas' ? false : null));
+    return answer(valueAt(json, path) ?? (type === 'cas' ? false : null));
   }
   if (type === 'cas') return answer(json !== false);
   if (text === '') return answer(type === 'acquire' ? true : null);
   // A number stays as it was written, so that 007 is not taken for 7.
   if (json !== undefined && typeof json !== 'number') return answer(json);
   return answer(workload === 'set' ? text.split(/\r?\n/) : text);
-}
-
-function fieldOf(value: unknown, key: string): unknown {
-  return typeof value === 'object' && value !== null && Object.hasOwn(value, key) ? Reflect.get(value, key) : undefined;
-}
-
-/** Returns undefined unless the text is JSON. */
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
