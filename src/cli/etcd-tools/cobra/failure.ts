@@ -24,3 +24,14 @@ export class Failure extends Error {
     this.code = code;
   }
 }
+
+export function badArguments(message: string): Failure {
+  return new Failure(exitCode.badArguments, message);
+}
+
+/** Throws a Failure with this message unless there is exactly one argument. */
+export function onlyArgument(args: readonly string[], message: string): string {
+  const [argument] = args;
+  if (argument === undefined || args.length !== 1) throw badArguments(message);
+  return argument;
+}

@@ -4,7 +4,7 @@ import { commandOf, inheritedFlags, nameOf } from '../../../base/cobra/command.t
 import type { FlagTable } from '../../../base/cobra/flags.ts';
 import { assignFlag, type ParsedFlags } from '../../../base/cobra/parse-flags.ts';
 import { goQuote } from '../../../base/go/quote.ts';
-import { exitCode, Failure } from '../cobra/failure.ts';
+import { badArguments, exitCode, Failure } from '../cobra/failure.ts';
 import type { Log } from '../cobra/log.ts';
 import type { Call } from '../cobra/program.ts';
 
@@ -44,5 +44,5 @@ function isReadByCommand(command: string, variable: string): boolean {
 function assigned(flags: FlagTable, parsed: ParsedFlags, name: string, value: string): ParsedFlags {
   const set = assignFlag(flags, parsed, name, value);
   if (set.ok) return set.value;
-  throw new Failure(exitCode.badArguments, `invalid value ${goQuote(value)} for ${variableOf(name)}: ${set.error}`);
+  throw badArguments(`invalid value ${goQuote(value)} for ${variableOf(name)}: ${set.error}`);
 }

@@ -92,6 +92,12 @@ export class Session {
     return succeeded(await client.call(path, request, await this.limit()));
   }
 
+  /** Connects, makes one call, and prints its answer. As with etcdctl's users and roles, --command-timeout does not apply. */
+  async callAndShow<Path extends MethodPath>(path: Path, request: Partial<RequestOf<Path>>): Promise<void> {
+    const client = await this.connect();
+    await this.show(path, succeeded(await client.call(path, request)) as ResponseOf<Path>, request); // only Readonly differs
+  }
+
   async limit(): Promise<CallOptions> {
     const { flags } = await this.settings();
     return { timeoutMs: flags['command-timeout'].ms };

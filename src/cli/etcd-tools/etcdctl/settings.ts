@@ -1,18 +1,18 @@
 /** What the global flags and the environment say about how to reach the cluster, and how to print its answers. */
 
-import { inheritedFlags } from '../../../base/cobra/command.ts';
+import { commandOf, inheritedFlags, nameOf, type Path } from '../../../base/cobra/command.ts';
 import type { FlagValues } from '../../../base/cobra/flags.ts';
 import { goQuote } from '../../../base/go/quote.ts';
+import { folderCluster } from '../../../base/launch/handover.ts';
 import type { User } from '../../../etcd/client/login.ts';
 import type { TlsSettings } from '../../../etcd/client/socket.ts';
 import { type TlsFlags, tlsSettingsOf } from '../../../etcd/client/tls-flags.ts';
-import { exitCode, Failure } from '../cobra/failure.ts';
+import { badArguments, exitCode, Failure } from '../cobra/failure.ts';
 import type { Host } from '../cobra/host.ts';
 import { Log } from '../cobra/log.ts';
 import type { Call } from '../cobra/program.ts';
 import { variableOf, withEnvironment } from './environment.ts';
 import { type clusterFlags, type GlobalFlags, type OutputFormat, outputFormats } from './flags.ts';
-import { folderDefaults } from './folder-defaults.ts';
 
 export interface Settings {
   readonly endpoints: readonly string[];
@@ -39,8 +39,7 @@ export async function readSettings(call: Call): Promise<Settings> {
   const endpoints = await endpointsOf(flags, host);
   const { cert, key, cacert } = flags;
   for (const [name, value] of Object.entries({ cert, key, cacert })) {
-    if (value === '' && given.has(name))
-      throw new Failure(exitCode.badArguments, `empty string is passed to --${name} option`);
+    if (value === '' && given.has(name)) throw badArguments(`empty string is passed to --${name} option`);
   }
   const user = await userOf(flags.user, flags.password, 'Password: ', host);
   const format = outputFormats.find((one) => one === flags['write-out']);
@@ -87,6 +86,30 @@ export async function askPassword(prompt: string, host: Host): Promise<string> {
 /** Returns how to secure connections, or null for plain ones. Throws a Failure if the files cannot be used. */
 export function tlsOf(flags: TlsFlags): TlsSettings | null {
   const tls = tlsSettingsOf(flags);
-  if (!tls.ok) throw new Failure(exitCode.badArguments, tls.error);
+  if (!tls.ok) throw badArguments(tls.error);
   return tls.value;
+}
+
+/**
+ * Lets `clusterctl etcdctl` use the cluster of the working folder, where etcdctl itself would dial port 2379.
+ * Resolves to the flags that reach this cluster, apart from those that are `given`. There are none if the user has named endpoints.
+ */
+async function folderDefaults(
+  path: Path<unknown>,
+  given: { has(flag: string): boolean },
+): Promise<Partial<GlobalFlags>> {
+  const cluster = given.has('endpoints') || given.has('discovery-srv') ? null : await folderCluster();
+  if (cluster === null) return {};
+  const { running, certificates } = cluster;
+  // A snapshot comes from exactly one member.
+  const isOfOne = nameOf(commandOf(path)) === 'save';
+  const endpoints = isOfOne ? [...running, ...cluster.endpoints].slice(0, 1) : [...cluster.endpoints];
+  if (certificates === null) return { endpoints };
+  const { cacert, cert, key } = certificates;
+  const trust = cacert === null ? { 'insecure-skip-tls-verify': true } : { cacert };
+  return {
+    endpoints,
+    ...(!given.has('cacert') && !given.has('insecure-skip-tls-verify') && trust),
+    ...(!given.has('cert') && !given.has('key') && cert !== null && key !== null && { cert, key }),
+  };
 }

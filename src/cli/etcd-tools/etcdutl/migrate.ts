@@ -18,7 +18,7 @@ import {
 } from '../../../server/storage/schema/meta.ts';
 import { loadNewestSnapshot } from '../../../server/storage/snapshot/snapshot-files.ts';
 import { readLog, validSnapshots } from '../../../server/storage/wal/read.ts';
-import { exitCode, Failure } from '../cobra/failure.ts';
+import { badArguments, exitCode, Failure } from '../cobra/failure.ts';
 import { Log } from '../cobra/log.ts';
 import type { Call } from '../cobra/program.ts';
 import { fileFailure, openDatabase } from './files.ts';
@@ -57,15 +57,15 @@ export async function migrate({ parsed, host, release }: Call): Promise<void> {
 }
 
 function targetVersion(text: string): string {
-  const refuse = (reason: string) => new Failure(exitCode.badArguments, reason);
-  if (text.split('.').length !== 2) throw refuse(`wrong target version format, expected "X.Y", got ${goQuote(text)}`);
+  if (text.split('.').length !== 2)
+    throw badArguments(`wrong target version format, expected "X.Y", got ${goQuote(text)}`);
   const version = minorVersion(`${text}.0`);
   if (version === null) {
     const wrong = text.split('.').find((part) => !/^\d+$/.test(part)) ?? text;
-    throw refuse(`failed to parse target version: strconv.ParseInt: parsing ${goQuote(wrong)}: invalid syntax`);
+    throw badArguments(`failed to parse target version: strconv.ParseInt: parsing ${goQuote(wrong)}: invalid syntax`);
   }
   if (isBefore(version, unnoted))
-    throw refuse(`target version "${shortVersion(version)}" not supported. Minimal "3.5"`);
+    throw badArguments(`target version "${shortVersion(version)}" not supported. Minimal "3.5"`);
   return version;
 }
 

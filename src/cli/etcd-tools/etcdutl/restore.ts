@@ -1,19 +1,18 @@
 /** `etcdutl snapshot restore`: makes the data directory of a member out of a snapshot. */
 
 import { restoreMember } from '../../../server/restore/restore.ts';
-import { exitCode, Failure } from '../cobra/failure.ts';
+import { badArguments, exitCode, Failure } from '../cobra/failure.ts';
 import { Log } from '../cobra/log.ts';
 import type { Call } from '../cobra/program.ts';
 
 export async function restore({ parsed, host }: Call): Promise<void> {
   const [snapshot] = parsed.args;
   const text = (flag: string) => String(parsed.values[flag]);
-  const refuse = (reason: string) => new Failure(exitCode.badArguments, reason);
   if (snapshot === undefined || parsed.args.length !== 1)
-    throw refuse('snapshot restore requires exactly one argument');
+    throw badArguments('snapshot restore requires exactly one argument');
   const bump = Number(parsed.values['bump-revision']);
   if (bump > 0 !== (parsed.values['mark-compacted'] === true))
-    throw refuse('--mark-compacted required if --revision-bump > 0');
+    throw badArguments('--mark-compacted required if --revision-bump > 0');
 
   const name = text('name');
   const options = {

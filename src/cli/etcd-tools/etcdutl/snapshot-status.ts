@@ -10,15 +10,13 @@ import { namesOf } from '../../../server/storage/backend/hash.ts';
 import { BoltDb } from '../../../server/storage/bolt/db.ts';
 import type { ReadTx } from '../../../server/storage/bolt/read-tx.ts';
 import { nodeDisk } from '../../../server/storage/node-disk.ts';
-import { exitCode, Failure } from '../cobra/failure.ts';
+import { exitCode, Failure, onlyArgument } from '../cobra/failure.ts';
 import type { Call } from '../cobra/program.ts';
 import { fileFailure, whileUnchanged } from './files.ts';
 import { checkFormat, type SnapshotStatus, statusText } from './output.ts';
 
 export async function snapshotStatus({ parsed, host, release }: Call): Promise<void> {
-  const [path] = parsed.args;
-  if (path === undefined || parsed.args.length !== 1)
-    throw new Failure(exitCode.badArguments, 'snapshot status requires exactly one argument');
+  const path = onlyArgument(parsed.args, 'snapshot status requires exactly one argument');
   const format = String(parsed.values['write-out']);
   checkFormat(format);
   const status = await whileUnchanged(path, { host, call: 'stat' }, () => readStatus(path));

@@ -1,11 +1,10 @@
 /** `etcdctl auth` */
 import { errorText } from '../../../../etcd/client/call-failure.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments, exitCode, Failure } from '../../cobra/failure.ts';
 import type { Session } from '../session.ts';
 
 function expectNone(args: readonly string[], command: string): void {
-  if (args.length !== 0)
-    throw new Failure(exitCode.badArguments, `auth ${command} command does not accept any arguments`);
+  if (args.length !== 0) throw badArguments(`auth ${command} command does not accept any arguments`);
 }
 
 export async function authStatus(session: Session, args: readonly string[]): Promise<void> {

@@ -1,7 +1,7 @@
 /** `etcdctl compaction` */
 
 import { type FlagValues, safeNumber } from '../../../../base/cobra/flags.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { exitCode, Failure, onlyArgument } from '../../cobra/failure.ts';
 import type { compactionFlags } from '../flags.ts';
 import { parseSigned } from '../numbers.ts';
 import type { Session } from '../session.ts';
@@ -11,9 +11,7 @@ export async function compaction(
   args: readonly string[],
   { physical }: FlagValues<typeof compactionFlags>,
 ): Promise<void> {
-  const [text] = args;
-  if (text === undefined || args.length !== 1)
-    throw new Failure(exitCode.badArguments, 'compaction command needs 1 argument');
+  const text = onlyArgument(args, 'compaction command needs 1 argument');
   const revision = parseSigned(text, 10);
   if (!revision.ok) throw new Failure(exitCode.failed, revision.error);
   const client = await session.connect();

@@ -1,7 +1,7 @@
 /** `etcdctl downgrade` */
 
 import { downgradeAction } from '../../../../etcd/proto/etcdserverpb-maintenance.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments } from '../../cobra/failure.ts';
 import type { Session } from '../session.ts';
 
 export async function validate(session: Session, args: readonly string[]): Promise<void> {
@@ -17,11 +17,10 @@ export async function cancel(session: Session): Promise<void> {
 }
 
 function targetOf(args: readonly string[]): string {
-  const refuse = (message: string) => new Failure(exitCode.badArguments, message);
   const [version] = args;
-  if (version === undefined) throw refuse('TARGET_VERSION not provided');
-  if (args.length > 1) throw refuse('too many arguments');
-  if (version === '') throw refuse('target version not provided');
+  if (version === undefined) throw badArguments('TARGET_VERSION not provided');
+  if (args.length > 1) throw badArguments('too many arguments');
+  if (version === '') throw badArguments('target version not provided');
   return version;
 }
 

@@ -1,7 +1,7 @@
 /** `etcdctl elect`: takes part in an election, or shows who wins it. */
 
 import type { FlagValues } from '../../../../base/cobra/flags.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments, exitCode, Failure } from '../../cobra/failure.ts';
 import type { electFlags } from '../flags.ts';
 import { defaultTtl, HeldPlace, keptLease, leadersOf } from '../held-place.ts';
 import type { Session } from '../session.ts';
@@ -11,12 +11,11 @@ export async function elect(
   args: readonly string[],
   { listen }: FlagValues<typeof electFlags>,
 ): Promise<void> {
-  const refuse = (message: string) => new Failure(exitCode.badArguments, message);
   const [name, proposal] = args;
   if (name === undefined || args.length > 2)
-    throw refuse('elect takes one election name argument and an optional proposal argument');
-  if (proposal === undefined && !listen) throw refuse('no proposal argument but -l not set');
-  if (proposal !== undefined && listen) throw refuse('proposal given but -l is set');
+    throw badArguments('elect takes one election name argument and an optional proposal argument');
+  if (proposal === undefined && !listen) throw badArguments('no proposal argument but -l not set');
+  if (proposal !== undefined && listen) throw badArguments('proposal given but -l is set');
   await (proposal === undefined ? observe(session, name) : campaign(session, name, proposal));
 }
 

@@ -9,7 +9,7 @@ import { ServerStream } from '../../../../etcd/client/server-stream.ts';
 import { type RangeRequest, sortOrder, sortTarget } from '../../../../etcd/proto/etcdserverpb-kv.ts';
 import { rangeResponse } from '../../../../etcd/proto/etcdserverpb-kv-tables.ts';
 import type { ResponseOf } from '../../../../etcd/proto/methods.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments, exitCode, Failure } from '../../cobra/failure.ts';
 import type { getFlags, streamFlags } from '../flags.ts';
 import type { Session } from '../session.ts';
 
@@ -23,9 +23,9 @@ export async function get(session: Session, args: readonly string[], flags: GetF
       ? await streamed(session, client, request)
       : await session.ask(client, '/etcdserverpb.KV/Range', request);
   const { format } = await session.settings();
-  if (flags['count-only'] && format !== 'fields') throw refuse('--count-only is only for `--write-out=fields`');
+  if (flags['count-only'] && format !== 'fields') throw badArguments('--count-only is only for `--write-out=fields`');
   if (flags['print-value-only'] && format !== 'simple')
-    throw refuse('print-value-only is only for `--write-out=simple`');
+    throw badArguments('print-value-only is only for `--write-out=simple`');
   session.isValueOnly = flags['print-value-only'];
   await session.show('/etcdserverpb.KV/Range', response);
 }
@@ -43,21 +43,18 @@ async function streamed(
   return rangeResponse.create({ ...chunks.at(-1), kvs: chunks.flatMap(({ kvs }) => kvs) });
 }
 
-function refuse(message: string): Failure {
-  return new Failure(exitCode.badArguments, message);
-}
-
 /** Throws a Failure if arguments or flags contradict each other. */
 export function rangeRequest(args: readonly string[], flags: GetFlags): Partial<RangeRequest> {
   const { prefix, 'from-key': fromKey, 'keys-only': keysOnly, 'count-only': countOnly } = flags;
   const [key, end] = args;
-  if (key === undefined) throw refuse('get command needs one argument as key and an optional argument as range_end');
-  if (prefix && fromKey) throw refuse('`--prefix` and `--from-key` cannot be set at the same time, choose one');
+  if (key === undefined)
+    throw badArguments('get command needs one argument as key and an optional argument as range_end');
+  if (prefix && fromKey) throw badArguments('`--prefix` and `--from-key` cannot be set at the same time, choose one');
   if (keysOnly && countOnly)
-    throw refuse('`--keys-only` and `--count-only` cannot be set at the same time, choose one');
+    throw badArguments('`--keys-only` and `--count-only` cannot be set at the same time, choose one');
   const serializable = isSerializable(flags.consistency);
   if (end !== undefined && (prefix || fromKey))
-    throw refuse('too many arguments, only accept one argument when `--prefix` or `--from-key` is set');
+    throw badArguments('too many arguments, only accept one argument when `--prefix` or `--from-key` is set');
   return {
     ...keyRange(key, end, prefix, fromKey),
     ...sorting(flags),

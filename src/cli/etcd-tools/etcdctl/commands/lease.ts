@@ -3,7 +3,7 @@
 import { type FlagValues, safeNumber } from '../../../../base/cobra/flags.ts';
 import { LeaseKeeper } from '../../../../etcd/client/lease-keeper.ts';
 import { renewOnce } from '../../../../etcd/client/lease-renewal.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments, exitCode, onlyArgument } from '../../cobra/failure.ts';
 import type { keepAliveFlags, timeToLiveFlags } from '../flags.ts';
 import { parseSigned } from '../numbers.ts';
 import { hex16 } from '../printers/text.ts';
@@ -19,7 +19,7 @@ const path = {
 
 export async function grant(session: Session, args: readonly string[]): Promise<void> {
   const ttl = parseSigned(onlyArgument(args, 'lease grant command needs TTL argument'), 10);
-  if (!ttl.ok) throw new Failure(exitCode.badArguments, `bad TTL (${ttl.error})`);
+  if (!ttl.ok) throw badArguments(`bad TTL (${ttl.error})`);
   const client = await session.connect();
   const answer = await client.call(path.grant, { ttl: safeNumber(ttl.value) }, await session.limit());
   await session.show(path.grant, succeeded(answer, exitCode.failed, 'failed to grant lease'));
@@ -74,14 +74,8 @@ export async function keepAlive(
   if (format === 'simple') session.host.print(`lease ${hex16(id)} expired or revoked.\n`);
 }
 
-function onlyArgument(args: readonly string[], message: string): string {
-  const [argument] = args;
-  if (argument === undefined || args.length !== 1) throw new Failure(exitCode.badArguments, message);
-  return argument;
-}
-
 function leaseOf(text: string): bigint {
   const id = parseSigned(text, 16);
   if (id.ok) return id.value;
-  throw new Failure(exitCode.badArguments, `bad lease ID arg (${id.error}), expecting ID in Hex`);
+  throw badArguments(`bad lease ID arg (${id.error}), expecting ID in Hex`);
 }

@@ -1,7 +1,7 @@
 /** `etcdctl lock`: holds a lock until it is interrupted, or while a command runs. */
 
 import type { FlagValues } from '../../../../base/cobra/flags.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments, exitCode, Failure } from '../../cobra/failure.ts';
 import type { CommandEnd } from '../../cobra/host.ts';
 import { Log } from '../../cobra/log.ts';
 import { checkCommandEnd } from '../command-end.ts';
@@ -16,8 +16,7 @@ export async function lock(
 ): Promise<void> {
   const { host } = session;
   const [name, ...command] = args;
-  if (name === undefined)
-    throw new Failure(exitCode.badArguments, 'lock takes a lock name argument and an optional command to execute');
+  if (name === undefined) throw badArguments('lock takes a lock name argument and an optional command to execute');
   const client = await session.connect();
   if (flags.ttl <= 0) {
     const log = new Log(host, 'json', 'etcdctl/commands/lock.ts', 'etcd-client');

@@ -9,7 +9,7 @@ import type { RangeRequest } from '../../../../etcd/proto/etcdserverpb-kv.ts';
 import { putRequest, type RequestOpMessage } from '../../../../etcd/proto/etcdserverpb-kv-tables.ts';
 import type { WatchResponse } from '../../../../etcd/proto/etcdserverpb-watch.ts';
 import { eventType } from '../../../../etcd/proto/mvccpb.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments, exitCode, Failure, onlyArgument } from '../../cobra/failure.ts';
 import type { makeMirrorFlags } from '../flags.ts';
 import { type Session, succeeded } from '../session.ts';
 import { tlsOf, userOf } from '../settings.ts';
@@ -23,9 +23,7 @@ const keysAtOnce = 1000;
 const reportMs = 30_000;
 
 export async function makeMirror(session: Session, args: readonly string[], flags: MirrorFlags): Promise<void> {
-  const refuse = (message: string) => new Failure(exitCode.badArguments, message);
-  const [endpoint] = args;
-  if (endpoint === undefined || args.length !== 1) throw refuse('make-mirror takes one destination argument');
+  const endpoint = onlyArgument(args, 'make-mirror takes one destination argument');
   const destination = await session.connect({
     endpoints: [endpoint],
     tls: tlsOf({
@@ -37,7 +35,7 @@ export async function makeMirror(session: Session, args: readonly string[], flag
   });
   const source = await session.connect();
   if (flags['no-dest-prefix'] && flags['dest-prefix'] !== '')
-    throw refuse('`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one');
+    throw badArguments('`--dest-prefix` and `--no-dest-prefix` cannot be set at the same time, choose one');
   const mirror = new Mirror(source, destination, flags);
   const report = setInterval(() => session.host.report(`${mirror.copied}\n`), reportMs);
   try {

@@ -3,7 +3,7 @@
 import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import { goQuote } from '../../../../base/go/quote.ts';
 import { parsePeerUrls } from '../../../../server/cluster/peer-urls.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments, exitCode, Failure, onlyArgument } from '../../cobra/failure.ts';
 import type { memberAddFlags, memberListFlags, memberUpdateFlags } from '../flags.ts';
 import { parseId } from '../numbers.ts';
 import type { Session } from '../session.ts';
@@ -15,10 +15,10 @@ export async function add(
   flags: FlagValues<typeof memberAddFlags>,
 ): Promise<void> {
   const [name] = args;
-  if (name === undefined) throw refuse('member name not provided');
+  if (name === undefined) throw badArguments('member name not provided');
   if (args.length > 1) {
     const urls = args.filter((arg) => /^http/i.test(arg));
-    throw refuse(`too many arguments${urls.map((url) => `, did you mean --peer-urls=${url}`).join('')}`);
+    throw badArguments(`too many arguments${urls.map((url) => `, did you mean --peer-urls=${url}`).join('')}`);
   }
   const peerUrls = urlsOf(flags['peer-urls']);
   const client = await session.connect();
@@ -78,20 +78,15 @@ export async function list(
   await session.show(path, await session.ask(client, path, { linearizable }));
 }
 
-function refuse(message: string): Failure {
-  return new Failure(exitCode.badArguments, message);
-}
-
 function memberId(args: readonly string[]): bigint {
-  const [text] = args;
-  if (text === undefined || args.length !== 1) throw refuse('member ID is not provided');
+  const text = onlyArgument(args, 'member ID is not provided');
   const id = parseId(text);
-  if (!id.ok) throw refuse(`bad member ID arg (${id.error}), expecting ID in Hex`);
+  if (!id.ok) throw badArguments(`bad member ID arg (${id.error}), expecting ID in Hex`);
   return id.value;
 }
 
 function urlsOf(text: string): readonly string[] {
-  if (text === '') throw refuse('member peer urls not provided');
+  if (text === '') throw badArguments('member peer urls not provided');
   return text.split(',');
 }
 

@@ -1,16 +1,13 @@
-/** `etcdctl move-leader` */
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments, onlyArgument } from '../../cobra/failure.ts';
 import { parseId } from '../numbers.ts';
 import type { Session } from '../session.ts';
 
 const path = '/etcdserverpb.Maintenance/MoveLeader';
 
 export async function moveLeader(session: Session, args: readonly string[]): Promise<void> {
-  const [text] = args;
-  const refuse = (message: string) => new Failure(exitCode.badArguments, message);
-  if (text === undefined || args.length !== 1) throw refuse('move-leader command needs 1 argument');
+  const text = onlyArgument(args, 'move-leader command needs 1 argument');
   const target = parseId(text);
-  if (!target.ok) throw refuse(target.error);
+  if (!target.ok) throw badArguments(target.error);
   const { endpoints, format } = await session.settings();
   for (const endpoint of endpoints) {
     const client = await session.connect({ endpoints: [endpoint] });
@@ -22,5 +19,5 @@ export async function moveLeader(session: Session, args: readonly string[]): Pro
     session.host.print(`Leadership transferred from ${from} to ${to}\n`);
     return;
   }
-  throw refuse(`no leader endpoint given at [${endpoints.join(' ')}]`);
+  throw badArguments(`no leader endpoint given at [${endpoints.join(' ')}]`);
 }

@@ -2,7 +2,7 @@
 import { bytesOfText } from '../../../../base/byte-text.ts';
 import type { FlagValues } from '../../../../base/cobra/flags.ts';
 import type { PutRequest } from '../../../../etcd/proto/etcdserverpb-kv.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments } from '../../cobra/failure.ts';
 import type { putFlags } from '../flags.ts';
 import { parseSigned } from '../numbers.ts';
 import type { Session } from '../session.ts';
@@ -21,16 +21,16 @@ export async function putRequest(
   flags: PutFlags,
   readValue: () => Promise<string>,
 ): Promise<PutRequest> {
-  const refuse = (message: string) => new Failure(exitCode.badArguments, message);
   const [key, given] = args;
   const { 'ignore-value': ignoreValue, 'ignore-lease': ignoreLease } = flags;
-  if (key === undefined) throw refuse('put command needs 1 argument and input from stdin or 2 arguments');
-  if (ignoreValue && given !== undefined) throw refuse("put command needs only 1 argument when 'ignore-value' is set");
+  if (key === undefined) throw badArguments('put command needs 1 argument and input from stdin or 2 arguments');
+  if (ignoreValue && given !== undefined)
+    throw badArguments("put command needs only 1 argument when 'ignore-value' is set");
   const value = ignoreValue ? '' : (given ?? (await readValue()));
   if (!ignoreValue && given === undefined && value === '')
-    throw refuse('put command needs 1 argument and input from stdin or 2 arguments');
+    throw badArguments('put command needs 1 argument and input from stdin or 2 arguments');
   const lease = parseSigned(flags.lease, 16);
-  if (!lease.ok) throw refuse(`bad lease ID (${lease.error}), expecting ID in Hex`);
+  if (!lease.ok) throw badArguments(`bad lease ID (${lease.error}), expecting ID in Hex`);
   return {
     key: bytesOfText(key),
     value: bytesOfText(value),

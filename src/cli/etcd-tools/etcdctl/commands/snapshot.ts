@@ -6,7 +6,7 @@ import { humanBytes } from '../../../../base/human-bytes.ts';
 import { errorText, statusText } from '../../../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../../../etcd/client/etcd-client.ts';
 import { ServerStream } from '../../../../etcd/client/server-stream.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { exitCode, Failure, onlyArgument } from '../../cobra/failure.ts';
 import { Log } from '../../cobra/log.ts';
 import type { Session } from '../session.ts';
 
@@ -21,9 +21,7 @@ interface Saved {
 }
 
 export async function saveSnapshot(session: Session, args: readonly string[]): Promise<void> {
-  const [path] = args;
-  if (path === undefined || args.length !== 1)
-    throw new Failure(exitCode.badArguments, 'snapshot save expects one argument <filename>');
+  const path = onlyArgument(args, 'snapshot save expects one argument <filename>');
   const { endpoints, hasTimeout } = await session.settings();
   if (endpoints.length !== 1)
     throw failed(`snapshot must be requested to one selected node, not multiple [${endpoints.join(' ')}]`);

@@ -8,7 +8,7 @@ import {
   rangeRequest as rangeMessage,
   type TxnRequestMessage,
 } from '../../../../etcd/proto/etcdserverpb-kv-tables.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments, exitCode, Failure } from '../../cobra/failure.ts';
 import type { Host } from '../../cobra/host.ts';
 import { type Compare, parseCompare } from '../compare.ts';
 import { delFlags, getFlags, putFlags, type txnFlags } from '../flags.ts';
@@ -24,7 +24,7 @@ export async function txn(
   args: readonly string[],
   { interactive }: FlagValues<typeof txnFlags>,
 ): Promise<void> {
-  if (args.length !== 0) throw new Failure(exitCode.badArguments, 'txn command does not accept argument');
+  if (args.length !== 0) throw badArguments('txn command does not accept argument');
   const client = await session.connect();
   const { host } = session;
   const prompt = (title: string) => interactive && host.print(`${title}\n`);

@@ -11,7 +11,7 @@ import {
   type WatchResponse,
   watchResponse,
 } from '../../../../etcd/proto/etcdserverpb-watch.ts';
-import { exitCode, Failure } from '../../cobra/failure.ts';
+import { badArguments, exitCode, Failure } from '../../cobra/failure.ts';
 import type { Host } from '../../cobra/host.ts';
 import { checkCommandEnd } from '../command-end.ts';
 import { watchFlags } from '../flags.ts';
@@ -28,15 +28,14 @@ export async function watch(
   { interactive }: FlagValues<typeof watchFlags>,
 ): Promise<void> {
   const { ETCDCTL_WATCH_KEY: key = '', ETCDCTL_WATCH_RANGE_END: end = '' } = session.host.env;
-  const refuse = (message: string) => new Failure(exitCode.badArguments, message);
   if (key === '' && end !== '')
-    throw refuse(`ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END=${goQuote(end)}`);
+    throw badArguments(`ETCDCTL_WATCH_KEY is empty but got ETCDCTL_WATCH_RANGE_END=${goQuote(end)}`);
   if (interactive) return watchLines(session, { key, end });
   const words = watchWords(session.parsed, { key, end });
-  if (!words.ok) throw refuse(words.error);
+  if (!words.ok) throw badArguments(words.error);
   const client = await session.connect();
   const request = watchRequest(words.value);
-  if (!request.ok) throw refuse(request.error);
+  if (!request.ok) throw badArguments(request.error);
   await new Follower(session, client).follow(request.value, words.value.command);
   throw new Failure(exitCode.interrupted, 'watch is canceled by the server');
 }
@@ -73,7 +72,7 @@ function wordsOf(typed: readonly string[], environment: WatchedByEnvironment): W
   const parsed = parseFlags(watchFlags, typed);
   const words = parsed.ok ? watchWords(parsed.value, environment) : parsed;
   if (words.ok) return words.value;
-  throw new Failure(exitCode.badArguments, words.error);
+  throw badArguments(words.error);
 }
 
 /** Prints what watches bring. */
