@@ -13,7 +13,7 @@ import {
   sinceStart,
 } from '../chaos/evidence/result.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
-import type { ProgressListener } from '../chaos/runner/progress.ts';
+import type { ProgressListener } from '../chaos/runner/request.ts';
 import { complain } from './complain.ts';
 import { wantsColour } from './output.ts';
 import type { ColourChoice } from './shared-flags.ts';

@@ -5,16 +5,20 @@ import { deferred } from '../base/deferred.ts';
 import { errnoCode } from '../base/go/errno.ts';
 import { warning } from '../base/notice.ts';
 import type { Result } from '../base/result.ts';
+import { err, ok } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { RunOptions } from '../run/options.ts';
+import { stateDirOf } from '../run/options.ts';
+import type { RunPlan } from '../run/plan.ts';
 import { planRun } from '../run/plan.ts';
+import type { Run } from '../run/run.ts';
 import { openRun } from '../run/run.ts';
+import { checkSnapshot, notRestorable, restoreMembers } from '../run/snapshot.ts';
 import type { DashboardConfig } from '../supervisor/config/settings.ts';
 import { flushToReader } from '../supervisor/output/flush-to-reader.ts';
 import { describeExit } from '../supervisor/process/machine.ts';
 import { keyProblems } from '../ui/input/keymap.ts';
-import { checkClusterFlags, restoreSnapshot } from './cluster-flags.ts';
-import { complain, failed } from './complain.ts';
+import { complain, failed, misused } from './complain.ts';
 import { exitCode, signalCode } from './exit-codes.ts';
 import { exitCodeOf, startedNothing } from './exit-policy.ts';
 import type { Values } from './flags.ts';
@@ -130,4 +134,36 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
 /** Whether the disk is full. Unlike a reader that has gone, that is no reason to end the processes. */
 function isFull(error: Error): boolean {
   return ['ENOSPC', 'EDQUOT', 'EFBIG'].includes(errnoCode(error) ?? '');
+}
+
+/** Says why the plan cannot follow `--tls` or `--snapshot`, and fails with the exit code. Call this before `--fresh` deletes anything. */
+async function checkClusterFlags({ options: { tls, snapshot }, planned }: RunPlan): Promise<Result<void, number>> {
+  if (!tls && snapshot === null) return ok(undefined);
+  const members = planned.specs.filter(({ cluster }) => cluster !== null);
+  if (members.length === 0) {
+    const flag = tls ? '--tls' : '--snapshot';
+    return err(
+      misused(`${flag} needs a generated cluster: use --members 3, or the entry \`etcd: etcd\` without addresses`),
+    );
+  }
+  if (snapshot === null) return ok(undefined);
+  const names = new Set(members.map(({ name }) => name));
+  const missing = members.flatMap(({ clusterMembers }) => clusterMembers).find((name) => !names.has(name));
+  if (missing !== undefined) return err(misused(`--snapshot restores a whole cluster: start ${missing} too`));
+  const checked = await checkSnapshot(snapshot);
+  return checked.ok ? ok(undefined) : err(failed(checked.error));
+}
+
+/** Restores the snapshot of the plan, if it has one. The error is a sentence for the user. */
+async function restoreSnapshot({ supervisor }: Run, { options }: RunPlan): Promise<Result<void, string>> {
+  const { snapshot } = options;
+  if (snapshot === null) return ok(undefined);
+  const specs = supervisor.processes.map(({ spec }) => spec);
+  const restored = await restoreMembers(specs, snapshot);
+  if (restored.ok) return restored;
+  const { type, text } = restored.error;
+  const advice = 'leave out --snapshot to go on with it, add --fresh to replace it, or choose another --state-dir';
+  return err(
+    type === 'data' ? `${stateDirOf(options)} has data already (${text}): ${advice}` : notRestorable(snapshot, text),
+  );
 }

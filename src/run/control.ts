@@ -19,12 +19,14 @@ import type { Observer } from '../supervisor/observe/observer.ts';
 import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
 import type { LogMux } from '../supervisor/output/log-mux.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
+import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { ControlSocket } from './control-socket.ts';
 import { checkHasProcesses, needsProcess } from './in-process.ts';
 import type { ControlOptions } from './options.ts';
-import { ownNames } from './own-names.ts';
 import type { Report } from './report.ts';
+
+const role = /^(?:leader|follower|random)$|^(?:leader|follower|used-by):/;
 
 /** What the remote control reaches. */
 export interface ControlledRun {
@@ -196,4 +198,33 @@ async function onPort(
   const shown = host.includes(':') ? `[${host}]` : host;
   report(`control at --control-tcp ${shown}:${server.port} --control-token-file ${file.ok ? file.value : ''}`);
   return server;
+}
+
+/**
+ * A request may name processes by their group, by their role, such as `leader`, or by their name in an etcd cluster, such as `infra1`.
+ * Resolves to the names of the processes that the request means now. Names of entries stay as they are, and so do unknown ones.
+ */
+async function ownNames(
+  { command, names }: Pick<ControlRequest, 'command' | 'names'>,
+  specs: readonly Pick<ProcessSpec, 'name' | 'entry' | 'etcdName'>[],
+  groups: Groups,
+  faults: Pick<FaultController, 'processOf'>,
+): Promise<Result<readonly string[], string>> {
+  const own: string[] = [];
+  const isOwn = (given: string) => specs.some(({ name, entry }) => name === given || entry === given);
+  for (const given of names) {
+    const members = groups.get(given)?.filter((member) => command === 'start' || isOwn(member));
+    if (members?.length === 0)
+      return err(`the run has no process of ${given}: clusterctl run start ${given} adds them`);
+    if (members !== undefined) {
+      own.push(...members);
+      continue;
+    }
+    // A process that has a role runs already. So for `start`, such a word names an entry that the run has left out.
+    const isOther = specs.some(({ etcdName }) => etcdName === given) || (command !== 'start' && role.test(given));
+    const found = !isOwn(given) && isOther ? await faults.processOf(given) : ok(given);
+    if (!found.ok) return found;
+    own.push(found.value);
+  }
+  return ok(own);
 }

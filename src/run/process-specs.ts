@@ -25,7 +25,6 @@ import { generatedEnv, makeCertificates } from './certificates.ts';
 import type { Etcds } from './etcds.ts';
 import { asObject } from './in-process.ts';
 import { isolatedData, isolatedPortStart } from './isolated.ts';
-import { withoutFsync } from './no-fsync.ts';
 import { type RunOptions, stateDirOf } from './options.ts';
 import { seenBy, withOwnAddresses } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
@@ -280,4 +279,15 @@ function restartOf(settings: Settings, ready: ReadyCheck): RestartPolicy {
 function greeting(spec: Spec, clientUrl: string | undefined, dataDir: string): string {
   if (clientUrl !== undefined) return `Starting ${spec.name}: clients at ${clientUrl}, data in ${dataDir}`;
   return spec.port === null ? `Starting ${spec.name}` : `Starting ${spec.name} on port ${spec.port}`;
+}
+
+/** Returns the same process, which makes no syncs if it is a generated member. Other etcds may keep data that somebody needs. */
+function withoutFsync(spec: ProcessSpec): Result<ProcessSpec, string> {
+  if (spec.endpoint === null) return ok(spec);
+  // etcd refuses to have both a flag and its variable.
+  const [flag, value = 'true'] = /\s--?unsafe-no-fsync(?:=(\S*))?/.exec(spec.command) ?? [];
+  if (flag !== undefined) return value === 'true' ? ok(spec) : err(`fsync: it is off, which contradicts${flag}`);
+  if (spec.generated === null)
+    return err('fsync: it can be turned off only for generated clusters: give this etcd --unsafe-no-fsync itself');
+  return ok({ ...spec, env: { ...spec.env, ETCD_UNSAFE_NO_FSYNC: 'true' } });
 }

@@ -4,12 +4,11 @@
  */
 
 import { listed } from '../../base/english.ts';
+import type { JsonObject } from '../../base/json-check.ts';
 import { abridged } from '../../base/shortened.ts';
 
 /** Is told what is wrong with a field, such as `kvs[2].value`, and how to correct it. */
 export type Report = (field: string, message: string) => void;
-
-type JsonObject = Readonly<Record<string, unknown>>;
 
 export class Fields {
   readonly #object: JsonObject;
@@ -26,7 +25,7 @@ export class Fields {
 
   /** Whether the field has a value. Null does not count, because many programs write it for missing values. */
   has(name: string): boolean {
-    return (this.#read(name) ?? null) !== null;
+    return (this.raw(name) ?? null) !== null;
   }
 
   /** Accepts fields that mean nothing here, because many programs write every field in every line. */
@@ -35,7 +34,7 @@ export class Fields {
   }
 
   text(name: string): string {
-    const value = this.#read(name);
+    const value = this.raw(name);
     if (typeof value === 'string') return value;
     this.#expected(name, 'text', value);
     return '';
@@ -48,12 +47,12 @@ export class Fields {
 
   /** Returns null for null, which stands for a key that does not exist. */
   textOrNull(name: string): string | null {
-    return this.#read(name) === null ? null : this.text(name);
+    return this.raw(name) === null ? null : this.text(name);
   }
 
   /** A name may also be a number. */
   name(name: string): string {
-    const value = this.#read(name);
+    const value = this.raw(name);
     if (typeof value === 'string') return value;
     if (typeof value === 'number' && Number.isSafeInteger(value)) return String(value);
     this.#expected(name, 'text, or a whole number below 2^53', value);
@@ -62,7 +61,7 @@ export class Fields {
 
   /** A time in milliseconds, possibly with a fraction. NaN if there is something else. */
   time(name: string): number {
-    const value = this.#read(name);
+    const value = this.raw(name);
     if (typeof value === 'number' && value >= 0 && value < Number.POSITIVE_INFINITY) return value + 0; // no -0
     this.#expected(name, 'milliseconds, 0 or more', value);
     return Number.NaN;
@@ -70,7 +69,7 @@ export class Fields {
 
   /** A whole number that is at least `min`. */
   whole(name: string, min = 0): number {
-    const value = this.#read(name);
+    const value = this.raw(name);
     if (typeof value === 'number' && value >= min && Number.isSafeInteger(value)) return value;
     this.#expected(name, `a whole number, ${min} or more`, value);
     return 0;
@@ -83,7 +82,7 @@ export class Fields {
 
   /** Returns false if the field is missing. */
   flag(name: string): boolean {
-    const value = this.#read(name);
+    const value = this.raw(name);
     if (typeof value === 'boolean' || value === undefined || value === null) return value === true;
     this.#expected(name, 'true or false', value);
     return false;
@@ -91,7 +90,7 @@ export class Fields {
 
   /** One of these words. If there is something else, the first one is returned. */
   word<const Word extends string>(name: string, words: readonly [Word, ...Word[]]): Word {
-    const value = this.#read(name);
+    const value = this.raw(name);
     const word = words.find((one) => one === value);
     if (word !== undefined) return word;
     this.#expected(name, listed(words, 'or'), value);
@@ -100,7 +99,7 @@ export class Fields {
 
   /** A list of objects. Empty if the field is missing. */
   list(name: string): readonly Fields[] {
-    const value = this.#read(name) ?? [];
+    const value = this.raw(name) ?? [];
     if (!Array.isArray(value)) {
       this.#expected(name, 'a list', value);
       return [];
@@ -114,7 +113,7 @@ export class Fields {
 
   /** A list of texts. Empty if the field is missing. */
   texts(name: string): readonly string[] {
-    const value = this.#read(name) ?? [];
+    const value = this.raw(name) ?? [];
     if (Array.isArray(value) && value.every((one) => typeof one === 'string')) return value;
     this.#expected(name, 'a list of texts', value);
     return [];
@@ -122,7 +121,8 @@ export class Fields {
 
   /** Returns the field as it is, for a reader that checks it itself. */
   raw(name: string): unknown {
-    return this.#read(name);
+    this.#known.push(name);
+    return this.#object[name];
   }
 
   /** Reports a field whose value does not fit the others. */
@@ -140,11 +140,6 @@ export class Fields {
         `there is no such field here${others.length === 0 ? '' : ` (there are also ${others.join(', ')})`}`,
       );
     }
-  }
-
-  #read(name: string): unknown {
-    this.#known.push(name);
-    return this.#object[name];
   }
 
   #expected(name: string, what: string, value: unknown): void {

@@ -30,7 +30,7 @@ import { checkResult, judge } from './judge.ts';
 import { LeaderChecks } from './leader-checks.ts';
 import type { LogFiles } from './log-files.ts';
 import { Probes } from './probes.ts';
-import type { ProgressListener } from './progress.ts';
+import type { ProgressListener } from './request.ts';
 import { flagWords, programOf, type ScenarioRequest } from './request.ts';
 import { folderOf, runOptionsOf } from './run-options.ts';
 import { excuseWriteGap } from './stalls.ts';

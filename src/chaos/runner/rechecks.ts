@@ -30,15 +30,14 @@ export interface MetStep {
   onBroken(answer: CheckResult): void;
 }
 
-/** A single expectation. */
-interface Question {
+interface SingleExpectation {
   /** `majority`, `minority`, `command`, or a URL. */
   readonly subject: string;
   readonly wanted: string | number;
   readonly expect: StepExpectations;
 }
 
-interface Pending extends Question {
+interface Pending extends SingleExpectation {
   readonly step: MetStep;
   /** The ids of all faults that were active at the first answer. */
   readonly under: readonly string[];
@@ -138,7 +137,7 @@ export class Rechecks {
 }
 
 /** Splits expectations, in the order of their answers. */
-function questionsOf({ majority, minority, http, commands }: StepExpectations): readonly Question[] {
+function questionsOf({ majority, minority, http, commands }: StepExpectations): readonly SingleExpectation[] {
   const question = (subject: string, wanted: string | number, part: Partial<StepExpectations>) => ({
     subject,
     wanted,

@@ -1,9 +1,9 @@
 /** Everything that a scenario needs to run. */
 
 import type { Report } from '../../run/report.ts';
+import type { CheckResult, StepResult } from '../evidence/result.ts';
 import { remoteProgram } from '../evidence/result.ts';
 import type { Scenario } from '../scenario/scenario.ts';
-import type { ProgressListener } from './progress.ts';
 import type { ClusterFlags } from './run-options.ts';
 
 export interface ScenarioRequest {
@@ -60,4 +60,13 @@ export function flagWords({
 export function programOf({ scenario: { cluster }, flags }: Pick<ScenarioRequest, 'scenario' | 'flags'>): string {
   const isRemote = cluster.remote.endpoints !== undefined || (flags.remote?.endpoints.length ?? 0) > 0;
   return isRemote ? remoteProgram : (flags.etcd ?? cluster.etcd ?? 'bundled');
+}
+
+/** Is told about the progress of a scenario. */
+export interface ProgressListener {
+  /** Something has begun that may take a while. `line` is 0 if it is no step. */
+  begin(text: string, line: number): void;
+  /** The result of a step is known. A fault may go on, and is reported once more if its expectation then breaks. */
+  end(result: StepResult): void;
+  check(result: CheckResult): void;
 }

@@ -29,9 +29,9 @@ import type { PlannedStep, Task } from '../scenario/schedule.ts';
 import { sidesOf } from '../scenario/sides.ts';
 import { checkAnswers, expectWithinMs } from './answers.ts';
 import { lastWords } from './program.ts';
-import type { ProgressListener } from './progress.ts';
 import { Rechecks } from './rechecks.ts';
 import { recoveredCheck } from './recovered.ts';
+import type { ProgressListener } from './request.ts';
 import type { StepContext } from './step-context.ts';
 
 const endpointsFlag = /(?:^|[\s'"])--endpoints(?:$|[\s=])/;

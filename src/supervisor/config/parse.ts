@@ -27,6 +27,7 @@ import {
   dependenciesOf,
   type EtcdSettings,
   emptyConfig,
+  type KeyProblem,
   type ReadySetting,
   type Settings,
 } from './settings.ts';
@@ -44,14 +45,7 @@ export interface KnownProcesses {
 }
 
 /** Checks the keys of the dashboard that the file sets. The caller supplies this, because only the dashboard knows its keys. */
-export type CheckKeys = (keys: DashboardConfig['keys']) => readonly {
-  readonly name: string;
-  /** The position of the wrong key in its list, or null for the whole entry. */
-  readonly index: number | null;
-  readonly target: 'key' | 'value';
-  readonly message: string;
-  readonly hint?: string;
-}[];
+export type CheckKeys = (keys: DashboardConfig['keys']) => readonly KeyProblem[];
 
 /** Parses the file and checks the names in it against `known`, unless that is null. Never throws on user input. */
 export function parseConfig(

@@ -245,3 +245,15 @@ function withPort(text: string, port: number | null): string | null {
   if (port === null) return mention.test(text) ? null : text;
   return text.replace(mention, String(port));
 }
+
+/** A mistake in the user's keys, and where it is. */
+export interface KeyProblem {
+  /** The name of the wrong entry. */
+  readonly name: string;
+  /** The position of the wrong key in its list, or null for the whole entry. */
+  readonly index: number | null;
+  /** Whether the name of the entry or its value is wrong. */
+  readonly target: 'key' | 'value';
+  readonly message: string;
+  readonly hint?: string;
+}

@@ -6,8 +6,10 @@ import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ok, type Result } from '../../base/result.ts';
 import { controlFolder } from '../control/path.ts';
-import { giveUpOwnPath, ownerIn, takeOwnPath } from '../own-path.ts';
 import { isAlive } from '../process/alive.ts';
+
+/** The paths of this process. It may have several runs. */
+const taken = new Set<string>();
 
 /** The longest path of a socket: 103 bytes on macOS, 107 on Linux. */
 const socketBytesMax = 103;
@@ -62,4 +64,27 @@ function removeLeftOver(parent: string): void {
 
 function remove(folder: string): void {
   rmSync(folder, { recursive: true, force: true });
+}
+
+/**
+ * Paths are named after their process, so that a later one can remove them if that process was killed.
+ * Returns a path such as `folder/42.admin` for process 42 and the suffix `.admin`. Nobody else gets it until it is given up.
+ */
+function takeOwnPath(folder: string, suffix: string): string {
+  for (let number = 1; ; number++) {
+    const path = join(folder, `${process.pid}${number === 1 ? '' : `.${number}`}${suffix}`);
+    if (taken.has(path)) continue;
+    taken.add(path);
+    return path;
+  }
+}
+
+function giveUpOwnPath(path: string): void {
+  taken.delete(path);
+}
+
+/** Returns the id of the process that a file or folder of this name belongs to, or null if the name is none from `takeOwnPath`. */
+function ownerIn(name: string, suffix: string): number | null {
+  const [, pid] = /^(\d+)(?:\.\d+)?$/.exec(name.endsWith(suffix) ? name.slice(0, -suffix.length) : '') ?? [];
+  return pid === undefined ? null : Number(pid);
 }

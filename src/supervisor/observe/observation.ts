@@ -17,7 +17,6 @@ import type {
 } from './model.ts';
 import type { UsageMeter } from './process-usage.ts';
 import type { RemoteMember } from './remote-member.ts';
-import { sameFields, sharing } from './sharing.ts';
 
 /** What the observer needs of a process. */
 export type ObservedProcess = Pick<SupervisedProcess, 'spec' | 'pid' | 'paused' | 'state' | 'status'>;
@@ -109,4 +108,16 @@ function linkFacts(before: Observation, { processes, remote, members, faults }: 
     const shared = { ...link, faults: sharing(known?.faults ?? [], link.faults) };
     return known !== undefined && sameFields(shared, known) ? known : shared;
   });
+}
+
+/** Whether all fields of the two have the same values. Both must have the same fields. */
+export function sameFields<T extends object>(a: T, b: T): boolean {
+  const other = new Map(Object.entries(b));
+  return Object.entries(a).every(([key, value]) => Object.is(value, other.get(key)));
+}
+
+/** Returns `before` if `after` holds the very same elements, else `after`. */
+export function sharing<T>(before: readonly T[], after: readonly T[]): readonly T[] {
+  const isSame = before.length === after.length && before.every((one, at) => Object.is(one, after[at]));
+  return isSame ? before : after;
 }

@@ -1,5 +1,6 @@
 /** Decides which keys do what, from the defaults and the user's `keys`. Pure. */
 import { err, ok, type Result } from '../../base/result.ts';
+import type { KeyProblem } from '../../supervisor/config/settings.ts';
 import {
   type AnyBinding,
   allBindings,
@@ -36,18 +37,6 @@ export interface Keymap {
   tourBindingOf(key: string): TourBinding | null;
   /** Returns the keys of a binding. The first one is the one to show. */
   keysOf(binding: AnyBinding): readonly string[];
-}
-
-/** A mistake in the user's keys, and where it is. */
-export interface KeyProblem {
-  /** The name of the wrong entry. */
-  readonly name: string;
-  /** The position of the wrong key in its list, or null for the whole entry. */
-  readonly index: number | null;
-  /** Whether the name of the entry or its value is wrong. */
-  readonly target: 'key' | 'value';
-  readonly message: string;
-  readonly hint?: string;
 }
 
 type Keys = Map<AnyBinding, readonly string[]>;

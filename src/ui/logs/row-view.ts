@@ -2,9 +2,9 @@
 
 import { characterAt, displayWidth } from '../../base/display-width.ts';
 import { exactTimeOfDay, timeOfDay } from '../../base/time-of-day.ts';
-import type { HistoryStream } from '../../supervisor/history/format.ts';
 import { processStyle, type StyleName, type Theme } from '../theme.ts';
 import { padTo, shortName } from '../view-model/line.ts';
+import type { StoredLine } from './file-index.ts';
 import { type Level, levelOf } from './level.ts';
 import { lineSpans } from './line-text.ts';
 import { type MemberNames, withNames } from './member-names.ts';
@@ -34,14 +34,9 @@ export interface RowOptions {
 }
 
 /** What is known about a line and its process. */
-export interface LineFacts {
-  readonly timeMs: number;
+export interface LineFacts extends StoredLine {
   readonly name: string;
   readonly colourIndex: number;
-  readonly stream: HistoryStream;
-  readonly bytes: Buffer;
-  /** The length of the whole line. It is more than that of `bytes` if those are only the beginning. */
-  readonly length: number;
 }
 
 export interface LineRows {

@@ -1,7 +1,7 @@
 /** Writes what the border of the pane says about it. Pure. */
 import { displayWidth } from '../../base/display-width.ts';
-import type { StyleName, Theme } from '../theme.ts';
-import { clip } from '../view-model/line.ts';
+import type { Theme } from '../theme.ts';
+import { clip, type Span } from '../view-model/line.ts';
 import type { LogView } from './log-view.ts';
 import type { Progress, ShownLines } from './shown-lines.ts';
 
@@ -10,11 +10,6 @@ export interface StatusNotes {
   readonly note: string;
   /** True if the view goes to a match as soon as the search is done. */
   readonly isWanted: boolean;
-}
-
-interface Part {
-  readonly text: string;
-  readonly style: StyleName;
 }
 
 const separator = ' · ';
@@ -34,7 +29,7 @@ export function statusText(view: LogView, notes: StatusNotes, width: number, the
   return text;
 }
 
-function parts(view: LogView, { note, isWanted }: StatusNotes): readonly Part[] {
+function parts(view: LogView, { note, isWanted }: StatusNotes): readonly Span[] {
   const { lines } = view;
   const unread = Math.ceil(lines.unread() / 2 ** 20);
   return [
@@ -64,14 +59,14 @@ function parts(view: LogView, { note, isWanted }: StatusNotes): readonly Part[] 
   ];
 }
 
-function followPart(view: LogView): Part {
+function followPart(view: LogView): Span {
   if (view.viewport.isFollowing) return { text: 'following', style: 'good' };
   const count = view.viewport.newLines();
   if (count === 0) return { text: 'paused', style: 'warn' };
   return { text: `paused, ${grouped(count)} new ${count === 1 ? 'line' : 'lines'}`, style: 'warn' };
 }
 
-function searchParts(view: LogView, isWanted: boolean): readonly Part[] {
+function searchParts(view: LogView, isWanted: boolean): readonly Span[] {
   const { lines } = view;
   if (lines.search === null) return [];
   const { number, count } = view.matchNumber();
@@ -82,7 +77,7 @@ function searchParts(view: LogView, isWanted: boolean): readonly Part[] {
   return [{ text: `/${lines.search.pattern}${caseMark(lines.search)} ${state}`, style: 'accent' }];
 }
 
-function processParts(lines: ShownLines): readonly Part[] {
+function processParts(lines: ShownLines): readonly Span[] {
   if (lines.hidden.size === 0) return [];
   const names = lines.processes.map(({ history }) => history.name).filter((name) => !lines.hidden.has(name));
   const text =
@@ -94,7 +89,7 @@ function processParts(lines: ShownLines): readonly Part[] {
   return [{ text, style: 'accent' }];
 }
 
-function extentPart(view: LogView): Part {
+function extentPart(view: LogView): Span {
   const { above, count } = view.viewport.extent();
   const text = view.viewport.isFollowing
     ? `${grouped(count)} ${count === 1 ? 'line' : 'lines'}`

@@ -5,16 +5,10 @@ import { clustersOf, declaredOf, votersOf } from '../../supervisor/observe/clust
 import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { isCut } from '../../supervisor/observe/links.ts';
 import type { ClusterFacts, Member, Observation } from '../../supervisor/observe/model.ts';
-import type { StyleName } from '../theme.ts';
-import { printable } from './line.ts';
-
-export interface Ability {
-  readonly text: string;
-  readonly style: StyleName;
-}
+import { printable, type Span } from './line.ts';
 
 /** Returns what the cluster can do that is worst off, or null if there is none. */
-export function abilityOf(observation: Observation): Ability | null {
+export function abilityOf(observation: Observation): Span | null {
   const clusters = clustersOf(observation.processes).filter((members) => members.length > 0);
   const all = clusters.map((members) => {
     const declared = declaredOf(members, observation);
@@ -24,7 +18,7 @@ export function abilityOf(observation: Observation): Ability | null {
 }
 
 /** Nothing is known about the writes of a declared cluster. */
-function abilityOfDeclared({ name, leader, rivals }: ClusterFacts, members: readonly Member[]): Ability {
+function abilityOfDeclared({ name, leader, rivals }: ClusterFacts, members: readonly Member[]): Span {
   if (rivals.length > 0) return { text: printable(rivalsText(rivals)), style: 'bad' };
   const known = members.filter(({ state, member }) => state === 'running' && member.role !== null).length;
   const text = printable(
@@ -33,7 +27,7 @@ function abilityOfDeclared({ name, leader, rivals }: ClusterFacts, members: read
   return { text, style: leader === null || known < members.length ? 'warn' : 'dim' };
 }
 
-function abilityOfEtcds(members: readonly Member[], observation: Observation): Ability {
+function abilityOfEtcds(members: readonly Member[], observation: Observation): Span {
   const voters = votersOf(members, observation.faults);
   const quorum = quorumOf(voters.length);
   const connected = voters.map((one) => ({ one, count: reachableFrom(one, voters, observation) }));

@@ -3,7 +3,7 @@ import { durationText, eventText } from '../../../src/supervisor/observe/event-t
 import { timelineOf } from '../../../src/supervisor/observe/leader-timeline.ts';
 import { linksOf } from '../../../src/supervisor/observe/links.ts';
 import type { FaultFacts, RunEvent } from '../../../src/supervisor/observe/model.ts';
-import { sameFields, sharing } from '../../../src/supervisor/observe/sharing.ts';
+import { sameFields, sharing } from '../../../src/supervisor/observe/observation.ts';
 import { runEventRecord } from '../../../src/supervisor/output/ndjson-format.ts';
 import { cutLinks } from '../../support/fault-links.ts';
 

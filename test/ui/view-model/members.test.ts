@@ -10,10 +10,10 @@ import {
   sparkline,
 } from '../../../src/supervisor/observe/format.ts';
 import type { ProcessFacts } from '../../../src/supervisor/observe/model.ts';
-import { fuzzyFilter, fuzzyScore } from '../../../src/ui/view-model/fuzzy.ts';
 import { clip, type Line, lineWidth, shortName } from '../../../src/ui/view-model/line.ts';
 import { linksView } from '../../../src/ui/view-model/links.ts';
 import { membersView } from '../../../src/ui/view-model/members.ts';
+import { fuzzyFilter, fuzzyScore } from '../../../src/ui/view-model/palette.ts';
 import { reachOf, roleView } from '../../../src/ui/view-model/roles.ts';
 import { calm, facts, leaderCutOff, leaderKilled, links, member, noQuorum } from '../observations.ts';
 
