@@ -315,6 +315,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   ],
   'src/cli/export/snapshot.ts': ['src/server/restore/restore.ts', 'src/base'],
   'src/cli': [
+    'src/library',
     'src/base/launch',
     ...aboutMembers,
     'src/run',

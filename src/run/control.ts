@@ -5,6 +5,7 @@ import type { Activity } from '../base/activity.ts';
 import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
+import { Turns } from '../base/turns.ts';
 import { checkFaultCommand } from '../faults/check-command.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { parseFault } from '../faults/parse.ts';
@@ -85,6 +86,7 @@ export async function openControl(
 function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   const { supervisor, observer, faults, requests } = run;
   const startedAt = new Date();
+  const resets = new Turns();
   const source = sourceText(run.source);
   const status = (): RunStatus => ({
     version: 1,
@@ -138,6 +140,11 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       }
       if (request.command === 'fault') return executeFault(request);
       if (request.command === 'scale') return replyTo(await requests.track(() => run.scale(request.counts)));
+      if (request.command === 'reset') {
+        const { resetOnce } = await import('./reset.ts');
+        const wanted = { rootPassword: request.rootPassword, withinMs: request.timeoutMs, spentMs: 0 };
+        return replyTo(await resets.take(() => resetOnce(run, wanted)));
+      }
       if (request.command === 'choose-etcd')
         return replyTo(await requests.track(() => run.chooseEtcd(request.name, request.etcd)));
       if (request.command === 'endpoints-of') {

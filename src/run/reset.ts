@@ -3,6 +3,7 @@
  * nothing but ordinary changes. That is also why revisions go on.
  */
 import { rmSync } from 'node:fs';
+import type { Activity } from '../base/activity.ts';
 import { pause } from '../base/pause.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
@@ -13,14 +14,16 @@ import type { User } from '../etcd/client/login.ts';
 import { targetOf } from '../etcd/client/member-socket.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { messagesOf } from '../etcd/proto/methods.ts';
+import type { FaultController } from '../faults/controller.ts';
 import { snapshotFolder } from '../supervisor/etcd/fault-notes.ts';
 import { leadersIn } from '../supervisor/observe/cluster-progress.ts';
+import type { Observer } from '../supervisor/observe/observer.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import type { Supervisor } from '../supervisor/supervisor.ts';
 import { cancelDowngrade, type IdentifiedMember, identify, restoreMembership } from './cluster-settings.ts';
 import { type CallMember, emptyCluster, flush } from './empty-cluster.ts';
 import { etcdOptionOf } from './process-endpoint.ts';
-import type { Run } from './run.ts';
 
 export interface ResetRequest {
   /** Needed only if authentication is on. Null leaves it to ETCDCTL_USER. */
@@ -43,7 +46,22 @@ const versionPollMs = 500;
 const callTimeoutMs = 5_000;
 const unhealed = 'the faults are not healed';
 
-type ResetRun = Pick<Run, 'supervisor' | 'faults' | 'observer' | 'requests' | 'scale'>;
+interface ResetRun {
+  readonly supervisor: Supervisor;
+  readonly faults: FaultController;
+  readonly observer: Observer;
+  readonly requests: Activity;
+  scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>>;
+}
+
+/** Resets the clusters of a run, and leaves them at the size that they have now. */
+export async function resetOnce(run: ResetRun, request: ResetRequest): Promise<Result<void, string>> {
+  if (run.supervisor.processes.every(({ spec, dormant }) => spec.endpoint === null || dormant))
+    return err('there is nothing to reset: this run has started no etcd on this machine');
+  const resets = new Resets(run, []);
+  const done = await resets.reset(request).finally(() => resets.close());
+  return done.ok ? done : err(done.error.message);
+}
 
 /** Resets the clusters of one run, one call at a time. It keeps its connections for the next call, and must be closed. */
 export class Resets {
@@ -159,7 +177,7 @@ export class Resets {
       for (let isOpened = false; ; await pause(retryMs, attempt.over)) {
         attempt.over.throwIfAborted();
         if (process.over) await this.#startOnce(process, attempt);
-        if (process.over || endpoint === null) throw new Error(`${name} has ended: cluster.log('${name}') says why`);
+        if (process.over || endpoint === null) throw new Error(`${name} has ended: its log says why`);
         const limits = { timeoutMs: options.timeoutMs ?? callTimeoutMs, signal: attempt.over };
         const answer = await this.#clientOf(process, endpoint).call(path, request, limits);
         if (answer.ok) return answer.value;
@@ -232,7 +250,7 @@ async function peerUrlsOf(spec: ProcessSpec): Promise<readonly string[] | null> 
 
 /** Resolves to false if it is worth another try. Rejects if the cluster does not accept the user. */
 async function disableAuth(endpoint: MemberEndpoint, { root, over }: Attempt): Promise<boolean> {
-  if (root === null) throw new Error("authentication is on: call reset({ rootPassword: '…' })");
+  if (root === null) throw new Error('authentication is on: give rootPassword (--root-password in a shell)');
   const client = connect(endpoint, root);
   const done = await client.call('/etcdserverpb.Auth/AuthDisable', {}, { timeoutMs: callTimeoutMs, signal: over });
   client.close();

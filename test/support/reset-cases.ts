@@ -97,7 +97,7 @@ export function resetCases(options: ClusterOptions): void {
     await ask('Auth/AuthEnable');
     await expect(cluster.reset()).rejects.toMatchObject({
       code: 'refused',
-      message: "cannot reset the cluster: authentication is on: call reset({ rootPassword: '…' })",
+      message: 'cannot reset the cluster: authentication is on: give rootPassword (--root-password in a shell)',
     });
     await expect(cluster.reset({ rootPassword: 'wrong' })).rejects.toThrow('check rootPassword');
     await cluster.reset({ rootPassword: 'secret' });

@@ -14,6 +14,7 @@ import {
   integerFrom,
   type JsonObject,
   numberFrom,
+  orElse,
   parseObject,
 } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -115,7 +116,16 @@ export interface ScaleRequest {
   readonly counts: Readonly<Record<string, number>>;
 }
 
+/** Heals and empties the etcd clusters that the run has started. */
+interface EmptyingRequest {
+  readonly command: 'reset';
+  /** Needed only if authentication is on. */
+  readonly rootPassword: string | null;
+  readonly timeoutMs: number;
+}
+
 export type AnyRequest =
+  | EmptyingRequest
   | ScaleRequest
   | ControlRequest
   | ObserveRequest
@@ -230,6 +240,10 @@ export function parseRequest(line: string): Result<AnyRequest, string> {
     case 'endpoints-of': {
       const client = atLeast({ name: anyText })(value, command);
       return client.ok ? ok({ command, ...client.value }) : err('endpoints-of needs a name for the client');
+    }
+    case 'reset': {
+      const reset = atLeast({ rootPassword: orElse(anyText, null), timeoutMs: timeout })(value, command);
+      return reset.ok ? ok({ command, ...reset.value }) : reset;
     }
     case 'scale':
       return scaleRequest(value['counts']);
