@@ -203,13 +203,18 @@ for (const program of programs) {
     throw new Error(`${program} has characters that its launcher misreads: write ${found} as \\u…`);
 }
 // Each program writes down what V8 compiles while it does its usual work. For member and host, that is a cluster of three, from its start to
-// its end. Between those, etcdctl writes to it.
+// its end. The cache is that of whichever member ends last, so each of them leads once, and answers etcdctl.
 const cluster = `
   const { execFileSync } = require('node:child_process');
   const { startCluster } = require(${JSON.stringify(join(dist, 'index.js'))});
   for (const processes of [true, false]) startCluster({ processes }).then(async (cluster) => {
-    const env = { ...process.env, ETCDCTL_ENDPOINTS: cluster.members[0].endpoint };
-    execFileSync(process.execPath, [${JSON.stringify(join(dist, 'etcdctl.js'))}, 'put', 'key', 'value'], { env });
+    for (const { name, endpoint } of cluster.members) {
+      if ((await cluster.leader()).name !== name) await cluster.moveLeader(name);
+      for (const words of [['put', 'key', 'value'], ['get', 'key']])
+        execFileSync(process.execPath, [${JSON.stringify(join(dist, 'etcdctl.js'))}, ...words], {
+          env: { ...process.env, ETCDCTL_ENDPOINTS: endpoint },
+        });
+    }
     await cluster.reset();
     await cluster.close();
   });`;
