@@ -21,13 +21,7 @@ export type TxnPath = readonly boolean[];
 const txnsPerStep = 16;
 
 /** Decides all branches by the state before the transaction: comparisons of nested transactions do not see earlier writes. */
-export function* choosePath(source: RangeSource, request: TxnRequest): Work<TxnPath> {
-  const path: boolean[] = [];
-  yield* addToPath(source, request, path);
-  return path;
-}
-
-function* addToPath(source: RangeSource, request: TxnRequest, path: boolean[]): Work<void> {
+export function* choosePath(source: RangeSource, request: TxnRequest, path: boolean[] = []): Work<TxnPath> {
   let succeeds = true;
   for (const compare of request.compare) {
     succeeds = holds(source, compare) ?? (yield* holdsForMany(source, compare));
@@ -36,8 +30,9 @@ function* addToPath(source: RangeSource, request: TxnRequest, path: boolean[]): 
   path.push(succeeds);
   if (path.length % txnsPerStep === 0) yield;
   for (const op of succeeds ? request.success : request.failure) {
-    if (op.type === 'txn') yield* addToPath(source, op.request, path);
+    if (op.type === 'txn') yield* choosePath(source, op.request, path);
   }
+  return path;
 }
 
 const noKeyValue: KeyValue = {

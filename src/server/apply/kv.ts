@@ -86,8 +86,8 @@ export function* applyTxn(
   reads.end();
   if (refusal !== null) return err(refusal);
   const txn = store.beginWrite();
-  const response = yield* runTxn({ source: txn, txn, path, position: 0, release }, request);
-  return ok({ ...response, header: revisionHeader(txn.end()) });
+  const { succeeded, responses } = yield* runTxn({ source: txn, txn, path, position: 0, release }, request);
+  return ok({ header: revisionHeader(txn.end()), succeeded, responses });
 }
 
 /** Carries out a transaction without writes. Everything that it reads is from the same moment. */
