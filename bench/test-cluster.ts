@@ -10,7 +10,7 @@ import { loadavg } from 'node:os';
 import { resolve } from 'node:path';
 import type { Cluster, ClusterOptions } from 'clusterctl';
 import { EtcdClient } from '../src/etcd/client/etcd-client.ts';
-import { cpuMicros, residentMegabytes } from '../test/support/process-use.ts';
+import { childrenOf, cpuMicros, residentMegabytes } from '../test/support/process-use.ts';
 import { realProgram } from '../test/support/real-etcd.ts';
 
 /** The built library, as programs load it. */
@@ -31,10 +31,6 @@ const variants: Readonly<Record<string, ClusterOptions>> = {
   'objects, no fsync': { processes: false, fsync: false },
   ...(etcd !== null && { 'real etcd': { etcd }, 'real etcd, no fsync': { etcd, fsync: false } }),
 };
-
-function childrenOf(pid: number): readonly number[] {
-  return (readFileSync(`/proc/${pid}/task/${pid}/children`, 'latin1').match(/\d+/g) ?? []).map(Number);
-}
 
 /** Adds up a figure of the host that was started last, and of its children. */
 function ofHost(figure: (pid: number) => number): number {
@@ -68,6 +64,17 @@ async function runTests(cluster: Cluster): Promise<{ readonly putMs: number; rea
   return { putMs: median(puts), resetMs: median(resets) };
 }
 
+/** Resolves to the time from a heal until a leader that was cut off answers a linearizable read. */
+async function timeHeal(cluster: Cluster): Promise<number> {
+  const { name, endpoint } = await cluster.leader();
+  await cluster.partition({ isolate: name });
+  await cluster.newLeader();
+  await cluster.heal();
+  return timed(async () => {
+    while (!(await fetch(`${endpoint}/health`)).ok);
+  });
+}
+
 /** `label` gives the round a host of its own, because a host is used again only with the same environment. */
 async function measure(options: ClusterOptions, label: string): Promise<Readonly<Record<string, number>>> {
   const start = async () => {
@@ -81,6 +88,7 @@ async function measure(options: ClusterOptions, label: string): Promise<Readonly
   const [testsMicros, megabytes] = [ofHost(cpuMicros) - startMicros, ofHost(residentMegabytes)];
   await first.cluster.close();
   const next = await start();
+  const healMs = options.etcd === undefined ? await timeHeal(next.cluster) : Number.NaN;
   await next.cluster.close();
   return {
     'first start ms': first.ms,
@@ -88,6 +96,7 @@ async function measure(options: ClusterOptions, label: string): Promise<Readonly
     'next start ms': next.ms,
     'put ms': putMs,
     'reset ms': resetMs,
+    'heal ms': healMs,
     'CPU ms a test': testsMicros / 1000 / tests,
     'MB at start': startMegabytes,
     'MB after': megabytes,

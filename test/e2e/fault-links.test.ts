@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TestClient } from '../support/client.ts';
 import { FaultRun } from '../support/fault-run.ts';
-import { agreesSoon, arriveOn, provesEachLink, survivesLateMessages } from '../support/link-table.ts';
+import { arriveOn, provesEachLink, survivesLateMessages } from '../support/link-table.ts';
 
 let run: FaultRun;
 beforeAll(async () => {
@@ -42,7 +42,7 @@ describe('a leader that is cut off', () => {
     expect(await put(leader, 'minority4', 500)).toBe(false);
 
     await run.do('heal', fault.id);
-    await agreesSoon(run, '--isolate', await run.until('all agree', () => run.agrees()));
+    await run.until('all agree', () => run.agrees());
     expect(await put(leader, 'after', 10_000)).toBe(true);
   });
 

@@ -2,11 +2,6 @@
 import { expect } from 'vitest';
 import { directedLinks, type FaultRun } from './fault-run.ts';
 
-/** How long it may take after a heal until all members follow one leader and have applied the same entries. */
-const agreeMs = 500;
-/** A busy machine is too slow now and then, but not this many times in a row. */
-const triesMax = 8;
-
 export async function provesEachLink(run: FaultRun): Promise<void> {
   const all = directedLinks(run.names).map(([from, to]) => `${from}>${to}`);
   for (const link of all) {
@@ -25,48 +20,28 @@ const underWayMax = 10;
 
 /** Cuts off the leader while thousands of messages wait in both directions. After the heal they all arrive late at once, and do no harm. */
 export async function survivesLateMessages(run: FaultRun): Promise<void> {
-  let best = Number.POSITIVE_INFINITY;
-  for (let tries = 0; tries < triesMax && best >= agreeMs; tries++) {
-    const leader = (await run.leader()) ?? '';
-    const { id } = await run.inject('partition', '--isolate', leader);
-    await run.until('another leads', async () => ![null, leader].includes(await run.leader()));
-    await run.probeAll(heldMin);
-    const before = await run.member(leader);
-    const term = Math.max(...[...(await run.members()).values()].map((one) => one.term));
-    for (const { outHeld, inHeld } of before?.links ?? []) {
-      expect(outHeld).toBeGreaterThanOrEqual(heldMin);
-      expect(inHeld).toBeLessThan(underWayMax);
-    }
-    await run.do('heal', id);
-    const agree = await run.until('all agree', () => run.agrees());
-    for (const link of before?.links ?? []) {
-      await run.until('what was held arrives', async () => {
-        const now = (await run.member(leader))?.links.find(({ peer }) => peer === link.peer);
-        return (
-          now?.outHeld === 0 && now.outLate >= link.outLate + link.outHeld && now.inProbes >= link.inProbes + heldMin
-        );
-      });
-    }
-    // They included heartbeats of the old term, which changed nothing.
-    expect(Math.max(...[...(await run.members()).values()].map((one) => one.term))).toBe(term);
-    best = Math.min(best, agree);
+  const leader = (await run.leader()) ?? '';
+  const { id } = await run.inject('partition', '--isolate', leader);
+  await run.until('another leads', async () => ![null, leader].includes(await run.leader()));
+  await run.probeAll(heldMin);
+  const before = await run.member(leader);
+  const term = Math.max(...[...(await run.members()).values()].map((one) => one.term));
+  for (const { outHeld, inHeld } of before?.links ?? []) {
+    expect(outHeld).toBeGreaterThanOrEqual(heldMin);
+    expect(inHeld).toBeLessThan(underWayMax);
   }
-  console.log(`held messages: all agree ${Math.round(best)} ms after the heal`);
-  expect(best).toBeLessThan(agreeMs);
-}
-
-/** Expects that all members agree soon after a heal. The first heal took `tookMs`; if that was too long, the fault is repeated. */
-export async function agreesSoon(run: FaultRun, flag: '--isolate' | '--minority', tookMs: number): Promise<void> {
-  let best = tookMs;
-  for (let tries = 1; tries < triesMax && best >= agreeMs; tries++) {
-    const leader = await run.leader();
-    await run.inject('partition', ...(flag === '--isolate' ? [flag, 'leader'] : [flag]));
-    await run.until('another leads', async () => ![null, leader].includes(await run.leader()));
-    await run.do('heal', '--all');
-    best = Math.min(best, await run.until('all agree', () => run.agrees()));
+  await run.do('heal', id);
+  await run.until('all agree', () => run.agrees());
+  for (const link of before?.links ?? []) {
+    await run.until('what was held arrives', async () => {
+      const now = (await run.member(leader))?.links.find(({ peer }) => peer === link.peer);
+      return (
+        now?.outHeld === 0 && now.outLate >= link.outLate + link.outHeld && now.inProbes >= link.inProbes + heldMin
+      );
+    });
   }
-  console.log(`all agree ${Math.round(best)} ms after the heal`);
-  expect(best).toBeLessThan(agreeMs);
+  // They included heartbeats of the old term, which changed nothing.
+  expect(Math.max(...[...(await run.members()).values()].map((one) => one.term))).toBe(term);
 }
 
 /** Sends probes on all links, and checks that they arrive over whole links and not over cut ones. */
