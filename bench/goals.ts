@@ -3,8 +3,10 @@
  *
  *   REAL_ETCD_DIR=<folder with etcd, etcdctl and benchmark> npm run bench [-- goals --rounds 5 --scale 1 --only TRIAL,… --other CHECKOUT]
  *
- * `--other` adds the member of another checkout. With `--scale 0.1`, loads and files are a tenth as large.
+ * `--other` adds the member of another checkout. With `--scale 0.1`, loads and files are a tenth as large. Without `--only`, the
+ * table of bench/links.ts follows.
  */
+import { execFileSync } from 'node:child_process';
 import { loadavg } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -15,7 +17,7 @@ const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '5' },
     scale: { type: 'string', default: '1' },
-    only: { type: 'string', default: Object.keys(trials).join() },
+    only: { type: 'string' },
     other: { type: 'string' },
   },
 });
@@ -27,35 +29,37 @@ const subjects: readonly Subject[] = [
 
 /** The name of each figure, its title, and its goal. */
 const rows: readonly (readonly [string, string, string])[] = [
-  ['loneWait', 'one client, three new members: wait for a put, µs', '0.9 ×'],
+  ['loneWait', 'one client, three new members: wait for a put, µs', ''],
   ['loneCpu', '  CPU, µs', '1.5 ×'],
   ['calls', '  function calls', ''],
   ['messages', '  messages between members', ''],
-  ['firstPut', 'from exec to the first put, three members, ms', '0.8 ×'],
-  ['firstPutCpu', '  CPU, ms', ''],
+  ['firstPut', 'from exec to the first put, three members, ms', ''],
+  ['firstPutCpu', '  CPU, ms', '2.5 ×'],
+  ['objects', '  CPU with processes: false, after the first, ms', '0.4 ×'],
   ...[
-    ['put', 'put, three members', '3 ×'],
-    ['putAlone', 'put, one member', '3 ×'],
-    ['txn-put', 'txn, three members', '3 ×'],
-    ['range l', 'linearizable range, three members', '3 ×'],
-    ['keep-alive', 'keep-alive, three members', '2.5 ×'],
+    ['put', 'put, three members', '0.3 ×'],
+    ['putAlone', 'put, one member', ''],
+    ['txn-put', 'txn, three members', '0.3 ×'],
+    ['range l', 'linearizable range, three members', '0.25 ×'],
+    ['keep-alive', 'keep-alive, three members', '0.25 ×'],
   ].flatMap(([name = '', title, goal = '']) => [
-    [name, `1000 clients: ${title}, req/s`, goal] as const,
-    [`${name} cpu`, '  CPU, µs', ''] as const,
+    [name, `1000 clients: ${title}, req/s`, ''] as const,
+    [`${name} cpu`, '  CPU, µs', goal] as const,
   ]),
-  ['memoryOfThree', 'memory after these loads, largest of three, MB', '1.4 ×'],
-  ['memoryAlone', 'memory after the puts, one member, MB', '1.4 ×'],
+  ['memoryOfThree', 'memory after these loads, largest of three, MB', '1.2 ×'],
+  ['memoryAlone', 'memory after the puts, one member, MB', '1.2 ×'],
+  ['memoryIdle', '  half a minute later, one round, MB', '1.2 ×'],
   ['hash', `HashKV of ${5 * Number(values.scale)} GB, ms`, '2 ×'],
   ['lock', 'CPU for 1000 lock waiters to queue, ms', '1 ×'],
   ['quiet', 'CPU for 20 watches from the start on a quiet key, ms', '1 ×'],
 ];
 
 const measured: Figures[][] = [];
-for (const name of values.only.split(',')) {
+for (const name of values.only?.split(',') ?? Object.keys(trials)) {
   const trial = trials[name];
   if (trial === undefined) throw new Error(`there is no trial ${name}; there are: ${Object.keys(trials).join(', ')}`);
-  // A count is the same in each round.
-  const rounds = name === 'calls' ? 1 : Number(values.rounds);
+  // A count is the same in each round, and the wait for an idle member is long.
+  const rounds = name === 'calls' || name === 'idle' ? 1 : Number(values.rounds);
   for (let round = 1; round <= rounds; round++) {
     console.error(`${name}: round ${round} of ${rounds}, load ${loadavg()[0]?.toFixed(1)}`);
     measured.push(await trial(subjects, Number(values.scale)));
@@ -77,4 +81,8 @@ for (const [name, title, goal] of rows) {
   if (ours.every(Number.isNaN)) continue;
   const cells = ours.flatMap((figure) => [shown(figure, figure < 100 ? 1 : 0), shown(figure / real, 2, ' ×')]);
   line(title, [shown(real, real < 100 ? 1 : 0), ...cells, goal]);
+}
+if (values.only === undefined) {
+  console.log('\nThe relay. The goal for a new connection is 0.9 × Toxiproxy.');
+  execFileSync(process.execPath, ['scripts/bench.mjs', 'links', '--rounds', values.rounds], { stdio: 'inherit' });
 }

@@ -1,9 +1,12 @@
 /** The measurements behind the table of bench/goals.ts. Each is one round for all subjects, and returns their figures by row. */
 import { mkdtempSync, rmSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
 import { Watch } from '../../src/etcd/client/watch.ts';
+import { childrenOf, cpuMicros } from '../../test/support/process-use.ts';
 import { callsOfPut, messagesAmong, put, totalOf } from '../../test/support/put-calls.ts';
 import { contents, ctl, prepare, start, stop, timed } from './filled-directory.ts';
 import { lonePuts } from './lone-puts.ts';
@@ -94,6 +97,26 @@ const firstPut = inTurn(async (subject) => {
   }
 });
 
+/** The mean of five clusters after a host's first, with all of the host's work. Real etcd can only start as processes. */
+const objects = inTurn(async (subject, scale) => {
+  if (subject.name.startsWith('etcd')) return { objects: (await firstPut([subject], scale))[0]?.['firstPutCpu'] ?? 0 };
+  const library: typeof import('clusterctl') = createRequire(subject.binary)('../index.js');
+  // A host is used again only with the same environment.
+  const options = { processes: false, env: { BENCH_ROUND: String(performance.now()) } };
+  await (await library.startCluster(options)).close();
+  const host = childrenOf(process.pid).at(-1) ?? 0;
+  const clusters = 5;
+  let micros = 0;
+  for (let i = 0; i < clusters; i++) {
+    micros -= cpuMicros(host);
+    await using cluster = await library.startCluster(options);
+    const client = new EtcdClient({ endpoints: cluster.endpoints });
+    await put(client, 1).finally(() => client.close());
+    micros += cpuMicros(host);
+  }
+  return { objects: micros / 1000 / clusters };
+});
+
 const three = onCluster(3, async (cluster, _, scale) => {
   const figures: Record<string, number> = {};
   for (const name of ['put', 'txn-put', 'range l', 'keep-alive']) {
@@ -107,6 +130,13 @@ const three = onCluster(3, async (cluster, _, scale) => {
 const one = onCluster(1, async (cluster, _, scale) => {
   const { requestsPerSecond, cpuMicros } = await measure(cluster, heavyLoad('put', scale));
   return { putAlone: requestsPerSecond, 'putAlone cpu': cpuMicros, memoryAlone: largestMegabytes(cluster) };
+});
+
+/** A member needs up to three polls of src/server/idle-memory.ts to return its garbage. */
+const idle = onCluster(1, async (cluster, _, scale) => {
+  await measure(cluster, heavyLoad('put', scale));
+  await sleep(35_000);
+  return { memoryIdle: largestMegabytes(cluster) };
 });
 
 /** Waiters come 50 at a time. They have queued when each has a key, and all but the holder watch one. */
@@ -163,4 +193,15 @@ const hash = inTurn(async (subject, scale) => {
   }
 });
 
-export const trials: Readonly<Record<string, Trial>> = { lone, calls, start: firstPut, three, one, lock, quiet, hash };
+export const trials: Readonly<Record<string, Trial>> = {
+  lone,
+  calls,
+  start: firstPut,
+  objects,
+  three,
+  one,
+  idle,
+  lock,
+  quiet,
+  hash,
+};

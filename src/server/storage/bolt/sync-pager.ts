@@ -71,7 +71,10 @@ export class SyncPager implements PageSource {
   readAhead(ids: readonly number[], bytesMax: number, bucket: string): void {
     const [first = 0] = ids;
     const last = ids[runEnd(ids, 0, Math.max(1, Math.floor(bytesMax / this.pageSize))) - 1] ?? first;
-    this.#ahead = { first, bytes: this.#guard(bucket, () => this.#readPages(first, (last + 1 - first) * this.pageSize)) };
+    this.#ahead = {
+      first,
+      bytes: this.#guard(bucket, () => this.#readPages(first, (last + 1 - first) * this.pageSize)),
+    };
   }
 
   /** Returns a page if it was read ahead. Throws as `load` does. */
