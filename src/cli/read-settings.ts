@@ -1,6 +1,7 @@
 /** Adds the settings in `.goreman` and `.foreman` of this folder to the command line, which wins. */
 
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
+import { errnoCode } from '../base/go/errno.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { checkTrust } from '../run/file-trust.ts';
@@ -91,7 +92,7 @@ function tryRead(file: string): Result<string | null, number> {
   try {
     return ok(readTextFile(file, yamlBytesMax).text);
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : null;
+    const code = errnoCode(error);
     // foreman accepts only a file, so a folder of this name belongs to another program.
     if (code === 'ENOENT' || code === 'EISDIR') return ok(null);
     complain(`${file}: cannot read these settings: ${reasonOf(error)}`);

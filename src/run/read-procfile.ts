@@ -1,3 +1,4 @@
+/** Reads and parses the Procfile that the user means, and says what is wrong with it. */
 import { dirname, join } from 'node:path';
 import type { DecodedText } from '../base/decode-text.ts';
 import { readTextFile } from '../base/files/text-file.ts';

@@ -2,8 +2,7 @@
  * A launcher is a program between the supervisor and a command. It starts the command as the leader of a session, puts the command's pid
  * into its own name, as in `tap:123`, and ends in the same way as the command. Only Linux has one.
  */
-import { readFileSync } from 'node:fs';
-import { tryOr } from '../../base/try-or.ts';
+import { readProc } from '../../base/system/proc.ts';
 import { trySignal } from './alive.ts';
 import type { DirectCommand } from './direct-command.ts';
 import type { ProcessSpec } from './spec.ts';
@@ -29,7 +28,7 @@ export function underLauncher(launcher: readonly string[] | undefined, program: 
 export function commandOf(launcherPid: number): number {
   const sleeper = new Int32Array(new SharedArrayBuffer(4));
   for (const endMs = performance.now() + timeoutMs; performance.now() < endMs; Atomics.wait(sleeper, 0, 0, pollMs)) {
-    const stat = tryOr(() => readFileSync(`/proc/${launcherPid}/stat`, 'latin1'), '');
+    const stat = readProc(`${launcherPid}/stat`) ?? ''; // empty if it has ended
     const [, pid] = /^\d+ \(\w+:(\d+)\)/.exec(stat) ?? [];
     if (pid !== undefined) return Number(pid);
     if (stat === '' || stat.includes(') Z ')) return launcherPid;

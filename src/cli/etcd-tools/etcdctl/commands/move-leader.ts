@@ -1,3 +1,4 @@
+/** `etcdctl move-leader` */
 import { badArguments, onlyArgument } from '../../cobra/failure.ts';
 import { parseId } from '../numbers.ts';
 import type { Session } from '../session.ts';

@@ -5,7 +5,7 @@ import type { Permission } from '../../../../etcd/proto/authpb.ts';
 import type { ResponseOf } from '../../../../etcd/proto/methods.ts';
 import type { KeyValue } from '../../../../etcd/proto/mvccpb.ts';
 import type { AnswerPrinter, Pieces, Style } from './answer-printer.ts';
-import { memberRow } from './member-row.ts';
+import { memberRow } from './table.ts';
 import { alarmNames, eventNames, hex16, hexEscaped, nameOfValue } from './text.ts';
 
 const lineFeed = Buffer.from('\n');
