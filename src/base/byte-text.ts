@@ -69,3 +69,8 @@ export function sequenceCode(bytes: Uint8Array, at: number, length: number): num
   for (let next = at + 1; next < at + length; next++) code = (code << 6) | ((bytes[next] ?? 0) & 0x3f);
   return code;
 }
+
+/** Returns one character for each byte. Such texts sort as the bytes do, and can be keys of a Map. */
+export function latin1Of(bytes: Uint8Array): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
+}

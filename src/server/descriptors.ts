@@ -1,6 +1,7 @@
 /** How many file descriptors the process may have, and how many of them clients may use. */
 import { readFileSync } from 'node:fs';
 import { err, ok, type Result } from '../base/result.ts';
+import { tryOr } from '../base/try-or.ts';
 
 /**
  * This many descriptors are kept for the log's files, peers and pipes, because a flood of clients would otherwise end the member. The
@@ -26,11 +27,7 @@ export function clientConnectionsMax(descriptors: number, listeners: number): Re
 
 /** Returns the process's limit on open files, or Infinity if the system does not report it in /proc/self/limits, see proc(5). */
 export function descriptorLimit(): number {
-  try {
-    return openFilesLimit(readFileSync('/proc/self/limits', 'utf8'));
-  } catch {
-    return Number.POSITIVE_INFINITY;
-  }
+  return tryOr(() => openFilesLimit(readFileSync('/proc/self/limits', 'utf8')), Number.POSITIVE_INFINITY);
 }
 
 /** The soft limit on open files in the text of /proc/PID/limits. */

@@ -10,7 +10,6 @@ import { alarmAction, alarmRequest } from '../../src/etcd/proto/etcdserverpb-mai
 import { internalField } from '../../src/etcd/proto/raft-internal.ts';
 import type { Message } from '../../src/etcd/proto/raftpb.ts';
 import type { MemberRecord } from '../../src/server/cluster/member.ts';
-import type { ClusterMember } from '../../src/server/member/api.ts';
 import type { LocalMember } from '../../src/server/member/member.ts';
 import { encodePutRequest } from '../support/kv-requests.ts';
 import { Checks } from './checks/checks.ts';
@@ -343,7 +342,7 @@ export class Cluster {
   }
 
   /** Starts a member that was added. It gets everything from the others. */
-  async join(machine: Machine, members: readonly ClusterMember[]): Promise<void> {
+  async join(machine: Machine, members: readonly MemberRecord[]): Promise<void> {
     const urls = members.flatMap(({ peerUrls }) =>
       this.machines.filter(({ url }) => peerUrls.includes(url)).map(({ name, url }) => [name, url] as const),
     );

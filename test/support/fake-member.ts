@@ -21,18 +21,11 @@ import type { AlarmEntry, ApplyResponse } from '../../src/server/apply/response.
 import { AuthStore } from '../../src/server/auth/auth-store.ts';
 import { SimpleTokens } from '../../src/server/auth/simple-tokens.ts';
 import { memberId } from '../../src/server/cluster/ids.ts';
-import { memberJson, promotionJson } from '../../src/server/cluster/member.ts';
+import { type MemberRecord, memberJson, promotionJson } from '../../src/server/cluster/member.ts';
 import { type DowngradeInfo, Membership, type MembershipError } from '../../src/server/cluster/membership.ts';
 import { Lessor } from '../../src/server/lease/lessor.ts';
 import { hashLoggedPassword } from '../../src/server/login/bcrypt.ts';
-import type {
-  AddedMember,
-  BackendHash,
-  ClusterMember,
-  DatabaseSize,
-  KvHashReport,
-  MemberApi,
-} from '../../src/server/member/api.ts';
+import type { AddedMember, BackendHash, DatabaseSize, KvHashReport, MemberApi } from '../../src/server/member/api.ts';
 import { errorsOfMembership } from '../../src/server/member/consensus/reconfiguration.ts';
 import { RequestIds } from '../../src/server/member/consensus/request-id.ts';
 import { Leases } from '../../src/server/member/state/leases.ts';
@@ -242,7 +235,7 @@ export class FakeMember implements MemberApi {
     setImmediate(() => done(this.leader === 0n ? rpcErrors.timeout : null));
   }
 
-  members(): readonly ClusterMember[] {
+  members(): readonly MemberRecord[] {
     return this.#membership.members();
   }
 
@@ -257,7 +250,7 @@ export class FakeMember implements MemberApi {
     return members.ok ? ok({ member, members: members.value }) : members;
   }
 
-  removeMember(id: bigint, caller?: Caller): Promise<Result<readonly ClusterMember[], RpcError>> {
+  removeMember(id: bigint, caller?: Caller): Promise<Result<readonly MemberRecord[], RpcError>> {
     return this.#change(confChangeType.removeNode, id, null, caller);
   }
 
@@ -265,12 +258,12 @@ export class FakeMember implements MemberApi {
     id: bigint,
     peerUrls: readonly string[],
     caller?: Caller,
-  ): Promise<Result<readonly ClusterMember[], RpcError>> {
+  ): Promise<Result<readonly MemberRecord[], RpcError>> {
     const member = { id, name: '', peerUrls, clientUrls: [], isLearner: false };
     return this.#change(confChangeType.updateNode, id, memberJson(member), caller);
   }
 
-  promoteMember(id: bigint, caller?: Caller): Promise<Result<readonly ClusterMember[], RpcError>> {
+  promoteMember(id: bigint, caller?: Caller): Promise<Result<readonly MemberRecord[], RpcError>> {
     return this.#change(confChangeType.addNode, id, promotionJson(id), caller);
   }
 
@@ -279,7 +272,7 @@ export class FakeMember implements MemberApi {
     nodeId: bigint,
     context: string | null,
     caller?: Caller,
-  ): Promise<Result<readonly ClusterMember[], RpcError>> {
+  ): Promise<Result<readonly MemberRecord[], RpcError>> {
     this.#listen(caller);
     if (this.stuck) return new Promise(() => {});
     await null;

@@ -9,9 +9,10 @@ import {
 import { decodeInternalRequest, encodeInternalRequest, internalField } from '../../src/etcd/proto/raft-internal.ts';
 import { type Entry, entryType } from '../../src/etcd/proto/raftpb.ts';
 import type { ApplyResponse } from '../../src/server/apply/response.ts';
+import type { MemberRecord } from '../../src/server/cluster/member.ts';
 import { Lessor } from '../../src/server/lease/lessor.ts';
 import { checkpointIntervalMs } from '../../src/server/lease/primary.ts';
-import type { ClusterMember, LeaseLife } from '../../src/server/member/api.ts';
+import type { LeaseLife } from '../../src/server/member/api.ts';
 import type { RemoteAnswer } from '../../src/server/member/peers.ts';
 import { Leases } from '../../src/server/member/state/leases.ts';
 import { Slices } from '../../src/server/member/state/slices.ts';
@@ -55,7 +56,7 @@ export class LeaseBench {
   readonly #log: Entry[] = [];
 
   constructor(settings: { readonly checkpoints?: boolean } = {}) {
-    const members: ClusterMember[] = [self, 2n, 3n].map((id) => ({
+    const members: MemberRecord[] = [self, 2n, 3n].map((id) => ({
       id,
       name: `m${id}`,
       peerUrls: [`http://m${id}`],

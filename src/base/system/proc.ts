@@ -1,6 +1,7 @@
 /** Reads Linux's /proc (proc(5)). Processes may end at any moment or belong to other users, so what cannot be read counts as empty. */
 import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { errnoCode } from '../go/errno.ts';
+import { tryOr } from '../try-or.ts';
 import type { ProcessStatus } from './api.ts';
 
 /** Linux reports CPU time in hundredths of a second, whatever its clock. */
@@ -19,28 +20,16 @@ interface InetSocket {
 
 /** Returns a file below /proc, in which each character is a byte, or null if it cannot be read. */
 export function readProc(path: string): string | null {
-  try {
-    return readFileSync(`/proc/${path}`, 'latin1');
-  } catch {
-    return null;
-  }
+  return tryOr(() => readFileSync(`/proc/${path}`, 'latin1'), null);
 }
 
 /** Returns the entries of a folder below /proc that are numbers. */
 export function numbersIn(folder: string): number[] {
-  try {
-    return readdirSync(`/proc/${folder}`).map(Number).filter(Number.isInteger);
-  } catch {
-    return [];
-  }
+  return tryOr(() => readdirSync(`/proc/${folder}`).map(Number).filter(Number.isInteger), []);
 }
 
 export function openFile(pid: number, descriptor: number): string {
-  try {
-    return readlinkSync(`/proc/${pid}/fd/${descriptor}`);
-  } catch {
-    return '';
-  }
+  return tryOr(() => readlinkSync(`/proc/${pid}/fd/${descriptor}`), '');
 }
 
 /** Returns what the descriptors of a process refer to. */
@@ -103,11 +92,7 @@ export function unixPathsOf(pids: readonly number[]): Set<string> {
     if (pid === undefined) return [];
     // The table shows each NUL as an @, also those with which some programs fill the name.
     if (path.startsWith('@')) return path.replace(/@+$/, '');
-    try {
-      return realpathSync.native(path.startsWith('/') ? path : `/proc/${pid}/cwd/${path}`);
-    } catch {
-      return path;
-    }
+    return tryOr(() => realpathSync.native(path.startsWith('/') ? path : `/proc/${pid}/cwd/${path}`), path);
   });
   return new Set(paths);
 }

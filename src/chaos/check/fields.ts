@@ -5,6 +5,7 @@
 
 import { listed } from '../../base/english.ts';
 import type { JsonObject } from '../../base/json-check.ts';
+import { isObject } from '../../base/json-check.ts';
 import { abridged } from '../../base/shortened.ts';
 
 /** Is told what is wrong with a field, such as `kvs[2].value`, and how to correct it. */
@@ -145,10 +146,6 @@ export class Fields {
   #expected(name: string, what: string, value: unknown): void {
     this.wrong(name, value === undefined ? `is missing (expected ${what})` : `expected ${what}, not ${shown(value)}`);
   }
-}
-
-export function isObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 const shownMax = 40;

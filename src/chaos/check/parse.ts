@@ -1,9 +1,10 @@
 /** Parses histories: one JSON object a line, as docs/reference/chaos-history.md describes them. */
 import { findUndecoded } from '../../base/decode-text.ts';
 import type { Problem } from '../../base/files/problem.ts';
+import { isObject } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { Fields, isObject } from './fields.ts';
+import { Fields } from './fields.ts';
 import { History, type Setting } from './history.ts';
 import { operationReaders } from './parse-operations.ts';
 import { sightingReaders } from './parse-sightings.ts';

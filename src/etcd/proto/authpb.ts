@@ -9,7 +9,6 @@ export const permission = message('Permission', {
 export type Permission = MessageOf<typeof permission>;
 
 export const userAddOptions = message('UserAddOptions', { noPassword: single(1, 'no_password', bool) });
-export type UserAddOptions = MessageOf<typeof userAddOptions>;
 
 export const user = message('User', {
   name: single(1, 'name', bytes),

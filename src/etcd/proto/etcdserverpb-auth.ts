@@ -31,7 +31,6 @@ export const internalAuthenticateRequest = message('InternalAuthenticateRequest'
   password,
   simpleToken: single(3, 'simple_token', string),
 });
-export type InternalAuthenticateRequest = MessageOf<typeof internalAuthenticateRequest>;
 
 export const authUserAddRequest = message('AuthUserAddRequest', {
   name,
@@ -42,9 +41,7 @@ export const authUserAddRequest = message('AuthUserAddRequest', {
 export type AuthUserAddRequest = MessageOf<typeof authUserAddRequest>;
 
 export const authUserGetRequest = message('AuthUserGetRequest', { name });
-export type AuthUserGetRequest = MessageOf<typeof authUserGetRequest>;
 export const authUserDeleteRequest = message('AuthUserDeleteRequest', { name });
-export type AuthUserDeleteRequest = MessageOf<typeof authUserDeleteRequest>;
 
 export const authUserChangePasswordRequest = message('AuthUserChangePasswordRequest', {
   name,
@@ -57,23 +54,18 @@ export const authUserGrantRoleRequest = message('AuthUserGrantRoleRequest', {
   user: single(1, 'user', string),
   role: single(2, 'role', string),
 });
-export type AuthUserGrantRoleRequest = MessageOf<typeof authUserGrantRoleRequest>;
 
 export const authUserRevokeRoleRequest = message('AuthUserRevokeRoleRequest', {
   name,
   role: single(2, 'role', string),
 });
-export type AuthUserRevokeRoleRequest = MessageOf<typeof authUserRevokeRoleRequest>;
 
 export const authUserListRequest = message('AuthUserListRequest', {});
 export const authRoleListRequest = message('AuthRoleListRequest', {});
 
 export const authRoleAddRequest = message('AuthRoleAddRequest', { name });
-export type AuthRoleAddRequest = MessageOf<typeof authRoleAddRequest>;
 export const authRoleGetRequest = message('AuthRoleGetRequest', { role: single(1, 'role', string) });
-export type AuthRoleGetRequest = MessageOf<typeof authRoleGetRequest>;
 export const authRoleDeleteRequest = message('AuthRoleDeleteRequest', { role: single(1, 'role', string) });
-export type AuthRoleDeleteRequest = MessageOf<typeof authRoleDeleteRequest>;
 
 export const authRoleGrantPermissionRequest = message('AuthRoleGrantPermissionRequest', {
   name,
@@ -95,18 +87,15 @@ export const authStatusResponse = message('AuthStatusResponse', {
   enabled: single(2, 'enabled', bool),
   authRevision: single(3, 'authRevision', uint53),
 });
-export type AuthStatusResponse = MessageOf<typeof authStatusResponse>;
 export const authenticateResponse = message('AuthenticateResponse', {
   header: headerField,
   token: single(2, 'token', string),
 });
-export type AuthenticateResponse = MessageOf<typeof authenticateResponse>;
 export const authUserAddResponse = message('AuthUserAddResponse', { header: headerField });
 export const authUserGetResponse = message('AuthUserGetResponse', {
   header: headerField,
   roles: repeated(2, 'roles', string),
 });
-export type AuthUserGetResponse = MessageOf<typeof authUserGetResponse>;
 export const authUserDeleteResponse = message('AuthUserDeleteResponse', { header: headerField });
 export const authUserChangePasswordResponse = message('AuthUserChangePasswordResponse', { header: headerField });
 export const authUserGrantRoleResponse = message('AuthUserGrantRoleResponse', { header: headerField });
@@ -116,17 +105,14 @@ export const authRoleGetResponse = message('AuthRoleGetResponse', {
   header: headerField,
   perm: repeated(2, 'perm', nested(permission)),
 });
-export type AuthRoleGetResponse = MessageOf<typeof authRoleGetResponse>;
 export const authRoleListResponse = message('AuthRoleListResponse', {
   header: headerField,
   roles: repeated(2, 'roles', string),
 });
-export type AuthRoleListResponse = MessageOf<typeof authRoleListResponse>;
 export const authUserListResponse = message('AuthUserListResponse', {
   header: headerField,
   users: repeated(2, 'users', string),
 });
-export type AuthUserListResponse = MessageOf<typeof authUserListResponse>;
 export const authRoleDeleteResponse = message('AuthRoleDeleteResponse', { header: headerField });
 export const authRoleGrantPermissionResponse = message('AuthRoleGrantPermissionResponse', { header: headerField });
 export const authRoleRevokePermissionResponse = message('AuthRoleRevokePermissionResponse', { header: headerField });

@@ -19,7 +19,6 @@ export const leaseGrantRequest = message('LeaseGrantRequest', {
   /** 0n lets the server choose. */
   id: single(2, 'ID', int64),
 });
-export type LeaseGrantRequest = MessageOf<typeof leaseGrantRequest>;
 
 export const leaseGrantResponse = message('LeaseGrantResponse', {
   header: headerField,
@@ -27,12 +26,9 @@ export const leaseGrantResponse = message('LeaseGrantResponse', {
   ttl: single(3, 'TTL', int53),
   error: single(4, 'error', string),
 });
-export type LeaseGrantResponse = MessageOf<typeof leaseGrantResponse>;
 
 export const leaseRevokeRequest = message('LeaseRevokeRequest', { id: single(1, 'ID', int64) });
-export type LeaseRevokeRequest = MessageOf<typeof leaseRevokeRequest>;
 export const leaseRevokeResponse = message('LeaseRevokeResponse', { header: headerField });
-export type LeaseRevokeResponse = MessageOf<typeof leaseRevokeResponse>;
 
 export const leaseCheckpoint = message('LeaseCheckpoint', {
   id: single(1, 'ID', int64),
@@ -82,4 +78,3 @@ export const leaseLeasesResponse = message('LeaseLeasesResponse', {
 });
 /** The tag of the field `leases`. */
 export const leaseStatusTag = 0x12;
-export type LeaseLeasesResponse = MessageOf<typeof leaseLeasesResponse>;

@@ -28,7 +28,6 @@ export const alarmRequest = message('AlarmRequest', {
   memberId: single(2, 'memberID', uint64),
   alarm: single(3, 'alarm', alarmField),
 });
-export type AlarmRequest = MessageOf<typeof alarmRequest>;
 
 export const alarmMember = message('AlarmMember', {
   memberId: single(1, 'memberID', uint64),
@@ -40,7 +39,6 @@ export const alarmResponse = message('AlarmResponse', {
   header: headerField,
   alarms: repeated(2, 'alarms', nested(alarmMember)),
 });
-export type AlarmResponse = MessageOf<typeof alarmResponse>;
 
 export const statusRequest = message('StatusRequest', {});
 
@@ -69,7 +67,6 @@ export type StatusResponse = MessageOf<typeof statusResponse>;
 export const hashRequest = message('HashRequest', {});
 
 export const hashResponse = message('HashResponse', { header: headerField, hash: single(2, 'hash', uint32) });
-export type HashResponse = MessageOf<typeof hashResponse>;
 
 export const hashKvRequest = message('HashKVRequest', { revision: single(1, 'revision', int53) });
 
@@ -84,7 +81,6 @@ export type HashKvResponse = MessageOf<typeof hashKvResponse>;
 
 export const defragmentRequest = message('DefragmentRequest', {});
 export const defragmentResponse = message('DefragmentResponse', { header: headerField });
-export type DefragmentResponse = MessageOf<typeof defragmentResponse>;
 
 export const snapshotRequest = message('SnapshotRequest', {});
 export const snapshotResponse = message('SnapshotResponse', {
@@ -93,12 +89,9 @@ export const snapshotResponse = message('SnapshotResponse', {
   blob: single(3, 'blob', bytes),
   version: single(4, 'version', string),
 });
-export type SnapshotResponse = MessageOf<typeof snapshotResponse>;
 
 export const moveLeaderRequest = message('MoveLeaderRequest', { targetId: single(1, 'targetID', uint64) });
-export type MoveLeaderRequest = MessageOf<typeof moveLeaderRequest>;
 export const moveLeaderResponse = message('MoveLeaderResponse', { header: headerField });
-export type MoveLeaderResponse = MessageOf<typeof moveLeaderResponse>;
 
 export const downgradeAction = { validate: 0, enable: 1, cancel: 2 } as const;
 
@@ -106,13 +99,10 @@ export const downgradeRequest = message('DowngradeRequest', {
   action: single(1, 'action', enumOf('VALIDATE', 'ENABLE', 'CANCEL')),
   version: single(2, 'version', string),
 });
-export type DowngradeRequest = MessageOf<typeof downgradeRequest>;
 export const downgradeResponse = message('DowngradeResponse', {
   header: headerField,
   version: single(2, 'version', string),
 });
-export type DowngradeResponse = MessageOf<typeof downgradeResponse>;
 
 /** The body of the entry field 9900. Only etcd's own downgrade tests propose it. */
 export const downgradeVersionTestRequest = message('DowngradeVersionTestRequest', { ver: single(1, 'ver', string) });
-export type DowngradeVersionTestRequest = MessageOf<typeof downgradeVersionTestRequest>;

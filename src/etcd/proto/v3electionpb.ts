@@ -22,7 +22,6 @@ export const campaignRequest = message('CampaignRequest', {
   lease: single(2, 'lease', int64),
   value: single(3, 'value', bytes),
 });
-export type CampaignRequest = MessageOf<typeof campaignRequest>;
 
 export const campaignResponse = message('CampaignResponse', {
   header: headerField,
@@ -31,20 +30,14 @@ export const campaignResponse = message('CampaignResponse', {
 export type CampaignResponse = MessageOf<typeof campaignResponse>;
 
 export const leaderRequest = message('LeaderRequest', { name: single(1, 'name', bytes) });
-export type LeaderRequest = MessageOf<typeof leaderRequest>;
 
 export const leaderResponse = message('LeaderResponse', {
   header: headerField,
   kv: optional(2, 'kv', nested(keyValue)),
 });
-export type LeaderResponse = MessageOf<typeof leaderResponse>;
 
 export const resignRequest = message('ResignRequest', { leader });
-export type ResignRequest = MessageOf<typeof resignRequest>;
 export const resignResponse = message('ResignResponse', { header: headerField });
-export type ResignResponse = MessageOf<typeof resignResponse>;
 
 export const proclaimRequest = message('ProclaimRequest', { leader, value: single(2, 'value', bytes) });
-export type ProclaimRequest = MessageOf<typeof proclaimRequest>;
 export const proclaimResponse = message('ProclaimResponse', { header: headerField });
-export type ProclaimResponse = MessageOf<typeof proclaimResponse>;

@@ -3,6 +3,7 @@
  * client's error, or null. Only requests that pass may be proposed.
  */
 
+import { latin1Of } from '../../base/byte-text.ts';
 import { sortInSteps } from '../../base/sort.ts';
 import { finish, type Work } from '../../base/work.ts';
 import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
@@ -15,7 +16,7 @@ import {
   sortTarget,
   type TxnRequest,
 } from '../../etcd/proto/etcdserverpb-kv.ts';
-import { KeyCover, keyString } from './key-cover.ts';
+import { KeyCover } from './key-cover.ts';
 
 const sortOrders: readonly number[] = Object.values(sortOrder);
 const sortTargets: readonly number[] = Object.values(sortTarget);
@@ -128,13 +129,13 @@ function* writesOf(ops: readonly RequestOp[], putKeys: string[]): Work<Writes | 
     let lastKept = '';
     let openFrom: string | null = null;
     if (op.type === 'put') {
-      const key = keyString(op.request.key);
+      const key = latin1Of(op.request.key);
       putKeys.push(key);
       writes.puts.push({ begin: key, end: `${key}\0` });
       if (op.request.ignoreValue || op.request.ignoreLease) lastKept = key;
     } else if (op.type === 'deleteRange') {
-      const begin = keyString(op.request.key);
-      const end = keyString(op.request.rangeEnd);
+      const begin = latin1Of(op.request.key);
+      const end = latin1Of(op.request.rangeEnd);
       writes.deletes.push({ begin, end: end === '' ? `${begin}\0` : end });
       if (end === '\0') openFrom = begin;
     } else if (op.type === 'txn') {

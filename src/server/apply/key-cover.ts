@@ -2,6 +2,7 @@
  * Counts how many ranges cover each of a set of keys. Adding a range, removing it and asking for a key each take logarithmic time (a Fenwick
  * tree of the differences between neighbours). Keys are strings with one character per byte.
  */
+import { bisect } from '../../base/bisect.ts';
 export class KeyCover {
   readonly #keys: readonly string[];
   readonly #tree: Int32Array;
@@ -31,18 +32,6 @@ export class KeyCover {
   }
 
   #countBefore(key: string): number {
-    let low = 0;
-    let high = this.#keys.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#keys[middle] as string) < key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return bisect(0, this.#keys.length, (at) => (this.#keys[at] as string) < key);
   }
-}
-
-/** Returns a key in the form that `KeyCover` takes. */
-export function keyString(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
 }

@@ -4,6 +4,7 @@
  */
 
 import { invariant } from '../../base/assert.ts';
+import { latin1Of } from '../../base/byte-text.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
 import { type RpcError, rpcErrors } from '../../etcd/grpc/status.ts';
@@ -31,7 +32,7 @@ import type { ReadMoment } from '../mvcc/store-types.ts';
 import type { WriteTxn } from '../mvcc/write-txn.ts';
 import { choosePath, type TxnPath } from './compare.ts';
 import { CountedReads } from './counted-reads.ts';
-import { KeyCover, keyString } from './key-cover.ts';
+import { KeyCover } from './key-cover.ts';
 import { packAll, readMany } from './long-range.ts';
 import { type RangeSource, readFew, revisionErrors } from './range.ts';
 
@@ -186,7 +187,7 @@ function refusalOf(
   const ops = opsOnPath(request, path, { position: 0 }, []);
   const deleted = keptKeys(ops);
   for (const op of ops) {
-    if (op.type === 'deleteRange') deleted?.add(keyString(op.request.key), endOf(op.request));
+    if (op.type === 'deleteRange') deleted?.add(latin1Of(op.request.key), endOf(op.request));
     else if (op.type === 'range') {
       const { revision } = op.request;
       if (revision > store.revision) return rpcErrors.futureRevision;
@@ -195,7 +196,7 @@ function refusalOf(
       const { key, lease, ignoreValue, ignoreLease } = op.request;
       if (ignoreValue || ignoreLease) {
         // etcd panics on every member if the transaction itself has deleted the key before.
-        const isGone = readKey(store, key) === null || deleted?.covers(keyString(key)) === true;
+        const isGone = readKey(store, key) === null || deleted?.covers(latin1Of(key)) === true;
         if (isGone) return rpcErrors.keyNotFound;
       }
       if (lease !== 0n && !leaseExists(lease)) return rpcErrors.leaseNotFound;
@@ -208,13 +209,13 @@ function refusalOf(
 function keptKeys(ops: readonly RequestOp[]): KeyCover | null {
   const keys: string[] = [];
   for (const op of ops)
-    if (op.type === 'put' && (op.request.ignoreValue || op.request.ignoreLease)) keys.push(keyString(op.request.key));
+    if (op.type === 'put' && (op.request.ignoreValue || op.request.ignoreLease)) keys.push(latin1Of(op.request.key));
   return keys.length === 0 ? null : new KeyCover(keys);
 }
 
 function endOf({ key, rangeEnd }: DeleteRangeRequest): string | null {
-  if (rangeEnd.length === 0) return `${keyString(key)}\0`;
-  return isOpenEnd(rangeEnd) ? null : keyString(rangeEnd);
+  if (rangeEnd.length === 0) return `${latin1Of(key)}\0`;
+  return isOpenEnd(rangeEnd) ? null : latin1Of(rangeEnd);
 }
 
 /** Appends the operations that will run to `ops`, and returns that. */

@@ -3,6 +3,7 @@
  * JSON.stringify. Both matter, because the JSON of members is part of replicated entries and must be identical everywhere, byte for byte.
  * Pure.
  */
+import { isSpace } from '../../etcd/proto/json-syntax.ts';
 
 /** Integers beyond 2^53 are bigint. All other numbers are number. */
 export type JsonValue =
@@ -137,10 +138,6 @@ class Parser {
     if (character === undefined) throw new JsonError('unexpected end of JSON input');
     throw new JsonError(`invalid character '${character}' ${where}`);
   }
-}
-
-function isSpace(code: number): boolean {
-  return code === 0x20 || code === 0x0a || code === 0x0d || code === 0x09;
 }
 
 /** Printable ASCII without <, > and &, which JSON.stringify prints like Go. Nearly all texts are like this. */

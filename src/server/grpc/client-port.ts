@@ -2,6 +2,8 @@
  * The client port: gRPC over HTTP/2 and plain HTTP/1.1 on the same socket, distinguished by the first bytes of a connection. Our own
  * implementation handles HTTP/2. Everything else goes to Node's HTTP server, which is loaded for the first connection that needs it.
  */
+
+import { once } from 'node:events';
 import type { Server as HttpServer } from 'node:http';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -47,8 +49,6 @@ export interface DrainLimits {
 export interface ClientPort {
   /** Listens on a TCP address. Rejects with the OS error. May be called for several addresses. */
   listen(host: string, port: number): Promise<AddressInfo>;
-  /** Listens on a Unix socket. */
-  listenUnix(path: string): Promise<void>;
   /** Serves a connection that was accepted elsewhere, such as a TLS socket after its handshake. */
   accept(duplex: Duplex): void;
   /** Returns the number of open connections of both kinds. */
@@ -131,30 +131,15 @@ class SniffingPort implements ClientPort {
   }
 
   async listen(host: string, port: number): Promise<AddressInfo> {
-    const server = await this.#startServer((server) => server.listen({ host, port, backlog: listenBacklog }));
+    const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => this.accept(socket));
+    await once(server.listen({ host, port, backlog: listenBacklog }), 'listening');
+    // Errors of accept(2), such as EMFILE, are temporary. The clients will try again.
+    server.on('error', () => {});
+    this.#servers.push(server);
     const address = server.address();
     if (address === null || typeof address === 'string')
       throw new Error(`no address after listening on ${host}:${port}`);
     return address;
-  }
-
-  async listenUnix(path: string): Promise<void> {
-    await this.#startServer((server) => server.listen({ path, backlog: listenBacklog }));
-  }
-
-  #startServer(listen: (server: Server) => void): Promise<Server> {
-    const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => this.accept(socket));
-    return new Promise((resolve, reject) => {
-      server.once('error', reject);
-      server.once('listening', () => {
-        server.off('error', reject);
-        // Errors of accept(2), such as EMFILE, are temporary. The clients will try again.
-        server.on('error', () => {});
-        this.#servers.push(server);
-        resolve(server);
-      });
-      listen(server);
-    });
   }
 
   accept(duplex: Duplex): void {

@@ -2,6 +2,8 @@
  * Records which keys are attached to which leases, in memory that the garbage collector does not scan. As strings, a million keys would
  * repeatedly delay other requests by 100 ms and more.
  */
+
+import { latin1Of } from '../../base/byte-text.ts';
 import type { Work } from '../../base/work.ts';
 import { PageTree } from '../mvcc/page-tree.ts';
 
@@ -150,20 +152,16 @@ class Reading {
   }
 
   isNew(key: Uint8Array): boolean {
-    return this.#new.size > 0 && this.#new.has(nameOf(key));
+    return this.#new.size > 0 && this.#new.has(latin1Of(key));
   }
 
   left(key: Uint8Array): void {
-    if (Buffer.compare(key, this.end) > 0 && !this.#new.delete(nameOf(key))) this.gone.push(new Uint8Array(key));
+    if (Buffer.compare(key, this.end) > 0 && !this.#new.delete(latin1Of(key))) this.gone.push(new Uint8Array(key));
   }
 
   joined(key: Uint8Array): void {
-    if (Buffer.compare(key, this.end) > 0) this.#new.add(nameOf(key));
+    if (Buffer.compare(key, this.end) > 0) this.#new.add(latin1Of(key));
   }
-}
-
-function nameOf(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }
 
 function numberIn(side: Uint8Array): number {

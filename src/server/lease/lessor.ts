@@ -6,7 +6,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 import type { Work } from '../../base/work.ts';
 import type { LeaseBook } from '../mvcc/store-types.ts';
 import type { Backend } from '../storage/backend/backend.ts';
-import { deleteLease, putLease, readLeases } from '../storage/schema/leases.ts';
+import { deleteLease, putLease, readLeases, type StoredLease } from '../storage/schema/leases.ts';
 import { LeaseKeys } from './lease-keys.ts';
 
 export type LeaseError = 'notFound' | 'exists' | 'ttlTooLarge';
@@ -14,22 +14,14 @@ export type LeaseError = 'notFound' | 'exists' | 'ttlTooLarge';
 /** The longest time to live in seconds: etcd's MaxLeaseTTL. */
 const ttlSecondsMax = 9_000_000_000;
 
-/** The time to live of a lease, in seconds. */
-export interface LeaseTerm {
-  readonly id: bigint;
-  readonly ttl: number;
-  /** The remaining time at the last checkpoint. 0 means that there was none, or that the lease was renewed since. */
-  readonly remainingTtl: number;
-}
-
 /** Is told of every change, while the entry that causes it is applied. */
 export interface LeaseListener {
-  granted(lease: LeaseTerm): void;
+  granted(lease: StoredLease): void;
   revoked(id: bigint): void;
-  checkpointed(lease: LeaseTerm): void;
+  checkpointed(lease: StoredLease): void;
 }
 
-interface Lease extends LeaseTerm {
+interface Lease extends StoredLease {
   remainingTtl: number;
   /** Identifies the lease in `LeaseKeys`. */
   readonly number: number;
@@ -65,11 +57,11 @@ export class Lessor implements LeaseBook {
     return this.#leases.has(id);
   }
 
-  find(id: bigint): LeaseTerm | null {
+  find(id: bigint): StoredLease | null {
     return this.#leases.get(id) ?? null;
   }
 
-  all(): readonly LeaseTerm[] {
+  all(): readonly StoredLease[] {
     return [...this.#leases.values()];
   }
 
@@ -93,7 +85,7 @@ export class Lessor implements LeaseBook {
     return this.#keys.nextOfAny(from);
   }
 
-  grant(id: bigint, ttlSeconds: number): Result<LeaseTerm, LeaseError> {
+  grant(id: bigint, ttlSeconds: number): Result<StoredLease, LeaseError> {
     if (id === 0n) return err('notFound');
     if (ttlSeconds > ttlSecondsMax) return err('ttlTooLarge');
     if (this.#leases.has(id)) return err('exists');
@@ -144,7 +136,7 @@ export class Lessor implements LeaseBook {
     return lease;
   }
 
-  #save({ id, ttl, remainingTtl }: LeaseTerm): void {
+  #save({ id, ttl, remainingTtl }: StoredLease): void {
     putLease(this.#backend, { id, ttl, remainingTtl });
   }
 }

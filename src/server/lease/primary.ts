@@ -7,7 +7,7 @@
  */
 import { sortInSteps } from '../../base/sort.ts';
 import type { Work } from '../../base/work.ts';
-import type { LeaseTerm } from './lessor.ts';
+import type { StoredLease } from '../storage/schema/leases.ts';
 import { TimeQueue } from './time-queue.ts';
 
 /** The most leases that are revoked in a second. */
@@ -68,7 +68,7 @@ export class PrimaryLessor {
    * are spread over time. Leases may be granted and revoked from now on, even before the work begins. Those that are granted get no
    * extension.
    */
-  promote(leases: readonly LeaseTerm[], nowMs: number, extensionMs: number): Work<void> {
+  promote(leases: readonly StoredLease[], nowMs: number, extensionMs: number): Work<void> {
     this.demote();
     this.#promoted = true;
     const revoked = new Set<bigint>();
@@ -77,7 +77,7 @@ export class PrimaryLessor {
   }
 
   *#takeOver(
-    leases: readonly LeaseTerm[],
+    leases: readonly StoredLease[],
     revoked: ReadonlySet<bigint>,
     nowMs: number,
     extensionMs: number,
@@ -88,7 +88,7 @@ export class PrimaryLessor {
     if (leases.length >= revocationsPerSecond) spread(ends, order);
     let count = 0;
     for (const place of order) {
-      const lease = leases[place] as LeaseTerm;
+      const lease = leases[place] as StoredLease;
       if (!revoked.has(lease.id)) this.#begin(lease, nowMs, ends[place] as number);
       if (++count % leasesAtOnce === 0) yield;
     }
@@ -104,7 +104,7 @@ export class PrimaryLessor {
     this.#checkpoints.clear();
   }
 
-  granted(lease: LeaseTerm, nowMs: number): void {
+  granted(lease: StoredLease, nowMs: number): void {
     if (this.#promoted) this.#begin(lease, nowMs, nowMs + lease.ttl * 1_000);
   }
 
@@ -116,7 +116,7 @@ export class PrimaryLessor {
   }
 
   /** Plans the next checkpoint of a lease, after one was applied. */
-  checkpointed(lease: LeaseTerm, nowMs: number): void {
+  checkpointed(lease: StoredLease, nowMs: number): void {
     if (this.#lives.has(lease.id)) this.#planCheckpoint(lease, nowMs);
   }
 
@@ -194,7 +194,7 @@ export class PrimaryLessor {
     return Array.from(order, (place) => ids[place] as bigint);
   }
 
-  #begin(lease: LeaseTerm, nowMs: number, expiryMs: number): void {
+  #begin(lease: StoredLease, nowMs: number, expiryMs: number): void {
     const life = { ttl: lease.ttl, expiryMs };
     this.#lives.set(lease.id, life);
     this.#ends.set(lease.id, expiryMs);
@@ -206,7 +206,7 @@ export class PrimaryLessor {
     this.#ends.set(id, expiryMs);
   }
 
-  #planCheckpoint(lease: LeaseTerm, nowMs: number): void {
+  #planCheckpoint(lease: StoredLease, nowMs: number): void {
     const { checkpointIntervalMs: interval } = this.#settings;
     if (interval === null || secondsLeft(lease) * 1_000 <= interval || this.#checkpoints.has(lease.id)) return;
     this.#checkpoints.set(lease.id, nowMs + interval);
@@ -225,6 +225,6 @@ function spread(ends: Float64Array, order: Uint32Array): void {
 }
 
 /** Returns the time that was left at the last checkpoint, or the full time. */
-function secondsLeft({ ttl, remainingTtl }: LeaseTerm): number {
+function secondsLeft({ ttl, remainingTtl }: StoredLease): number {
   return remainingTtl > 0 ? remainingTtl : ttl;
 }

@@ -14,21 +14,12 @@ import type { AlarmEntry, ApplyResponse } from '../apply/response.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import type { LeasedKeys } from '../auth/check-request.ts';
 import type { TokenProvider } from '../auth/token-provider.ts';
+import type { MemberRecord } from '../cluster/member.ts';
 import type { DowngradeInfo } from '../cluster/membership.ts';
 import type { KvStore } from '../mvcc/store.ts';
+import type { KvHash } from '../mvcc/store-types.ts';
 import type { BackendSnapshot } from '../storage/backend/backend.ts';
 import type { WatchableStore } from '../watch/watchable-store.ts';
-
-/** A member of the cluster as clients see it. */
-export interface ClusterMember {
-  readonly id: bigint;
-  /** Empty until the member has published itself. */
-  readonly name: string;
-  readonly peerUrls: readonly string[];
-  /** Empty until the member has published itself. */
-  readonly clientUrls: readonly string[];
-  readonly isLearner: boolean;
-}
 
 /** The checksum of the whole database, as Maintenance.Hash answers it. */
 export interface BackendHash {
@@ -38,12 +29,7 @@ export interface BackendHash {
 }
 
 /** The checksum of the key-values up to a revision, as Maintenance.HashKV and the corruption check compare it. */
-export interface KvHashReport {
-  readonly hash: number;
-  /** The revision hashed: what was asked for, or the current one. */
-  readonly hashRevision: number;
-  /** -1 until the first compaction. */
-  readonly compactRevision: number;
+export interface KvHashReport extends KvHash {
   /** The current revision. */
   readonly currentRevision: number;
 }
@@ -91,8 +77,8 @@ export interface LeaseApi {
 
 /** A new member, and all members including it. */
 export interface AddedMember {
-  readonly member: ClusterMember;
-  readonly members: readonly ClusterMember[];
+  readonly member: MemberRecord;
+  readonly members: readonly MemberRecord[];
 }
 
 export interface MemberApi {
@@ -155,7 +141,7 @@ export interface MemberApi {
   /** The store as watchers see it. */
   readonly watchable: WatchableStore;
   /** Returns the members in ascending order of their ids. */
-  members(): readonly ClusterMember[];
+  members(): readonly MemberRecord[];
   /** Returns a version such as "3.6.0", or null until the leader has decided one. */
   clusterVersion(): string | null;
   /** Returns the version of the database's schema, such as "3.6.0". It is empty until an entry was applied. */
@@ -179,21 +165,17 @@ export interface MemberApi {
    * be checked and sorted.
    */
   addMember(peerUrls: readonly string[], isLearner: boolean, caller?: Caller): Promise<Result<AddedMember, RpcError>>;
-  removeMember(id: bigint, caller?: Caller): Promise<Result<readonly ClusterMember[], RpcError>>;
+  removeMember(id: bigint, caller?: Caller): Promise<Result<readonly MemberRecord[], RpcError>>;
   updateMember(
     id: bigint,
     peerUrls: readonly string[],
     caller?: Caller,
-  ): Promise<Result<readonly ClusterMember[], RpcError>>;
+  ): Promise<Result<readonly MemberRecord[], RpcError>>;
   /**
    * Promotes a learner. If another member leads, that one is asked to do it, and gets the client's token. During an election, this waits for
    * the next leader, up to the time limit of a request.
    */
-  promoteMember(
-    id: bigint,
-    caller?: Caller,
-    token?: string | null,
-  ): Promise<Result<readonly ClusterMember[], RpcError>>;
+  promoteMember(id: bigint, caller?: Caller, token?: string | null): Promise<Result<readonly MemberRecord[], RpcError>>;
   /**
    * Hands over the lead, if this member has it. Resolves when the other member leads, or when the caller has given up. Without a caller, it
    * gives up after an election time-out.

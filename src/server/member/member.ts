@@ -13,12 +13,13 @@ import type { AlarmEntry, ApplyResponse } from '../apply/response.ts';
 import type { AuthStore } from '../auth/auth-store.ts';
 import { requireAdminWith } from '../auth/token-owner.ts';
 import type { TokenProvider } from '../auth/token-provider.ts';
+import type { MemberRecord } from '../cluster/member.ts';
 import type { DowngradeInfo, Membership } from '../cluster/membership.ts';
 import type { EtcdConfig } from '../config/config.ts';
 import type { KvStore } from '../mvcc/store.ts';
 import type { BackendSnapshot } from '../storage/backend/backend.ts';
 import type { WatchableStore } from '../watch/watchable-store.ts';
-import type { AddedMember, BackendHash, ClusterMember, DatabaseSize, KvHashReport, MemberApi } from './api.ts';
+import type { AddedMember, BackendHash, DatabaseSize, KvHashReport, MemberApi } from './api.ts';
 import type { ConsensusApi } from './consensus/api.ts';
 import { Consensus } from './consensus/consensus.ts';
 import type { ElectionTimer, RaftView } from './consensus/raft-view.ts';
@@ -240,7 +241,7 @@ export class LocalMember implements MemberApi {
     return this.membership.isLocalLearner();
   }
 
-  members(): readonly ClusterMember[] {
+  members(): readonly MemberRecord[] {
     return this.membership.members();
   }
 
@@ -249,7 +250,7 @@ export class LocalMember implements MemberApi {
   }
 
   /** As in etcd, the removal is in the database when it is reported. */
-  async removeMember(id: bigint, caller?: Caller): Promise<Result<readonly ClusterMember[], RpcError>> {
+  async removeMember(id: bigint, caller?: Caller): Promise<Result<readonly MemberRecord[], RpcError>> {
     const removed = await this.#consensus.reconfiguration.remove(id, caller);
     // The cluster has removed the member even if this one stops meanwhile.
     if (removed.ok) await this.#state.current.commit();
@@ -260,7 +261,7 @@ export class LocalMember implements MemberApi {
     id: bigint,
     peerUrls: readonly string[],
     caller?: Caller,
-  ): Promise<Result<readonly ClusterMember[], RpcError>> {
+  ): Promise<Result<readonly MemberRecord[], RpcError>> {
     return this.#consensus.reconfiguration.update(id, peerUrls, caller);
   }
 
@@ -268,7 +269,7 @@ export class LocalMember implements MemberApi {
     id: bigint,
     caller?: Caller,
     token?: string | null,
-  ): Promise<Result<readonly ClusterMember[], RpcError>> {
+  ): Promise<Result<readonly MemberRecord[], RpcError>> {
     return this.#consensus.promotions.promote(id, caller, token);
   }
 
@@ -276,7 +277,7 @@ export class LocalMember implements MemberApi {
    * Promotes a learner if this member leads. Otherwise the error is `notLeader`. `token` is that of another member's client, or empty.
    * `caller` is that member.
    */
-  async promoteHere(id: bigint, token: string, caller: Caller): Promise<Result<readonly ClusterMember[], RpcError>> {
+  async promoteHere(id: bigint, token: string, caller: Caller): Promise<Result<readonly MemberRecord[], RpcError>> {
     const refusal = requireAdminWith(token, this.auth, this.tokens);
     return refusal === null ? this.#consensus.reconfiguration.promote(id, caller) : err(refusal);
   }

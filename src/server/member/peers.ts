@@ -9,23 +9,24 @@ import type { LeaseTimeToLiveRequest } from '../../etcd/proto/etcdserverpb-lease
 import type { Message } from '../../etcd/proto/raftpb.ts';
 import type { FetchMembers } from '../cluster/bootstrap.ts';
 import type { VersionQuestions } from '../cluster/compatibility.ts';
+import type { MemberRecord } from '../cluster/member.ts';
 import type { ResolveHost } from '../cluster/url-equality.ts';
-import type { ClusterMember, KvHashReport, LeaseLife } from './api.ts';
+import type { KvHashReport, LeaseLife } from './api.ts';
 
 export interface Peers extends BootstrapPeers {
   /** Starts to carry Raft's messages for the member. Whoever created the peers closes them. */
   connect(): PeerLinks;
   /** Returns the `etcdserver` version of each member, in the same order, or null for one that does not answer. */
-  versions(members: readonly ClusterMember[]): Promise<readonly (string | null)[]>;
+  versions(members: readonly MemberRecord[]): Promise<readonly (string | null)[]>;
   /** Returns the hashes of those members that have peer URLs, in the same order. */
-  hashes(members: readonly ClusterMember[], question: HashQuestion): Promise<readonly PeerHash[]>;
+  hashes(members: readonly MemberRecord[], question: HashQuestion): Promise<readonly PeerHash[]>;
   /** Asks a leader to promote a learner, with the token of the client who wants that. It learns when the caller gives up. */
   promoteAt(
-    leader: ClusterMember,
+    leader: MemberRecord,
     id: bigint,
     token: string | null,
     caller: Caller,
-  ): Promise<Result<readonly ClusterMember[], RpcError>>;
+  ): Promise<Result<readonly MemberRecord[], RpcError>>;
   readonly leases: LeaderLeases;
 }
 
@@ -97,9 +98,9 @@ export type RemoteAnswer<T> =
 /** What only the leader knows about leases. */
 export interface LeaderLeases {
   /** Renews a lease. Resolves to its time to live in seconds. */
-  renew(leader: ClusterMember, id: bigint, timeoutMs: number): Promise<RemoteAnswer<number>>;
+  renew(leader: MemberRecord, id: bigint, timeoutMs: number): Promise<RemoteAnswer<number>>;
   timeToLive(
-    leader: ClusterMember,
+    leader: MemberRecord,
     request: LeaseTimeToLiveRequest,
     timeoutMs: number,
   ): Promise<RemoteAnswer<LeaseLife>>;

@@ -5,30 +5,20 @@
  */
 
 import type { Release } from '../../etcd/releases.ts';
-import { type DiskMetrics, diskMetrics, type SnapMetrics, snapMetrics } from './families/disk.ts';
-import { type GrpcProxyMetrics, grpcProxyMetrics } from './families/grpc-proxy.ts';
-import { type NetworkMetrics, networkMetrics } from './families/network.ts';
-import { type RequestMetrics, requestMetrics } from './families/requests.ts';
-import { type ServerMetrics, serverMetrics } from './families/server.ts';
-import { type LeaseMetrics, leaseMetrics, type MvccMetrics, mvccMetrics } from './families/state.ts';
-import { type V2StoreMetrics, v2StoreMetrics } from './families/unused.ts';
+import { diskMetrics, snapMetrics } from './families/disk.ts';
+import { grpcProxyMetrics } from './families/grpc-proxy.ts';
+import { networkMetrics } from './families/network.ts';
+import { requestMetrics } from './families/requests.ts';
+import { serverMetrics } from './families/server.ts';
+import { leaseMetrics, mvccMetrics } from './families/state.ts';
+import { v2StoreMetrics } from './families/unused.ts';
 import type { Registry } from './registry.ts';
 
-export interface EtcdMetrics {
-  readonly server: ServerMetrics;
-  /** Null in a release without them. */
-  readonly requests: RequestMetrics | null;
-  readonly disk: DiskMetrics;
-  readonly mvcc: MvccMetrics;
-  readonly network: NetworkMetrics;
-  readonly snap: SnapMetrics;
-  readonly lease: LeaseMetrics;
-  readonly v2Store: V2StoreMetrics;
-  readonly grpcProxy: GrpcProxyMetrics;
-}
+/** `requests` is null in a release without them. */
+export type EtcdMetrics = Readonly<ReturnType<typeof registerEtcdMetrics>>;
 
 /** Registers every etcd_* family. Call once per registry. */
-export function registerEtcdMetrics(registry: Registry, release: Release): EtcdMetrics {
+export function registerEtcdMetrics(registry: Registry, release: Release) {
   return {
     server: serverMetrics(registry),
     requests: release.timesRequests ? requestMetrics(registry) : null,

@@ -1,11 +1,5 @@
 /** The encoding of revisions as keys of the bucket `key`. They sort by their bytes. */
 
-/** The position of a change in history. `main` counts transactions, `sub` the changes within one. */
-export interface Revision {
-  readonly main: number;
-  readonly sub: number;
-}
-
 /**
  * The highest revision with which a restored cluster may begin. Revisions are numbers, and beyond 2^53 these are not exact: a change would
  * get the revision of the one before, and replace it in the database. The 2^52 revisions in between last for ever.

@@ -28,6 +28,7 @@ export interface KvHash {
   readonly hash: number;
   /** -1 before the first compaction. */
   readonly compactRevision: number;
+  /** The revision hashed: what was asked for, or the current one. */
   readonly hashRevision: number;
 }
 

@@ -1,4 +1,6 @@
 /** The listening side of the peer protocol: HTTP/1.1. TLS connections are accepted elsewhere and passed on. */
+
+import { once } from 'node:events';
 import http, { type IncomingMessage, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -18,8 +20,6 @@ export interface PeerPortOptions {
 export interface PeerPort {
   /** Resolves with the port that it listens on, which is chosen by the system for port 0. Rejects with the OS error. */
   listen(host: string, port: number): Promise<number>;
-  /** Listens on a unix socket. */
-  listenUnix(path: string): Promise<void>;
   /** Serves a connection that was accepted elsewhere. */
   accept(connection: Duplex): void;
   /** Stops listening and closes every connection. */
@@ -47,24 +47,14 @@ export function createPeerPort(options: PeerPortOptions): PeerPort {
     options.handler(request, response);
   });
   boundRequests(server);
-  const listen = (begin: () => void): Promise<void> =>
-    new Promise((resolve, reject) => {
-      server.once('error', reject);
-      server.once('listening', () => {
-        server.off('error', reject);
-        resolve();
-      });
-      begin();
-    });
   return {
     async listen(host, port) {
-      await listen(() => server.listen(port, host));
+      await once(server.listen(port, host), 'listening');
       return (server.address() as AddressInfo).port; // it is a TCP address, because a port was given
     },
     accept: (connection) => {
       server.emit('connection', connection);
     },
-    listenUnix: (path) => listen(() => server.listen(path)),
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());

@@ -6,6 +6,8 @@
  * - No answer from the cache is older than a write to its keys that this proxy has acknowledged.
  * - What happens behind the proxy's back, such as other writes and lost rights, shows after `ageMsMax` at the latest.
  */
+
+import { latin1Of } from '../../base/byte-text.ts';
 import type { Clock } from '../../base/ports.ts';
 import { ok } from '../../base/result.ts';
 import type { KeyRange } from '../../etcd/client/key-range.ts';
@@ -73,7 +75,7 @@ export class ReadCache {
   async #read(call: ProxiedCall, next: Forward): ReturnType<Forward> {
     const request = rangeRequest.decode(call.request);
     if (!request.serializable) return next(call);
-    const name = call.credentials.name + textOf(call.request);
+    const name = call.credentials.name + latin1Of(call.request);
     const askedMs = this.#clock.monotonicMs();
     const known = this.#entries.get(name);
     if (known !== undefined && askedMs - known.askedMs < ageMsMax) {
@@ -129,15 +131,11 @@ function writtenByTxn({ success, failure }: TxnRequestMessage): readonly Span[] 
 }
 
 function spanOf({ key, rangeEnd }: Pick<KeyRange, 'key'> & Partial<KeyRange>): Span {
-  const start = textOf(key);
-  const end = rangeEnd === undefined ? '' : textOf(rangeEnd);
+  const start = latin1Of(key);
+  const end = rangeEnd === undefined ? '' : latin1Of(rangeEnd);
   return { start, end: end === '\0' ? null : end || `${start}\0` };
 }
 
 function overlap(a: Span, b: Span): boolean {
   return (a.end === null || b.start < a.end) && (b.end === null || a.start < b.end);
-}
-
-function textOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
 }

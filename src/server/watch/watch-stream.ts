@@ -2,13 +2,15 @@
  * The watchers of one client's stream: their ids, and everything that the client is told about them (etcd server/etcdserver/api/v3rpc/
  * watch.go). The order of the responses is etcd's: a watcher is created before its first event, and nothing follows its end.
  */
+
+import { latin1Of } from '../../base/byte-text.ts';
 import type { Timer } from '../../base/ports.ts';
 import { type WatchCreateRequest, type WatchResponse, watchResponse } from '../../etcd/proto/etcdserverpb-watch.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 import { fragmentsOf } from './fragments.ts';
 import type { WatchableStore } from './watchable-store.ts';
 import { Cohort, type CohortStream, variantOf, type Wanted, type Watcher } from './watcher.ts';
-import { keyText, rangeName } from './watcher-group.ts';
+import { rangeName } from './watcher-group.ts';
 
 /** Where the responses go. */
 export interface WatchOutlet {
@@ -86,8 +88,8 @@ export class WatchStream implements CohortStream {
 
   /** Creates a watcher, or tells the client why that is not possible. */
   create(request: WatchCreateRequest): void {
-    const key = keyText(request.key) || smallestKey;
-    const rangeEnd = keyText(request.rangeEnd);
+    const key = latin1Of(request.key) || smallestKey;
+    const rangeEnd = latin1Of(request.rangeEnd);
     if (rangeEnd !== '' && rangeEnd !== smallestKey && key >= rangeEnd) {
       this.refuse('mvcc: watcher range is empty');
       return;

@@ -4,6 +4,8 @@
  *
  * Hot path: there is one `take` for each change of a key. Benchmark: bench/watch.ts.
  */
+
+import { latin1Of } from '../../base/byte-text.ts';
 import { keyOf } from '../../etcd/proto/mvccpb.ts';
 import type { RecordCursor } from '../mvcc/recent-records.ts';
 import type { KvStore } from '../mvcc/store.ts';
@@ -124,7 +126,7 @@ export class WatcherGroup {
   take(cursor: RecordCursor, store: KvStore, moment: ReadMoment): void {
     const record = cursor.bytes.subarray(cursor.start, cursor.end);
     const key = keyOf(record);
-    const found = this.#find(keyText(key));
+    const found = this.#find(latin1Of(key));
     if (found.length === 0) return;
     this.#taken++;
     const wantsPrevKv = found.some((range) => range.prevKvCohorts > 0);
@@ -191,11 +193,6 @@ export class WatcherGroup {
     }
     return range;
   }
-}
-
-/** Returns a key as text with one character per byte. Such texts are in the order of the keys. */
-export function keyText(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1');
 }
 
 /** Returns a text that no other range has. */

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from 'node:http2';
-import { connect as netConnect } from 'node:net';
+import { createServer, connect as netConnect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Duplex } from 'node:stream';
@@ -334,12 +334,14 @@ describe('where the client port listens', () => {
     grpc.addUnary('/t.T/Echo', (request, call) => call.respond(Buffer.from(request)));
     const port = createClientPort({ grpc, http1: null });
     const path = join(folder, 'localhost:1');
-    await port.listenUnix(path);
+    const server = createServer((socket) => port.accept(socket));
+    await once(server.listen(path), 'listening');
     const session = connect('http://localhost', { createConnection: () => netConnect(path) });
     sessions.push(session);
     expect((await send(session, { ':path': '/t.T/Echo' }, framed('x'))).body).toEqual(framed('x'));
     session.close();
     await port.close(1000);
+    server.close();
     rmSync(folder, { recursive: true });
   });
 

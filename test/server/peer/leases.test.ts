@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { nodeClock } from '../../../src/base/node-ports.ts';
 import { leaseInternalRequest, leaseKeepAliveRequest } from '../../../src/etcd/proto/etcdserverpb-lease.ts';
-import type { ClusterMember } from '../../../src/server/member/api.ts';
+import type { MemberRecord } from '../../../src/server/cluster/member.ts';
 import { answerRenewal, answerRenewals, answerTimeToLive } from '../../../src/server/peer/questions/lease-answers.ts';
 import { internalLeasesPath, leasesPath, PeerLeases } from '../../../src/server/peer/questions/leases.ts';
 import { renewalsPath } from '../../../src/server/peer/questions/renewal-batches.ts';
@@ -99,7 +99,7 @@ describe('a member that does not lead', () => {
 });
 
 describe('asking the leader', () => {
-  const leaderAt = (...peerUrls: readonly string[]): ClusterMember => ({
+  const leaderAt = (...peerUrls: readonly string[]): MemberRecord => ({
     id: 1n,
     name: 'leader',
     peerUrls,
@@ -136,7 +136,7 @@ describe('the renewals of one turn', () => {
   const found = (value: number) => ({ type: 'found', value });
   const renewer = (): ((...ids: bigint[]) => Promise<unknown[]>) => {
     const leases = new PeerLeases(requester, nodeClock);
-    const leader: ClusterMember = { id: 1n, name: 'a', peerUrls: [url], clientUrls: [], isLearner: false };
+    const leader: MemberRecord = { id: 1n, name: 'a', peerUrls: [url], clientUrls: [], isLearner: false };
     bench.lessor.grant(-9n, 90);
     return (...ids) => Promise.all(ids.map((id) => leases.renew(leader, id, 20_000)));
   };

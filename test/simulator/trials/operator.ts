@@ -2,7 +2,7 @@
 import type { Random } from '../../../src/base/ports.ts';
 import type { Result } from '../../../src/base/result.ts';
 import type { RpcError } from '../../../src/etcd/grpc/status.ts';
-import type { ClusterMember } from '../../../src/server/member/api.ts';
+import type { MemberRecord } from '../../../src/server/cluster/member.ts';
 import type { LocalMember } from '../../../src/server/member/member.ts';
 import type { Cluster } from '../cluster.ts';
 import { oneOf } from '../one-of.ts';
@@ -21,7 +21,7 @@ export const promptMs = 1_000;
 /** Something that operators do with a healthy cluster, which must be healthy again afterwards. */
 export type Task = () => Promise<void>;
 
-type Change = (member: LocalMember) => Promise<Result<readonly ClusterMember[], RpcError>>;
+type Change = (member: LocalMember) => Promise<Result<readonly MemberRecord[], RpcError>>;
 
 export abstract class Operator {
   protected readonly cluster: Cluster;

@@ -4,7 +4,7 @@
  */
 import type { Random } from '../../../src/base/ports.ts';
 import { rpcErrors } from '../../../src/etcd/grpc/status.ts';
-import type { ClusterMember } from '../../../src/server/member/api.ts';
+import type { MemberRecord } from '../../../src/server/cluster/member.ts';
 import type { Some } from '../choices.ts';
 import { readAt } from '../clients/checked-read.ts';
 import type { Cluster } from '../cluster.ts';
@@ -133,7 +133,7 @@ class OperatorsTrial extends Operator {
   }
 
   /** Asks for what no member may do with a learner: let it lead, or give its address to another one. */
-  async #refuseNonsense(learner: ClusterMember): Promise<void> {
+  async #refuseNonsense(learner: MemberRecord): Promise<void> {
     const leader = this.cluster.leader();
     const moved = await this.answer(leader, (member) => member.moveLeader(learner.id));
     this.expect(moved?.ok === false, () => 'a learner can be asked to lead');

@@ -1,6 +1,7 @@
 /** `etcdutl hashkv`: the hash of the history in a database file, which is the same on every member. */
 
 import { KvStore } from '../../../server/mvcc/store.ts';
+import type { KvHash } from '../../../server/mvcc/store-types.ts';
 import type { BackendReader } from '../../../server/storage/backend/backend.ts';
 import { readDatabaseFile } from '../../../server/storage/backend/read-file.ts';
 import { ReadOnlyBackend } from '../../../server/storage/backend/read-only.ts';
@@ -8,7 +9,7 @@ import { nodeDisk } from '../../../server/storage/node-disk.ts';
 import { exitCode, Failure } from '../cobra/failure.ts';
 import type { Call } from '../cobra/program.ts';
 import { fileFailure, lockLimitMs, whileUnchanged } from './files.ts';
-import { checkFormat, type FileHash, hashText } from './output.ts';
+import { checkFormat, hashText } from './output.ts';
 
 /** The texts of etcd for revisions that cannot be hashed. */
 const reasons = {
@@ -28,7 +29,7 @@ export async function hashKv({ parsed, host, release }: Call): Promise<void> {
   host.print(hashText(format, hash, release));
 }
 
-function hashOf(database: BackendReader, revision: number): FileHash {
+function hashOf(database: BackendReader, revision: number): KvHash {
   const backend = new ReadOnlyBackend(database);
   const store = new KvStore(backend);
   const restore = store.beginRestore(backend);

@@ -2,6 +2,7 @@
 
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { Release } from '../../../etcd/releases.ts';
+import type { KvHash } from '../../../server/mvcc/store-types.ts';
 import { exitCode, Failure } from '../cobra/failure.ts';
 import { tableText } from '../cobra/table.ts';
 
@@ -25,12 +26,6 @@ export interface SnapshotStatus {
   readonly version: string;
 }
 
-export interface FileHash {
-  readonly hash: number;
-  readonly hashRevision: number;
-  readonly compactRevision: number;
-}
-
 export function statusText(
   format: string,
   { hash, revision, keys, bytes, version }: SnapshotStatus,
@@ -45,7 +40,7 @@ export function statusText(
   ]);
 }
 
-export function hashText(format: string, { hash, hashRevision, compactRevision }: FileHash, release: Release): string {
+export function hashText(format: string, { hash, hashRevision, compactRevision }: KvHash, release: Release): string {
   return formatted(format, release, [
     { table: 'hash', json: 'hash', fields: 'Hash', value: hash },
     { table: 'hash revision', json: 'hashRevision', fields: 'Hash revision', value: hashRevision },

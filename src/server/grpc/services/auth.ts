@@ -7,25 +7,15 @@ import { invariant } from '../../../base/assert.ts';
 import type { Result } from '../../../base/result.ts';
 import type { RpcError } from '../../../etcd/grpc/status.ts';
 import {
-  authDisableResponse,
   authEnableResponse,
   authenticateResponse,
-  authRoleAddResponse,
-  authRoleDeleteResponse,
   authRoleGetResponse,
-  authRoleGrantPermissionResponse,
   authRoleListResponse,
-  authRoleRevokePermissionResponse,
   authStatusResponse,
   authUserAddRequest,
-  authUserAddResponse,
   authUserChangePasswordRequest,
-  authUserChangePasswordResponse,
-  authUserDeleteResponse,
   authUserGetResponse,
-  authUserGrantRoleResponse,
   authUserListResponse,
-  authUserRevokeRoleResponse,
 } from '../../../etcd/proto/etcdserverpb-auth.ts';
 import type { ResponseHeader } from '../../../etcd/proto/etcdserverpb-kv.ts';
 import type { MethodPath } from '../../../etcd/proto/methods.ts';
@@ -44,10 +34,6 @@ import { always, unaryAdder } from './unary.ts';
 /** Encodes the response to a question. */
 type EncodeAnswer = (answer: AuthAnswer, header: ResponseHeader) => Uint8Array;
 
-interface HeaderOnly {
-  encode(response: { readonly header: ResponseHeader }): Uint8Array;
-}
-
 export function registerAuth(
   server: MethodRegistry,
   member: MemberApi,
@@ -58,16 +44,18 @@ export function registerAuth(
   const addUnary = unaryAdder(server, admission);
   const headers = new ResponseHeaders(member);
   const header = () => headers.header(member.store.revision);
+  /** The responses to all changes have the same form. */
+  const headerOnly = () => authEnableResponse.encode({ header: header() });
 
   const propose = (call: UnaryCall, field: number, raw: Uint8Array, encode: (applied: ApplyResponse) => Uint8Array) =>
     admission.rights.propose(call, field, raw, (outcome) => {
       if (outcome.ok) call.respond(encode(outcome.value));
       else call.fail(outcome.error);
     });
-  const change = (path: MethodPath, field: number, response: HeaderOnly) =>
+  const change = (path: MethodPath, field: number) =>
     addUnary(path, {
       needsLatestUsers: always,
-      answer: (_request, call, raw) => propose(call, field, raw, () => response.encode({ header: header() })),
+      answer: (_request, call, raw) => propose(call, field, raw, headerOnly),
     });
   const ask = (path: MethodPath, field: number, encode: EncodeAnswer) =>
     addUnary(path, {
@@ -79,22 +67,14 @@ export function registerAuth(
         }),
     });
 
-  change('/etcdserverpb.Auth/AuthEnable', internalField.authEnable, authEnableResponse);
-  change('/etcdserverpb.Auth/AuthDisable', internalField.authDisable, authDisableResponse);
-  change('/etcdserverpb.Auth/UserDelete', internalField.authUserDelete, authUserDeleteResponse);
-  change('/etcdserverpb.Auth/UserGrantRole', internalField.authUserGrantRole, authUserGrantRoleResponse);
-  change('/etcdserverpb.Auth/UserRevokeRole', internalField.authUserRevokeRole, authUserRevokeRoleResponse);
-  change('/etcdserverpb.Auth/RoleDelete', internalField.authRoleDelete, authRoleDeleteResponse);
-  change(
-    '/etcdserverpb.Auth/RoleGrantPermission',
-    internalField.authRoleGrantPermission,
-    authRoleGrantPermissionResponse,
-  );
-  change(
-    '/etcdserverpb.Auth/RoleRevokePermission',
-    internalField.authRoleRevokePermission,
-    authRoleRevokePermissionResponse,
-  );
+  change('/etcdserverpb.Auth/AuthEnable', internalField.authEnable);
+  change('/etcdserverpb.Auth/AuthDisable', internalField.authDisable);
+  change('/etcdserverpb.Auth/UserDelete', internalField.authUserDelete);
+  change('/etcdserverpb.Auth/UserGrantRole', internalField.authUserGrantRole);
+  change('/etcdserverpb.Auth/UserRevokeRole', internalField.authUserRevokeRole);
+  change('/etcdserverpb.Auth/RoleDelete', internalField.authRoleDelete);
+  change('/etcdserverpb.Auth/RoleGrantPermission', internalField.authRoleGrantPermission);
+  change('/etcdserverpb.Auth/RoleRevokePermission', internalField.authRoleRevokePermission);
 
   // etcd asks through the log. But members before 3.4.31 do not know such entries, and exit when they apply one, again at each start.
   const answerStatus = (call: UnaryCall, refusal: RpcError | null): void => {
@@ -124,8 +104,7 @@ export function registerAuth(
   addUnary('/etcdserverpb.Auth/RoleAdd', {
     needsLatestUsers: always,
     refuse: (_call, { name }) => refuseLongName(name),
-    answer: (_request, call, raw) =>
-      propose(call, internalField.authRoleAdd, raw, () => authRoleAddResponse.encode({ header: header() })),
+    answer: (_request, call, raw) => propose(call, internalField.authRoleAdd, raw, headerOnly),
   });
 
   const withHash = (call: UnaryCall, password: string, then: (hashedPassword: string) => void): void =>
@@ -139,7 +118,7 @@ export function registerAuth(
     answer: (request, call) => {
       const add = (hashedPassword: string): void => {
         const raw = authUserAddRequest.encode({ ...request, password: '', hashedPassword });
-        propose(call, internalField.authUserAdd, raw, () => authUserAddResponse.encode({ header: header() }));
+        propose(call, internalField.authUserAdd, raw, headerOnly);
       };
       if (request.options?.noPassword === true) add('');
       else withHash(call, request.password, add);
@@ -148,10 +127,9 @@ export function registerAuth(
   addUnary('/etcdserverpb.Auth/UserChangePassword', {
     needsLatestUsers: always,
     answer: (request, call) => {
-      const encode = () => authUserChangePasswordResponse.encode({ header: header() });
       const change = (hashedPassword: string): void => {
         const raw = authUserChangePasswordRequest.encode({ ...request, password: '', hashedPassword });
-        propose(call, internalField.authUserChangePassword, raw, encode);
+        propose(call, internalField.authUserChangePassword, raw, headerOnly);
       };
       if (request.password === '') change(request.hashedPassword);
       else withHash(call, request.password, change);

@@ -8,8 +8,9 @@ import {
   memberRemoveResponse,
   memberUpdateResponse,
 } from '../../../etcd/proto/etcdserverpb-cluster.ts';
+import type { MemberRecord } from '../../cluster/member.ts';
 import { parsePeerUrls } from '../../cluster/peer-urls.ts';
-import type { ClusterMember, MemberApi } from '../../member/api.ts';
+import type { MemberApi } from '../../member/api.ts';
 import type { UnaryCall } from '../unary-call.ts';
 import { Admission } from './admission.ts';
 import { tokenOf } from './caller-rights.ts';
@@ -42,9 +43,9 @@ export function registerCluster(server: MethodRegistry, member: MemberApi, admis
   });
   const answerMembers = (
     call: UnaryCall,
-    change: Promise<Result<readonly ClusterMember[], RpcError>>,
+    change: Promise<Result<readonly MemberRecord[], RpcError>>,
     response: {
-      encode(message: { header: ReturnType<ResponseHeaders['header']>; members: ClusterMember[] }): Uint8Array;
+      encode(message: { header: ReturnType<ResponseHeaders['header']>; members: MemberRecord[] }): Uint8Array;
     },
   ): void => {
     void change.then((outcome) => {

@@ -1,3 +1,4 @@
+/** v3lockpb.Lock. `src/server/concurrency` does the work. */
 import { lock } from '../../concurrency/lock.ts';
 import type { LocalServices } from '../local-services.ts';
 import type { Admission } from './admission.ts';

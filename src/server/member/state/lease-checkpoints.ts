@@ -8,8 +8,8 @@ import type { RpcError } from '../../../etcd/grpc/status.ts';
 import { leaseCheckpointRequest } from '../../../etcd/proto/etcdserverpb-lease.ts';
 import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import type { ApplyResponse } from '../../apply/response.ts';
-import type { LeaseTerm } from '../../lease/lessor.ts';
 import type { PrimaryLessor } from '../../lease/primary.ts';
+import type { StoredLease } from '../../storage/schema/leases.ts';
 import type { Leadership } from '../consensus/leadership.ts';
 import type { Environment } from '../ports.ts';
 import type { ClientRequests } from './client-requests.ts';
@@ -55,7 +55,7 @@ export class LeaseCheckpoints {
    * Marks all long leases as in doubt. If databases do not store checkpoints, a member that has started since does not know them, while
    * others still use them.
    */
-  promoted(leases: readonly LeaseTerm[]): void {
+  promoted(leases: readonly StoredLease[]): void {
     const intervalMs = this.#intervalMs;
     if (intervalMs === null) return;
     for (const { id, ttl } of leases) if (ttl * 1_000 > intervalMs) this.#inDoubt.add(id);
@@ -66,7 +66,7 @@ export class LeaseCheckpoints {
   }
 
   /** Returns whether a later leader may use a checkpoint of this lease. */
-  mayCount({ id, remainingTtl }: LeaseTerm): boolean {
+  mayCount({ id, remainingTtl }: StoredLease): boolean {
     return remainingTtl > 0 || this.#inFlight.has(id) || this.#inDoubt.has(id);
   }
 

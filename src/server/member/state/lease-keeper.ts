@@ -16,8 +16,9 @@ import { PackedField } from '../../../etcd/proto/packed-field.ts';
 import { internalField } from '../../../etcd/proto/raft-internal.ts';
 import type { LeasedKeys } from '../../auth/check-request.ts';
 import { formatId } from '../../cluster/ids.ts';
-import type { LeaseTerm, Lessor } from '../../lease/lessor.ts';
+import type { Lessor } from '../../lease/lessor.ts';
 import { PrimaryLessor, revocationsPerSecond } from '../../lease/primary.ts';
+import type { StoredLease } from '../../storage/schema/leases.ts';
 import type { LeaseLife } from '../api.ts';
 import type { Leadership } from '../consensus/leadership.ts';
 import type { Environment } from '../ports.ts';
@@ -333,7 +334,7 @@ export class LeaseKeeper {
   #listen(lessor: Lessor): void {
     const counters = this.#environment.metrics.leases;
     lessor.listener = {
-      granted: (lease: LeaseTerm) => {
+      granted: (lease: StoredLease) => {
         counters.granted.inc();
         counters.grantedSeconds.observe(lease.ttl);
         this.#primary.granted(lease, this.#now());

@@ -7,11 +7,12 @@ import { err, ok, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors } from '../../../etcd/grpc/status.ts';
 import type { LeaseTimeToLiveRequest } from '../../../etcd/proto/etcdserverpb-lease.ts';
 import type { LeasedKeys } from '../../auth/check-request.ts';
+import type { MemberRecord } from '../../cluster/member.ts';
 import type { EtcdConfig } from '../../config/config.ts';
 import { gateEnabled } from '../../config/feature-gates.ts';
 import type { Lessor } from '../../lease/lessor.ts';
 import { checkpointIntervalMs } from '../../lease/primary.ts';
-import type { ClusterMember, LeaseApi, LeaseLife } from '../api.ts';
+import type { LeaseApi, LeaseLife } from '../api.ts';
 import type { ConsensusApi } from '../consensus/api.ts';
 import { type ConfirmedConsensus, Leadership } from '../consensus/leadership.ts';
 import type { RequestIds } from '../consensus/request-id.ts';
@@ -50,7 +51,7 @@ export interface LeasePorts extends AppliedWaitPorts {
   readonly consensus: ConfirmedConsensus &
     Pick<ConsensusApi, 'committedIndex' | 'entriesFrom'> & { readonly requestIds: Pick<RequestIds, 'nextId'> };
   readonly requests: Pick<ClientRequests, 'proposeAsLeader'>;
-  readonly membership: { members(): readonly ClusterMember[] };
+  readonly membership: { members(): readonly MemberRecord[] };
   readonly atLeader: LeaderLeases;
   readonly slices: Pick<Slices, 'run'>;
 }
@@ -138,7 +139,7 @@ export class Leases implements LeaseApi {
     const deadlineMs = this.#deadlineMs();
     const elsewhere = (): void => {
       const here = (tell: (answer: LeaseAnswer<number>) => void): void => this.keeper.renew(id, tell);
-      const there = (leader: ClusterMember, timeoutMs: number) => this.#ports.atLeader.renew(leader, id, timeoutMs);
+      const there = (leader: MemberRecord, timeoutMs: number) => this.#ports.atLeader.renew(leader, id, timeoutMs);
       void this.#ask(here, there, isWanted, deadlineMs).then(done);
     };
     if (!this.#isLeader()) {
@@ -165,7 +166,7 @@ export class Leases implements LeaseApi {
       return;
     }
     const here = (tell: (answer: LeaseAnswer<LeaseLife>) => void): void => this.keeper.timeToLive(request, tell);
-    const there = (leader: ClusterMember, timeoutMs: number) =>
+    const there = (leader: MemberRecord, timeoutMs: number) =>
       this.#ports.atLeader.timeToLive(leader, request, timeoutMs);
     void this.#ask(here, there, isWanted, this.#deadlineMs()).then(done);
   }
@@ -182,7 +183,7 @@ export class Leases implements LeaseApi {
    */
   async #ask<T>(
     here: (tell: (answer: LeaseAnswer<T>) => void) => void,
-    there: (leader: ClusterMember, timeoutMs: number) => Promise<RemoteAnswer<T>>,
+    there: (leader: MemberRecord, timeoutMs: number) => Promise<RemoteAnswer<T>>,
     isWanted: () => boolean,
     deadlineMs: number,
   ): Promise<Result<T | null, RpcError>> {
@@ -218,7 +219,7 @@ export class Leases implements LeaseApi {
     return consensus.leaderId() === consensus.memberId;
   }
 
-  #leader(): ClusterMember | null {
+  #leader(): MemberRecord | null {
     const id = this.#ports.consensus.leaderId();
     return this.#ports.membership.members().find((member) => member.id === id) ?? null;
   }

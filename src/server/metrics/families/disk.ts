@@ -57,8 +57,6 @@ export function diskMetrics(registry: Registry) {
   };
 }
 
-export type DiskMetrics = ReturnType<typeof diskMetrics>;
-
 /** Snapshot files. */
 export function snapMetrics(registry: Registry) {
   return {
@@ -89,5 +87,3 @@ export function snapMetrics(registry: Registry) {
     ),
   };
 }
-
-export type SnapMetrics = ReturnType<typeof snapMetrics>;

@@ -15,5 +15,3 @@ export function grpcProxyMetrics(registry: Registry) {
     watchersCoalescingTotal: gauge('watchers_coalescing', "watchers that share another one's watch on the cluster."),
   };
 }
-
-export type GrpcProxyMetrics = ReturnType<typeof grpcProxyMetrics>;

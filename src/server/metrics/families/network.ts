@@ -101,5 +101,3 @@ export function networkMetrics(registry: Registry) {
     ),
   };
 }
-
-export type NetworkMetrics = ReturnType<typeof networkMetrics>;

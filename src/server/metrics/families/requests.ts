@@ -22,5 +22,3 @@ export function requestMetrics(registry: Registry) {
     bounds,
   );
 }
-
-export type RequestMetrics = ReturnType<typeof requestMetrics>;

@@ -134,5 +134,3 @@ export function serverMetrics(registry: Registry) {
     ),
   };
 }
-
-export type ServerMetrics = ReturnType<typeof serverMetrics>;

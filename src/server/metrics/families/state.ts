@@ -86,8 +86,6 @@ export function mvccMetrics(registry: Registry) {
   };
 }
 
-export type MvccMetrics = ReturnType<typeof mvccMetrics>;
-
 /** Leases. */
 export function leaseMetrics(registry: Registry) {
   return {
@@ -110,5 +108,3 @@ export function leaseMetrics(registry: Registry) {
     ),
   };
 }
-
-export type LeaseMetrics = ReturnType<typeof leaseMetrics>;

@@ -19,5 +19,3 @@ export function v2StoreMetrics(registry: Registry) {
   for (const action of ['create', 'set']) metrics.writesTotal.labels(action);
   return metrics;
 }
-
-export type V2StoreMetrics = ReturnType<typeof v2StoreMetrics>;

@@ -2,7 +2,8 @@
 import { err, ok, type Result } from '../../../base/result.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { JsonError, type JsonValue, parseJson } from '../../cluster/json.ts';
-import type { ClusterMember, KvHashReport } from '../../member/api.ts';
+import type { MemberRecord } from '../../cluster/member.ts';
+import type { KvHashReport } from '../../member/api.ts';
 import type { HashQuestion, PeerHash, PeerHashError } from '../../member/peers.ts';
 import type { StructuredLogger } from '../logger.ts';
 import type { Requester } from '../requester.ts';
@@ -11,7 +12,7 @@ import { askPeer, type PeerAnswer } from './ask.ts';
 /** Returns the answer of each member, in the same order. As in etcd, the members are asked one after another. Never rejects. */
 export async function fetchHashes(
   requester: Requester,
-  members: readonly ClusterMember[],
+  members: readonly MemberRecord[],
   question: HashQuestion,
   logger: StructuredLogger,
 ): Promise<readonly PeerHash[]> {

@@ -10,7 +10,7 @@ import {
   leaseKeepAliveResponse,
 } from '../../../etcd/proto/etcdserverpb-lease.ts';
 import { decodeLeaseInternal } from '../../../etcd/proto/lease-life.ts';
-import type { ClusterMember } from '../../member/api.ts';
+import type { MemberRecord } from '../../cluster/member.ts';
 import type { LeaderLeases, RemoteAnswer } from '../../member/peers.ts';
 import type { Requester } from '../requester.ts';
 import { askPeer } from './ask.ts';
@@ -45,7 +45,7 @@ export class PeerLeases implements LeaderLeases {
     this.#clock = clock;
   }
 
-  async renew(leader: ClusterMember, id: bigint, timeoutMs: number): Promise<RemoteAnswer<number>> {
+  async renew(leader: MemberRecord, id: bigint, timeoutMs: number): Promise<RemoteAnswer<number>> {
     const deadlineMs = this.#clock.monotonicMs() + timeoutMs;
     const ttl = await this.#batches.renew(leader, id, timeoutMs);
     if (ttl > 0) return { type: 'found', value: ttl };
@@ -57,7 +57,7 @@ export class PeerLeases implements LeaderLeases {
   }
 
   timeToLive(
-    leader: ClusterMember,
+    leader: MemberRecord,
     request: Parameters<LeaderLeases['timeToLive']>[1],
     timeoutMs: number,
   ): ReturnType<LeaderLeases['timeToLive']> {
@@ -72,7 +72,7 @@ export class PeerLeases implements LeaderLeases {
 
   /** `read` returns null if the answer belongs to another question. */
   async #ask<T>(
-    leader: ClusterMember,
+    leader: MemberRecord,
     path: string,
     body: Uint8Array,
     timeoutMs: number,

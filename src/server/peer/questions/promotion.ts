@@ -5,8 +5,7 @@ import { err, ok, type Result } from '../../../base/result.ts';
 import { type RpcError, rpcErrors, statusCode } from '../../../etcd/grpc/status.ts';
 import { formatId } from '../../cluster/ids.ts';
 import { JsonError } from '../../cluster/json.ts';
-import { membersJson, parseMembers } from '../../cluster/member.ts';
-import type { ClusterMember } from '../../member/api.ts';
+import { type MemberRecord, membersJson, parseMembers } from '../../cluster/member.ts';
 import type { LocalMember } from '../../member/member.ts';
 import { allowMethod, answerError, headerOf } from '../http-answers.ts';
 import type { Requester } from '../requester.ts';
@@ -60,11 +59,11 @@ export function answerPromotion(
  */
 export async function promoteAt(
   requester: Requester,
-  leader: ClusterMember,
+  leader: MemberRecord,
   id: bigint,
   token: string | null,
   caller: Caller,
-): Promise<Result<readonly ClusterMember[], RpcError>> {
+): Promise<Result<readonly MemberRecord[], RpcError>> {
   const headers = token === null ? {} : { Authorization: token };
   const over = new AbortController();
   const { signal } = over;

@@ -6,7 +6,8 @@
  * alone, which also covers real members and all failures. The request has the ids, and the answer the seconds of each lease or 0, as 64-bit
  * big-endian integers.
  */
-import type { ClusterMember } from '../../member/api.ts';
+
+import type { MemberRecord } from '../../cluster/member.ts';
 import type { RemoteAnswer } from '../../member/peers.ts';
 import type { LeaseKeeper } from '../../member/state/lease-keeper.ts';
 
@@ -16,7 +17,7 @@ const renewalBytes = 8;
 const renewalsMax = 4096;
 
 interface Batch {
-  readonly leader: ClusterMember;
+  readonly leader: MemberRecord;
   readonly ids: bigint[];
   /** The shortest of its renewals. */
   timeoutMs: number;
@@ -24,7 +25,7 @@ interface Batch {
   readonly answer: Promise<Buffer | null>;
 }
 
-type Post = (leader: ClusterMember, body: Uint8Array, timeoutMs: number) => Promise<RemoteAnswer<Buffer>>;
+type Post = (leader: MemberRecord, body: Uint8Array, timeoutMs: number) => Promise<RemoteAnswer<Buffer>>;
 
 export class RenewalBatches {
   readonly #post: Post;
@@ -40,7 +41,7 @@ export class RenewalBatches {
   }
 
   /** Resolves to the seconds that the leader has given the lease, or to 0 if the caller has to ask for it alone. */
-  async renew(leader: ClusterMember, id: bigint, timeoutMs: number): Promise<number> {
+  async renew(leader: MemberRecord, id: bigint, timeoutMs: number): Promise<number> {
     if (leader.id === this.#unableId) return 0;
     const open = this.#open;
     const batch =
@@ -50,7 +51,7 @@ export class RenewalBatches {
     return Number((await batch.answer)?.readBigInt64BE(place * renewalBytes) ?? 0);
   }
 
-  #begin(leader: ClusterMember, timeoutMs: number): Batch {
+  #begin(leader: MemberRecord, timeoutMs: number): Batch {
     const turn = new Promise<void>((done) => this.#schedule(done));
     const batch: Batch = { leader, ids: [], timeoutMs, answer: turn.then(() => this.#send(batch)) };
     this.#open = batch;

@@ -4,7 +4,7 @@ import { goQuote } from '../../../base/go/quote.ts';
 import { parseObject } from '../../../base/json-check.ts';
 import type { VersionQuestions } from '../../cluster/compatibility.ts';
 import { formatId } from '../../cluster/ids.ts';
-import type { ClusterMember } from '../../member/api.ts';
+import type { MemberRecord } from '../../cluster/member.ts';
 import type { StructuredLogger } from '../logger.ts';
 import type { Requester } from '../requester.ts';
 import { askPeer } from './ask.ts';
@@ -17,7 +17,7 @@ const joinerTimeoutMs = 7_000;
 /** Returns the `etcdserver` version of each member in the same order, or null. Never rejects. */
 export function fetchVersions(
   requester: Requester,
-  members: readonly ClusterMember[],
+  members: readonly MemberRecord[],
   logger: StructuredLogger,
 ): Promise<readonly (string | null)[]> {
   return Promise.all(members.map((member) => fetchVersion(requester, member, logger)));
@@ -25,7 +25,7 @@ export function fetchVersions(
 
 async function fetchVersion(
   requester: Requester,
-  member: ClusterMember,
+  member: MemberRecord,
   logger: StructuredLogger,
 ): Promise<string | null> {
   const remote = { 'remote-member-id': formatId(member.id) };
@@ -48,7 +48,7 @@ async function fetchVersion(
 
 /** Returns the questions of a joining member. Each tries the URLs of a member one after another. */
 export function joinerQuestions(requester: Requester, logger: Pick<StructuredLogger, 'warn'>): VersionQuestions {
-  const ask = async (member: ClusterMember, path: string): Promise<string | null> => {
+  const ask = async (member: MemberRecord, path: string): Promise<string | null> => {
     for (const url of member.peerUrls) {
       const answer = await askPeer(requester, {
         method: 'GET',

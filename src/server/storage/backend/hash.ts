@@ -2,6 +2,8 @@
  * Computes etcd's Maintenance.Hash: the CRC-32C over the name, keys and values of every bucket, in order. It leaves out the keys of `meta`
  * that may differ between members with equal content (etcd server/storage/schema/bucket.go, DefaultIgnores).
  */
+
+import { latin1Of } from '../../../base/byte-text.ts';
 import { crc32c } from '../../../base/crc32c.ts';
 import type { ReadTx } from '../bolt/read-tx.ts';
 
@@ -13,10 +15,10 @@ export async function hashDatabase(tx: ReadTx): Promise<number> {
   let crc = 0;
   for (const name of await namesOf(tx)) {
     const bucket = await tx.bucket(name);
-    const isMeta = latin1(name) === 'meta';
+    const isMeta = latin1Of(name) === 'meta';
     crc = crc32c(crc, name);
     await bucket?.scan(all, (key, value) => {
-      if (!isMeta || !ignoredInMeta.has(latin1(key))) crc = crc32c(crc32c(crc, key), value);
+      if (!isMeta || !ignoredInMeta.has(latin1Of(key))) crc = crc32c(crc32c(crc, key), value);
       return true;
     });
   }
@@ -31,8 +33,4 @@ export async function namesOf(tx: ReadTx): Promise<Uint8Array[]> {
     return true;
   });
   return names;
-}
-
-function latin1(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
 }

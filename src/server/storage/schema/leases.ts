@@ -13,7 +13,7 @@ export const leaseMessage = message('Lease', {
 export interface StoredLease {
   readonly id: bigint;
   readonly ttl: number;
-  /** The remaining time at the last checkpoint, or 0 if there was none. */
+  /** The remaining time at the last checkpoint. 0 means that there was none, or that the lease was renewed since. */
   readonly remainingTtl: number;
 }
 

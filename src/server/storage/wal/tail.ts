@@ -5,8 +5,9 @@
  */
 import { dirname, join } from 'node:path';
 import type { Disk, DiskFile } from '../../../base/ports.ts';
-import { keepBroken } from './repair.ts';
 import type { LogEnd, LogSource } from './scan.ts';
+
+const copyBytes = 1024 * 1024;
 
 interface Read {
   readonly position: number;
@@ -85,5 +86,30 @@ export class LogTail implements LogSource {
       for (let at = Math.min(end - position, bytes.length); at > 0; at--) if (bytes[at - 1] !== 0) return position + at;
     }
     return 0;
+  }
+}
+
+/** Keeps the torn segment at `path` as evidence in `path`.broken (etcd server/storage/wal/repair.go). An older copy is replaced. */
+async function keepBroken(disk: Disk, path: string, file: DiskFile): Promise<void> {
+  const broken = `${path}.broken`;
+  if (await disk.exists(broken)) await disk.remove(broken);
+  const copy = await disk.open(broken, 'create');
+  try {
+    await copyTo(file, copy);
+    await copy.sync();
+  } finally {
+    await copy.close();
+  }
+}
+
+/** Copies a file. Chunks of zeros become holes, because most of a segment was never written. */
+async function copyTo(from: DiskFile, to: DiskFile): Promise<void> {
+  const size = await from.size();
+  await to.truncate(size);
+  const buffer = Buffer.alloc(copyBytes);
+  for (let at = 0; at < size; at += copyBytes) {
+    const count = await from.read(buffer, at);
+    const chunk = buffer.subarray(0, count);
+    if (chunk.some((octet) => octet !== 0)) await to.writev([chunk], at);
   }
 }
