@@ -9,6 +9,7 @@ import type { Readable } from 'node:stream';
 import { extraCaVariable, extraCaVariableAside } from '../base/extra-ca-variable.ts';
 import { closedDebuggerFlags } from '../base/launch/debugger.ts';
 import { findNode } from '../base/launch/node.ts';
+import { isPacked } from '../base/own-files.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { ResetRequest } from '../run/reset.ts';
 import { ClusterError } from './api.ts';
@@ -58,11 +59,9 @@ export class HostProcess {
   /** Only `takeHost` calls this. */
   constructor(program: HostProgram, kind: string, { [extraCaVariable]: extraCa, ...environment }: NodeJS.ProcessEnv) {
     this.kind = kind;
-    const node = findNode(process.env['PATH'] ?? '');
-    if (node === null)
-      throw new ClusterError('not-ready', 'under Bun and Deno, clusters need Node: put it on the PATH');
-    const flags = closedDebuggerFlags([environment['NODE_OPTIONS'] ?? '']);
-    const child = spawn(node, [...flags, join(__dirname, `${program}.js`)], {
+    const { file, words, argv0 } = hostCommand(program, environment);
+    const child = spawn(file, words, {
+      argv0,
       env: extraCa === undefined ? environment : { ...environment, [extraCaVariableAside]: extraCa },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
@@ -172,6 +171,15 @@ export class HostProcess {
     this.#child.channel?.[verb]?.(); // that of Bun follows its process
     (this.#child.stderr as Socket | null)?.[verb](); // a pipe, which has these methods in Bun too
   }
+}
+
+/** Returns how to start a host. The single executable chooses its program by `argv0`. */
+function hostCommand(program: HostProgram, env: NodeJS.ProcessEnv): { file: string; words: string[]; argv0: string } {
+  if (isPacked()) return { file: process.execPath, words: [], argv0: `clusterctl-${program}` };
+  const node = findNode(process.env['PATH'] ?? '');
+  if (node === null) throw new ClusterError('not-ready', 'under Bun and Deno, clusters need Node: put it on the PATH');
+  const flags = closedDebuggerFlags([env['NODE_OPTIONS'] ?? '']);
+  return { file: node, words: [...flags, join(__dirname, `${program}.js`)], argv0: node };
 }
 
 /** Resolves when the stream has delivered all that was written to it. */

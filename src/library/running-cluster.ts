@@ -212,10 +212,7 @@ export class RunningCluster implements Cluster {
   }
 
   async change(change: ClusterChange, options: FaultOptions = {}): Promise<Fault> {
-    const command = changeFault(change, options);
-    if (command.type === 'replace' && command.hasNewAddress)
-      return this.#changes.track(() => this.#inject(command).finally(() => this.#followMove()));
-    return command.type === 'restore' ? this.#changes.track(() => this.#restore(command)) : this.#inject(command);
+    return this.#inject(changeFault(change, options));
   }
 
   async heal(): Promise<void> {
@@ -304,10 +301,23 @@ export class RunningCluster implements Cluster {
     return this.close();
   }
 
-  async #inject(command: FaultCommand): Promise<Fault> {
-    const { faults: injected, hint } = await this.#execute(command);
+  /** Resolves to the names of all processes, members or not. */
+  async processNames(): Promise<readonly string[]> {
+    const { status } = await this.#supervisor.ask({ command: 'status', names: [] });
+    return status.processes.map(({ name }) => name);
+  }
+
+  /** Carries out any command of `clusterctl fault`, and keeps the members' addresses and the load in step with it. */
+  carryOut(command: FaultCommand): Promise<FaultReply> {
+    if (command.type === 'replace' && command.hasNewAddress)
+      return this.#changes.track(() => this.#execute(command).finally(() => this.#followMove()));
+    return command.type === 'restore' ? this.#changes.track(() => this.#restore(command)) : this.#execute(command);
+  }
+
+  /** Returns what a command has injected as one fault, or null if it has injected nothing. */
+  faultOf({ faults: injected, hint }: FaultReply): Fault | null {
     const [fault] = injected;
-    if (fault === undefined) throw new ClusterError('refused', `nothing has come of ${command.type}`);
+    if (fault === undefined) return null;
     if (hint !== undefined) this.#hints.set(fault.id, hint);
     const heal = async (): Promise<void> => {
       const { faults } = await this.#execute({ type: 'list' });
@@ -323,12 +333,18 @@ export class RunningCluster implements Cluster {
     return { id: fault.id, targets, heal, [Symbol.asyncDispose]: heal };
   }
 
-  async #restore(command: FaultCommand): Promise<Fault> {
+  async #inject(command: FaultCommand): Promise<Fault> {
+    const fault = this.faultOf(await this.carryOut(command));
+    if (fault === null) throw new ClusterError('refused', `nothing has come of ${command.type}`);
+    return fault;
+  }
+
+  async #restore(command: FaultCommand): Promise<FaultReply> {
     const load = await this.#load;
-    if (load === null) return this.#inject(command);
+    if (load === null) return this.#execute(command);
     if (this.#isChecking) throw stillChecking();
     const { faults } = await this.#execute({ type: 'list' });
-    return load.restoring(faults.length === 0 ? 'whole' : 'broken', () => this.#inject(command));
+    return load.restoring(faults.length === 0 ? 'whole' : 'broken', () => this.#execute(command));
   }
 
   /** Takes over the new address of a member, also if its replacement has failed halfway. */

@@ -30,6 +30,8 @@ const effective: Readonly<Record<string, string>> = {
   'restart --rolling': `${target} ${json} rolling tty deadline`,
   'scale web=2': `${target} ${json}`,
   reload: `${target} ${json}`,
+  reset: `${target} ${json} deadline root-password`,
+  session: '',
   'run restart web': `${target} ${json} rolling tty`,
   'run restart web --rolling': `${target} ${json} rolling tty deadline`,
   'run % true': `${envFiles} config etcd state-dir rpc-port`,

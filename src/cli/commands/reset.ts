@@ -1,0 +1,26 @@
+/** `clusterctl reset` heals and empties the cluster of a run, which keeps running. */
+import { environmentUser } from '../../etcd/client/environment-user.ts';
+import { changeRun } from '../change-run.ts';
+import { defineCommand } from '../command.ts';
+import { misused } from '../complain.ts';
+import { textFlag } from '../flags.ts';
+import { deadlineFlags, outputFlags, targetFlags } from '../shared-flags.ts';
+
+const defaultTimeoutMs = 30_000;
+
+export const command = defineCommand({
+  summary: 'Heal the cluster, and delete its keys, leases and users',
+  example: 'clusterctl reset',
+  flags: {
+    ...targetFlags,
+    ...outputFlags,
+    ...deadlineFlags,
+    'root-password': textFlag('Needed if authentication is on'),
+  },
+  run({ words: [word], flags }) {
+    if (word !== undefined) return misused(`reset empties the whole cluster, and takes only flags, not ${word}`);
+    const user = environmentUser();
+    const rootPassword = flags['root-password'] ?? (user?.name === 'root' ? user.password : null);
+    return changeRun({ command: 'reset', rootPassword, timeoutMs: flags.deadline ?? defaultTimeoutMs }, flags);
+  },
+});

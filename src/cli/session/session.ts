@@ -1,0 +1,127 @@
+/** Carries out the requests of `clusterctl session` on one cluster of the library. */
+import { shellWords } from '../../base/shell-word.ts';
+import { bareShareWarning } from '../../faults/bare-share.ts';
+import { parseFault } from '../../faults/parse.ts';
+import { ClusterError, type ClusterErrorCode, type Fault } from '../../library/api.ts';
+import { openCluster } from '../../library/open-cluster.ts';
+import type { RunningCluster } from '../../library/running-cluster.ts';
+import { parseSessionRequest, type SessionRequest } from './requests.ts';
+
+type Reply =
+  | { readonly ok: true; readonly result: unknown; readonly cluster: object | null }
+  | { readonly ok: false; readonly code: ClusterErrorCode | 'bad-request'; readonly error: string };
+
+/** `last-lines` shows this many lines of each process. */
+const lastLinesMax = 20;
+
+export class Session {
+  readonly #warn: (warning: string) => void;
+  readonly #faults = new Map<string, Fault>();
+  #started: RunningCluster | null = null;
+  #isClosed = false;
+
+  constructor(warn: (warning: string) => void) {
+    this.#warn = warn;
+  }
+
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Answers one line. Call it again only when it has resolved. */
+  async answer(line: string): Promise<Reply> {
+    const request = parseSessionRequest(line);
+    if (!request.ok) return { ok: false, code: 'bad-request', error: request.error };
+    try {
+      const result = (await this.#execute(request.value)) ?? null;
+      return { ok: true, result, cluster: this.#started && addressesOf(this.#started) };
+    } catch (error) {
+      if (error instanceof ClusterError) return { ok: false, code: error.code, error: error.message };
+      // This is how the library refuses its arguments.
+      if (error instanceof TypeError) return { ok: false, code: 'bad-request', error: error.message };
+      throw error;
+    }
+  }
+
+  /** Resolves when nothing of the cluster is left. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#started?.close();
+  }
+
+  get #cluster(): RunningCluster {
+    if (this.#started === null) throw new TypeError('there is no cluster yet: send {"command":"start"} first');
+    return this.#started;
+  }
+
+  async #execute({ command, fields }: SessionRequest): Promise<unknown> {
+    switch (command) {
+      case 'start':
+        if (this.#started !== null) throw new TypeError('this session has a cluster already: start another session');
+        this.#started = await openCluster(fields);
+        return null;
+      case 'fault':
+        return this.#fault(fields.fault);
+      case 'heal':
+        return fields.id === undefined ? this.#cluster.heal() : this.#healEffective(fields.id);
+      case 'restart':
+        return this.#cluster.restart(fields.name, fields);
+      case 'leader':
+        return this.#cluster.leader(fields);
+      case 'new-leader':
+        return this.#cluster.newLeader(fields);
+      case 'caught-up':
+        return this.#cluster.caughtUp(fields);
+      case 'endpoints-of':
+        return this.#cluster.endpointsOf(fields.name);
+      case 'load':
+        await this.#cluster.load(fields);
+        return null;
+      case 'check':
+        return this.#cluster.check(fields);
+      case 'reset':
+        return this.#cluster.reset(fields);
+      case 'log':
+        return this.#cluster.log(fields.name);
+      case 'last-lines':
+        return lastLines(this.#cluster);
+      case 'close':
+        return this.close();
+    }
+  }
+
+  async #fault(line: string): Promise<object> {
+    const words = shellWords(line);
+    if (words === null) throw new TypeError(`a quote is not closed in ${line}`);
+    const parsed = parseFault(words);
+    if (!parsed.ok) throw new TypeError(parsed.error);
+    const command = parsed.value;
+    const doubt = bareShareWarning(command, words);
+    if (doubt !== null) this.#warn(doubt.text);
+    const reply = await this.#cluster.carryOut(command);
+    if (reply.hint !== undefined) this.#warn(`${line} has shown no effect yet: ${reply.hint}`);
+    const fault = command.type === 'list' || command.type === 'heal' ? null : this.#cluster.faultOf(reply);
+    if (fault !== null) this.#faults.set(fault.id, fault);
+    return { id: fault?.id ?? '', targets: fault?.targets ?? [], text: reply.text };
+  }
+
+  /** Heals the fault, and rejects if it has had no effect. */
+  #healEffective(id: string): Promise<void> {
+    const fault = this.#faults.get(id);
+    if (fault === undefined) throw new TypeError(`this session has injected no fault with the id "${id}"`);
+    return this.#cluster.during(fault, () => {});
+  }
+}
+
+function addressesOf({ endpoints, members, tls, env }: RunningCluster): object {
+  return { endpoints, members, tls, env };
+}
+
+async function lastLines(cluster: RunningCluster): Promise<string> {
+  const lines: string[] = [];
+  for (const name of await cluster.processNames()) {
+    const written = (await cluster.log(name)).match(/.+/g) ?? [];
+    lines.push(...written.slice(-lastLinesMax).map((line) => `${name} | ${line}`));
+  }
+  return lines.join('\n');
+}

@@ -1,0 +1,93 @@
+/** Checks the options of a cluster and starts it, for `startCluster()` and for `clusterctl session`. */
+import { shellWord } from '../base/shell-word.ts';
+import type { ClusterOptions } from './api.ts';
+import { etcdProgram, etcdPrograms, releaseName } from './etcd-program.ts';
+import { RunningCluster } from './running-cluster.ts';
+import { startSupervisor } from './supervisor-process.ts';
+import { milliseconds } from './time.ts';
+import { warn, warnOfUnknown } from './warnings.ts';
+
+const readyMs = 60_000;
+/** As many as `clusterctl start --members` takes. */
+const membersMax = 9;
+const knownOptions: Record<keyof ClusterOptions, true> = {
+  members: true,
+  procfile: true,
+  etcd: true,
+  etcdVersion: true,
+  flags: true,
+  tls: true,
+  links: true,
+  processes: true,
+  fsync: true,
+  snapshot: true,
+  env: true,
+  stateDir: true,
+  readyWithin: true,
+};
+
+/** Resolves when the cluster is ready. Rejects with a TypeError if the options are wrong, and otherwise with a ClusterError. */
+export async function openCluster(options: ClusterOptions): Promise<RunningCluster> {
+  warnOfUnknown('startCluster()', options, knownOptions);
+  const { etcd: wanted } = options;
+  const programs = typeof wanted === 'string' || wanted === undefined ? [] : etcdPrograms(wanted);
+  const {
+    members = programs.length || 3,
+    procfile,
+    flags,
+    tls = false,
+    snapshot,
+    env = {},
+    stateDir,
+    readyWithin = readyMs,
+  } = options;
+  if (procfile !== undefined && snapshot !== undefined)
+    throw new TypeError('startCluster: a Procfile says itself what runs: leave out snapshot');
+  if (!Number.isInteger(members) || members < 1 || members > membersMax)
+    throw new TypeError(`members: expected a number from 1 to ${membersMax}, not ${members}`);
+  if (programs.length > 0 && procfile !== undefined)
+    throw new TypeError(
+      'startCluster: a Procfile says itself which members there are: name one etcd for all, not a list',
+    );
+  if (programs.length > 0 && members !== programs.length)
+    throw new TypeError(
+      `members: ${members} do not fit the ${programs.length} programs in etcd: leave out members, or name one program for each`,
+    );
+  const hasProcesses = isOn(options.processes, 'processes');
+  if (!hasProcesses && procfile !== undefined)
+    throw new TypeError('startCluster: a Procfile runs processes: leave out procfile or processes: false');
+  if (!hasProcesses && [wanted ?? 'bundled'].flat().some((program) => program !== 'bundled'))
+    throw new TypeError(
+      'startCluster: only the bundled etcd runs without a process: leave out etcd or processes: false',
+    );
+  const cluster = {
+    members: procfile === undefined ? members : (options.members ?? null),
+    procfile: procfile ?? null,
+    etcd: typeof wanted === 'string' ? etcdProgram(wanted, 'etcd') : null,
+    memberEtcds: programs,
+    etcdVersion: options.etcdVersion === undefined ? null : releaseName(options.etcdVersion),
+    variables: env,
+    etcdFlags: flags === undefined ? '' : flagWords(flags),
+    stateDir: stateDir ?? null,
+    tls,
+    links: options.links ?? false,
+    fsync: isOn(options.fsync, 'fsync'),
+  };
+  const readyWithinMs = milliseconds(readyWithin, 'readyWithin');
+  const host = hasProcesses ? 'host' : 'member-host';
+  const supervisor = await startSupervisor(host, { cluster, snapshot: snapshot ?? null, readyWithinMs }, env);
+  if (procfile !== undefined) for (const warning of supervisor.ready.warnings) warn(warning);
+  return new RunningCluster(supervisor);
+}
+
+/** Reads an option that is on by default. */
+function isOn(value: unknown, option: string): boolean {
+  if (value === undefined || typeof value === 'boolean') return value ?? true;
+  throw new TypeError(`${option}: expected true or false, not ${JSON.stringify(value)}`);
+}
+
+function flagWords(flags: NonNullable<ClusterOptions['flags']>): string {
+  return Object.entries(flags)
+    .map(([name, value]) => shellWord(`--${name}=${value}`))
+    .join(' ');
+}
