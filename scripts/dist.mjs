@@ -30,7 +30,7 @@ try {
   fail(error.message, 1);
 }
 
-/** Ends the process unless this machine can write all that is asked for. */
+/** Ends the process unless this machine can write all that is asked for by name. */
 function readArguments() {
   const { values, positionals } = parsedArguments();
   if (values.help) {
@@ -39,21 +39,28 @@ function readArguments() {
   }
   const system = `${process.platform}-${process.arch}`;
   if (!systems.includes(system)) fail(`downloads can be built on ${systems.join(', ')}, and this is ${system}`, 1);
-  const possible = process.platform === 'linux' ? Object.keys(formats) : ['archive'];
+  const possible = process.platform === 'linux' ? Object.keys(formats) : ['archive', 'wheel'];
   const names = positionals.length === 0 ? possible : [...new Set(positionals)];
   for (const name of names) {
     if (!possible.includes(name)) fail(`${name} is not a download of ${system}, which has ${possible.join(', ')}`, 2);
   }
   if (values.base !== undefined && !names.includes('image')) fail('--base has no effect without image', 2);
-  for (const name of names) {
-    const { needs } = formats[name];
-    if (!needs.some(isInstalled))
-      fail(`${name} needs ${needs.join(' or ')}: install it, or name the others, as in npm run dist -- archive`, 1);
+  const lacking = names.filter((name) => !formats[name].needs.some(isInstalled));
+  for (const name of lacking) {
+    const problem = `${name} needs ${formats[name].needs.join(' or ')}`;
+    const isRequired = positionals.length > 0 || name === 'archive' || (name === 'image' && values.base !== undefined);
+    if (isRequired) fail(`${problem}: install it`, 1);
+    console.error(`dist: warning: ${problem}, so it is left out`);
   }
   if (process.platform === 'linux' && !isInstalled('cc')) fail('the tap needs a C compiler: install cc', 1);
   // npm runs scripts in the root of the package.
   const out = values.out === undefined ? join(root, 'downloads') : resolve(process.env.INIT_CWD ?? '.', values.out);
-  return { names, out, base: values.base, level: values.quick ? 1 : 9 };
+  return {
+    names: names.filter((name) => !lacking.includes(name)),
+    out,
+    base: values.base,
+    level: values.quick ? 1 : 9,
+  };
 }
 
 function parsedArguments() {
@@ -67,7 +74,7 @@ function parsedArguments() {
 
 /** Covers the downloads of earlier runs in the folder too. Returns the path of the file, which `sha256sum -c` reads. */
 function writeChecksums() {
-  const files = readdirSync(out).filter((name) => /^clusterctl[-_].*\.(?:tar|tar\.gz|deb|rpm)$/.test(name));
+  const files = readdirSync(out).filter((name) => /^clusterctl[-_].*\.(?:tar|tar\.gz|whl|deb|rpm)$/.test(name));
   const sumOf = (name) =>
     createHash('sha256')
       .update(readFileSync(join(out, name)))

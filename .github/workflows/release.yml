@@ -48,6 +48,11 @@ jobs:
         run: |
           tar -xzf downloads/*.tar.gz -C "$RUNNER_TEMP"
           "$RUNNER_TEMP"/clusterctl-*/clusterctl chaos run examples/chaos/leader-loss.yaml
+      - name: Kill the leader with the wheel
+        run: |
+          python3 -m venv "$RUNNER_TEMP/venv"
+          "$RUNNER_TEMP/venv/bin/pip" install downloads/*.whl pytest --constraint sdk/python/requirements-dev.txt
+          "$RUNNER_TEMP/venv/bin/pytest" sdk/python/tests
       - name: Kill the leader with the Debian package and with the image
         if: runner.os == 'Linux'
         run: |

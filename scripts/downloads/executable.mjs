@@ -4,7 +4,7 @@ import { delimiter, dirname, join, relative } from 'node:path';
 import { build } from 'esbuild';
 import { fetched, root, run } from './tools.mjs';
 
-const programs = ['clusterctl', 'etcd', 'etcdctl', 'etcdutl'];
+const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 /** The output, sources and flags of each, as in src/run/tap-program.ts. */
 const cPrograms = [
   ['tap', 'tap.c', 'tap-cuts.c'],
@@ -12,7 +12,7 @@ const cPrograms = [
   ['tap-retry.so', 'tap-retry.c', '-shared', '-fPIC', '-nostdlib', '-fno-stack-protector'],
 ];
 /** The main script is no asset. The library and the scripts that start Node are of no use in the executable. */
-const leftOut = /^dist\/(?:main\.js|index\.|(?:member-)?host\.|shims\/|path-first\/|\.built|THIRD-PARTY)/;
+const leftOut = /^dist\/(?:main\.js|index\.|shims\/|path-first\/|\.built|THIRD-PARTY)/;
 /** How long a trial of the new executable may take. */
 const trialMs = 120_000;
 
@@ -49,7 +49,7 @@ export async function writeExecutable(file, { node, dist, work }) {
   const terminals = filesBelow(join(root, 'node_modules', '@lydell'), 'node_modules/@lydell');
   const trial = (...words) => run(file, words, { cwd: work, timeout: trialMs });
   await inject(file, node, work, [...needed, ...terminals]);
-  trial('test', '--members', '1', 'etcdctl --endpoints=$CLUSTERCTL_ENDPOINTS put key value');
+  trial('test', '--members', '1', '--', 'sh', '-c', '"$0" etcdctl --endpoints=$CLUSTERCTL_ENDPOINTS put a b', file);
   writeFileSync(join(work, 'Procfile'), 'terminal: test -t 0\n');
   writeFileSync(join(work, 'clusterctl.yaml'), 'processes: { terminal: { tty: true } }\n');
   try {

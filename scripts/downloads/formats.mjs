@@ -3,6 +3,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { isInstalled, manifest, run } from './tools.mjs';
+import { writeWheel } from './wheel.mjs';
 
 /**
  * Each format needs one of the programs in `needs`. `write` returns the path of the new file. It gets the folder to wrap (`tree`), folders
@@ -10,6 +11,7 @@ import { isInstalled, manifest, run } from './tools.mjs';
  */
 export const formats = {
   archive: { needs: ['tar'], write: writeArchive },
+  wheel: { needs: ['zip'], write: writeWheel },
   deb: { needs: ['nfpm', 'go'], write: (job) => writePackage('deb', job) },
   rpm: { needs: ['nfpm', 'go'], write: (job) => writePackage('rpm', job) },
   image: { needs: ['buildah'], write: writeImage },

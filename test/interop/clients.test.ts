@@ -47,15 +47,16 @@ it.skipIf(realEtcd === null)('a gRPC proxy looks like real members to clientv3 (
   compareProxies('clientv3 for Go', 'grpc-proxy', skip),
 );
 
+/** The guide to Python needs the wheel, so test/long/without-node.test.ts runs it. */
 it.for([
-  ['go', 'clientv3 for Go', ['go/go.mod', 'go/go.sum']],
-  ['python', 'etcd3gw', []],
-] as const)('the guide to tests in %s does what it shows', async ([page, library, files], { skip }) => {
+  // vet would analyse all of gRPC first.
+  ['go', 'clientv3 for Go', ['go/go.mod', 'go/go.sum'], { GOFLAGS: '-vet=off', CLONE: `${import.meta.dirname}/../..` }],
+  // These flags halve the start.
+  ['java', 'jetcd', [], { JAVA_TOOL_OPTIONS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' }],
+] as const)('the guide to tests in %s does what it shows', { timeout: 600_000 }, async ([page, library, files, env], { skip }) => {
   const client = clientPrograms.find(({ name }) => name === library) ?? expect.unreachable();
   const program = await install(client);
   if (!program.ok) return skip(program.error);
-  // vet would analyse all of gRPC first.
-  const env = { ...program.value.env, GOFLAGS: '-vet=off' };
   const copies = files.map((file) => `${import.meta.dirname}/clients/${file}`);
   await runPage(`docs/guides/${page}.md`, env, copies);
 });

@@ -12,7 +12,7 @@ import { apart, debianBase, inRoot } from '../support/debian-root.ts';
 import { canMakeHosts } from '../support/hosts.ts';
 import { programOnPath, realProgram } from '../support/real-etcd.ts';
 
-const needed = ['debootstrap', 'buildah', 'rpm', 'go', 'cc'];
+const needed = ['debootstrap', 'buildah', 'rpm', 'go', 'cc', 'zip'];
 const canRun = canMakeHosts && needed.every((name) => programOnPath(name) !== null);
 const patience = { timeout: 60_000, interval: 200 };
 
@@ -68,7 +68,7 @@ describe.skipIf(!canRun)(`the downloads (they need root, ${needed.join(', ')})`,
 
   it('have checksums', async () => {
     const lines = (await output(['sha256sum', '-c', 'SHA256SUMS'], join(folder, 'out'))).split('\n');
-    expect(lines.map((line) => /\.(\w+): OK$/.exec(line)?.[1]).sort()).toEqual(['deb', 'gz', 'rpm', 'tar']);
+    expect(lines.map((line) => /\.(\w+): OK$/.exec(line)?.[1]).sort()).toEqual(['deb', 'gz', 'rpm', 'tar', 'whl']);
   });
 
   describe('the archive', () => {

@@ -8,7 +8,8 @@
  */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 
 const steps = [];
 for (const [, language, label, code] of readFileSync(process.argv[2], 'utf8').matchAll(
@@ -19,7 +20,10 @@ for (const [, language, label, code] of readFileSync(process.argv[2], 'utf8').ma
     const session = /^\$ /m.test(code) ? code : code.replace(/^(?=.)/gm, '$ ');
     for (const [, command, shown] of session.matchAll(/^\$ (.*)\n((?:(?!\$ ).*\n)*)/gm))
       steps.push({ command, shown, mask: label === 'exact' ? String : withoutNumbers });
-  } else if (name !== undefined) writeFileSync(name, code);
+  } else if (name !== undefined) {
+mkdirSync(dirname(name), { recursive: true });
+writeFileSync(name, code);
+}
 }
 assert(steps.length > 0, 'the page has no console block');
 

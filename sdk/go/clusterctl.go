@@ -1,0 +1,161 @@
+// Package clusterctl gives a test its own etcd cluster, which it can break and heal.
+//
+//	c := clusterctl.Start(t)
+//	c.Fault("kill leader")
+//	c.NewLeader()
+//
+// It runs the program clusterctl from the PATH, or the one that CLUSTERCTL_PROGRAM names.
+package clusterctl
+
+import (
+	"maps"
+	"slices"
+	"testing"
+)
+
+// Options are the fields of a request, as docs/reference/session.md lists them: Options{"members": 5}.
+// A time is a [time.Duration], or a string such as "5s". An unknown name fails the test.
+type Options map[string]any
+
+// A Member is one etcd of the cluster.
+type Member struct {
+	Name     string
+	Endpoint string // the URL for clients
+	DataDir  string // empty if it is not known
+}
+
+// A Leader is the member that leads in a term.
+type Leader struct {
+	Member
+	Term uint64
+}
+
+// Certificates are the paths of the PEM files that a client needs.
+type Certificates struct {
+	CACert, Cert, Key string
+}
+
+// A Fault is the outcome of [Cluster.Fault].
+type Fault struct {
+	ID      string   // empty if nothing was injected, as by "move-leader"
+	Targets []string // the names of the processes that it hit
+	Text    string   // what happened, for people
+}
+
+// A Cluster belongs to the test that started it. All methods but [Cluster.Call] end that test with
+// Fatal if they fail, so call them from its goroutine. The fields change only if the members do.
+type Cluster struct {
+	Endpoints []string // the client URLs of all members
+	Members   []Member
+	TLS       *Certificates     // nil without the option "tls"
+	Env       map[string]string // variables that lead other programs to this cluster
+
+	t       testing.TB
+	session *session
+}
+
+// Start returns a new cluster, by default of three members, once it has a leader. The cluster ends
+// with the test, even if the test is killed. A test that fails logs the members' last lines.
+func Start(t testing.TB, options ...Options) *Cluster {
+	t.Helper()
+	s, err := openSession()
+	if err != nil {
+		t.Fatalf("clusterctl: %v", err)
+	}
+	t.Cleanup(s.close)
+	c := &Cluster{t: t, session: s}
+	c.must("start", nil, options...)
+	t.Cleanup(c.logIfFailed)
+	return c
+}
+
+// Fault injects a fault, given as the words after "clusterctl fault", and waits for its effect.
+func (c *Cluster) Fault(words string) (fault Fault) {
+	c.t.Helper()
+	c.must("fault", &fault, Options{"fault": words})
+	return fault
+}
+
+// During injects a fault, calls f, and heals the fault. It fails if the fault had no effect,
+// because f has proved nothing then.
+func (c *Cluster) During(words string, f func(Fault)) {
+	c.t.Helper()
+	fault := c.Fault(words)
+	f(fault)
+	c.must("heal", nil, Options{"id": fault.ID})
+}
+
+// Heal heals all faults.
+func (c *Cluster) Heal() {
+	c.t.Helper()
+	c.must("heal", nil)
+}
+
+// Leader waits for a leader that a quorum follows. The option "within" is 10 s by default.
+func (c *Cluster) Leader(options ...Options) (leader Leader) {
+	c.t.Helper()
+	c.must("leader", &leader, options...)
+	return leader
+}
+
+// NewLeader is like [Cluster.Leader], but the leader must have been elected after the last fault.
+func (c *Cluster) NewLeader(options ...Options) (leader Leader) {
+	c.t.Helper()
+	c.must("new-leader", &leader, options...)
+	return leader
+}
+
+// CaughtUp waits until every running member has applied what is committed now.
+func (c *Cluster) CaughtUp(options ...Options) {
+	c.t.Helper()
+	c.must("caught-up", nil, options...)
+}
+
+// Reset heals all faults, and deletes all keys, leases, users and roles. Clients stay connected.
+// If authentication is on, it needs the option "rootPassword".
+func (c *Cluster) Reset(options ...Options) {
+	c.t.Helper()
+	c.must("reset", nil, options...)
+}
+
+// Log returns what a process has written since the cluster was started.
+func (c *Cluster) Log(name string) (log string) {
+	c.t.Helper()
+	c.must("log", &log, Options{"name": name})
+	return log
+}
+
+// Call sends any request, and decodes its result into result unless that is nil. A refusal is an
+// [*Error]. Any goroutine may call it; the requests are carried out one after the other.
+func (c *Cluster) Call(command string, result any, options ...Options) error {
+	c.t.Helper()
+	c.session.mu.Lock()
+	defer c.session.mu.Unlock()
+	r, err := c.session.ask(command, result, options)
+	for _, warning := range r.Warnings {
+		c.t.Logf("clusterctl: warning: %s", warning)
+	}
+	// Other goroutines may be reading the fields, so they are not written in vain.
+	if now := r.Cluster; now != nil && !(slices.Equal(c.Members, now.Members) && maps.Equal(c.Env, now.Env)) {
+		c.Endpoints, c.Members, c.TLS, c.Env = now.Endpoints, now.Members, now.TLS, now.Env
+	}
+	return err
+}
+
+func (c *Cluster) must(command string, result any, options ...Options) {
+	c.t.Helper()
+	if err := c.Call(command, result, options...); err != nil {
+		c.t.Fatalf("clusterctl: %s: %v", command, err)
+	}
+}
+
+func (c *Cluster) logIfFailed() {
+	if !c.t.Failed() {
+		return
+	}
+	var lines string
+	if err := c.Call("last-lines", &lines); err != nil {
+		lines = err.Error()
+	}
+	c.t.Logf("the last lines of the cluster:\n%s", lines)
+}

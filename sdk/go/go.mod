@@ -1,0 +1,3 @@
+module clusterctl
+
+go 1.22

@@ -1,0 +1,117 @@
+package clusterctl
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"sync"
+	"time"
+)
+
+const howToInstall = `Run "npm install" in a clone of clusterctl and put its folder bin on the PATH, or unpack the
+archive, which needs no Node (docs/guides/installing.md). CLUSTERCTL_PROGRAM can name the program instead.
+The clusterctl of the Kubernetes Cluster API is a different program.`
+
+// An Error is the answer to a request that failed.
+type Error struct {
+	Code    string // such as "timed-out"; docs/reference/session.md lists them
+	Message string
+}
+
+func (e *Error) Error() string { return e.Message }
+
+// A session is a running "clusterctl session". It ends when its input closes, and so with this process.
+type session struct {
+	mu          sync.Mutex // held from a request to its reply
+	process     *exec.Cmd
+	requests    io.Writer
+	replies     *json.Decoder
+	stderr      bytes.Buffer // may be read once the process has ended
+	hasAnswered bool
+}
+
+type reply struct {
+	OK          bool
+	Code, Error string
+	Result      json.RawMessage
+	Cluster     *Cluster
+	Warnings    []string
+}
+
+func openSession() (*session, error) {
+	s := &session{process: exec.Command(cmp.Or(os.Getenv("CLUSTERCTL_PROGRAM"), "clusterctl"), "session")}
+	s.process.Stderr = &s.stderr
+	stdin, err := s.process.StdinPipe()
+	if err != nil {
+		return nil, err
+	}
+	stdout, err := s.process.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+	if err := s.process.Start(); err != nil {
+		return nil, fmt.Errorf("%w\n%s", err, howToInstall)
+	}
+	s.requests, s.replies = stdin, json.NewDecoder(stdout)
+	return s, nil
+}
+
+// ask sends a request and waits for its reply. The caller holds mu.
+func (s *session) ask(command string, result any, options []Options) (r reply, err error) {
+	line, err := json.Marshal(request(command, options))
+	if err != nil {
+		return r, err
+	}
+	if _, err := s.requests.Write(append(line, '\n')); err != nil {
+		return r, s.abandon(err)
+	}
+	if err := s.replies.Decode(&r); err != nil {
+		return r, s.abandon(err)
+	}
+	s.hasAnswered = true
+	if !r.OK {
+		return r, &Error{Code: r.Code, Message: r.Error}
+	}
+	if result == nil {
+		return r, nil
+	}
+	return r, json.Unmarshal(r.Result, result)
+}
+
+func request(command string, options []Options) Options {
+	fields := Options{"command": command}
+	for _, some := range options {
+		for name, value := range some {
+			if duration, ok := value.(time.Duration); ok {
+				value = duration.String()
+			}
+			fields[name] = value
+		}
+	}
+	return fields
+}
+
+// abandon ends a program that does not answer, and returns an error with what it has said.
+func (s *session) abandon(cause error) error {
+	// Both fail if it has ended already.
+	_ = s.process.Process.Kill()
+	_ = s.process.Wait()
+	message := fmt.Sprintf("%s gave no answer (%v)\n%s", s.process, cause, &s.stderr)
+	if !s.hasAnswered {
+		message += howToInstall
+	}
+	return &Error{Code: "closed", Message: message}
+}
+
+// close returns when nothing of the cluster is left.
+func (s *session) close() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	// The request fails only if the session is over, and the exit code repeats earlier errors.
+	_, _ = s.ask("close", nil, nil)
+	_ = s.process.Wait()
+}

@@ -1,0 +1,171 @@
+"""A cluster as tests see it. Each method is a request of docs/reference/session.md."""
+
+from __future__ import annotations
+
+import re
+import warnings
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from os import PathLike
+from typing import Any, Literal
+from urllib.parse import urlsplit
+
+from ._session import ClusterError, Session
+
+_TIMES = {"within", "readyWithin", "writeGap", "timeout"}
+
+
+@dataclass(frozen=True)
+class Member:
+    """One etcd of the cluster. `endpoint` is its URL for clients."""
+
+    name: str
+    endpoint: str
+    data_dir: str | None
+
+    @property
+    def host(self) -> str:
+        return urlsplit(self.endpoint).hostname or ""
+
+    @property
+    def port(self) -> int:
+        return urlsplit(self.endpoint).port or 0
+
+
+@dataclass(frozen=True)
+class Leader(Member):
+    term: int
+
+
+@dataclass(frozen=True)
+class Certificates:
+    """The paths of the PEM files that a client needs."""
+
+    cacert: str
+    cert: str
+    key: str
+
+
+@dataclass(frozen=True)
+class Fault:
+    """`targets` names the processes that were hit. `id` is empty if nothing was injected, as by "move-leader"."""
+
+    id: str
+    targets: list[str]
+    text: str
+
+
+class Cluster:
+    """A new cluster, by default of three members. It ends with `close()`, its `with` block, or this process.
+
+    A time is a number of seconds, or a string such as "500ms". Whatever fails raises ClusterError.
+    """
+
+    endpoints: list[str]
+    members: list[Member]
+    tls: Certificates | None
+    env: dict[str, str]
+
+    def __init__(
+        self,
+        *,
+        members: int | None = None,
+        procfile: str | PathLike[str] | None = None,
+        etcd: str | PathLike[str] | Sequence[str] | None = None,
+        etcd_version: Literal["3.6", "3.7"] | None = None,
+        flags: Mapping[str, str | float | bool] | None = None,
+        tls: bool = False,
+        links: bool = False,
+        processes: bool = True,
+        fsync: bool = True,
+        snapshot: str | PathLike[str] | None = None,
+        env: Mapping[str, str] | None = None,
+        state_dir: str | PathLike[str] | None = None,
+        ready_within: float | str | None = None,
+    ) -> None:
+        """Returns when the cluster has a leader."""
+        options = {name: value for name, value in locals().items() if name != "self"}
+        self._session = Session()
+        try:
+            self.call("start", **options)
+        except BaseException:
+            self.close()
+            raise
+
+    def fault(self, words: str) -> Fault:
+        """Injects a fault, given as the words after `clusterctl fault`, and waits for its effect."""
+        result = self.call("fault", fault=words)
+        return Fault(result["id"], result["targets"], result["text"])
+
+    @contextmanager
+    def during(self, words: str) -> Iterator[Fault]:
+        """Keeps a fault for a `with` block. Raises if it had no effect, because the block has proved nothing then."""
+        fault = self.fault(words)
+        try:
+            yield fault
+        except BaseException:
+            with suppress(ClusterError):  # the block's own error says more
+                self.call("heal", id=fault.id)
+            raise
+        self.call("heal", id=fault.id)
+
+    def heal(self) -> None:
+        """Heals all faults."""
+        self.call("heal")
+
+    def leader(self, *, within: float | str | None = None) -> Leader:
+        """Waits for a leader that a quorum follows, by default for ten seconds."""
+        return _leader(self.call("leader", within=within))
+
+    def new_leader(self, *, within: float | str | None = None) -> Leader:
+        """Waits for a leader that was elected after the last fault."""
+        return _leader(self.call("new-leader", within=within))
+
+    def caught_up(self, *, within: float | str | None = None) -> None:
+        """Waits until every running member has applied what is committed now."""
+        self.call("caught-up", within=within)
+
+    def reset(self, *, root_password: str | None = None, within: float | str | None = None) -> None:
+        """Heals all faults, and deletes all keys, leases, users and roles. Clients stay connected."""
+        self.call("reset", root_password=root_password, within=within)
+
+    def log(self, name: str) -> str:
+        """Returns what a process has written since the cluster was started."""
+        return str(self.call("log", name=name))
+
+    def call(self, command: str, **fields: object) -> Any:
+        """Sends any request, and returns its result. The names of fields may be in snake_case."""
+        reply = self._session.ask(dict((_field(name, value) for name, value in fields.items()), command=command))
+        for warning in reply["warnings"]:
+            warnings.warn(f"clusterctl: {warning}", stacklevel=3)
+        if not reply["ok"]:
+            raise ClusterError(f"{command}: {reply['error']}", reply["code"])
+        now = reply["cluster"]
+        self.endpoints = now["endpoints"]
+        self.members = [Member(one["name"], one["endpoint"], one["dataDir"]) for one in now["members"]]
+        self.tls = now["tls"] and Certificates(now["tls"]["cacert"], now["tls"]["cert"], now["tls"]["key"])
+        self.env = now["env"]
+        return reply["result"]
+
+    def close(self) -> None:
+        """Returns when nothing of the cluster is left. It may be called again."""
+        self._session.close()
+
+    def __enter__(self) -> Cluster:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
+def _field(name: str, value: object) -> tuple[str, object]:
+    """Returns a field as the protocol has it: in camelCase, and with times in milliseconds."""
+    name = re.sub("_(.)", lambda match: match[1].upper(), name)
+    if name in _TIMES and isinstance(value, (int, float)):
+        return name, value * 1000
+    return name, dict(value) if isinstance(value, Mapping) else value
+
+
+def _leader(result: Any) -> Leader:
+    return Leader(result["name"], result["endpoint"], result["dataDir"], result["term"])
