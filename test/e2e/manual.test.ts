@@ -6,7 +6,9 @@ import { isFull } from '../support/sweep.ts';
 const quick = ['guides/first-cluster', 'guides/goreman', 'reference/chaos-history', 'reference/settings'];
 const slow = [
   ...['chaos', 'init', 'scripts', 'troubleshooting'].map((name) => `guides/${name}`),
-  ...['clusters', 'dashboard', 'etcdctl', 'faults', 'observing', 'recording', 'session'].map((name) => `reference/${name}`),
+  ...['clusters', 'dashboard', 'etcdctl', 'faults', 'observing', 'recording', 'session'].map(
+    (name) => `reference/${name}`,
+  ),
 ];
 const pages = ['README.md', ...[...quick, ...(isFull ? slow : [])].map((page) => `docs/${page}.md`)];
 

@@ -1,19 +1,34 @@
-import { existsSync } from 'node:fs';
-import { expect, it } from 'vitest';
-import { workplace } from './supervisor-harness.ts';
+/** The commands for tests in other languages: `session` and `reset`. */
+import { existsSync, mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { builtIn, Run } from './supervisor-harness.ts';
 
-const place = workplace('SIGTERM', async (run) => {
-  await expect.poll(() => run.survivors()).toEqual([]);
-});
+/** Starts clusterctl in a new folder, whose Procfile has no etcd. Its commands find it as $PROGRAM. */
+function start(args: readonly string[], input = ''): Run {
+  const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-'));
+  mkdirSync(join(cwd, 'run'));
+  writeFileSync(join(cwd, 'Procfile'), 'idle: sleep 600\n');
+  const installation = builtIn(cwd);
+  const run = new Run(installation, { cwd, args, input, env: { PROGRAM: installation.bin } });
+  onTestFinished(async () => {
+    run.child.kill();
+    await run.ended;
+    installation.remove();
+  });
+  return run;
+}
 
 function open(...requests: readonly unknown[]) {
-  return place.run(['session'], {}, place.cwd, requests.map((request) => JSON.stringify(request)).join('\n'));
+  return start(['session'], requests.map((request) => JSON.stringify(request)).join('\n'));
 }
 
 async function session(...requests: readonly unknown[]) {
   const run = open(...requests);
   const { code } = await run.ended;
   expect(run.stderr).toBe('');
+  await expect.poll(() => run.survivors()).toEqual([]);
   return { code, replies: run.lines.map((line) => JSON.parse(line)) };
 }
 
@@ -54,7 +69,9 @@ it('says what is wrong with each request, goes on, and exits with 1', async () =
   ] as const;
   expect(await session(...cases.map(([request]) => request))).toMatchObject({
     code: 1,
-    replies: cases.map(([, error]) => (error === null ? { ok: true } : { code: 'bad-request', error: expect.stringContaining(error) })),
+    replies: cases.map(([, error]) =>
+      error === null ? { ok: true } : { code: 'bad-request', error: expect.stringContaining(error) },
+    ),
   });
 });
 
@@ -65,12 +82,42 @@ it('does not let a fault without effect pass', async () => {
     { command: 'fault', fault: 'partition --isolate idle' },
     { command: 'heal', id: 'f1' },
   );
-  expect(replies.slice(2)).toMatchObject([{ warnings: [expect.stringContaining('no effect')] }, { code: 'inconclusive' }]);
+  expect(replies.slice(2)).toMatchObject([
+    { warnings: [expect.stringContaining('no effect')] },
+    { code: 'inconclusive' },
+  ]);
 });
 
 it('leaves no process when it is killed', async () => {
-  const run = open({ command: 'start', members: 1 }, { command: 'fault', fault: 'pause etcd1' }, { command: 'new-leader', within: '5m' });
+  const run = open(
+    { command: 'start', members: 1 },
+    { command: 'fault', fault: 'pause etcd1' },
+    { command: 'new-leader', within: '5m' },
+  );
   await run.seen(/"f1"/);
   run.child.kill('SIGKILL');
   await expect.poll(() => run.survivors()).toEqual([]);
+});
+
+it('reset heals and empties a cluster, but only with the password of root', async () => {
+  const script = `set -e
+    ctl() { "$PROGRAM" etcdctl --endpoints=$CLUSTERCTL_ENDPOINTS --command-timeout=30s "$@"; }
+    ctl put a b; ctl user add root:secret; ctl auth enable
+    "$PROGRAM" reset || echo "refused: $? $(ctl --user root:secret get a --print-value-only)"
+    "$PROGRAM" fault kill etcd1
+    "$PROGRAM" reset --root-password secret
+    left=$(ctl get a); echo "left: [$left]"`;
+  const run = start(['test', '--members', '1', script]);
+  expect((await run.ended).code, run.stderr).toBe(0);
+  expect(run.lines).toEqual(expect.arrayContaining(['refused: 1 b', 'left: []']));
+  expect(run.stderr).toContain('--root-password');
+});
+
+it.each([
+  ['a run without etcd', ['test', '"$PROGRAM" reset'], 1, 'nothing to reset'],
+  ['the name of a member', ['reset', 'etcd1'], 2, 'the whole cluster'],
+])('reset refuses %s', async (_, args, code, message) => {
+  const run = start(args);
+  expect((await run.ended).code).toBe(code);
+  expect(run.stderr).toContain(message);
 });

@@ -2,7 +2,16 @@
  * Builds the archive and the wheel on a PATH without etcd, and uses them on one without Node: by themselves, from Go and from Python.
  * DOWNLOADS_DIR names a folder that has the two already. downloads.deep.test.ts tries the other downloads.
  */
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
@@ -28,7 +37,9 @@ async function shell(script: string, more: NodeJS.ProcessEnv = {}): Promise<stri
 function pathWithout(unwanted: RegExp): string {
   const links = mkdtempSync(join(folder, 'path-'));
   const folders = (process.env['PATH'] ?? '').split(':').filter((one) => existsSync(one));
-  const programs = new Map(folders.reverse().flatMap((one) => readdirSync(one).map((name) => [name, join(one, name)] as const)));
+  const programs = new Map(
+    folders.reverse().flatMap((one) => readdirSync(one).map((name) => [name, join(one, name)] as const)),
+  );
   for (const [name, path] of programs) if (!unwanted.test(name)) symlinkSync(path, join(links, name));
   return links;
 }

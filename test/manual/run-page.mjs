@@ -21,9 +21,9 @@ for (const [, language, label, code] of readFileSync(process.argv[2], 'utf8').ma
     for (const [, command, shown] of session.matchAll(/^\$ (.*)\n((?:(?!\$ ).*\n)*)/gm))
       steps.push({ command, shown, mask: label === 'exact' ? String : withoutNumbers });
   } else if (name !== undefined) {
-mkdirSync(dirname(name), { recursive: true });
-writeFileSync(name, code);
-}
+    mkdirSync(dirname(name), { recursive: true });
+    writeFileSync(name, code);
+  }
 }
 assert(steps.length > 0, 'the page has no console block');
 
