@@ -94,7 +94,8 @@ export class TerminalLeader implements GroupLeader {
 
   /** Types text, in which a return is the Enter key. */
   type(text: string): void {
-    if (!this.#hasEnded) this.#pty.write(text);
+    // The library would write a string in the encoding of the output.
+    if (!this.#hasEnded) this.#pty.write(Buffer.from(text));
   }
 
   /** Shows the terminal to somebody, until its process ends or the returned function is called. */
