@@ -18,8 +18,8 @@ it.each([
 });
 
 it('says that a variable is too long for a command, such as the value that etcdctl watch passes on', async () => {
-  const reason = 'fork/exec /bin/true: argument list too long';
-  expect(await runCommand(['true'], { PATH: '/bin', VALUE: 'x'.repeat(4 << 20) }, nothing)).toEqual({
+  const reason = 'fork/exec /bin/sh: argument list too long';
+  expect(await runCommand(['sh'], { PATH: '/bin', VALUE: 'x'.repeat(4 << 20) }, nothing)).toEqual({
     type: 'missing',
     reason,
   });
