@@ -25,6 +25,7 @@ const refusals = [
   ['invalid auth token', 'oldToken'],
   ['revision of auth store is old', 'oldToken'],
   ['permission denied', 'denied'],
+  ['user name not found', 'denied'],
   ['not supported for learner', 'learner'],
 ] as const;
 const unreachableCodes: readonly unknown[] = ['ECONNREFUSED', 'ECONNRESET', 'EHOSTUNREACH', 'ENOTFOUND'];
