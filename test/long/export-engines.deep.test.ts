@@ -100,6 +100,11 @@ it.skipIf(!hasKubernetes)(
     }));
     expect(containers[0].env).toEqual(expect.arrayContaining(variables));
     expect(atob((await read('secret/shop-web-app')).data.TOKEN)).toBe(secretValue);
+    expect((await read('service/shop-cache')).spec.ports).toMatchObject([
+      { port: 5200 },
+      { port: 7946, targetPort: 7946 },
+    ]);
+    expect(containers[0].env).toContainEqual({ name: 'CLUSTERCTL_PORT_CACHE_PEER_TALK', value: '7946' });
 
     const asPod = (...words: string[]) => kubectl(`--as=system:serviceaccount:default:${serviceAccountName}`, ...words);
     const [forEtcd]: { args: string[] }[] = initContainers;
@@ -114,7 +119,7 @@ it.skipIf(!hasKubernetes)(
       kubectl('run', 'shop-etcd-1', '--image=etcd', '--overrides={"spec":{"serviceAccountName":"shop-web-app"}}');
     const names = async (kind: string) => (await kubectl('get', kind, '-o=name')).stdout;
     const env = { KUBECONFIG: join(folder, 'kubeconfig'), HOME: folder, MEMBER: 'shop-etcd-1' };
-    for (const [kind, { run, heal = 'true' }] of Object.entries(readyMade.get('kubectl') ?? {})) {
+    for (const [kind, { run, heal = 'true' }] of readyMade.get('kubectl')?.kinds ?? []) {
       const isCut = kind === 'partition';
       if (!isCut) await pod();
       await execa('sh', ['-c', run], { env });

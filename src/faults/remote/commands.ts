@@ -12,6 +12,8 @@ export interface FaultLines {
 
 export interface FaultCommands {
   readonly kinds: ReadonlyMap<string, FaultLines>;
+  /** Why a ready-made set lacks a kind, and what to do instead. */
+  readonly whyMissing?: Readonly<Record<string, string>>;
   /** How long each of these may take: a command, its effect, and the return of a member. */
   readonly withinMs: number;
 }
@@ -22,14 +24,14 @@ export const withinDefaultMs = 60_000;
 export const noCommands: FaultCommands = { kinds: new Map(), withinMs: withinDefaultMs };
 
 /** Returns why these commands cannot carry out a fault, or null if they can. */
-export function remoteProblem(command: Injection, { kinds }: FaultCommands): string | null {
+export function remoteProblem(command: Injection, { kinds, whyMissing }: FaultCommands): string | null {
   const { type } = command;
   if (!remoteKinds.some((kind) => kind === type))
     return `a cluster that runs elsewhere takes only ${remoteKinds.join(', ')}, not ${type}`;
-  if (!kinds.has(type))
-    return `there is no command for ${type} on a cluster that runs elsewhere: name one with --faults or cluster.faults`;
   const flag = flagBeyondCommands(command);
   if (flag !== null) return `a command decides how ${type} is done: leave out ${flag}`;
+  const advice = whyMissing?.[type] ?? 'name one with --faults or cluster.faults';
+  if (!kinds.has(type)) return `there is no command for ${type} on a cluster that runs elsewhere: ${advice}`;
   return command.type === 'partition' && command.partition.type !== 'isolate'
     ? 'the command for partition cuts off one member: use --isolate NAME'
     : null;

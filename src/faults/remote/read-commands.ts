@@ -8,7 +8,7 @@ import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { reasonOf } from '../../base/thrown.ts';
-import { type FaultCommands, noCommands, withinDefaultMs } from './commands.ts';
+import { type FaultCommands, withinDefaultMs } from './commands.ts';
 import { readyMade } from './ready-made.ts';
 
 const lineError = 'expected a command, as for the shell';
@@ -50,7 +50,7 @@ export function commandKeysAt([kind]: YamlPath): readonly string[] {
 export function readCommands(named: string | WrittenCommands, folder: string): Result<FaultCommands, string> {
   if (typeof named !== 'string') return ok(commandsOf(named));
   const known = readyMade.get(named);
-  if (known !== undefined) return ok({ ...noCommands, kinds: new Map(Object.entries(known)) });
+  if (known !== undefined) return ok(known);
   let text: string;
   try {
     text = readTextFile(resolve(folder, named), yamlBytesMax).text;

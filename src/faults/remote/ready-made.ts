@@ -1,5 +1,5 @@
 /** The commands for the clusters of `export compose` and `export kubernetes`, whose members have the names of their services or pods. Pure. */
-import type { FaultLines } from './commands.ts';
+import { type FaultCommands, type FaultLines, noCommands } from './commands.ts';
 
 type Lines = Readonly<Record<string, FaultLines>>;
 
@@ -33,9 +33,7 @@ spec:
 /** The StatefulSet makes a new pod by itself. */
 const newPod = 'kubectl wait --for=create "pod/$MEMBER"';
 
-/** There is no pause, because nothing within a pod can suspend its first process. */
 const kubectl: Lines = {
-  kill: { run: 'kubectl delete --now "pod/$MEMBER"', heal: newPod },
   stop: { run: 'kubectl delete "pod/$MEMBER"', heal: newPod },
   restart: { run: 'kubectl delete "pod/$MEMBER"' },
   partition: {
@@ -44,4 +42,13 @@ const kubectl: Lines = {
   },
 };
 
-export const readyMade: ReadonlyMap<string, Lines> = new Map(Object.entries({ compose, kubectl }));
+const beyondKubectl = {
+  kill: 'kubectl always sends SIGTERM first, on which a leader hands over; use stop or partition, or a command of yours that sends SIGKILL on the node',
+  pause:
+    'nothing within a pod can suspend its first process; use partition, or a command of yours that sends SIGSTOP on the node',
+};
+
+export const readyMade = new Map<string, FaultCommands>([
+  ['compose', { ...noCommands, kinds: new Map(Object.entries(compose)) }],
+  ['kubectl', { ...noCommands, kinds: new Map(Object.entries(kubectl)), whyMissing: beyondKubectl }],
+]);
