@@ -25,7 +25,7 @@ const settings = {
   processes: {
     migrate: { ready: 'finished', dependsOn: ['etcd'] },
     Web_App: { ready: { http: '/health?a=1&b=2' }, dependsOn: ['migrate', 'etcd', 'cache'], env: hostile, grace: '3s' },
-    cache: { ready: { port: '$PORT' }, cwd: 'my cache' },
+    cache: { ready: { port: '$PORT' }, cwd: 'my cache', ports: { peer_talk: 7946 }, restart: { maxRestarts: 3 } },
   },
 };
 

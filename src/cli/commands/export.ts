@@ -1,5 +1,6 @@
 /** `clusterctl export FORMAT LOCATION` writes the files with which an init system or an engine for containers runs the Procfile. */
 
+import { scryptSync } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { warning } from '../../base/notice.ts';
@@ -21,6 +22,7 @@ import {
   engineNames,
   exportFormats,
   generate,
+  isEngine,
   leftOut,
   neededLogFolder,
 } from '../../supervisor/export/generate.ts';
@@ -29,7 +31,7 @@ import { defineCommand, type Invocation } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { files, oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
-import { type Exported, localUnits, portableUnit, settingsLeftOut } from '../export/units.ts';
+import { containerUnits, type Exported, localUnits, settingsLeftOut } from '../export/units.ts';
 import { writeExport } from '../export/write.ts';
 import { switchFlag, textFlag } from '../flags.ts';
 import { makeLogFolder } from '../log-folder.ts';
@@ -46,7 +48,7 @@ which then run the Procfile as start does: commands, PORT, env files, order.
       --image IMAGE      Containers: runs every entry but etcd
       --etcd-image IMAGE Containers: runs the members (default etcd's own)
       --snapshot FILE    Containers: the cluster begins with these data
-      --force            Replace files that no export of this app wrote
+      --force            Replace others' files, or change a cluster's members
   -f, --procfile FILE    The Procfile (default Procfile)
   -d, --basedir DIR      Change to this folder first; DIR above is not in it
   -e, --env FILES        Env files, separated by commas (default .env)
@@ -69,7 +71,7 @@ const ownFlags = {
   image: textFlag('Image that runs every entry but etcd'),
   'etcd-image': textFlag("Image that runs the members (default etcd's own)"),
   snapshot: textFlag('The cluster begins with the data of this snapshot', files),
-  force: switchFlag('Replace files that no export wrote'),
+  force: switchFlag("Replace others' files, or change a cluster's members"),
   ...outputFlags,
 };
 type OwnInvocation = Invocation<typeof ownFlags>;
@@ -124,7 +126,7 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
     ? forEngine(format, app, exported, invocation)
     : forInitSystem(format, app, folder, exported, invocation));
   if (!generated.ok) return failedAll(generated.error);
-  for (const message of [...generated.value.warnings, ...settingsLeftOut(exported)]) complain(warning(message));
+  for (const message of [...generated.value.warnings, ...settingsLeftOut(format, exported)]) complain(warning(message));
 
   const ofProcesses = specs.flatMap((spec) => ownEnvFiles(processSettings(spec, config, options).all, options));
   const mode = exportMode(
@@ -133,7 +135,8 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   try {
     const changed = writeExport(folder, generated.value.files, { format, app, force: flags.force, mode });
     if (!changed.ok) return failedAll(changed.error);
-    const { written, removed } = changed.value;
+    const { written, removed, warnings } = changed.value;
+    for (const message of warnings) complain(warning(message));
     printResult(flags, { version: 1, written, removed }, [
       ...written.map((file) => `writing ${file}`),
       ...removed.map((file) => `removing ${file}`),
@@ -144,10 +147,6 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     return failed(`cannot write to ${folder}: choose a folder that you can write to (${messageOf(error)})`);
   }
-}
-
-function isEngine(format: string): format is Engine {
-  return engineNames.some((one) => one === format);
 }
 
 function flagMistake(app: string, flags: OwnInvocation['flags']): string | null {
@@ -197,12 +196,13 @@ async function forEngine(
   const { handOver } = await import('../../supervisor/export/hand-over.ts');
   return handOver(engine, {
     app,
-    units: exported.specs.map((spec) => portableUnit(spec, exported)),
+    units: containerUnits(exported),
     root: process.cwd(),
     image: flags.image,
     etcdImage:
       flags['etcd-image'] ?? `${etcdImages}:v${releases[flags['etcd-version'] ?? defaultRelease.name].version}`,
     snapshot: snapshot.value,
+    digest: (secrets) => scryptSync(secrets, app, 8).toString('hex'),
   });
 }
 

@@ -12,18 +12,14 @@ import { endpointOf } from '../../run/process-endpoint.ts';
 import { processSettings, settingsEnv } from '../../run/process-settings.ts';
 import { portVariables } from '../../run/variables.ts';
 import { portsOf } from '../../supervisor/config/ports.ts';
-import {
-  type Config,
-  dependenciesOf,
-  restartPolicy,
-  type Settings,
-  variablesMentioned,
-} from '../../supervisor/config/settings.ts';
+import { type Config, dependenciesOf, restartPolicy, variablesMentioned } from '../../supervisor/config/settings.ts';
 import { filledIn, isOurs, mentionedIn, withValues } from '../../supervisor/env-file/template.ts';
 import { neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
 import type { GeneratedCluster } from '../../supervisor/etcd/members.ts';
 import { systemPath, type Unit } from '../../supervisor/export/application.ts';
 import { withAddresses } from '../../supervisor/export/engine.ts';
+import type { Engine, ExportFormat } from '../../supervisor/export/generate.ts';
+import { lostSettings } from '../../supervisor/export/lost-settings.ts';
 import type { Spec } from '../../supervisor/plan.ts';
 import { isProgram } from '../../supervisor/process/direct-command.ts';
 
@@ -36,10 +32,22 @@ export interface Exported {
   readonly options: RunOptions;
 }
 
-/** Returns an instance without the paths and addresses of this machine. `path` is what a PATH in its settings extends. */
-export function portableUnit(
+/** Returns all instances for an engine for containers, where every replica listens on the ports of the first. */
+export function containerUnits(exported: Exported): readonly Unit[] {
+  const { specs, config } = exported;
+  const firsts = new Map(specs.toReversed().map((one) => [one.entry, portsOf(config, one)]));
+  const ports = portVariables(specs.map((one) => ({ ...one, ...firsts.get(one.entry) })));
+  return specs.map((spec) => portableUnit(spec, exported, ports));
+}
+
+/**
+ * Returns an instance without the paths and addresses of this machine. `ports` has the variables for the ports of all instances, and `path`
+ * is what a PATH in its settings extends.
+ */
+function portableUnit(
   spec: Spec,
   { specs, config, added, options }: Exported,
+  ports: Readonly<Record<string, string>>,
   path = added['PATH'] ?? systemPath,
 ): Unit {
   const { all, cwd, ports: named, graceMs, stopSignal } = processSettings(spec, config, options);
@@ -47,7 +55,6 @@ export function portableUnit(
   const ofAll = options.stopSignal === null || options.stopSignal === 'same' ? 'SIGTERM' : options.stopSignal;
   const finishes = (one: Spec) => processSettings(one, config, options).all.ready?.type === 'finished';
   const needed = dependenciesOf(config, spec, specs);
-  const ports = portVariables(specs.map((one) => ({ ...one, ...portsOf(config, one) })));
   // It gets only the ports that its command mentions. Otherwise every new entry would change the files of all others.
   const used = Object.entries(ports).filter(([name]) => variablesMentioned(spec.command).includes(name));
   const templates = withValues(settingsEnv(all, { ...added, PATH: path, ...spec.env }), ports);
@@ -65,6 +72,7 @@ export function portableUnit(
     stopSignal: stopSignal ?? ofAll,
     graceMs,
     restart: restartPolicy(all),
+    maxRestarts: all.restart?.maxRestarts,
     tty: all.tty ?? false,
     ready: all.ready,
     finishes: finishes(spec),
@@ -101,12 +109,13 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
     if (!mentionsEtcd(spec) || etcd.value === null) return found;
     return [etcd.value, ...node, found ?? systemPath, ...tools].join(delimiter);
   };
+  const ports = portVariables(specs.map((one) => ({ ...one, ...portsOf(config, one) })));
   const units: Unit[] = [];
   const endpoints: (MemberEndpoint | null)[] = [];
   for (const spec of specs) {
     const { all, port } = processSettings(spec, config, options);
     const path = pathFor(spec);
-    const unit = portableUnit(spec, exported, path ?? systemPath);
+    const unit = portableUnit(spec, exported, ports, path ?? systemPath);
     const env = {
       ...(variablesMentioned(spec.command).includes('CLUSTERCTL_STATE_DIR') && { CLUSTERCTL_STATE_DIR: stateDir }),
       ...unit.env,
@@ -132,20 +141,14 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
   );
 }
 
-/** Returns a warning for each setting that only clusterctl itself can carry out. */
-export function settingsLeftOut({ specs, config, options }: Exported): readonly string[] {
-  const warning = (isSet: (settings: Settings) => boolean, text: (entries: string) => string) => {
-    const owners = specs.filter((spec) => isSet(processSettings(spec, config, options).all));
-    return owners.length === 0 ? [] : [text([...new Set(owners.map(({ entry }) => entry))].join(', '))];
-  };
-  const leftOut = (key: string) => (entries: string) => `the exported files leave out the setting ${key} of ${entries}`;
-  return [
-    ...(['watch', 'stop', 'pidFile'] as const).flatMap((key) => warning((all) => Boolean(all[key]), leftOut(key))),
-    ...warning(({ autostart }) => autostart === false, leftOut('autostart')),
-    ...(config.groups.size === 0
-      ? []
-      : [`the exported files have no names for the groups ${[...config.groups.keys()].join(', ')}`]),
-  ];
+/** Returns a warning for each setting that the files of this format leave out. */
+export function settingsLeftOut(format: ExportFormat | Engine, exported: Exported): readonly string[] {
+  const { specs, config, options } = exported;
+  const instances = specs.map((spec) => ({
+    unit: portableUnit(spec, exported, {}),
+    settings: processSettings(spec, config, options).all,
+  }));
+  return lostSettings(format, config, instances);
 }
 
 /**

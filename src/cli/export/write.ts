@@ -1,8 +1,19 @@
 /** Writes the files of an export into a folder that may hold those of an earlier export, and those of other people. */
-import { closeSync, type Dirent, openSync, readdirSync, readSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  type Dirent,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type ExportFile, signature } from '../../supervisor/export/application.ts';
+import { changeWarnings, membershipProblem } from '../../supervisor/export/changes.ts';
 import { makeFolder } from '../../supervisor/make-folder.ts';
 
 /** One of our own files has its signature within this many bytes. */
@@ -11,17 +22,23 @@ const signatureWithin = 1024;
 interface WriteOptions {
   readonly format: string;
   readonly app: string;
-  /** True allows replacing files that are not ours. */
+  /** True allows replacing files that are not ours, and changing the members of a cluster. */
   readonly force: boolean;
   readonly mode: number;
 }
 
-/** Writes all files or none, as far as the disk allows, and removes those that an earlier export left over. The errors name files. */
+interface Written {
+  readonly written: readonly string[];
+  readonly removed: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+/** Writes all files or none, as far as the disk allows, and removes those that an earlier export left over. */
 export function writeExport(
   folder: string,
   files: readonly ExportFile[],
   { format, app, force, mode }: WriteOptions,
-): Result<{ readonly written: readonly string[]; readonly removed: readonly string[] }, string[]> {
+): Result<Written, string[]> {
   makeFolder(folder);
   const ours = signature(format, app);
   const present = readdirSync(folder, { withFileTypes: true });
@@ -39,15 +56,29 @@ export function writeExport(
     );
   }
 
+  const earlier = present
+    .filter((entry) => (names.has(entry.name) || entry.name.startsWith(app)) && isOurs(entry))
+    .map(({ name }) => ({ name, text: readFileSync(join(folder, name), 'utf8') }));
+  const problem = force ? null : membershipProblem(earlier, files);
+  if (problem !== null) {
+    return err([
+      `${folder}: ${problem}. Change a running cluster with etcdctl member add or remove, ` +
+        'or save a snapshot, delete the data of all members, and give --force',
+    ]);
+  }
+
   for (const { name, text, isSecret } of files) {
     const fresh = join(folder, `.${name}.${process.pid}`);
     writeFileSync(fresh, text, { flag: 'wx', mode: isSecret === true ? 0o600 : mode });
     renameSync(fresh, join(folder, name));
   }
-  const leftOver = present.filter((entry) => !names.has(entry.name) && entry.name.startsWith(app) && isOurs(entry));
-  const removed = leftOver.map(({ name }) => join(folder, name));
+  const removed = earlier.filter(({ name }) => !names.has(name)).map(({ name }) => join(folder, name));
   for (const file of removed) rmSync(file);
-  return ok({ written: files.map(({ name }) => join(folder, name)), removed });
+  return ok({
+    written: files.map(({ name }) => join(folder, name)),
+    removed,
+    warnings: changeWarnings(format, earlier, files),
+  });
 }
 
 /** Returns no more than the first bytes of a file, because the folder may contain files of any kind and size. */

@@ -27,6 +27,8 @@ export interface Unit {
   readonly graceMs: number;
   /** Null if no policy is set. The instance is then started again whenever it ends, as init systems do. */
   readonly restart: RestartPolicy | null;
+  /** The limit of that policy, if the user has chosen one. */
+  readonly maxRestarts?: number | undefined;
   /** Whether it wants a terminal, which no init system gives it. */
   readonly tty: boolean;
   readonly ready: ReadySetting | null;

@@ -1,7 +1,7 @@
 /** Docker Compose: one service for each entry, and one for each member (the Compose Specification). Pure. */
 import { shellWord } from '../../base/shell-word.ts';
 import type { ReadyCheck } from '../ready/check.ts';
-import { type ExportFile, graceSeconds, restartsWhen, signature, wholeSeconds } from './application.ts';
+import { type ExportFile, graceSeconds, restartsWhen, signature, type Unit, wholeSeconds } from './application.ts';
 import { type Cluster, dnsLabel, hasSecrets, type Service, type Workload } from './containers.ts';
 import {
   addressVariables,
@@ -10,6 +10,7 @@ import {
   literal,
   type MemberPlace,
   memberCommand,
+  minorVersionOf,
   plainVariables,
   seedCommand,
   shellCopy,
@@ -56,6 +57,17 @@ export function composeNames({ clusters, services, snapshot }: Deployment): stri
   return [...members, ...seeds, ...services.map(({ name }) => name)];
 }
 
+/** Returns what Compose will do differently. */
+export function leftOutOfCompose({ clusters, services }: Deployment): string[] {
+  const awaited = new Set([...clusters, ...services].flatMap(({ dependsOn }) => dependsOn));
+  return services
+    .filter(({ name, unit }) => unit.finishes && !awaited.has(name))
+    .map(
+      ({ unit }) =>
+        `${unit.entry}: docker compose up --wait fails when a task ends that nothing waits for: name it in a dependsOn, or use up --detach`,
+    );
+}
+
 function membersOf({ name, replicas }: Workload): MemberPlace[] {
   return Array.from({ length: replicas }, (_, at) => ({ name: `${name}${at + 1}`, host: `${name}${at + 1}` }));
 }
@@ -80,10 +92,18 @@ function memberServices(deployment: Deployment, cluster: Cluster): (readonly [st
       ...shared(deployment, cluster, {}, snapshot === null ? {} : afterSeed),
       volumes: [data],
       ports: [`127.0.0.1:${firstHostPort + everybody.indexOf(member.name)}:${clientPort}`],
-      healthcheck: { test: ['CMD', '/usr/local/bin/etcdctl', 'endpoint', 'health'], interval: '2s', retries },
+      healthcheck: { test: ['CMD', '/usr/local/bin/etcdctl', ...healthQuestion(image)], interval: '2s', retries },
     };
     return [...(snapshot === null ? [] : [[`${member.name}-seed`, seed] as const]), [member.name, service] as const];
   });
+}
+
+/**
+ * Returns a command of etcdctl that needs a quorum, but no user once authentication is on. `endpoint health` needs one, the image has
+ * nothing that could ask /readyz, and releases differ in what they tell a stranger.
+ */
+function healthQuestion(image: string): string[] {
+  return minorVersionOf(image) >= 7 ? ['auth', 'status'] : ['member', 'list'];
 }
 
 function entryService(deployment: Deployment, service: Service): object {
@@ -116,9 +136,17 @@ function shared(deployment: Deployment, workload: Workload, addresses: Record<st
     ...(Object.keys(environment).length > 0 && { environment }),
     ...(hasSecrets(workload) && { env_file: [envFile(deployment.app, workload)] }),
     ...(Object.keys(dependencies).length > 0 && { depends_on: dependencies }),
-    restart: restartsWhen(unit) === 'always' ? 'unless-stopped' : restartsWhen(unit),
+    restart: restartOf(unit),
     stop_grace_period: `${graceSeconds(unit)}s`,
   };
+}
+
+/** Docker counts restarts without a window, so only a limit that the user has chosen is passed on. It takes 0 for no limit. */
+function restartOf(unit: Unit): string {
+  const when = restartsWhen(unit);
+  if (when === 'always') return 'unless-stopped';
+  if (when === 'no' || unit.maxRestarts === 0) return 'no';
+  return unit.maxRestarts === undefined ? when : `${when}:${unit.maxRestarts}`;
 }
 
 function dependenciesOf({ clusters, services }: Deployment, { dependsOn }: Workload): object {

@@ -43,6 +43,8 @@ export interface Containers {
   readonly warnings: readonly string[];
 }
 
+/** CLUSTERCTL_STATE_DIR in a container. No other folder exists in most images and can be written by every user. */
+export const stateDir = '/tmp';
 /** These flags of etcd name places on this machine. The export chooses its own. */
 const placeFlag =
   /^(?:name|(?:data|wal)-dir|(?:listen|(?:initial-)?advertise)-.*urls|initial-cluster(?:-token|-state)?|discovery.*)$/;
@@ -96,6 +98,12 @@ export function dnsLabel(text: string): string {
 
 export function hasSecrets({ secrets }: Workload): boolean {
   return Object.keys(secrets).length > 0;
+}
+
+/** Whether the service mentions CLUSTERCTL_STATE_DIR, and leaves its value to the export. */
+export function usesStateDir({ script, ready, unit: { env, templates = {} } }: Service): boolean {
+  const texts = [script, ready.type === 'exec' ? ready.command : '', ...Object.values(templates)];
+  return !('CLUSTERCTL_STATE_DIR' in env) && texts.some((text) => /\$\{?CLUSTERCTL_STATE_DIR\b/.test(text));
 }
 
 function workloadOf(unit: Unit, group: readonly Unit[], names: ReadonlyMap<string, string>): Workload {
@@ -192,6 +200,8 @@ function differences(workload: Cluster | Service, group: readonly Unit[]): strin
     replicas > 1 && /\$\{?PS\b/.test(unit.command) && 'replicas are alike, so they get no PS: use $HOSTNAME',
     /\$\{?CLUSTERCTL_PORT_\w+_\d+(?:_|\b)/.test(unit.command) &&
       'replicas are alike, so it cannot reach a single one by its port: give each an entry of its own',
+    usesStateDir(workload) &&
+      `CLUSTERCTL_STATE_DIR will be ${stateDir} of its own container, and be lost with it: mount a volume there`,
     'PATH' in unit.env && 'its PATH replaces that of the image',
     workload.ready.type === 'log' && 'no engine reads log lines, so it counts as ready at once: check a port or a URL',
     !unit.finishes && withExec(unit.command) === null && 'only its shell will get the stop signal: use a script',

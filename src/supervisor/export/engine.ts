@@ -2,7 +2,7 @@
 import { variablePart } from '../config/ports.ts';
 import { filledIn } from '../env-file/template.ts';
 import { endpointsValue, endpointsVariable } from '../etcd/endpoint.ts';
-import type { Containers, Workload } from './containers.ts';
+import { type Containers, stateDir, usesStateDir, type Workload } from './containers.ts';
 
 export interface Deployment extends Containers {
   readonly app: string;
@@ -11,6 +11,8 @@ export interface Deployment extends Containers {
   readonly etcdImage: string;
   /** The data with which the only cluster begins: a snapshot, gzipped and in base64. */
   readonly snapshot: string | null;
+  /** Returns a hash for people who may not read the secrets, so it must make guessing slow. */
+  digest(secrets: string): string;
 }
 
 /** Members keep their data below the root of their volume, which may have a folder lost+found. */
@@ -21,6 +23,11 @@ export const peerPort = 2380;
 export interface MemberPlace {
   readonly name: string;
   readonly host: string;
+}
+
+/** Returns the 6 of an image such as etcd:v3.6.5, or NaN if its tag names no version. */
+export function minorVersionOf(image: string): number {
+  return Number(/:v?3\.(\d+)/.exec(image)?.[1]);
 }
 
 /** Returns the command line of a member. */
@@ -60,7 +67,7 @@ export function seedCommand(member: MemberPlace, all: readonly MemberPlace[], to
   return ['/tools/busybox', 'sh', '-c', literal(seedScript), 'seed', ...identityFlags(member, all, token)];
 }
 
-/** Returns the variables by which services find members and each other. `hostOf` turns the name of a service into its host. */
+/** Returns the variables by which services find members, each other and their data. `hostOf` turns a service's name into its host. */
 export function addressVariables(
   { services }: Containers,
   members: readonly MemberPlace[],
@@ -68,15 +75,19 @@ export function addressVariables(
 ): Record<string, string> {
   const urls = members.map(({ host }) => `http://${host}:${clientPort}`);
   const others = services.flatMap(({ name, unit: { entry, env, finishes, ports = {} }, port }) => {
-    if (port === null || finishes) return [];
+    if (finishes || (port === null && Object.keys(ports).length === 0)) return [];
     const suffix = variablePart(entry);
     return [
       [`CLUSTERCTL_HOST_${suffix}`, hostOf(name)],
-      [`CLUSTERCTL_PORT_${suffix}`, env['PORT'] ?? String(port)],
+      ...(port === null ? [] : [[`CLUSTERCTL_PORT_${suffix}`, env['PORT'] ?? String(port)]]),
       ...Object.entries(ports).map(([key, one]) => [`CLUSTERCTL_PORT_${suffix}_${variablePart(key)}`, String(one)]),
     ];
   });
-  return { ...(urls.length > 0 && { [endpointsVariable]: endpointsValue(urls) }), ...Object.fromEntries(others) };
+  return {
+    ...(urls.length > 0 && { [endpointsVariable]: endpointsValue(urls) }),
+    ...(services.some(usesStateDir) && { CLUSTERCTL_STATE_DIR: stateDir }),
+    ...Object.fromEntries(others),
+  };
 }
 
 /** Returns the variables that are no secrets: the addresses, unless the user has set them, and the user's own with addresses filled in. */

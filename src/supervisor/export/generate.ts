@@ -15,6 +15,10 @@ export const engineNames = ['compose', 'kubernetes'] as const;
 
 export type Engine = (typeof engineNames)[number];
 
+export function isEngine(format: string): format is Engine {
+  return engineNames.some((one) => one === format);
+}
+
 interface Exporter {
   files(app: Application): readonly ExportFile[];
   /** Matches characters that a command or a value cannot have in this format, however it is quoted. */

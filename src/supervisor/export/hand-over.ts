@@ -1,13 +1,13 @@
 /** Generates the files with which an engine for containers runs an application, or says why it cannot. Pure. */
 import { err, ok, type Result } from '../../base/result.ts';
 import type { ExportFile, Unit } from './application.ts';
-import { compose, composeNames } from './compose.ts';
+import { compose, composeNames, leftOutOfCompose } from './compose.ts';
 import { containersOf } from './containers.ts';
 import type { Deployment } from './engine.ts';
 import { type Engine, repeated } from './generate.ts';
 import { kubernetes, kubernetesNameMax, kubernetesNames, leftOutOfKubernetes } from './kubernetes.ts';
 
-export interface HandOver extends Pick<Deployment, 'app' | 'etcdImage' | 'snapshot'> {
+export interface HandOver extends Pick<Deployment, 'app' | 'etcdImage' | 'snapshot' | 'digest'> {
   readonly units: readonly Unit[];
   /** The folder that the image was made of. */
   readonly root: string;
@@ -15,7 +15,7 @@ export interface HandOver extends Pick<Deployment, 'app' | 'etcdImage' | 'snapsh
 }
 
 const engines = {
-  compose: { files: compose, names: composeNames, nameMax: 63, leftOut: () => [] },
+  compose: { files: compose, names: composeNames, nameMax: 63, leftOut: leftOutOfCompose },
   kubernetes: { files: kubernetes, names: kubernetesNames, nameMax: kubernetesNameMax, leftOut: leftOutOfKubernetes },
 };
 

@@ -31,12 +31,15 @@ export function kubernetes(deployment: Deployment): readonly ExportFile[] {
   const { app, clusters, services } = deployment;
   const file = (name: string, objects: readonly object[], isSecret = false): ExportFile[] =>
     objects.length === 0 ? [] : [{ name: `${app}${name}.yaml`, text: yamlFile('kubernetes', app, objects), isSecret }];
-  const secretsOf = ({ secrets, unit }: Workload) => withAddresses(secrets, unit, addressesOf(deployment));
   const parts = snapshotParts(deployment).map(({ name, text }) => secret(name, { [name]: text }));
   return [
     ...file('.snapshot', parts, true),
     ...[...clusters, ...services].flatMap((one) => [
-      ...file(`-${one.name}.secret`, hasSecrets(one) ? [secret(fullName(app, one.name), secretsOf(one))] : [], true),
+      ...file(
+        `-${one.name}.secret`,
+        hasSecrets(one) ? [secret(fullName(app, one.name), secretsOf(deployment, one))] : [],
+        true,
+      ),
       ...file(`-${one.name}`, [
         ...rightsToWait(deployment, one),
         ...('flags' in one ? clusterObjects(deployment, one) : serviceObjects(deployment, one)),
@@ -193,8 +196,14 @@ function podOf(deployment: Deployment, workload: Workload, first: readonly objec
       args: ['wait', `${resource}/${name}`, `--for=${condition}`, '--timeout=10m'],
     };
   });
+  // Pods read their Secret only when they start, and only a changed template replaces them. That of a Job cannot be changed.
+  const followsSecret = hasSecrets(workload) && !workload.unit.finishes;
+  const digest = followsSecret ? deployment.digest(JSON.stringify(secretsOf(deployment, workload))) : null;
   return {
-    metadata: { labels: labelsOf(deployment.app, workload) },
+    metadata: {
+      labels: labelsOf(deployment.app, workload),
+      ...(digest !== null && { annotations: { 'clusterctl/secret-digest': `scrypt-${digest}` } }),
+    },
     spec: {
       ...(waits.length > 0
         ? { serviceAccountName: fullName(deployment.app, workload.name) }
@@ -280,6 +289,10 @@ function membersOf(app: string, { name, replicas }: Cluster): MemberPlace[] {
 
 function object(apiVersion: string, kind: string, app: string, workload: Workload, spec: object): object {
   return { apiVersion, kind, metadata: { name: fullName(app, workload.name), labels: labelsOf(app, workload) }, spec };
+}
+
+function secretsOf(deployment: Deployment, { secrets, unit }: Workload): Workload['secrets'] {
+  return withAddresses(secrets, unit, addressesOf(deployment));
 }
 
 function secret(name: string, values: Readonly<Record<string, string>>): object {

@@ -3,7 +3,8 @@ import type { Unit } from '../../../src/supervisor/export/application.ts';
 import { containersOf } from '../../../src/supervisor/export/containers.ts';
 import { engineNames } from '../../../src/supervisor/export/generate.ts';
 import { type HandOver, handOver } from '../../../src/supervisor/export/hand-over.ts';
-import { unit } from './unit.ts';
+import { defaultRestart } from '../../../src/supervisor/process/restart-policy.ts';
+import { unit, usualHandOver } from './unit.ts';
 
 function containers(...parts: Partial<Unit>[]) {
   const made = containersOf(parts.map(unit), '/srv/app');
@@ -12,8 +13,7 @@ function containers(...parts: Partial<Unit>[]) {
 }
 
 function exported(engine: (typeof engineNames)[number], parts: Partial<Unit>[], more: Partial<HandOver> = {}) {
-  const usual = { app: 'shop', root: '/srv/app', image: 'shop:1', etcdImage: 'etcd:3', snapshot: null };
-  const made = handOver(engine, { ...usual, units: parts.map(unit), ...more });
+  const made = handOver(engine, { ...usualHandOver, units: parts.map(unit), ...more });
   if (!made.ok) throw new Error(made.error.join('\n'));
   return made.value;
 }
@@ -85,4 +85,20 @@ describe.each(engineNames)('%s', (engine) => {
   ])('warns: %s', (message, parts) => {
     expect(exported(engine, parts).warnings.join('\n')).toContain(message);
   });
+});
+
+it('warns of a task that fails `docker compose up --wait`, because nothing waits for it', () => {
+  const seed = { entry: 'seed', instance: 1, finishes: true };
+  expect(exported('compose', [seed]).warnings).toEqual([
+    expect.stringContaining('seed: docker compose up --wait fails'),
+  ]);
+  expect(exported('compose', [seed, { command: './web', dependsOn: [seed] }]).warnings).toEqual([]);
+});
+
+it.each([
+  [undefined, 'on-failure'],
+  [0, '"no"'],
+])('gives Compose the limit of %s restarts as %s', (maxRestarts, policy) => {
+  const { files } = exported('compose', [{ restart: { ...defaultRestart, when: 'on-failure' }, maxRestarts }]);
+  expect(files[0]?.text).toContain(`restart: ${policy}\n`);
 });

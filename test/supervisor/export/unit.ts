@@ -19,3 +19,12 @@ export function unit(part: Partial<Unit>): Unit {
     ...part,
   };
 }
+
+export const usualHandOver = {
+  app: 'shop',
+  root: '/srv/app',
+  image: 'shop:1',
+  etcdImage: 'etcd:3',
+  snapshot: null,
+  digest: () => 'abc',
+};
