@@ -3,7 +3,9 @@
  * in turn, in short rounds, so other work on the machine hits all of them. The CPU time hardly depends on such work. It is that of whatever
  * stands between the two ends: the whole supervisor and the client's launcher, or Toxiproxy. Needs Linux.
  *
- *   [TOXIPROXY=<Toxiproxy's server program>] npm run bench -- links [--rounds 6]
+ *   [TOXIPROXY=<Toxiproxy's server program>] npm run bench -- links [--rounds 6] [--loads 4]
+ *
+ * `--loads 1` measures only the first load, which is that of new connections.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -45,7 +47,7 @@ async function compare(rounds: number): Promise<void> {
   else ways.push(await startToxiproxy(toxiproxy, direct.orders, direct.echoPort));
   console.log(`| median µs (CPU µs between the ends) | ${ways.map(({ name }) => name).join(' | ')} |`);
   console.log(`|---|${'---|'.repeat(ways.length)}`);
-  for (const load of Object.keys(loads)) {
+  for (const load of Object.keys(loads).slice(0, option('loads', Infinity))) {
     // The first round lets V8 compile.
     for (const way of ways) await measure(way, load);
     const samples = new Map(ways.map((way): [Way, Sample[]] => [way, []]));
