@@ -24,7 +24,7 @@ export interface ProxyCommands {
 }
 
 export interface SupervisorCommands {
-  report(message: string): void;
+  warn(message: string): void;
   updateCall(call: CallFacts): void;
   /** Only the supervisor's thread knows a process from the moment of its start. The search also takes too long to hold up bytes for it. */
   ownerOfSocket(inode: number, launchers: ReadonlyMap<number, string>): string | null;

@@ -87,7 +87,7 @@ export class OwnPorts {
     const port = await listenOnFreePort(server);
     server.on('error', (error) =>
       this.#onFailed(
-        `warning: ${call.caller} cannot reach ${call.server} at the relay's port ${port}: ${messageOf(error)}`,
+        `${call.caller} cannot reach ${call.server} at the relay's port ${port}: ${messageOf(error)}`,
       ),
     );
     return { call, port, server };

@@ -222,7 +222,7 @@ export class LinkProxy {
 
   #setNewGates(gates: readonly Gate[]): void {
     const set = this.dropping?.firewall.set(gates);
-    if (set?.ok === false) this.dropping?.onFailed(`warning: ${set.error}`);
+    if (set?.ok === false) this.dropping?.onFailed(set.error);
   }
 
   /** Settles the connections on which packets are about to flow again. Their routes still have the old rules. */

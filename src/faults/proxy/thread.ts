@@ -1,5 +1,6 @@
 /** The supervisor's handle on the thread of the proxy. The first command starts the thread, so a run that needs no proxy has none. */
 import type { Worker } from 'node:worker_threads';
+import { type Notice, warning } from '../../base/notice.ts';
 import { startThread } from '../../base/own-files.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import { ownerOfSocket } from '../tap/socket-owner.ts';
@@ -15,12 +16,12 @@ export class ProxyThread {
   /** The running processes by name, among which the tap looks for servers. */
   readonly pids = new Map<string, number>();
   readonly #script: string;
-  readonly #report: (message: string) => void;
+  readonly #report: (notice: Notice) => void;
   readonly #calls = new Map<string, CallFacts>();
   #started: Started | null = null;
 
   /** `script` is the bundle of `worker.ts`. `report` gets the proxy's warnings, and one message if the thread fails. */
-  constructor(script: string, report: (message: string) => void) {
+  constructor(script: string, report: (notice: Notice) => void) {
     this.#script = script;
     this.#report = report;
   }
@@ -29,7 +30,7 @@ export class ProxyThread {
     return this.#started !== null;
   }
 
-  /** Who has ever connected to whom through the relay, in the order of their first connections. */
+  /** Who has ever connected to whom through the relay, in the order of their first connections. The numbers lag by some milliseconds. */
   get calls(): readonly CallFacts[] {
     return [...this.#calls.values()];
   }
@@ -54,7 +55,7 @@ export class ProxyThread {
   #start(): Started {
     const worker = startThread(this.#script, { name: 'link-proxy' });
     const channel = new Channel<SupervisorCommands, ProxyCommands>(worker, {
-      report: this.#report,
+      warn: (text) => this.#report(warning(text)),
       updateCall: (call) => void this.#calls.set(`${call.caller}>${call.server}`, call),
       ownerOfSocket: (inode, launchers) =>
         ownerOfSocket(inode, new Map([...launchers, ...[...this.pids].map(([name, pid]) => [pid, name] as const)])),

@@ -2,6 +2,7 @@
 import { randomBytes, randomInt } from 'node:crypto';
 import { parentPort } from 'node:worker_threads';
 import { invariant } from '../../base/assert.ts';
+import type { CallFacts } from '../../supervisor/observe/model.ts';
 import { isComplete } from '../tap/launchers.ts';
 import { Tap } from '../tap/tap.ts';
 import { Channel } from './channel.ts';
@@ -11,17 +12,36 @@ import { OwnPorts } from './own-ports.ts';
 import { LinkProxy } from './proxy.ts';
 import { SocksServer } from './socks.ts';
 
-const report = (message: string) => void supervisor.ask('report', message);
+const warn = (message: string) => void supervisor.ask('warn', message);
 const ownerOfSocket = async (inode: number, launchers: ReadonlyMap<number, string>) => {
   const owner = await supervisor.ask('ownerOfSocket', inode, launchers);
   return owner.ok ? owner.value : null;
 };
 
+/** A message for each connection would keep waking the supervisor, which only looks now and then. */
+const callUpdateMs = 20;
+/** The calls that were sent just now, each with its newest facts. */
+const recentCalls = new Map<string, CallFacts>();
+
+/** Sends a change at once, and of those that follow within `callUpdateMs` only the last. */
+function onCall(call: CallFacts): void {
+  const key = `${call.caller}>${call.server}`;
+  const isRecent = recentCalls.has(key);
+  recentCalls.set(key, call);
+  if (isRecent) return;
+  void supervisor.ask('updateCall', call);
+  setTimeout(() => {
+    const newest = recentCalls.get(key) ?? call;
+    recentCalls.delete(key);
+    if (newest !== call) onCall(newest);
+  }, callUpdateMs).unref();
+}
+
 const password = randomBytes(16).toString('hex');
-const proxy = new LinkProxy({ below: (bound) => randomInt(bound) }, (call) => void supervisor.ask('updateCall', call));
+const proxy = new LinkProxy({ below: (bound) => randomInt(bound) }, onCall);
 const socks = new SocksServer(proxy, password);
-const ports = new OwnPorts(proxy, report);
-const tap = new Tap(proxy, ownerOfSocket, report);
+const ports = new OwnPorts(proxy, warn);
+const tap = new Tap(proxy, ownerOfSocket, warn);
 
 invariant(parentPort !== null, 'this is a worker thread');
 const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<ProxyCommands, SupervisorCommands>(
@@ -48,7 +68,7 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     launchers: () => tap.launchers.facts,
     openFirewall(program) {
       const ignoresMute = (name: string) => isComplete(tap.launchers.facts.filter((one) => one.name === name));
-      proxy.dropping = { firewall: new Firewall(program), ignoresMute, onFailed: report };
+      proxy.dropping = { firewall: new Firewall(program), ignoresMute, onFailed: warn };
     },
     async close() {
       socks.close();

@@ -69,7 +69,7 @@ export class Tap {
   async open(): Promise<string> {
     await once(this.#server.listen(`\0${this.#socketName}`), 'listening');
     this.#server.on('error', (error) =>
-      this.#onFailed(`warning: the tap cannot accept a process: ${messageOf(error)}`),
+      this.#onFailed(`the tap cannot accept a process: ${messageOf(error)}`),
     );
     return this.#socketName;
   }
@@ -171,7 +171,7 @@ export class Tap {
       this.#proxy.carry(call, socket, connect({ ...address, ...source, ...socketOptions }));
     });
     server.on('error', (error) =>
-      this.#onFailed(`warning: ${call.caller} cannot reach ${call.server} through the relay: ${messageOf(error)}`),
+      this.#onFailed(`${call.caller} cannot reach ${call.server} through the relay: ${messageOf(error)}`),
     );
     const port = once(server.listen(0, host), 'listening').then(
       () => {
