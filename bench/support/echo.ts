@@ -60,12 +60,12 @@ async function send({ messages, bytes, reconnects }: Load, port: number): Promis
 function echoed(socket: Socket, message: Buffer): Promise<void> {
   return new Promise((resolve) => {
     let missing = message.length;
-    const hear = (chunk: Buffer) => {
+    const onMessage = (chunk: Buffer) => {
       missing -= chunk.length;
       if (missing > 0) return;
-      socket.off('data', hear);
+      socket.off('data', onMessage);
       resolve();
     };
-    socket.on('data', hear).write(message);
+    socket.on('data', onMessage).write(message);
   });
 }

@@ -28,13 +28,13 @@ type Name = keyof typeof recipes;
 /** A compiler or a test that takes longer than this is killed. */
 const timeoutMs = 60_000;
 /** How the launcher begins its own errors. */
-const launcherSays = 'clusterctl: tap: ';
+const launcherPrefix = 'clusterctl: tap: ';
 
 /** `folder` has the sources. The error says why the program cannot be used. */
 export async function openTapProgram(folder: string, name: Name): Promise<Result<TapProgram, string>> {
   if (process.platform !== 'linux') return err('it needs Linux');
   const opened = await openFirstThatRuns(folder, name).catch((error) => err(messageOf(error)));
-  return opened.ok ? opened : err(opened.error.replace(launcherSays, 'the kernel refuses it: '));
+  return opened.ok ? opened : err(opened.error.replace(launcherPrefix, 'the kernel refuses it: '));
 }
 
 /** A copy in the installation or in the cache may be damaged, or made for another C library. Throws if files cannot be read or written. */
@@ -47,7 +47,7 @@ async function openFirstThatRuns(folder: string, name: Name): Promise<Result<Tap
     // An empty file would run as a shell script, and succeed.
     if (copy === null || copy.toString('latin1', 1, 4) !== 'ELF') continue;
     const opened = await openChecked(name, copy);
-    if (opened.ok || opened.error.startsWith(launcherSays)) return opened;
+    if (opened.ok || opened.error.startsWith(launcherPrefix)) return opened;
   }
   const compiled = await compile(name, sources);
   if (!compiled.ok) return compiled;

@@ -191,9 +191,9 @@ describe.concurrent('everywhere', slowly, () => {
     await using run = await start('off');
     await run.web('open', 'quiet', 'db');
     await run.web('ask', 'quiet');
-    const said = await run.fault('partition --link web=db');
-    expect(said).toMatch(/; UDP to web, db is not hit \(after \d+ ms\)$/);
-    expect(said.includes('no packet is dropped')).toBe(whyNoTap !== null);
+    const output = await run.fault('partition --link web=db');
+    expect(output).toMatch(/; UDP to web, db is not hit \(after \d+ ms\)$/);
+    expect(output.includes('no packet is dropped')).toBe(whyNoTap !== null);
   });
 
   it.each(whyNoTap === null ? [null, 'on' as const] : [null])(

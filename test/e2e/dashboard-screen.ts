@@ -220,15 +220,15 @@ class Mask {
 
   /** The last event that changed something. How many others there are, and how they came about, differs in each run. */
   #events(rows: readonly string[]): readonly string[] {
-    const said = rows.map((row) =>
+    const output = rows.map((row) =>
       this.#said(row)
         .trimEnd()
         .replace(/^[\d:.]{12}(?= )/, '##:##:##.###'),
     );
-    const kept = said
+    const kept = output
       .filter((row) => /^\S+ [★!+×↑] /.test(row))
       .map((row) => row.replace(/(?<=leads in term \w, )[\d.]+m?s/, '#'));
-    return [...kept.slice(0, 1), ...said.slice(1).map(() => '…')];
+    return [...kept.slice(0, 1), ...output.slice(1).map(() => '…')];
   }
 
   #links([head = '', ...rows]: readonly string[]): readonly string[] {

@@ -58,7 +58,7 @@ const procfile = [
 const env = ['Q=\'a "b" $X %h \\n `x` ; y # z\'', 'S="it\'s"', "H='#first ;'", "T='trailing\"'", 'U=ünï', ''].join(
   '\n',
 );
-const said = {
+const output = {
   a: `a "b" $X %h \\n \`x\` ; y # z|it's|#first ;|trailing"|5000|a.1|$X|it's|q"q|$HOME|bt|100%|%h|%%|a\\b|#no\n`,
   b: 'two ;three #four\n5100\n',
 };
@@ -92,7 +92,7 @@ describe('clusterctl export', () => {
     expect(code).toBe(0);
     const names = ['app', 'app-a', 'app-a-1', 'app-b', 'app-b-1'];
     expect(stdout).toBe(names.map((name) => `writing ${join(folder, 'out', name)}.conf\n`).join(''));
-    for (const name of ['a', 'b'] as const) expect(runUpstart(`app-${name}-1`)).toBe(said[name]);
+    for (const name of ['a', 'b'] as const) expect(runUpstart(`app-${name}-1`)).toBe(output[name]);
   });
 
   it('gives an agent of launchd a PATH with /usr/local/bin, logs that it can write, and no other user', async () => {
@@ -112,8 +112,8 @@ describe('clusterctl export', () => {
       expect((await run('export', format, format, '--log', folder)).code).toBe(0);
     for (const name of ['a', 'b'] as const) {
       const python = (...args: readonly string[]) => execaSync('python3', ['-c', ...args], exact).stdout;
-      expect(python(pythonSupervisord, join(folder, 'supervisord/app.conf'), name, folder)).toBe(said[name]);
-      expect(python(pythonLaunchd, join(folder, 'launchd'), name)).toBe(said[name]);
+      expect(python(pythonSupervisord, join(folder, 'supervisord/app.conf'), name, folder)).toBe(output[name]);
+      expect(python(pythonLaunchd, join(folder, 'launchd'), name)).toBe(output[name]);
     }
   });
 

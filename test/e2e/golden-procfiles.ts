@@ -100,12 +100,12 @@ export function compareWith(tool: string, flags: readonly string[], table: Reado
         .toString('latin1')
         .split('\n')
         .map((line) => line.replace(/^ +/, ''));
-      const said = lines.filter((line) => line !== '' && !ours.test(line) && !shellNotes.test(line)).map(normalised);
+      const output = lines.filter((line) => line !== '' && !ours.test(line) && !shellNotes.test(line)).map(normalised);
       const golden = goldenOf(name, tool);
       expect(code).toBe(differs?.exit === undefined ? golden.exit : differs.exit);
       const { lines: theirs } = differs?.like === undefined ? golden : goldenOf(name, differs.like);
       const expected = differs?.lines ?? differs?.change?.(theirs) ?? theirs;
-      expect(byProcess(said)).toEqual(byProcess(expected));
+      expect(byProcess(output)).toEqual(byProcess(expected));
       await expect.poll(() => run.survivors(), { timeout: 5_000 }).toEqual([]);
     });
   });

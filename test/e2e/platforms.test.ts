@@ -77,8 +77,8 @@ describe('a cluster', () => {
     const [port = 0] = await freePorts(1);
     await memberAt(port);
     const defrag = clusterctl('etcdutl defrag --data-dir .clusterctl/etcd1', { PATH: pathWith({}) });
-    const [said] = await Promise.race([once(defrag.stderr, 'data'), defrag.then(() => ['it has not waited'])]);
-    expect(String(said)).toContain('waiting for etcd to close and release its lock');
+    const [output] = await Promise.race([once(defrag.stderr, 'data'), defrag.then(() => ['it has not waited'])]);
+    expect(String(output)).toContain('waiting for etcd to close and release its lock');
     await clusterctl('run stop etcd1');
     expect((await defrag).exitCode).toBe(0);
   });

@@ -80,7 +80,7 @@ it.each(['goreman', 'foreman'])(
     expect(await printed('--env-rules', rules)).toEqual(['at:7800 db:7300/app a$PORT$PW $PORT $PORT_X']);
     const unset = /\$CLUSTERCTL_PORT_BD in the command has no value[\s\S]*\$PORT_X in SLIP has no value/;
     const results = await Promise.all([command('exec', 'api'), command('start'), command('check')]);
-    for (const [, said] of results) expect(said).toMatch(unset);
+    for (const [, output] of results) expect(output).toMatch(unset);
     expect(results[0][0]).toMatch(/^at:7800 \S+ a\$PORT\$PW \$PORT /);
   },
 );

@@ -33,10 +33,10 @@ it('print whole lines, and end with the code of their command', async () => {
 it('end with a supervisor that is killed', async () => {
   const run = start('job: echo "pid $$"; exec sleep 600\n');
   const pid = await new Promise<number>((resolve) => {
-    let said = '';
+    let output = '';
     run.stdout.on('data', (chunk) => {
-      said += String(chunk);
-      const [, found] = /pid (\d+)/.exec(said) ?? [];
+      output += String(chunk);
+      const [, found] = /pid (\d+)/.exec(output) ?? [];
       if (found !== undefined) resolve(Number(found));
     });
   });

@@ -98,15 +98,15 @@ it('files without an end are refused, whoever reads them', async () => {
   writeFileSync(join(cwd, 'Procfile'), 'a: true\n');
   writeFileSync(join(cwd, 'deep.yaml'), '['.repeat(100_000));
   const endless = 'longer than \\d MiB, the most that is read: is it the file you mean\\?';
-  const cases: readonly (readonly [args: readonly string[], code: number, said: string])[] = [
+  const cases: readonly (readonly [args: readonly string[], code: number, output: string])[] = [
     [['check', '-f', '/dev/zero'], 1, `/dev/zero: cannot be read: ${endless}`],
     [['env', '-e', '/dev/zero'], 1, `/dev/zero: cannot read this env file: ${endless}`],
     [['check', '--config', '/dev/zero'], 1, `/dev/zero: cannot read this config file: ${endless}`],
     [['check', '--config', 'deep.yaml'], 2, 'deep.yaml:1:101: more than 100 lists and maps within each other'],
   ];
-  for (const [args, code, said] of cases) {
+  for (const [args, code, output] of cases) {
     const refused = await clusterctl(...args);
-    expect(refused.stderr).toMatch(new RegExp(`^clusterctl: ${said}`));
+    expect(refused.stderr).toMatch(new RegExp(`^clusterctl: ${output}`));
     expect(refused.code).toBe(code);
   }
 });

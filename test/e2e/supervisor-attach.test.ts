@@ -59,8 +59,8 @@ describe('clusterctl attach', () => {
   });
 
   it('shows what is said from now on where no history is kept', async () => {
-    const said = join(cwd, 'said');
-    writeFileSync(said, '');
+    const output = join(cwd, 'said');
+    writeFileSync(output, '');
     writeFileSync(join(cwd, 'Procfile'), 'a: echo up; exec tail -f said\nb: while :; do echo more; sleep 0.05; done\n');
     const supervisor = clusterctl(['start', '--history=false']);
     await supervisor.seen(/up/);
@@ -70,11 +70,11 @@ describe('clusterctl attach', () => {
     // It does not show what was printed before it began to follow.
     await expect
       .poll(() => {
-        appendFileSync(said, 'one\n');
+        appendFileSync(output, 'one\n');
         return attached.lines;
       })
       .toContain('a | one');
-    appendFileSync(said, Buffer.concat([Buffer.from([0xff, 0x80]), Buffer.from(' bytes\n')]));
+    appendFileSync(output, Buffer.concat([Buffer.from([0xff, 0x80]), Buffer.from(' bytes\n')]));
     await attached.seen(/bytes/);
     const json = clusterctl(['attach', '--output', 'ndjson', 'b']);
     await json.seen(/"stream":"stdout","line":"more"\}\n/);

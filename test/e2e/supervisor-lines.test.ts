@@ -58,7 +58,7 @@ describe('a pattern on a long line', () => {
 
 it('--prefix=false leaves standard output to the processes', async () => {
   write({ Procfile: 'a: echo one; echo two\n' });
-  const [printed, said] = await command('start', '--prefix=false');
+  const [printed, output] = await command('start', '--prefix=false');
   expect(printed).toBe('one\ntwo\n');
-  expect(said).toContain('a: exited with code 0');
+  expect(output).toContain('a: exited with code 0');
 });

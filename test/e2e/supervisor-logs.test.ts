@@ -85,15 +85,15 @@ describe('clusterctl logs', () => {
   it('prints what the instances of an entry say that had none in an earlier run', async () => {
     writeFileSync(join(cwd, 'Procfile'), 'web: echo "said one"\nweb2: echo "said two"\n');
     await clusterctl('start').ended;
-    const said = async () => (await linesOf('logs', 'web', '--grep', '^said')).sort();
-    expect(await said()).toEqual(['web | said one']);
+    const output = async () => (await linesOf('logs', 'web', '--grep', '^said')).sort();
+    expect(await output()).toEqual(['web | said one']);
     writeFileSync(join(cwd, 'Procfile'), 'web: echo "said $PS"; exec sleep 60\nweb2: echo "said two"; exec sleep 60\n');
     const supervisor = clusterctl('start', '-m', 'web=2,web2=1');
     for (const text of [/said web.1/, /said web.2/, /said two/]) await supervisor.seen(text);
     const now = ['web.1 | said web.1', 'web.2 | said web.2'];
-    expect(await said()).toEqual(now);
+    expect(await output()).toEqual(now);
     await supervisor.endBy('SIGINT');
-    expect(await said()).toEqual(['web | said one', ...now]);
+    expect(await output()).toEqual(['web | said one', ...now]);
   });
 
   it('takes numbered processes for instances if none has the name itself', async () => {

@@ -328,8 +328,8 @@ describe('clusterctl start', () => {
     procfile('a: echo up; sleep 0.3; echo on > went\n');
     const env = { PATH: process.env['PATH'], XDG_RUNTIME_DIR: cwd, XDG_STATE_HOME: join(cwd, 'state') };
     const options = { cwd, env, extendEnv: false };
-    const said = execaSync('/bin/sh', ['-c', '"$0" start 2>&1 >/dev/full', place.installation.bin], options);
-    expect(said.stdout).toContain('clusterctl: warning: standard output ends here: no space left on device');
+    const output = execaSync('/bin/sh', ['-c', '"$0" start 2>&1 >/dev/full', place.installation.bin], options);
+    expect(output.stdout).toContain('clusterctl: warning: standard output ends here: no space left on device');
     expect(readFileSync(join(cwd, 'went'), 'utf8')).toBe('on\n');
     const program = 'rm went; "$0" start >/dev/full 2>&1; test -e went';
     execaSync('/bin/sh', ['-c', program, place.installation.bin], options);

@@ -33,9 +33,9 @@ it('runs a command beside the processes, twice at once in one folder, and passes
   const runs = [1, 2].map(() => place.run(['test', '--', line], { ...ownFolders(), PATH: path }));
   const ended = await Promise.all(runs.map((run) => run.ended));
   expect(ended.map(({ code }) => code)).toEqual([7, 7]);
-  const said = runs.map(({ lines }) => lines);
-  expect(said).toEqual([1, 2].map(() => [expect.stringMatching(/^\d+$/), 'web']));
-  expect(said[0]?.[0]).not.toBe(said[1]?.[0]);
+  const output = runs.map(({ lines }) => lines);
+  expect(output).toEqual([1, 2].map(() => [expect.stringMatching(/^\d+$/), 'web']));
+  expect(output[0]?.[0]).not.toBe(output[1]?.[0]);
   for (const run of runs) nothingIsLeftOf(run);
 });
 

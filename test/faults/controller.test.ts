@@ -239,10 +239,10 @@ describe('a fault', () => {
   it('that somebody else heals meanwhile is said to be gone', async () => {
     const { faults, links, told } = setUp();
     links.hits = false;
-    const said = text(faults, 'partition --link a>b');
+    const output = text(faults, 'partition --link a>b');
     await until(() => told().length === 1);
     expect(await text(faults, 'heal --all')).toBe("f1 healed: `partition --link 'a>b'` is undone");
-    expect(await said).toBe('f1: cut: a to b (healed before an effect was observed)');
+    expect(await output).toBe('f1: cut: a to b (healed before an effect was observed)');
   });
 
   it('heals by itself when its time is over, and the run waits for what it has ended', async () => {
@@ -320,8 +320,8 @@ describe('a fault', () => {
   it('that nothing meets is said not to be seen yet, and told of when it takes effect', async () => {
     const { faults, links, told } = setUp();
     links.hits = false;
-    const said = text(faults, 'partition --link a>b');
-    expect(await said).toBe('f1: cut: a to b (no effect observed yet: no message has passed there since)');
+    const output = text(faults, 'partition --link a>b');
+    expect(await output).toBe('f1: cut: a to b (no effect observed yet: no message has passed there since)');
     expect(told()).toEqual(['fault-injected f1']);
     links.hits = true;
     await until(() => told().length === 2);
@@ -349,10 +349,10 @@ describe('a fault', () => {
     const { faults, links } = setUp();
     links.failure = 'no cut that drops here';
     vi.useFakeTimers();
-    const said = await text(faults, 'partition --isolate a --flap 1s');
+    const output = await text(faults, 'partition --isolate a --flap 1s');
     const timers = vi.getTimerCount();
     vi.useRealTimers();
-    expect([said, timers]).toEqual(['refused: no cut that drops here', 0]);
+    expect([output, timers]).toEqual(['refused: no cut that drops here', 0]);
   });
 
   it('on links that nobody can put one on is refused with what to do', async () => {

@@ -42,8 +42,8 @@ async function secure(members: readonly Asked[]): Promise<void> {
     ['auth', 'enable'],
   ];
   for (const [index, command] of commands.entries()) {
-    const said = await ctl(members[index % members.length] as Asked, ...command);
-    expect(said).not.toContain('Error');
+    const output = await ctl(members[index % members.length] as Asked, ...command);
+    expect(output).not.toContain('Error');
   }
 }
 

@@ -100,23 +100,23 @@ files="${dir}/app.conf"
   const child = spawn('supervisord', ['-c', file], { cwd: folder, stdio: 'ignore' });
   const ended = once(child, 'exit');
   onTestFinished(() => void child.kill('SIGKILL'));
-  const said = (name: string) => {
+  const output = (name: string) => {
     const log = join(folder, 'log', `${name}-1.log`);
     return existsSync(log) ? readFileSync(log, 'utf8') : '';
   };
-  await expect.poll(() => said('web'), { timeout: 15_000 }).toContain('web up\n');
-  await expect.poll(() => said('db'), { timeout: 5_000 }).toContain('db up\n');
-  await expect.poll(() => said('migrate')).toBe(`migrating one %h "two" in ${folder}/sub\n`);
+  await expect.poll(() => output('web'), { timeout: 15_000 }).toContain('web up\n');
+  await expect.poll(() => output('db'), { timeout: 5_000 }).toContain('db up\n');
+  await expect.poll(() => output('migrate')).toBe(`migrating one %h "two" in ${folder}/sub\n`);
   const status = () => execaSync('supervisorctl', ['-c', file, 'status'], { reject: false }).stdout;
   const state = (name: string) => new RegExp(`app:app-${name}-1\\s+(\\w+)`).exec(status())?.[1];
   await expect.poll(() => state('web'), { timeout: 5_000 }).toBe('RUNNING');
   await expect.poll(() => state('db')).toBe('RUNNING');
   await expect.poll(() => state('migrate')).toBe('EXITED');
   // `flaky` is not restarted after a run, but supervisord retries what ends within its first second, so the line may appear again.
-  await expect.poll(() => said('flaky')).toContain('flaky\n');
+  await expect.poll(() => output('flaky')).toContain('flaky\n');
   child.kill('SIGTERM');
   expect((await ended)[0]).toBe(0);
-  expect(said('db')).toBe('db up\ngot int\n');
+  expect(output('db')).toBe('db up\ngot int\n');
   expect(readFileSync(join(folder, 'supervisord.log'), 'utf8')).toContain('stopped: app-db-1 (exit status 0)');
 });
 

@@ -45,9 +45,9 @@ describe.skipIf(realEtcd === '')(`page checksums${skipped}`, () => {
     expect(await runAs(member, bundledEtcd, 'SIGTERM', 'one')).not.toContain(discarded);
     expect(existsSync(sumsPath(member))).toBe(true);
     for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-      const said = await runAs(member, realEtcd, signal, 'real');
-      expect(said).not.toContain('sums');
-      expect(said).not.toContain('"level":"fatal"');
+      const output = await runAs(member, realEtcd, signal, 'real');
+      expect(output).not.toContain('sums');
+      expect(output).not.toContain('"level":"fatal"');
       expect(await runAs(member, bundledEtcd, signal, 'bundled')).toContain(discarded);
       expect(await runAs(member, bundledEtcd, signal, 'again')).not.toContain('"level":"fatal"');
     }
@@ -102,8 +102,8 @@ describe.skipIf(realEtcd === '')(`page checksums${skipped}`, () => {
     await using other = await TestMember.create();
     await runAs(other, bundledEtcd, 'SIGTERM', 'new');
     cpSync(sumsPath(other), sumsPath(member));
-    const said = await runAs(member, debianEtcd() ?? '', 'SIGTERM', 'old');
-    expect(said).not.toContain('sums');
+    const output = await runAs(member, debianEtcd() ?? '', 'SIGTERM', 'old');
+    expect(output).not.toContain('sums');
     expect(await runAs(member, bundledEtcd, 'SIGTERM', 'new')).toContain(discarded);
   });
 });

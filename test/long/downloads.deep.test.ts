@@ -98,15 +98,15 @@ describe.skipIf(!canRun)(`the downloads (they need root, ${needed.join(', ')})`,
     });
 
     it('starts from the compiled code within it, so it writes none', async () => {
-      const said = await use(`
+      const printed = await use(`
         export XDG_CACHE_HOME=$PWD/cache
         clusterctl --version; etcd --version; etcdctl version; etcdutl version
         test ! -e cache`);
-      expect(said).toMatch(/^clusterctl .*\netcd Version: [\s\S]*\netcdctl version: [\s\S]*\netcdutl version: /);
+      expect(printed).toMatch(/^clusterctl .*\netcd Version: [\s\S]*\netcdctl version: [\s\S]*\netcdutl version: /);
     });
 
     it('runs in the background, with the threads of a member, whatever NODE_OPTIONS says', async () => {
-      const said = await use(`
+      const printed = await use(`
         export NODE_OPTIONS='--require /missing.js'
         clusterctl start --members 1 --tls --detach
         clusterctl etcdctl put greeting hello
@@ -117,16 +117,16 @@ describe.skipIf(!canRun)(`the downloads (they need root, ${needed.join(', ')})`,
         clusterctl export compose deploy --members 3 --snapshot saved.db
         etcd --data-dir restored 2> etcd.log &
         etcdctl --dial-timeout=60s --command-timeout=60s get greeting`);
-      expect(said).toMatch(/User alice created[\s\S]*greeting\nhello$/);
+      expect(printed).toMatch(/User alice created[\s\S]*greeting\nhello$/);
     });
 
     it('copies the examples', async () => {
-      const said = await use('clusterctl chaos init; clusterctl chaos init --from two-holders; ls . two-holders');
-      expect(said).toMatch(/chaos\.schema\.json\nleader-loss\.yaml\n[\s\S]*\nbuggy\.mjs\n/);
+      const printed = await use('clusterctl chaos init; clusterctl chaos init --from two-holders; ls . two-holders');
+      expect(printed).toMatch(/chaos\.schema\.json\nleader-loss\.yaml\n[\s\S]*\nbuggy\.mjs\n/);
     });
 
     it('cuts links with the tap, without a compiler', async () => {
-      const said = await use(`
+      const printed = await use(`
         if command -v cc; then exit 1; fi
         echo 'while sleep 0.2; do etcdctl --endpoints=$CLUSTERCTL_ENDPOINTS put a b && touch called; done' > app.sh
         cat > cut.yaml <<END
@@ -137,18 +137,18 @@ steps:
   - { fault: partition --isolate app }
 END
         CLUSTERCTL_TAP=on clusterctl chaos run cut.yaml`);
-      expect(said).toMatch(/the tap sends TCP connections[\s\S]*passed +fault partition/);
+      expect(printed).toMatch(/the tap sends TCP connections[\s\S]*passed +fault partition/);
     });
 
     it('gives a process a terminal, and leaves no file for it', async () => {
-      const said = await use(`
+      const printed = await use(`
         mkdir tmp
         echo 'shell: tty' > Procfile
         echo 'processes: { shell: { tty: true } }' > clusterctl.yaml
         TMPDIR=$PWD/tmp clusterctl start
         ls tmp`);
-      expect(said).toContain('/dev/pts/');
-      expect(said).not.toContain('clusterctl-native');
+      expect(printed).toContain('/dev/pts/');
+      expect(printed).not.toContain('clusterctl-native');
     });
 
     it('shows the dashboard', async () => {
@@ -172,35 +172,35 @@ END
     });
 
     it('exports services whose PATH leads to the bundled etcd', async () => {
-      const said = await use('clusterctl export systemd units --members 1; cat units/*.service');
-      expect(said).toContain(`PATH=${home}/path-first:`);
+      const printed = await use('clusterctl export systemd units --members 1; cat units/*.service');
+      expect(printed).toContain(`PATH=${home}/path-first:`);
     });
 
     it('knows its own etcd when that is chosen by its path', async () => {
       // Only a member that is known to be bundled has the admin socket that this fault needs.
-      const said = await use(
+      const printed = await use(
         `clusterctl test --members 1 --etcd /usr/local/bin -- clusterctl fault disk etcd1 --slow 10ms`,
       );
-      expect(said).toContain('f1: ');
+      expect(printed).toContain('f1: ');
     });
 
     it('works when only the executable is copied, but says why it cannot export then', async () => {
-      const said = await use(`
+      const printed = await use(`
         cp ${shellWord(home)}/clusterctl .
         PATH=$PWD:/usr/bin
         clusterctl export systemd units --members 1 || echo "exit code $?"
         ${killsLeader}`);
-      expect(said).toMatch(/was copied without its links.*\nexit code [12]\n/);
-      expect(said).toMatch(killed);
+      expect(printed).toMatch(/was copied without its links.*\nexit code [12]\n/);
+      expect(printed).toMatch(killed);
     });
 
     const real = realProgram('etcd');
     it.skipIf(real === null)('cuts the links between real members (needs REAL_ETCD_DIR)', async () => {
       copyFileSync(real ?? '', join(root, 'opt', 'etcd'));
-      const said = await use(`
+      const printed = await use(`
         echo 'steps: [{ fault: partition --isolate leader }, { wait: new-leader, within: 60s }]' > cut.yaml
         clusterctl chaos run cut.yaml --etcd /opt/etcd`);
-      expect(said).toMatch(/passed +fault partition[\s\S]*passed +wait new-leader/);
+      expect(printed).toMatch(/passed +fault partition[\s\S]*passed +wait new-leader/);
     });
   });
 
@@ -241,9 +241,9 @@ END
     beforeAll(() => output(['buildah', 'from', '--name', 'box', `oci-archive:${download('.oci.tar')}`]), 300_000);
 
     it('runs a cluster with a killed leader, in its shell, and not as root', async () => {
-      const said = await output(apart(...run, 'box', '--', 'sh', '-ec', `id -u; ${killsLeader}`));
-      expect(said).toMatch(/^1000\n/);
-      expect(said).toMatch(killed);
+      const printed = await output(apart(...run, 'box', '--', 'sh', '-ec', `id -u; ${killsLeader}`));
+      expect(printed).toMatch(/^1000\n/);
+      expect(printed).toMatch(killed);
     });
 
     it.each(['in the container', 'mounted'])("runs the command of etcd's releases, with the data %s", async (where) => {

@@ -116,10 +116,10 @@ describe('a member that lost its data', () => {
 
     const run = start();
     await run.seen(/etcd3 \| given up: it ended 2 times/);
-    const said = /--endpoints=(\S+?),\S+ member remove (\S+) .* member add etcd3 --peer-urls=(\S+)/.exec(
+    const output = /--endpoints=(\S+?),\S+ member remove (\S+) .* member add etcd3 --peer-urls=(\S+)/.exec(
       run.stdout.toString(),
     );
-    const [, endpoint = '', id = '', peerUrl = ''] = said ?? [];
+    const [, endpoint = '', id = '', peerUrl = ''] = output ?? [];
     const client = clientOf({ endpoint });
     const removal = () => client.call('etcdserverpb.Cluster/MemberRemove', { ID: BigInt(`0x${id}`).toString() });
     await expect.poll(removal, { timeout: 15_000, interval: 200 }).toMatchObject({ ok: true });

@@ -1,10 +1,10 @@
 /** The examples of docs/guides/other-clusters.md get the same verdict in each of APPLICATION_ROUNDS rounds. The mended ones run once. */
 import { describe, it } from 'vitest';
-import { endsAsItSays, otherClusters } from '../support/other-clusters.ts';
+import { endsAsDocumented, otherClusters } from '../support/other-clusters.ts';
 
 const rounds = Array.from({ length: Number(process.env['APPLICATION_ROUNDS'] ?? 10) }, (_, at) => at + 1);
 
 describe.concurrent.for(rounds)('in round %i', (round) => {
   const examples = otherClusters.filter(({ mend }) => mend === undefined || round === 1);
-  it.for(examples)('the example $name $how', endsAsItSays);
+  it.for(examples)('the example $name $how', endsAsDocumented);
 });

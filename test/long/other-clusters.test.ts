@@ -1,7 +1,7 @@
 import { it } from 'vitest';
-import { endsAsItSays, otherClusters } from '../support/other-clusters.ts';
+import { endsAsDocumented, otherClusters } from '../support/other-clusters.ts';
 
 it.concurrent.for(otherClusters.filter(({ name }) => name === 'nats' || name === 'sentinel'))(
   'the example $name $how',
-  endsAsItSays,
+  endsAsDocumented,
 );

@@ -103,19 +103,19 @@ steps:
   - { run: 'until [ -e refused ]; do sleep 0.1; done', within: 60s }
 END
       XDG_CACHE_HOME=$PWD/cache CLUSTERCTL_TAP=on "$ARCHIVE/clusterctl" chaos run cut.yaml`;
-    const said = await shell(script, { PATH: pathWithout(/^(?:etcd|node|cc$)/) });
-    expect(said).toMatch(/the tap sends TCP connections[\s\S]*passed +fault partition/);
-    expect(said).not.toContain('compiler');
+    const output = await shell(script, { PATH: pathWithout(/^(?:etcd|node|cc$)/) });
+    expect(output).toMatch(/the tap sends TCP connections[\s\S]*passed +fault partition/);
+    expect(output).not.toContain('compiler');
   });
 
   describe('Go', () => {
     it('passes gofmt, vet and its tests, with the race detector', async () => {
-      const said = await shell(`
+      const output = await shell(`
         cd "$CLONE/sdk/go"
         gofmt -d .
         go vet -race
         PATH=$ARCHIVE:$PATH go test -race -parallel 8`);
-      expect(said).toMatch(/^PASS\n/);
+      expect(output).toMatch(/^PASS\n/);
     });
 
     it('leaves no process when a test is killed during a call', () => {
@@ -144,8 +144,8 @@ END
     });
 
     it('passes ruff and mypy', async () => {
-      const said = await shell('cp -r "$CLONE"/sdk/python/* .; PATH=$VENV/bin; ruff format --diff; ruff check; mypy');
-      expect(said).toContain('Success: no issues');
+      const output = await shell('cp -r "$CLONE"/sdk/python/* .; PATH=$VENV/bin; ruff format --diff; ruff check; mypy');
+      expect(output).toContain('Success: no issues');
     });
 
     it('passes its tests, eight in parallel', async () => {

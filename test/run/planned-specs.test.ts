@@ -25,10 +25,10 @@ describe('a Procfile in a run for a program', () => {
     const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
     const procfile = join(folder, 'Procfile');
     writeFileSync(procfile, text);
-    const said: string[] = [];
-    const plan = planAll(headlessOptions({ ...wanted, procfile }), {}, (notice) => said.push(noticeText(notice)));
+    const output: string[] = [];
+    const plan = planAll(headlessOptions({ ...wanted, procfile }), {}, (notice) => output.push(noticeText(notice)));
     rmSync(folder, { recursive: true });
-    return plan.ok ? plan.value.specs.map(({ name, command }) => `${name}: ${command}`) : said;
+    return plan.ok ? plan.value.specs.map(({ name, command }) => `${name}: ${command}`) : output;
   }
 
   it('gives members and flags to its etcd, and keeps the names of the others', () => {

@@ -24,12 +24,12 @@ async function fits(
 it('lets a cluster run in the folder of a project whose settings are for its Procfile', async () => {
   const config = join(folder, 'clusterctl.yaml');
   writeFileSync(config, 'processes: { web: { grace: 1s }, wbe: {} }\n');
-  const said: string[] = [];
-  const reader = { report: (notice: Notice) => void said.push(noticeText(notice)), checkKeys: () => [] };
+  const output: string[] = [];
+  const reader = { report: (notice: Notice) => void output.push(noticeText(notice)), checkKeys: () => [] };
   const known = { entries: ['etcd'], specs: [{ name: 'etcd1', entry: 'etcd' }] };
   const read = () => fits({ config, members: 1, procfile: null, envRules: 'goreman' }, known, reader);
   expect(await read()).toBe(false);
-  expect(said).toHaveLength(2);
+  expect(output).toHaveLength(2);
   writeFileSync(join(folder, 'Procfile'), 'web: true\nwbe: true\n');
   expect(await read()).toBe(true);
 });
@@ -39,8 +39,8 @@ it('is one file for all Procfiles of a folder', async () => {
   writeFileSync(config, 'processes: { css: { tty: true }, worker: { grace: 1s }, web: { dependsOn: [css] } }\n');
   writeFileSync(join(folder, 'Procfile'), 'web: true\nworker: true\n');
   mkdirSync(join(folder, 'Procfile.d'));
-  const said: string[] = [];
-  const reader = { report: (notice: Notice) => void said.push(noticeText(notice)), checkKeys: () => [] };
+  const output: string[] = [];
+  const reader = { report: (notice: Notice) => void output.push(noticeText(notice)), checkKeys: () => [] };
   const read = (...names: readonly string[]) => {
     const known = { entries: names, specs: names.map((name) => ({ name, entry: name })) };
     return fits(
@@ -50,7 +50,7 @@ it('is one file for all Procfiles of a folder', async () => {
     );
   };
   expect(await read('web', 'worker')).toBe(false);
-  expect(said[0]).toContain('there is no process css (there are web, worker)');
+  expect(output[0]).toContain('there is no process css (there are web, worker)');
   for (const backup of ['Procfile~', 'Procfile.bak', 'Procfile.dev.orig']) {
     writeFileSync(join(folder, backup), 'css: true\n');
     expect(await read('web', 'worker')).toBe(false);

@@ -24,13 +24,13 @@ import { until } from '../support/until.ts';
 const timeoutMs = 10_000;
 const before = process.env['XDG_RUNTIME_DIR'];
 let folder = '';
-let said: string[] = [];
+let printed: string[] = [];
 const open: Run[] = [];
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'ctl-run-'));
   process.env['XDG_RUNTIME_DIR'] = folder;
-  said = [];
+  printed = [];
 });
 afterEach(async () => {
   vi.unstubAllEnvs();
@@ -43,12 +43,12 @@ afterEach(async () => {
 async function opened(name: string, procfile: string, more: Partial<RunOptions> = {}): Promise<Run> {
   const file = join(folder, name);
   writeFileSync(file, procfile);
-  const reader = { report: (notice: Notice) => void said.push(noticeText(notice)), checkKeys: () => [] };
+  const reader = { report: (notice: Notice) => void printed.push(noticeText(notice)), checkKeys: () => [] };
   const plan = await planRun({ ...defaultOptions, procfile: file, history: null, exitOnStop: false, ...more }, reader);
   const output = new Output((_, done) => done(null), null);
   const style = { colour: false, contained: false, timestamps: false };
   const run = plan.ok ? await openRun(plan.value, { ...reader, output, style }) : plan;
-  if (!run.ok) throw new Error(said.join('\n'));
+  if (!run.ok) throw new Error(printed.join('\n'));
   open.push(run.value);
   return run.value;
 }
@@ -66,7 +66,7 @@ describe('a run', () => {
     await runs[1]?.close();
     expect(second.map(isAlive)).toEqual([false, false]);
     expect(readdirSync(join(folder, 'clusterctl'))).toEqual([]);
-    expect(withoutAirPlay(said.join('\n'))).toBe('');
+    expect(withoutAirPlay(printed.join('\n'))).toBe('');
   });
 
   it('that is closed before its start has started nothing', async () => {
@@ -465,7 +465,7 @@ describe('a run', () => {
     ending.kill();
     await until(() => run.hasControl && run.history !== null);
     await until(() => new HistoryReader(logs.value, 'web').read().length > 0);
-    expect(said).toContain(`process ${pid} has ended: \`clusterctl logs -f\` shows the output from now on`);
+    expect(printed).toContain(`process ${pid} has ended: \`clusterctl logs -f\` shows the output from now on`);
   });
 
   it('answers to start and reload when the processes run', async () => {

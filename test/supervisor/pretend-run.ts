@@ -89,9 +89,9 @@ export class PretendRun {
       version,
       isTold: false,
       becomeReady: () => {
-        const hear = this.#listeners.get(name);
+        const onMessage = this.#listeners.get(name);
         this.#listeners.delete(name);
-        hear?.(Buffer.from('up\n'));
+        onMessage?.(Buffer.from('up\n'));
       },
       exit: (code) => this.alive.delete(program) && end(code),
     };
@@ -106,7 +106,7 @@ export class PretendRun {
   #create(spec: ProcessSpec): SupervisedProcess {
     const log: LogChannel = {
       attach() {},
-      listen: (hear) => this.#listeners.set(spec.name, hear),
+      listen: (onMessage) => this.#listeners.set(spec.name, onMessage),
       listenToUnfinished() {},
       keepIn() {},
       note() {},

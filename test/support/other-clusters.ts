@@ -40,7 +40,7 @@ export const otherClusters: readonly Example[] = [
 /** Debian's Python comes first, because it has the modules. */
 const PATH = `${dirname(process.execPath)}:/usr/bin:${process.env['PATH']}:/usr/sbin`;
 
-export async function endsAsItSays({ name, needs, cause, mend, asLinearizable }: Example, { skip }: TestContext) {
+export async function endsAsDocumented({ name, needs, cause, mend, asLinearizable }: Example, { skip }: TestContext) {
   if (whyNoTap !== null) skip(whyNoTap);
   if ((await execa(needs, { shell: true, env: { PATH }, reject: false })).failed) skip(`needs: ${needs}`);
   const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-other-'));

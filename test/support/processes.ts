@@ -42,8 +42,8 @@ export function isRunning(pid: number): boolean {
 }
 
 /** Removes the warning that AirPlay has the default PORT. */
-export function withoutAirPlay(said: string): string {
-  return said.replace(/^.*warning: port \d+, .* by AirPlay Receiver .*\r?\n?/gm, '');
+export function withoutAirPlay(output: string): string {
+  return output.replace(/^.*warning: port \d+, .* by AirPlay Receiver .*\r?\n?/gm, '');
 }
 
 function read(pid: string, file: string): string {

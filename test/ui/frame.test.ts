@@ -12,7 +12,7 @@ import { initialState, type UiState } from '../../src/ui/view-model/ui-state.ts'
 import { keymap } from './keymap.ts';
 import { calm, facts, healed, leaderCutOff, leaderKilled, noQuorum, nothingRuns } from './observations.ts';
 
-const said = [
+const output = [
   '12:00:00 etcd1 | ready to serve client requests',
   '12:00:00 etcd2 | ready to serve client requests',
   '12:00:00 etcd3 | ready to serve client requests',
@@ -23,7 +23,7 @@ const said = [
 const pane: Pane = {
   typing: false,
   rows: (width, height, theme) => {
-    const shown = said.slice(-height).map((line) => theme.paint('dim', line.slice(0, width)));
+    const shown = output.slice(-height).map((line) => theme.paint('dim', line.slice(0, width)));
     return [...new Array<string>(Math.max(0, height - shown.length)).fill(''), ...shown];
   },
   status: (_, theme) => theme.paint('good', 'all · following'),

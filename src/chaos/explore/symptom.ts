@@ -2,7 +2,7 @@
 import type { CheckResult, ScenarioResult } from '../evidence/result.ts';
 import { notBack } from '../runner/fairness.ts';
 import type { Probe } from '../scenario/scenario.ts';
-import { type Trial, takesBackData, trialSays } from './trial.ts';
+import { type Trial, takesBackData, trialSentence } from './trial.ts';
 
 /** In the order in which one tends to cause the next. */
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;
@@ -77,5 +77,5 @@ export function causeOf({ key, type, manner }: Symptom, trial: Trial, takesBack 
 }
 
 export function titleOf({ says }: Symptom, trial: Trial): string {
-  return `${says} ${trialSays(trial)}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`;
+  return `${says} ${trialSentence(trial)}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`;
 }

@@ -37,7 +37,7 @@ export function trialWords(trial: Trial): string {
 }
 
 /** Returns the trial as a clause for people. */
-export function trialSays(trial: Trial): string {
+export function trialSentence(trial: Trial): string {
   return joined(trial, ({ candidate }) => candidate.says) || 'the run starts, before any fault';
 }
 

@@ -25,12 +25,12 @@ export class AssertionTally {
   readonly #held = new Set<string>();
   readonly #unreached = new Map<string, string>();
   readonly #culprits = new Set<string>();
-  readonly #heard = new Set<string>();
+  readonly #reporters = new Set<string>();
   #doubt: string | null = null;
 
   /** Whether this program has written anything, and so has an SDK. */
-  hasHeard(program: string): boolean {
-    return this.#heard.has(program);
+  hasReported(program: string): boolean {
+    return this.#reporters.has(program);
   }
 
   /** The programs in which an assertion is broken. */
@@ -39,7 +39,7 @@ export class AssertionTally {
   }
 
   add(program: string, line: string, atMs: number): void {
-    this.#heard.add(program);
+    this.#reporters.add(program);
     const object = parseObject(line);
     // The SDKs also write their version, events, and hints for a fuzzer.
     if (object !== null && !('antithesis_assert' in object)) return;
@@ -55,7 +55,7 @@ export class AssertionTally {
 
   /** Returns a check for each broken assertion, and one for all others. There are none if no program has an SDK. */
   checks(): readonly CheckResult[] {
-    if (this.#heard.size === 0 && this.#doubt === null) return [];
+    if (this.#reporters.size === 0 && this.#doubt === null) return [];
     const held = [...this.#held].filter((message) => !this.#broken.has(message));
     const unreached = [...this.#unreached]
       .filter(([message]) => !this.#held.has(message) && !this.#broken.has(message))

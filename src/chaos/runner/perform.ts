@@ -156,7 +156,7 @@ class ScenarioRun {
     await this.#stop(({ spec }) => this.#probes.reads(spec.name));
     for (const check of this.#probes.judgeOutput(stopMs)) this.#check(check);
     assertions.read();
-    await this.#stop(({ spec }) => assertions.tally.hasHeard(spec.name));
+    await this.#stop(({ spec }) => assertions.tally.hasReported(spec.name));
     assertions.close();
     for (const check of assertions.tally.checks()) this.#check(check);
   }

@@ -33,14 +33,14 @@ interface Client {
   readonly socket: Socket;
   pushing: NodeJS.Timeout | null;
   /** Whether it wants to hear of Raft messages. */
-  hearsMessages: boolean;
+  wantsMessages: boolean;
 }
 
 export class AdminServer {
   readonly #server: Server;
   readonly #handler: AdminHandler;
   readonly #clients = new Set<Client>();
-  #isHeard = false;
+  #hasSubscribers = false;
   readonly #removeSocket: () => void;
 
   private constructor(path: string, handler: AdminHandler) {
@@ -77,18 +77,18 @@ export class AdminServer {
   }
 
   /** Whether anybody wants to hear of Raft messages. */
-  get isHeard(): boolean {
-    return this.#isHeard;
+  get hasSubscribers(): boolean {
+    return this.#hasSubscribers;
   }
 
   /** Reports Raft messages to all clients that asked for them. Those who do not read them miss some. */
   tell(push: AdminPush): void {
     for (const client of this.#clients)
-      if (client.hearsMessages && client.socket.writableLength <= unreadBytesMax) this.#send(client, push);
+      if (client.wantsMessages && client.socket.writableLength <= unreadBytesMax) this.#send(client, push);
   }
 
-  #countHearers(): void {
-    this.#isHeard = [...this.#clients].some(({ hearsMessages }) => hearsMessages);
+  #countSubscribers(): void {
+    this.#hasSubscribers = [...this.#clients].some(({ wantsMessages }) => wantsMessages);
   }
 
   async close(): Promise<void> {
@@ -100,7 +100,7 @@ export class AdminServer {
   }
 
   #serve(socket: Socket): void {
-    const client: Client = { socket, pushing: null, hearsMessages: false };
+    const client: Client = { socket, pushing: null, wantsMessages: false };
     this.#clients.add(client);
     let pending = '';
     socket.unref();
@@ -108,7 +108,7 @@ export class AdminServer {
     socket.on('error', () => socket.destroy()); // the client is gone
     socket.once('close', () => {
       this.#clients.delete(client);
-      this.#countHearers();
+      this.#countSubscribers();
       clearTimeout(client.pushing ?? undefined);
     });
     socket.on('data', (text: string) => {
@@ -129,8 +129,8 @@ export class AdminServer {
       return;
     }
     if (request.value.op === 'messages') {
-      client.hearsMessages = request.value.on && !client.socket.destroyed;
-      this.#countHearers();
+      client.wantsMessages = request.value.on && !client.socket.destroyed;
+      this.#countSubscribers();
     }
     this.#send(client, await this.#handler.answer(request.value));
     if (request.value.op === 'status') this.#schedule(client, request.value.everyMs);

@@ -57,7 +57,7 @@ export class Admin {
   readonly clock: FaultyClock;
   /** Hears of the messages between members. */
   readonly messages = new MessageFeed({
-    isHeard: () => this.#server?.isHeard === true,
+    hasSubscribers: () => this.#server?.hasSubscribers === true,
     tell: (push) => this.#server?.tell(push),
   });
   readonly #options: AdminOptions;

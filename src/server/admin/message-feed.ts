@@ -30,13 +30,13 @@ const sampled: ReadonlySet<MessageType> = new Set([
 ]);
 const fromLeaders: ReadonlySet<MessageType> = new Set([messageType.app, messageType.heartbeat, messageType.snap]);
 
-export interface MessageHearers {
-  isHeard(): boolean;
+export interface MessageSubscribers {
+  hasSubscribers(): boolean;
   tell(push: AdminPush): void;
 }
 
 export class MessageFeed {
-  readonly #hearers: MessageHearers;
+  readonly #subscribers: MessageSubscribers;
   #waiting: AdminMessage[] = [];
   #missed = 0;
   /** When something last came from a leader, on the monotonic clock. */
@@ -44,13 +44,13 @@ export class MessageFeed {
   /** The term and the number of messages that were reported, for each type and link. */
   readonly #samples = new Map<string, { readonly term: number; readonly count: number }>();
 
-  constructor(hearers: MessageHearers) {
-    this.#hearers = hearers;
+  constructor(subscribers: MessageSubscribers) {
+    this.#subscribers = subscribers;
   }
 
   /** Called for each message that leaves, with what faults do to it. */
   readonly sent = (message: Message, verdict: FaultVerdict): void => {
-    if (!this.#hearers.isHeard()) return;
+    if (!this.#subscribers.hasSubscribers()) return;
     if (this.#isTold('sent', message)) this.#add('sent', message, fateOf(verdict));
     // A leader that steps down has missed no leader until then.
     if (fromLeaders.has(message.type)) this.#leaderMs = performance.now();
@@ -58,7 +58,7 @@ export class MessageFeed {
 
   /** Called for each message that Raft gets from another member. */
   received(message: Message): void {
-    if (!this.#hearers.isHeard()) return;
+    if (!this.#subscribers.hasSubscribers()) return;
     if (this.#isTold('received', message)) this.#add('received', message, null);
     if (fromLeaders.has(message.type)) this.#leaderMs = performance.now();
   }
@@ -90,7 +90,7 @@ export class MessageFeed {
   }
 
   #tell(): void {
-    this.#hearers.tell({ event: 'messages', messages: this.#waiting, missed: this.#missed });
+    this.#subscribers.tell({ event: 'messages', messages: this.#waiting, missed: this.#missed });
     this.#waiting = [];
     this.#missed = 0;
   }

@@ -20,15 +20,15 @@ const running = new Set<string>();
 
 export async function answerProfile(exchange: Exchange): Promise<void> {
   const [, name = '', query = ''] = /^\/debug\/pprof\/?([^?]*)\??(.*)$/s.exec(exchange.target) ?? [];
-  const say = (answer: HttpAnswer) => respond(exchange, answer, {});
-  if (name === '') return say(textAnswer(index));
-  if (name === 'cmdline') return say(textAnswer(['etcd', ...process.argv.slice(2)].join('\0')));
+  const reply = (answer: HttpAnswer) => respond(exchange, answer, {});
+  if (name === '') return reply(textAnswer(index));
+  if (name === 'cmdline') return reply(textAnswer(['etcd', ...process.argv.slice(2)].join('\0')));
   if (name !== 'profile' && name !== 'heap')
-    return say(errorAnswer(404, `Unknown profile. This process has:\n${index}`));
+    return reply(errorAnswer(404, `Unknown profile. This process has:\n${index}`));
   const seconds = Number(new URLSearchParams(query).get('seconds') ?? (name === 'heap' ? 5 : 30));
   if (!(seconds > 0 && seconds <= secondsMax))
-    return say(errorAnswer(400, `seconds must be above 0 and at most ${secondsMax}`));
-  if (running.has(name)) return say(errorAnswer(500, 'Could not enable profiling: it is already in use'));
+    return reply(errorAnswer(400, `seconds must be above 0 and at most ${secondsMax}`));
+  if (running.has(name)) return reply(errorAnswer(500, 'Could not enable profiling: it is already in use'));
 
   const gone = new AbortController();
   exchange.listen({ data() {}, finished() {}, halfClosed() {}, drained() {}, gone: () => gone.abort() });
@@ -42,7 +42,7 @@ export async function answerProfile(exchange: Exchange): Promise<void> {
     exchange.write(profile);
     exchange.end();
   } catch (error) {
-    say(errorAnswer(500, `Could not enable profiling: ${messageOf(error)}`));
+    reply(errorAnswer(500, `Could not enable profiling: ${messageOf(error)}`));
   } finally {
     session.disconnect();
     running.delete(name);

@@ -145,14 +145,14 @@ export class ControlConnection {
     if (this.#terminal !== null) {
       const input = parseTerminalInput(text);
       if (input.ok) this.#terminal.take(input.value);
-      else this.#say({ ok: false, error: input.error });
+      else this.#send({ ok: false, error: input.error });
       return;
     }
     const request = parseRequest(text);
     const reply: ControlReply = request.ok
       ? await this.#handler.answer(request.value)
       : { ok: false, error: request.error };
-    this.#say(reply);
+    this.#send(reply);
     if (request.ok && reply.ok) this.#follow(request.value);
     if (this.#hasLeft && (this.#over || this.#terminal !== null)) this.#socket.end();
   }
@@ -191,11 +191,11 @@ export class ControlConnection {
     this.#socket.resume();
   }
 
-  #say(message: ControlReply | EventLine | TerminalOutput): void {
-    this.#sayLine(JSON.stringify(message));
+  #send(message: ControlReply | EventLine | TerminalOutput): void {
+    this.#sendLine(JSON.stringify(message));
   }
 
-  #sayLine(line: string): void {
+  #sendLine(line: string): void {
     if (this.#socket.writable) this.#socket.write(`${this.#proven?.prove(line) ?? line}\n`);
   }
 
@@ -211,13 +211,13 @@ export class ControlConnection {
       if (socket.writableLength > unreadMax) socket.destroy();
     };
     const tell = (event: RunEvent) => {
-      this.#say({ event });
+      this.#send({ event });
       bounded();
     };
     const pass = (records: Buffer) => {
       if (this.#proven === null) {
         if (socket.writable) socket.write(records);
-      } else for (const line of records.toString().split('\n').slice(0, -1)) this.#sayLine(line);
+      } else for (const line of records.toString().split('\n').slice(0, -1)) this.#sendLine(line);
       bounded();
     };
     const end =
@@ -231,7 +231,7 @@ export class ControlConnection {
     const socket = this.#socket;
     const terminal = this.#handler.terminal(name, {
       onOutput: (bytes) => {
-        this.#say({ output: bytes.toString('base64') });
+        this.#send({ output: bytes.toString('base64') });
         if (socket.writableLength > unreadBytesMax) socket.destroy();
       },
       ended: () => socket.end(),

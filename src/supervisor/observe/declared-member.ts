@@ -5,7 +5,7 @@ import type { ProcessSpec } from '../process/spec.ts';
 import { unknownMember } from './member-facts.ts';
 import type { MemberSource, SourceListener } from './member-source.ts';
 import type { MemberFacts } from './model.ts';
-import { answerReader, lineReader, type SaidRole } from './role-answers.ts';
+import { answerReader, lineReader, type ReportedRole } from './role-answers.ts';
 
 export interface DeclaredListener extends SourceListener {
   /** The member does not answer any more, so what it has said does not count. */
@@ -19,7 +19,7 @@ const repeatMs = 250;
 /** How long a line may take from the change that it reports to the supervisor. */
 const lineLagMs = 500;
 
-const unknownRole: SaidRole = { role: null, term: null, problem: null };
+const unknownRole: ReportedRole = { role: null, term: null, problem: null };
 
 export class DeclaredMember implements MemberSource {
   readonly links = new Map();
@@ -115,7 +115,7 @@ export class DeclaredMember implements MemberSource {
     this.#listener.onSilent();
   }
 
-  #note({ role, term, problem: clientError }: SaidRole): void {
+  #note({ role, term, problem: clientError }: ReportedRole): void {
     const facts = this.#facts;
     if (facts.role === role && facts.term === term && facts.clientError === clientError) return;
     const leader = role === 'leader' ? this.#name : null;

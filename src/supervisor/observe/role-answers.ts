@@ -8,7 +8,7 @@ import { LinePattern } from '../output/line-pattern.ts';
 import { withTimeLimit } from '../output/time-limit.ts';
 import type { Role } from './model.ts';
 
-export interface SaidRole {
+export interface ReportedRole {
   /** Null if the answer names none. Such a member does not lead. */
   readonly role: Role | null;
   readonly term: number | null;
@@ -25,7 +25,7 @@ const roles = ['leader', 'candidate', 'follower'] as const;
 const termMs = 200;
 
 /** What a line says. The error says that a pattern took too long on it. */
-type Reading = Result<SaidRole, string>;
+type Reading = Result<ReportedRole, string>;
 
 /** Returns a function that reads lines of a log, and returns what those say that mention a role. */
 export function lineReader(patterns: RolePatterns): (lines: readonly string[]) => readonly Reading[] {
@@ -83,7 +83,7 @@ function matcher(patterns: RolePatterns, wrap: (pattern: string) => string): (li
   };
 }
 
-function noRole(problem: string): SaidRole {
+function noRole(problem: string): ReportedRole {
   return { role: null, term: null, problem };
 }
 

@@ -65,11 +65,11 @@ export class LogMux {
   readonly #unfinished: UnfinishedLines | null;
   /** What each attached stream has printed after its last newline. */
   readonly #lines = new Set<Unfinished>();
-  readonly #say: (message: string) => void;
+  readonly #report: (message: string) => void;
 
-  /** `say` gets the notes about processes if lines have no prefix. */
-  constructor(output: Output, style: OutputStyle | 'ndjson', say: (message: string) => void = () => {}) {
-    this.#say = say;
+  /** `report` gets the notes about processes if lines have no prefix. */
+  constructor(output: Output, style: OutputStyle | 'ndjson', report: (message: string) => void = () => {}) {
+    this.#report = report;
     this.#output = output;
     this.#style = style;
     const leave = () => output.writeLatin1('\n');
@@ -137,7 +137,7 @@ export class LogMux {
       history?.append(now.getTime(), 'n', block);
       if (this.#taps.size > 0) this.#tell(name, eventRecord(text, head(now), event));
       if (style === 'ndjson') this.#output.write(eventRecord(text, head(now), event));
-      else if (style.isBare === true) this.#say(`${name}: ${text}`);
+      else if (style.isBare === true) this.#report(`${name}: ${text}`);
       else {
         this.#unfinished?.makeRoom(null);
         this.#output.writeLatin1(format(block, prefixAt(now, style)));

@@ -17,8 +17,8 @@ function outcomesOf(lines: readonly Line[], { promises = {}, writeGapMs }: Expec
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   const file = join(folder, 'history.jsonl');
   writeFileSync(file, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
-  const said = new Map(Object.entries(promises) as [PromiseName, boolean][]); // the keys are typed above
-  const results = judge(file, { promises: said, writeGapMs: writeGapMs ?? null });
+  const output = new Map(Object.entries(promises) as [PromiseName, boolean][]); // the keys are typed above
+  const results = judge(file, { promises: output, writeGapMs: writeGapMs ?? null });
   rmSync(folder, { recursive: true });
   return results.map(({ name, outcome }) => [name, outcome]);
 }

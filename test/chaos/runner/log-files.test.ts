@@ -7,8 +7,8 @@ import { LogFiles } from '../../../src/chaos/runner/log-files.ts';
 
 it('keeps the logs of processes whatever their names are', () => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
-  const listen = (hear: (name: string, block: Buffer) => void, signal: AbortSignal) => {
-    for (const name of ['web/api', 'db']) if (!signal.aborted) hear(name, Buffer.from('up\n'));
+  const listen = (onMessage: (name: string, block: Buffer) => void, signal: AbortSignal) => {
+    for (const name of ['web/api', 'db']) if (!signal.aborted) onMessage(name, Buffer.from('up\n'));
   };
   try {
     new LogFiles({ listen, allUnfinished: () => [] }, folder).close();
@@ -28,7 +28,7 @@ it.each([
 ])('the last words of node -e %j are %j, not the version of Node', (script, words) => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   const { stderr } = spawnSync(process.execPath, ['-e', script]);
-  const logs = new LogFiles({ listen: (hear) => hear('web', stderr), allUnfinished: () => [] }, folder);
+  const logs = new LogFiles({ listen: (onMessage) => onMessage('web', stderr), allUnfinished: () => [] }, folder);
   try {
     expect(logs.lastWords('web')).toBe(words);
   } finally {

@@ -32,9 +32,9 @@ it.runIf(process.platform === 'linux')(
       const before = limitNow(pids[0] ?? 0);
       expect(await steps.begin(new AbortController().signal)).toEqual(success);
       master.stdin.write('\n');
-      const [said] = await once(master.stdout, 'data');
-      pids.push(Number(said));
-      expect(limitNow(Number(said))).not.toBe(before);
+      const [output] = await once(master.stdout, 'data');
+      pids.push(Number(output));
+      expect(limitNow(Number(output))).not.toBe(before);
       expect(await undo(steps)).toEqual(success);
       expect(pids.map(limitNow)).toEqual([before, before]);
     } finally {

@@ -6,9 +6,9 @@ import { MessageFeed } from '../../../src/server/admin/message-feed.ts';
 const [self, other] = [1n, 0xabcn];
 
 /** A feed, and what it has told. */
-function newFeed(isHeard = () => true) {
+function newFeed(hasSubscribers = () => true) {
   const pushes: AdminPush[] = [];
-  const feed = new MessageFeed({ isHeard, tell: (push) => void pushes.push(push) });
+  const feed = new MessageFeed({ hasSubscribers, tell: (push) => void pushes.push(push) });
   const told = async (): Promise<readonly AdminMessage[]> => {
     await new Promise((done) => setImmediate(done));
     return pushes.splice(0).flatMap((push) => (push.event === 'messages' ? push.messages : []));
@@ -45,12 +45,12 @@ it('tells the first messages of each leader only, and nothing of what users wrot
 });
 
 it('tells nothing while nobody asks, and counts what is too much', async () => {
-  let isHeard = false;
-  const { feed, told, pushes } = newFeed(() => isHeard);
+  let hasSubscribers = false;
+  const { feed, told, pushes } = newFeed(() => hasSubscribers);
   const vote = newMessage(messageType.vote, self, other, { term: 2 });
   feed.sent(vote, 'pass');
   expect(await told()).toEqual([]);
-  isHeard = true;
+  hasSubscribers = true;
   for (let round = 0; round < 300; round++) feed.sent(vote, 'pass');
   await new Promise((done) => setImmediate(done));
   expect(pushes).toMatchObject([{ missed: 44 }]);

@@ -148,9 +148,9 @@ it('a connection that says nothing, or half a request, is closed', async () => {
   try {
     await once(listener.listen(0, '127.0.0.1'), 'listening');
     for (const at of [number, (listener.address() as AddressInfo).port])
-      for (const said of ['', 'GET /version HTTP/1.1\r\nHost: x\r\n']) {
+      for (const output of ['', 'GET /version HTTP/1.1\r\nHost: x\r\n']) {
         const socket = connectPlain({ host: '127.0.0.1', port: at });
-        socket.resume().write(said);
+        socket.resume().write(output);
         await once(socket, 'close');
       }
   } finally {

@@ -92,10 +92,10 @@ export class LockClients {
   async #proclaim(script: Script, leader: LeaderKey): Promise<void> {
     const options = { timeoutMs: timeoutMaxMs };
     const value = `said at ${this.#cluster.world.nowMs}`;
-    const said = await script.ask('/v3electionpb.Election/Proclaim', { leader, value: Buffer.from(value) }, options);
+    const output = await script.ask('/v3electionpb.Election/Proclaim', { leader, value: Buffer.from(value) }, options);
     const proclaimed = (revision: number | null) => this.#checks.proclaimed(leader.lease, leader.rev, value, revision);
-    if (said?.outcome.ok === true) proclaimed(said.outcome.value.header?.revision ?? 0);
-    else if (said?.outcome.error.message === 'election: not leader') proclaimed(null);
+    if (output?.outcome.ok === true) proclaimed(output.outcome.value.header?.revision ?? 0);
+    else if (output?.outcome.error.message === 'election: not leader') proclaimed(null);
     const told = await script.ask('/v3electionpb.Election/Leader', { name }, options);
     if (told?.outcome.ok === true) this.#checks.told(told.outcome.value.kv, told.asked.committedIndex);
     else if (told?.outcome.error.message === 'election: no leader') this.#checks.told(null, told.asked.committedIndex);

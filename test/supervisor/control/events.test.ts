@@ -28,13 +28,13 @@ beforeEach(async () => {
   changed = () => {};
   const listening = await ControlServer.listen(path, {
     answer: async () => ({ ok: true, status }),
-    follow: (sinceMs, hear) => {
+    follow: (sinceMs, onMessage) => {
       asked.push(sinceMs);
-      followers.add(hear);
-      if (sinceMs !== null) hear(healed('past'));
+      followers.add(onMessage);
+      if (sinceMs !== null) onMessage(healed('past'));
       changed();
       return () => {
-        followers.delete(hear);
+        followers.delete(onMessage);
         changed();
       };
     },
@@ -71,7 +71,7 @@ describe('the events of a control socket', () => {
     const heard: string[] = [];
     const over = followSupervisor(path, 7, (event) => heard.push(event.type === 'fault-healed' ? event.id : ''));
     await followersAre(1);
-    for (const hear of followers) hear(healed('now'));
+    for (const onMessage of followers) onMessage(healed('now'));
     await server.close();
     expect(await over).toEqual({ ok: true });
     expect([heard, asked]).toEqual([['past', 'now'], [7]]);
@@ -80,8 +80,8 @@ describe('the events of a control socket', () => {
   it('of the past all come, however many there are', async () => {
     const many = await ControlServer.listen(join(folder, 'many.sock'), {
       answer: async () => ({ ok: true, status }),
-      follow: (_, hear) => {
-        for (let count = 0; count < 10_000; count++) hear(healed('x'.repeat(300)));
+      follow: (_, onMessage) => {
+        for (let count = 0; count < 10_000; count++) onMessage(healed('x'.repeat(300)));
         return () => {};
       },
       terminal: () => null,
@@ -110,7 +110,7 @@ describe('the events of a control socket', () => {
     socket.pause();
     const long = healed('x'.repeat(64 * 1024));
     for (let count = 0; count < 64 && followers.size > 0; count++) {
-      for (const hear of followers) hear(long);
+      for (const onMessage of followers) onMessage(long);
       await new Promise((resolve) => setImmediate(resolve));
     }
     await followersAre(0);

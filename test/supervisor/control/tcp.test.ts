@@ -39,8 +39,8 @@ beforeEach(async () => {
         close: () => {},
       };
     },
-    lines: (_, hear) => {
-      hear(Buffer.from('{"line":"1"}\n{"line":"2"}\n'));
+    lines: (_, onMessage) => {
+      onMessage(Buffer.from('{"line":"1"}\n{"line":"2"}\n'));
       setImmediate(() => void server.close());
       return () => {};
     },
@@ -71,12 +71,12 @@ async function talk(words: string): Promise<string> {
 }
 
 /** Opens a port in front of the supervisor's. `pass` returns what to forward for each piece that a client sends. */
-async function between(pass: (said: string) => string): Promise<{ readonly port: number; close(): void }> {
+async function between(pass: (output: string) => string): Promise<{ readonly port: number; close(): void }> {
   const relay = createServer((client) => {
     const supervisor = connect();
     sockets.push(client);
     client.on('error', () => {});
-    client.on('data', (said) => supervisor.write(pass(said.toString())));
+    client.on('data', (output) => supervisor.write(pass(output.toString())));
     supervisor.pipe(client);
   });
   relay.listen(0, '127.0.0.1');
@@ -148,13 +148,13 @@ describe('control over TCP', () => {
   });
 
   it('never sends the token to whoever listens at the port', async () => {
-    let said = '';
+    let output = '';
     const impostor = createServer((socket) => {
       socket.on('error', () => {});
       socket.on('data', (bytes) => {
-        said += bytes.toString();
+        output += bytes.toString();
         socket.write(
-          said.split('\n').length === 2 ? `{"ok":true,"nonce":"${'0'.repeat(32)}"}\n` : `${JSON.stringify(fine)}\n`,
+          output.split('\n').length === 2 ? `{"ok":true,"nonce":"${'0'.repeat(32)}"}\n` : `${JSON.stringify(fine)}\n`,
         );
       });
     });
@@ -164,17 +164,17 @@ describe('control over TCP', () => {
     const reply = await askSupervisor({ host: '127.0.0.1', port, token }, { command: 'status', names: [] });
     impostor.close();
     expect(reply).toEqual({ ok: false, error: expect.stringContaining('the token is wrong or missing') });
-    expect(said).toContain('"status"');
-    expect(said).not.toContain(token);
+    expect(output).toContain('"status"');
+    expect(output).not.toContain(token);
   });
 
   it('takes no order that was changed on its way, or said before', async () => {
     let before = '';
-    const changing = await between((said) => said.replace('"status"', '"stop-all"'));
-    const repeating = await between((said) => {
-      const isHello = said.startsWith('{');
-      const repeated = isHello || before === '' ? said : before;
-      if (!isHello) before = said;
+    const changing = await between((output) => output.replace('"status"', '"stop-all"'));
+    const repeating = await between((output) => {
+      const isHello = output.startsWith('{');
+      const repeated = isHello || before === '' ? output : before;
+      if (!isHello) before = output;
       return repeated;
     });
     const ask = (port: number) => askSupervisor({ host: '127.0.0.1', port, token }, { command: 'status', names: [] });

@@ -46,8 +46,8 @@ function start(answer: (id: number) => string | null): void {
     socket.on('error', () => {});
     socket.on('data', (chunk) => {
       for (const line of chunk.toString().trim().split('\n')) {
-        const said = answer(JSON.parse(line).id);
-        if (said !== null) socket.write(said);
+        const output = answer(JSON.parse(line).id);
+        if (output !== null) socket.write(output);
       }
     });
   });

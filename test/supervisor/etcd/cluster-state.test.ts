@@ -119,8 +119,8 @@ describe('the state of generated clusters', () => {
     const records = names.map((name) => join(folder, name, 'member'));
     for (const one of [...records, join(folder, 'other/member')]) mkdirSync(one, { recursive: true });
     writeFileSync(join(folder, 'etcd2/notes'), '');
-    const said: string[] = [];
-    const renew = () => renewCluster(folder, 'etcd', fabric, null, (text) => said.push(text));
+    const output: string[] = [];
+    const renew = () => renewCluster(folder, 'etcd', fabric, null, (text) => output.push(text));
 
     const server = createServer().listen(port(1), '127.0.0.1');
     await once(server, 'listening');
@@ -130,7 +130,7 @@ describe('the state of generated clusters', () => {
     await new Promise((resolve) => server.close(resolve));
 
     expect(await renew()).toEqual({ ok: true, value: undefined });
-    expect(said).toEqual([`deleting ${records.join(', ')}`]);
+    expect(output).toEqual([`deleting ${records.join(', ')}`]);
     expect(readdirSync(folder).sort()).toEqual(['clusters.json', 'etcd2', 'other']);
     const made = await loadOrCreateCluster(folder, 'etcd', names, [], direct);
     expect(made.ok && made.value).toEqual({ token: expect.not.stringMatching(/^t$/), members, peers: fabric });

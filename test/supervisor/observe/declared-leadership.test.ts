@@ -11,15 +11,15 @@ function cluster(members = ['a', 'b', 'c']) {
   const events = new RunEvents(() => {});
   events.declare(new Map([['db', members]]));
   let nowMs = 0;
-  const say =
+  const report =
     (leads: boolean) =>
     (process: string, term: number | null = null) => {
       nowMs += 100;
       events.addSample({ process, cluster: 'db', leads, term, askedMs: nowMs - 10, heardMs: nowMs }, nowMs);
     };
   return {
-    leads: say(true),
-    follows: say(false),
+    leads: report(true),
+    follows: report(false),
     ends: (process: string) => {
       nowMs += 100;
       events.forget(process, nowMs);

@@ -21,9 +21,9 @@ function recorded(file: string): Step[] {
   const lines = text.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
   return lines.map((line): Step => {
     const [head = '', ...rest] = line.split(' ');
-    const said = rest.join(' ');
-    if (head === '+') return { kind: 'started', name: said, text: '' };
-    return head === '-' ? { kind: 'ended', name: said, text: '' } : { kind: 'line', name: head, text: said };
+    const output = rest.join(' ');
+    if (head === '+') return { kind: 'started', name: output, text: '' };
+    return head === '-' ? { kind: 'ended', name: output, text: '' } : { kind: 'line', name: head, text: output };
   });
 }
 

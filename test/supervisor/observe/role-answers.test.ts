@@ -8,8 +8,8 @@ import { answerReader, lineReader } from '../../../src/supervisor/observe/role-a
 const patterns: RolePatterns = { leader: 'leader(?: (?<term>\\d+))?|true', candidate: null, follower: null };
 
 function read(answer: string, changes: Partial<RolePatterns & RoleQuery> = {}) {
-  const said = answerReader({ path: null, termPath: null, ...changes }, { ...patterns, ...changes })(answer);
-  return said.ok ? [said.value.role, said.value.term, said.value.problem] : said.error;
+  const output = answerReader({ path: null, termPath: null, ...changes }, { ...patterns, ...changes })(answer);
+  return output.ok ? [output.value.role, output.value.term, output.value.problem] : output.error;
 }
 
 describe('an answer', () => {

@@ -8,11 +8,11 @@ import { StreamReader } from '../../../src/supervisor/output/stream-reader.ts';
 /** Returns the lines of a stream after they went through a reader and a splitter. */
 async function linesOf(reader: StreamReader, from: Readable): Promise<string> {
   const pieces: Buffer[] = [];
-  const hear = (chunk: Buffer) => {
+  const onMessage = (chunk: Buffer) => {
     const block = splitter.push(chunk);
     if (block !== null) pieces.push(Buffer.from(block));
   };
-  const { stream, headroom } = reader.read(from, hear);
+  const { stream, headroom } = reader.read(from, onMessage);
   const splitter = new LineSplitter(lineBytesMax, headroom);
   await once(stream, 'close');
   const tail = splitter.end();
@@ -36,10 +36,10 @@ describe('the reader of streams', () => {
 
   it('waits while it is paused', async () => {
     const child = spawn('/bin/sh', ['-c', 'echo one; read line; echo $line'], { stdio: ['pipe', 'pipe', 'ignore'] });
-    let said = '';
+    let output = '';
     let wake: () => void = () => {};
     const { stream } = new StreamReader().read(child.stdout, (chunk) => {
-      said += chunk.toString();
+      output += chunk.toString();
       wake();
     });
     await new Promise<void>((resolve) => {
@@ -49,10 +49,10 @@ describe('the reader of streams', () => {
     child.stdin.end('two\n');
     await once(child, 'exit');
     await new Promise((resolve) => setImmediate(resolve));
-    expect(said).toBe('one\n');
+    expect(output).toBe('one\n');
     stream.resume();
     await once(stream, 'close');
-    expect(said).toBe('one\ntwo\n');
+    expect(output).toBe('one\ntwo\n');
   });
 
   it('takes any other stream as it is', async () => {

@@ -22,7 +22,7 @@ function linesOn(place: 'terminal' | 'file'): UnfinishedLines {
 }
 
 /** Makes a stream whose lines are added to `text`, after `name|`. */
-function stream(name: string): (said: string) => void {
+function stream(name: string): (output: string) => void {
   const splitter = new LineSplitter();
   const of: Unfinished = {
     name,
@@ -32,8 +32,8 @@ function stream(name: string): (said: string) => void {
       text += `${isFirst ? `${name}|` : ''}${piece}`;
     },
   };
-  return (said) => {
-    const block = splitter.push(Buffer.from(said))?.toString();
+  return (output) => {
+    const block = splitter.push(Buffer.from(output))?.toString();
     if (block !== undefined) {
       const there = lines.makeRoom(of);
       text += there > 0 ? block.slice(there) : `${name}|${block}`;

@@ -4,7 +4,7 @@ import { abilityOf } from '../../../src/ui/view-model/ability.ts';
 import { cutLinks } from '../../support/fault-links.ts';
 import { calm, facts, leaderCutOff, leaderKilled, links, member, nothingRuns } from '../observations.ts';
 
-const said = (observation: Observation) => abilityOf(observation)?.text;
+const output = (observation: Observation) => abilityOf(observation)?.text;
 const leader = facts(0, { member: member(0, { role: 'leader' }) });
 
 const fault: FaultFacts = {
@@ -28,42 +28,44 @@ function withCut(...cut: readonly string[]): Observation {
 }
 
 it('says that writes work, and how many members take part', () => {
-  expect(said(calm)).toBe('3 of 3 connected: writes work');
-  expect(said(leaderKilled)).toBe('2 of 3 connected: writes work');
-  expect(said(leaderCutOff)).toBe('2 of 3 connected: writes work');
+  expect(output(calm)).toBe('3 of 3 connected: writes work');
+  expect(output(leaderKilled)).toBe('2 of 3 connected: writes work');
+  expect(output(leaderCutOff)).toBe('2 of 3 connected: writes work');
 });
 
 it('says that writes wait without a quorum, even if a member still believes that it leads', () => {
   const paused = (index: number) => facts(index, { state: 'paused' });
-  expect(said({ ...calm, processes: [leader, paused(1), paused(2)] })).toBe('No quorum, 1 of 3 connected: writes wait');
+  expect(output({ ...calm, processes: [leader, paused(1), paused(2)] })).toBe(
+    'No quorum, 1 of 3 connected: writes wait',
+  );
   const apart = withCut('etcd1>etcd2', 'etcd2>etcd3', 'etcd3>etcd1');
-  expect(said(apart)).toBe('No quorum, 1 of 3 connected: writes wait');
+  expect(output(apart)).toBe('No quorum, 1 of 3 connected: writes wait');
 });
 
 it('says that writes wait while a quorum has no leader', () => {
   const lone = (index: number) => facts(index, { member: member(index, { leader: '0' }) });
-  expect(said({ ...calm, processes: [lone(0), lone(1), lone(2)] })).toBe('No leader, 3 of 3 connected: writes wait');
+  expect(output({ ...calm, processes: [lone(0), lone(1), lone(2)] })).toBe('No leader, 3 of 3 connected: writes wait');
   // The leader is heard, but hears nobody.
-  expect(said(withCut('etcd2>etcd1', 'etcd3>etcd1'))).toBe('No leader, 2 of 3 connected: writes wait');
+  expect(output(withCut('etcd2>etcd1', 'etcd3>etcd1'))).toBe('No leader, 2 of 3 connected: writes wait');
 });
 
 it('does not count learners', () => {
   const learner = facts(2, { state: 'stopped', member: member(2, { role: 'learner' }) });
-  expect(said({ ...calm, processes: [leader, facts(1), learner] })).toBe('2 of 2 connected: writes work');
+  expect(output({ ...calm, processes: [leader, facts(1), learner] })).toBe('2 of 2 connected: writes work');
 });
 
 it('does not count members that a fault has removed', () => {
   const removed: FaultFacts = { ...fault, type: 'remove', targets: ['etcd3'] };
   const processes = [leader, facts(1), facts(2, { state: 'stopped' })];
-  expect(said({ ...calm, processes, faults: [removed] })).toBe('2 of 2 connected: writes work');
-  expect(said({ ...calm, processes, faults: [{ ...removed, type: 'kill' }] })).toBe('2 of 3 connected: writes work');
+  expect(output({ ...calm, processes, faults: [removed] })).toBe('2 of 2 connected: writes work');
+  expect(output({ ...calm, processes, faults: [{ ...removed, type: 'kill' }] })).toBe('2 of 3 connected: writes work');
 });
 
 it('speaks of the cluster that is worst off', () => {
   const other = facts(3, { state: 'stopped', member: member(3, { clusterId: 'b' }) });
-  expect(said({ ...calm, processes: [...calm.processes.slice(0, 3), other] })).toMatch(/^No quorum, 0 of 1/);
+  expect(output({ ...calm, processes: [...calm.processes.slice(0, 3), other] })).toMatch(/^No quorum, 0 of 1/);
 });
 
 it('says nothing without etcds', () => {
-  expect(said({ ...nothingRuns, processes: [facts(3)] })).toBeUndefined();
+  expect(output({ ...nothingRuns, processes: [facts(3)] })).toBeUndefined();
 });

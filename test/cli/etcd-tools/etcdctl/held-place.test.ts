@@ -15,20 +15,20 @@ afterEach(() => {
 });
 
 /**
- * Starts an etcd at revision 7, where the first in the queue for a lock came at `revision`. Resolves to its address. `hear` is told of each
+ * Starts an etcd at revision 7, where the first in the queue for a lock came at `revision`. Resolves to its address. `onMessage` is told of each
  * call before it is answered.
  */
 async function queueSince(
   revision: number,
   answer: (stream: ServerHttp2Stream, path: string) => void,
-  hear: (path: string) => void = () => undefined,
+  onMessage: (path: string) => void = () => undefined,
 ) {
   const first = { kvs: [keyValue.create({ key: Buffer.from('lock/1'), createRevision: revision })] };
   const nothing = { responseRange: null, responsePut: null, responseDeleteRange: null, responseTxn: null };
   const responses = [nothing, { ...nothing, responseRange: rangeResponse.create(first) }];
   const header = { clusterId: 1n, memberId: 1n, revision: 7, raftTerm: 1 };
   const server = await grpcServer((stream, path) => {
-    hear(path);
+    onMessage(path);
     if (path === '/etcdserverpb.Lease/LeaseGrant') answerWith(stream, path, { id: 2n, ttl: 10 });
     else if (path === '/etcdserverpb.KV/Range') answerWith(stream, path, first);
     else if (path === '/etcdserverpb.KV/Txn') answerWith(stream, path, { header, succeeded: true, responses });

@@ -55,16 +55,16 @@ export async function buildWriter(folder: string): Promise<string> {
 /** Runs the writer until it has reported `commits` commits, and kills it. Returns the last index that it reported. */
 export async function writeUntilKilled(writer: string, path: string, commits: number): Promise<number> {
   const child = spawn(process.execPath, [writer, path], { stdio: ['ignore', 'pipe', 'inherit'] });
-  let said = '';
+  let output = '';
   await new Promise<void>((resolve) => {
     child.stdout.on('data', (data: Buffer) => {
-      said += data.toString('latin1');
-      if (said.split('\n').length > commits) resolve();
+      output += data.toString('latin1');
+      if (output.split('\n').length > commits) resolve();
     });
   });
   child.kill('SIGKILL');
   await once(child, 'close');
-  return Number(said.slice(0, said.lastIndexOf('\n')).split('\n').at(-1));
+  return Number(output.slice(0, output.lastIndexOf('\n')).split('\n').at(-1));
 }
 
 /** Returns the revisions of the writer's records if the last mark is that of `index`. */
