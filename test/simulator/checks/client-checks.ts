@@ -38,7 +38,10 @@ export class ClientChecks {
   readonly #committedIndex: () => number;
   #asked = 0;
   /** The requests that are not answered yet, by number, with the members that must answer them. */
-  readonly #waiting = new Map<number, { readonly atMs: number; readonly member: LocalMember }>();
+  readonly #waiting = new Map<
+    number,
+    { readonly atMs: number; readonly member: LocalMember; readonly waits: number }
+  >();
   /** A request that was answered more than once, or null. */
   #answeredAgain: number | null = null;
   /** For each call that its client has repeated, the attempts. */
@@ -50,8 +53,8 @@ export class ClientChecks {
     this.#committedIndex = committedIndex;
   }
 
-  /** Must be called when a client asks. The result must be passed on with the answer. */
-  ask(atMs: number, member: LocalMember): Asked {
+  /** Must be called when a client asks. The result must be passed on with the answer. `waits`: how many time-outs can follow each other. */
+  ask(atMs: number, member: LocalMember, waits = 1): Asked {
     const asked = {
       number: ++this.#asked,
       atMs,
@@ -59,7 +62,7 @@ export class ClientChecks {
       committedIndex: this.#committedIndex(),
       appliedIndex: member.appliedIndex(),
     };
-    this.#waiting.set(asked.number, { atMs, member });
+    this.#waiting.set(asked.number, { atMs, member, waits });
     return asked;
   }
 
@@ -105,8 +108,8 @@ export class ClientChecks {
   checkSettled(nowMs: number, running: readonly (LocalMember | null)[]): void {
     if (this.#answeredAgain !== null)
       throw new Violation('answers', `request ${this.#answeredAgain} is answered more than once`);
-    for (const [number, { atMs, member }] of this.#waiting)
-      if (nowMs - atMs > answerMaxMs && running.includes(member))
+    for (const [number, { atMs, member, waits }] of this.#waiting)
+      if (nowMs - atMs > waits * answerMaxMs && running.includes(member))
         throw new Violation('progress', `request ${number} has no answer after ${Math.round(nowMs - atMs)} ms`);
   }
 

@@ -119,7 +119,8 @@ export function call<Path extends MethodPath>(
   const bytes = request instanceof Uint8Array ? request : codec.request.encode(codec.request.create(request));
   const send = (): void =>
     connection.send(() => {
-      owed = checks.clients.ask(world.nowMs, member);
+      // A login first waits for a read index, and then for its entry.
+      owed = checks.clients.ask(world.nowMs, member, path === '/etcdserverpb.Auth/Authenticate' ? 2 : 1);
       course.number = owed.number;
       return numbered(bytes, owed.number);
     });
