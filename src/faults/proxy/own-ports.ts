@@ -86,9 +86,7 @@ export class OwnPorts {
     );
     const port = await listenOnFreePort(server);
     server.on('error', (error) =>
-      this.#onFailed(
-        `${call.caller} cannot reach ${call.server} at the relay's port ${port}: ${messageOf(error)}`,
-      ),
+      this.#onFailed(`${call.caller} cannot reach ${call.server} at the relay's port ${port}: ${messageOf(error)}`),
     );
     return { call, port, server };
   }

@@ -68,9 +68,7 @@ export class Tap {
   /** Resolves to the name of the socket at which launchers ask. Rejects if it cannot listen. */
   async open(): Promise<string> {
     await once(this.#server.listen(`\0${this.#socketName}`), 'listening');
-    this.#server.on('error', (error) =>
-      this.#onFailed(`the tap cannot accept a process: ${messageOf(error)}`),
-    );
+    this.#server.on('error', (error) => this.#onFailed(`the tap cannot accept a process: ${messageOf(error)}`));
     return this.#socketName;
   }
 

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { execaSync } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { noticeText } from '../../../src/base/notice.ts';
 import { ProxyThread } from '../../../src/faults/proxy/thread.ts';
 import { until } from '../../support/until.ts';
 
@@ -32,7 +33,7 @@ describe('the thread of the proxy', () => {
 
   function open(script = file) {
     const reports: string[] = [];
-    const proxy = new ProxyThread(script, (message) => reports.push(message));
+    const proxy = new ProxyThread(script, (notice) => reports.push(noticeText(notice)));
     onTestFinished(() => proxy.close());
     return { proxy, reports };
   }
