@@ -114,6 +114,8 @@ const objects = inTurn(async (subject, scale) => {
     await put(client, 1).finally(() => client.close());
     micros += cpuMicros(host);
   }
+  // The library keeps only two idle hosts, and ends each after 5 s. The next round must be able to keep its own.
+  while (childrenOf(process.pid).includes(host)) await sleep(100);
   return { objects: micros / 1000 / clusters };
 });
 
