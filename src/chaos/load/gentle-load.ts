@@ -8,7 +8,7 @@ import { environmentUser } from '../../etcd/client/environment-user.ts';
 import { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { targetOf } from '../../etcd/client/member-socket.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
-import type { WriteFacts } from './write-facts.ts';
+import { slowWriteMs, type WriteFacts } from './write-facts.ts';
 
 /** How many writes are sent in a second, whether or not earlier ones have an answer. */
 export const writesPerSecond = 20;
@@ -48,11 +48,13 @@ export class GentleLoad {
     return this.#writes;
   }
 
-  /** Ends the load. Writes without an answer are forgotten, because nobody waits for it. */
+  /** Ends the load. A write without an answer stays known if it is slow already, and is forgotten otherwise. */
   close(): void {
     this.#isClosed = true;
     this.#timer.cancel();
     this.#client.close();
+    const nowMs = this.#client.clock.now();
+    for (const write of this.#writes) if (nowMs - write.atMs > slowWriteMs) write.tookMs ??= nowMs - write.atMs;
     this.#writes = this.#writes.filter(({ tookMs }) => tookMs !== null);
   }
 

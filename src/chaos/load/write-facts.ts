@@ -1,3 +1,6 @@
+/** An answer that takes longer is slow. That is many times what a write takes on one machine, and a fraction of an election. */
+export const slowWriteMs = 100;
+
 /** The facts about one write, as its client saw them. */
 export interface WriteFacts {
   /** When it was sent, in Unix milliseconds. */

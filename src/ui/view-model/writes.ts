@@ -1,11 +1,8 @@
 /** What became of the writes of the gentle load, on the time axis of the timeline and in words. Pure. */
-import type { WriteFacts } from '../../chaos/load/write-facts.ts';
+import { slowWriteMs, type WriteFacts } from '../../chaos/load/write-facts.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import { type Axis, type Cell, columnOf, joined } from './axis.ts';
 import { type Line, padTo, span } from './line.ts';
-
-/** An answer that takes longer is slow. That is many times what a write takes on one machine, and a fraction of an election. */
-export const slowWriteMs = 100;
 
 /** A client may notice a broken connection this much sooner than the supervisor sees that the leader is gone. */
 const noticedMs = 50;

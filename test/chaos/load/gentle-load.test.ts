@@ -1,5 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { GentleLoad, readGentleKey } from '../../../src/chaos/load/gentle-load.ts';
+import { slowWriteMs } from '../../../src/chaos/load/write-facts.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
 import { answerWith, fail, grpcServer } from '../../support/grpc-answers.ts';
 
@@ -32,6 +33,18 @@ it('reads from a member without a quorum, which answers no login, if the cluster
   });
   closers.push(server.close);
   expect(await readGentleKey(plainEndpoint(server.url), true)).toBe('1');
+});
+
+it('remembers the writes that were slow already when it ends without their answers', async () => {
+  let arrived = 0;
+  const server = await grpcServer(() => arrived++);
+  closers.push(server.close);
+  const load = new GentleLoad([plainEndpoint(server.url)], []);
+  closers.push(() => load.close());
+  await expect.poll(() => arrived, { timeout: 10_000 }).toBeGreaterThan(5);
+  load.close();
+  expect(load.writes.length).toBeGreaterThan(0);
+  for (const { tookMs } of load.writes) expect(tookMs).toBeGreaterThan(slowWriteMs);
 });
 
 const written = {

@@ -1,9 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { WriteFacts } from '../../../src/chaos/load/write-facts.ts';
+import { slowWriteMs, type WriteFacts } from '../../../src/chaos/load/write-facts.ts';
 import type { Line } from '../../../src/ui/view-model/line.ts';
 import { defaultZoom, timelineTitle, timelineView } from '../../../src/ui/view-model/timeline.ts';
-import { slowWriteMs } from '../../../src/ui/view-model/writes.ts';
 import { calm, leaderKilled, startMs } from '../observations.ts';
 
 /** A write every 50 ms from `fromMs` to `toMs`, in milliseconds since the start of the run. */
