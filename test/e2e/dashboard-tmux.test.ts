@@ -21,6 +21,8 @@ const sayAgainMs = 5_000;
 const triesMax = 6;
 /** How long the isolated side may take to refuse a write. */
 const refusalMs = 1_500;
+/** With the usual second, a machine that stands still for a moment causes an election that the screens do not expect. */
+const electionTimeoutMs = 4_000;
 
 const place = tmuxPlace();
 const clients = new Map<string, TestClient>();
@@ -39,7 +41,7 @@ async function writeProcfile(): Promise<void> {
     clients.set(name, new TestClient(url(at)));
     const client = `--listen-client-urls ${url(at)} --advertise-client-urls ${url(at)}`;
     const peer = `--listen-peer-urls ${url(at + 3)} --initial-advertise-peer-urls ${url(at + 3)}`;
-    return `${name}: etcd --name ${name} ${client} ${peer} --initial-cluster ${cluster} --initial-cluster-state new`;
+    return `${name}: etcd --name ${name} ${client} ${peer} --initial-cluster ${cluster} --election-timeout ${electionTimeoutMs}`;
   });
   writeFileSync(join(place.cwd, 'Procfile'), `${lines.join('\n')}\n`);
 }
@@ -100,9 +102,9 @@ async function expectScreens(
 }
 
 describe.skipIf(skipped !== null)(`the dashboard in tmux${skipped === null ? '' : ` (${skipped})`}`, () => {
-  // On a machine that stands still for a second, an election may happen that this test did not cause. Then the test is repeated.
-  const story = { timeout: 300_000, retry: 2 };
-  it('shows a start, a leader kill with the new leader, a cut off leader, and a heal', story, async () => {
+  it('shows a start, a leader kill with the new leader, a cut off leader, and a heal', {
+    timeout: 300_000,
+  }, async () => {
     await writeProcfile();
     const terminal = await place.open(`exec ${bin} start`);
     await terminal.resize(largeSize.columns, largeSize.rows);
