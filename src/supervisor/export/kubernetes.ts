@@ -1,4 +1,5 @@
 /** Kubernetes: a StatefulSet for each cluster, a Job for each task, and a Deployment for every other entry. Pure. */
+import { quorumOf } from '../../base/quorum.ts';
 import type { ReadyCheck } from '../ready/check.ts';
 import { type ExportFile, graceSeconds, restartsWhen, wholeSeconds } from './application.ts';
 import { type Cluster, dnsLabel, hasSecrets, localPort, type Service, type Workload } from './containers.ts';
@@ -142,7 +143,7 @@ function clusterObjects(deployment: Deployment, cluster: Cluster): object[] {
       ? []
       : [
           object('policy/v1', 'PodDisruptionBudget', app, cluster, {
-            minAvailable: Math.floor(cluster.replicas / 2) + 1,
+            minAvailable: quorumOf(cluster.replicas),
             selector,
           }),
         ]),
