@@ -32,7 +32,7 @@ export const otherClusters: readonly Example[] = [
   { name: 'sentinel', how: 'loses elements', needs: 'command -v valkey-server', cause: /^lost elements: / },
   { name: 'patroni', how: 'keeps its set', needs: 'command -v patroni' },
   { ...zookeeper, how: 'is only sequential', asLinearizable: 1 },
-  { ...zookeeper, how: 'is linearizable with sync', mend: ['client.py', 'zk.sync'], asLinearizable: 0 },
+  { ...zookeeper, how: 'is linearizable if reads write first', mend: ['client.py', 'zk.set'], asLinearizable: 0 },
   { ...raft, how: 'has a stale read', cause: /^linearizability: no order/ },
   { ...raft, how: 'is mended by one line', mend: ['store.py', '@replicated_sync'] },
 ];

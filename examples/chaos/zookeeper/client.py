@@ -7,7 +7,7 @@ zk = KazooClient(f"127.0.0.1:{os.environ['NODE_PORT']}/registers")
 zk.start()
 
 def read(key):
-    # zk.sync(key)  # makes the server catch up with its leader first
+    # zk.set("/", b"")  # a write needs a quorum, so the server is up to date afterwards
     return zk.get(key)[0].decode() if zk.exists(key) else None
 
 def write(key, value):

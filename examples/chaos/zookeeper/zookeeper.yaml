@@ -1,6 +1,7 @@
 # yaml-language-server: $schema=../chaos.schema.json
 # It passes: all clients see the writes in one order. With `consistency: linearizable` it fails, because a server that is cut off goes on
-# answering reads for a while. The line with `sync` in client.py mends that. It needs ZooKeeper, and Python with kazoo.
+# answering reads for a while. The write before each read in client.py mends that. `sync` is not enough, because a leader that
+# is cut off answers it without a quorum. The example needs ZooKeeper, and Python with kazoo.
 cluster: { procfile: Procfile, readyWithin: 2m }
 load: { workload: register, nodes: ensemble, client: python3 client.py, operations: [read, write], rate: 60/s }
 steps:
