@@ -12,7 +12,7 @@ export default class ResultsReporter {
 
   onTestRunStart(specifications) {
     for (const { moduleId, project } of specifications)
-      append({ state: 'queued', file: relative(project.config.root, moduleId), project: project.name });
+      append({ state: 'queued', file: relative(project.config.root, moduleId) });
   }
 
   onTestCaseResult(test) {

@@ -69,8 +69,7 @@ join() {
 }
 
 # suite NAME MINUTES FILTER COMMAND…: runs vitest on the files that match FILTER, or on all if that is empty, and kills it after MINUTES.
-# Files that failed run again, one at a time, up to twice. There is no retry after a kill, or after a unit test has failed, because those are
-# deterministic. `tally` judges retries and skips.
+# If only files of flaky-files.txt have failed, they run again, one at a time, up to twice. `tally` judges skips.
 suite() {
   local name=$1 minutes=$2 files=$3 title="$1${3:+ $3}" started=$SECONDS results=$reports/$((++suites)).$1.results try status
   shift 3

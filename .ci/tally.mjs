@@ -1,7 +1,6 @@
 // tally.mjs FOLDER PASSED FAILED: adds the results that reporter.mjs wrote to the counts of the checks that are not vitest suites, and names
-// everything that failed. A skip that is not in expected-skips.txt counts as a failure, and so does a file that passed only at a retry and
-// is not in flaky-files.txt.
-// tally.mjs --failed FILE: lists the test files to run again. There are none if a unit test has failed.
+// everything that failed. A skip that is not in expected-skips.txt counts as a failure.
+// tally.mjs --failed FILE: lists the test files to run again. There are none unless all that have failed are in flaky-files.txt.
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -14,22 +13,19 @@ else tally(words[0], Number(words[1]), Number(words[2]));
 
 function listFailed(path) {
   const failed = testFilesIn(path).filter(({ file, results }) => file !== '' && results.some(isFailure));
-  if (failed.every(({ project }) => project !== 'unit')) console.log(failed.map(({ file }) => file).join('\n'));
+  if (failed.every(({ file }) => entriesOf(flakyList).includes(file)))
+    console.log(failed.map(({ file }) => file).join('\n'));
 }
 
 function tally(folder, passed, failed) {
   const count = { passed, failed, skipped: 0 };
-  const [expectedSkips, flakyFiles] = [skipList, flakyList].map(entriesOf);
-  const [newSkips, newFlaky] = [new Set(), new Set()];
+  const expectedSkips = entriesOf(skipList);
+  const newSkips = new Set();
   for (const name of readdirSync(folder).filter((one) => one.endsWith('.results'))) {
     const [, suite] = /^\d+\.(.*)\.results$/.exec(name);
     for (const { file, results, earlier } of testFilesIn(join(folder, name))) {
       const hasFailed = results.some(isFailure);
       for (const result of earlier.filter(isFailure)) show('failed at first', result);
-      if (earlier.some(isFailure) && !hasFailed && !flakyFiles.includes(file)) {
-        count.failed++;
-        newFlaky.add(file);
-      }
       for (const result of results) {
         // A hook that fails skips its tests, which is no news.
         const isNewSkip = result.state === 'skipped' && !hasFailed && !isExpected(result, suite, expectedSkips);
@@ -42,7 +38,6 @@ function tally(folder, passed, failed) {
     }
   }
   suggest(`Make the skipped tests run, or add these lines to .ci/${skipList}:`, newSkips);
-  suggest(`FAILED: these files passed only at a retry. Mend them, or add these lines to .ci/${flakyList}:`, newFlaky);
   console.log(`${count.passed} passed, ${count.failed} failed, ${count.skipped} skipped`);
   process.exitCode = count.failed === 0 ? 0 : 1;
 }
@@ -51,13 +46,13 @@ function tally(folder, passed, failed) {
 function testFilesIn(path) {
   const files = new Map();
   for (const line of linesOf(path).map((text) => JSON.parse(text))) {
-    const { file, state, project } = line;
+    const { file, state } = line;
     const known = files.get(file) ?? { file, results: [], earlier: [] };
     files.set(file, known);
     if (state === 'queued') {
       const message = 'vitest was killed at its time limit, or has crashed';
       const unfinished = { state: 'failed', file, name: '(did not finish)', message };
-      Object.assign(known, { project, earlier: [...known.earlier, ...known.results], results: [unfinished] });
+      Object.assign(known, { earlier: [...known.earlier, ...known.results], results: [unfinished] });
     } else if (state === 'finished') known.results.shift();
     else known.results.push(line);
   }

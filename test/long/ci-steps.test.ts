@@ -33,24 +33,23 @@ const noting = (name: string) => `import fs from 'node:fs';
   });`;
 const oneFlaky = { 'flaky.deep.test.js': noting('flaky'), 'sound.deep.test.js': noting('sound') };
 
-it('repeats only the file that failed, and fails because that is not on the list', async () => {
+const runs = () => readFileSync(join(folder, 'runs'), 'utf8').trim().split(' ').sort();
+
+it('does not repeat a file that is not on the list', async () => {
   expect(await run(`suite one 5 .deep.test.js ${vitest}`, oneFlaky)).toEqual({
     exitCode: 1,
-    lines: [
-      'failed at first: flaky.deep.test.js > works',
-      '    not yet',
-      expect.stringMatching(/add these lines to \.ci\/flaky-files\.txt:$/),
-      'flaky.deep.test.js',
-      '2 passed, 1 failed, 0 skipped',
-    ],
+    lines: ['FAILED: flaky.deep.test.js > works', '    not yet', '1 passed, 2 failed, 0 skipped'],
   });
-  expect(readFileSync(join(folder, 'runs'), 'utf8').trim().split(' ').sort()).toEqual(['flaky', 'flaky', 'sound']);
+  expect(runs()).toEqual(['flaky', 'sound']);
 });
 
-it('passes if the file that needed a retry is on the list', async () => {
+it('repeats only the file that failed if that is on the list, and says so', async () => {
   const files = { ...oneFlaky, '.ci/flaky-files.txt': '# A comment.\nflaky.deep.test.js\n' };
-  const { exitCode, lines } = await run(`suite one 5 '' ${vitest}`, files);
-  expect([exitCode, lines.at(-1)]).toEqual([0, '2 passed, 0 failed, 0 skipped']);
+  expect(await run(`suite one 5 .deep.test.js ${vitest}`, files)).toEqual({
+    exitCode: 0,
+    lines: ['failed at first: flaky.deep.test.js > works', '    not yet', '2 passed, 0 failed, 0 skipped'],
+  });
+  expect(runs()).toEqual(['flaky', 'flaky', 'sound']);
 });
 
 it('fails for skips that are not listed for this suite, and passes with the lines that it prints', async () => {
