@@ -103,7 +103,8 @@ it(`leaves nothing after ${seconds} s of chaos (seed ${seed})`, async () => {
   expect(descriptors()).toBeLessThan(40 + names.length);
   expect((await run.endBy('SIGINT')).code).toBe(0);
   expect(run.survivors()).toEqual([]);
-  expect(readdirSync(folder)).toEqual([]);
+  // The note of where the run was started stays, because it leads to the log history.
+  expect(readdirSync(folder)).toEqual([expect.stringMatching(/\.from$/)]);
   if (slowAnswers > 0) console.log(`${slowAnswers} answers took more than two seconds`);
 });
 

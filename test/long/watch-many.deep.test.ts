@@ -50,4 +50,7 @@ it('is idle beside 50,000 files, and restarts once for a checkout that changes 5
     expect.stringContaining('and 4999 more have changed'),
     'web | src/last.ts has changed: restarting',
   ]);
+  expect((await started.endBy('SIGINT')).code).toBe(0);
+  // Removing so many files can take longer than a hook may.
+  await execa('rm', ['-rf', 'src', '.git'], { cwd: here.cwd });
 });
