@@ -23,7 +23,7 @@ function tally(folder, passed, failed) {
   const newSkips = new Set();
   for (const name of readdirSync(folder).filter((one) => one.endsWith('.results'))) {
     const [, suite] = /^\d+\.(.*)\.results$/.exec(name);
-    for (const { file, results, earlier } of testFilesIn(join(folder, name))) {
+    for (const { results, earlier } of testFilesIn(join(folder, name))) {
       const hasFailed = results.some(isFailure);
       for (const result of earlier.filter(isFailure)) show('failed at first', result);
       for (const result of results) {
