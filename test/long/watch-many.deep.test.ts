@@ -21,7 +21,8 @@ it('is idle beside 50,000 files, and restarts once for a checkout that changes 5
   const git = (...args: string[]) =>
     execa('git', ['-c', 'user.name=test', '-c', 'user.email=test@example.com', ...args], { cwd: here.cwd });
   here.write({
-    ...files(1, 'old'),
+    // Empty files have no blocks, which some disks take milliseconds to free.
+    ...files(1, ''),
     Procfile: 'web: exec sleep 600\n',
     'clusterctl.yaml': 'processes: { web: { watch: ["src/**"] } }',
   });
@@ -44,6 +45,8 @@ it('is idle beside 50,000 files, and restarts once for a checkout that changes 5
 
   await git('checkout', '--quiet', 'HEAD~');
   await started.seen(/changed: restarting[\s\S]*Starting web/);
+  // If a part of the checkout were still pending, the next file would join it, and never be named.
+  expect(started.lines).toContainEqual(expect.stringContaining('and 4999 more have changed'));
   here.write({ 'src/last.ts': '' });
   await started.seen(/src\/last.ts/);
   expect(started.lines.filter((line) => line.includes('changed'))).toEqual([
