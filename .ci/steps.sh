@@ -124,7 +124,9 @@ conda() {
 
 # apt PACKAGE…: installs those of Debian's packages that are missing.
 apt() {
-  dpkg -s "$@" > /dev/null 2>&1 || { apt-get update -q > /dev/null && apt-get install -y -q "$@" > /dev/null; }
+  # dpkg also knows packages that were removed, as long as their settings are left.
+  [ "$(dpkg -s "$@" 2> /dev/null | grep -c '^Status: .* ok installed$')" = $# ] && return
+  apt-get update -q > /dev/null && apt-get install -y -q "$@" > /dev/null
 }
 
 # Names what has failed, prints the counts, and fails if anything has.
