@@ -13,11 +13,11 @@ for await (const line of createInterface(process.stdin)) {
   // The last message has certainly reached clusterctl by now, so the server may forget it.
   if (head.includes('$JS.ACK')) server.write(`PUB ${head.split(' ')[3]} 0\r\n\r\n`);
   if (op === 'enqueue') request('orders', value);
-  else request('$JS.API.CONSUMER.MSG.NEXT.ORDERS.shop', '{"batch":1,"no_wait":true}');
+  else request('$JS.API.CONSUMER.MSG.NEXT.ORDERS.shop', '{"batch":1,"expires":100000000}'); // 0.1 s; no_wait can hang
   for (head = ''; !head.match(/^H?MSG/); head = await nextLine()) if (head === 'PING') server.write('PONG\r\n');
   const body = await nextLine();
   const isDone = op === 'enqueue' ? /"seq": ?[1-9]/.test(body) : head.includes('$JS.ACK');
-  const isEmpty = op === 'dequeue' && body.startsWith('NATS/1.0 404');
+  const isEmpty = op === 'dequeue' && body.startsWith('NATS/1.0 408');
   if (!isDone && !isEmpty) throw new Error(body);
   console.log(JSON.stringify({ value: isEmpty ? null : body }));
 }
