@@ -24,8 +24,8 @@ export class LinePattern {
   readonly #regex: RegExp;
   readonly #repeats: boolean;
   readonly #repeatsGroup: boolean;
-  /** When the current second began, on the clock of `performance.now`, and how much of it was wasted. */
-  #sinceMs = 0;
+  /** When the wasted time is forgotten, on the clock of `performance.now`: after a second that was left for other work. */
+  #forgetAtMs = 0;
   #wastedMs = 0;
 
   constructor({ source, flags }: RegExp) {
@@ -43,9 +43,11 @@ export class LinePattern {
     return this.testAll([line])[0] ?? 'undecided';
   }
 
-  /** Returns the result for each line. Blocks for half a second at most, however many of them are hard. */
+  /** Returns the result for each line. Wastes half a second of processor time at most, however many of them are hard. */
   testAll(lines: readonly string[]): readonly LineMatch[] {
     if (!this.#repeats) return lines.map((line) => this.#from(0, line));
+    const nowMs = performance.now();
+    if (nowMs > this.#forgetAtMs) [this.#forgetAtMs, this.#wastedMs] = [nowMs + 1_000, 0];
     const results: LineMatch[] = [];
     const goOn = () => {
       for (const line of lines.slice(results.length)) results.push(this.#from(0, line));
@@ -78,8 +80,7 @@ export class LinePattern {
 
   /** Returns null if `run` took too long for a line of this length. Time in which this process did not get the processor does not count. */
   #limited<T>(length: number, run: () => T): T | null {
-    const nowMs = performance.now();
-    if (nowMs - this.#sinceMs > 1_000 + this.#wastedMs) [this.#sinceMs, this.#wastedMs] = [nowMs, 0];
+    const startedMs = performance.now();
     const limitMs = this.#wastedMs < wastedMsMax ? lineMs + Math.floor(length / charactersPerMs) : hurriedMs;
     for (let waitMs = limitMs; ; waitMs *= 2) {
       const before = process.cpuUsage();
@@ -89,6 +90,7 @@ export class LinePattern {
       const usedMs = (user + system) / 1000;
       if (usedMs < limitMs / 2) continue;
       this.#wastedMs += usedMs;
+      this.#forgetAtMs += performance.now() - startedMs;
       return null;
     }
   }

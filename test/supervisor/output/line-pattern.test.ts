@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { LinePattern } from '../../../src/supervisor/output/line-pattern.ts';
 
 const patternOf = (source: string) => new LinePattern(new RegExp(source, 'u'));
@@ -27,6 +27,14 @@ describe("a user's pattern", () => {
 
   it('finds a match at the end of a line that takes too long', () => {
     expect(patternOf('x+y').test(`${'x'.repeat(1_000_000)} xy`)).toBe('match');
+  });
+
+  it('gives up as soon on a machine so busy that each attempt takes seconds', () => {
+    let nowMs = 0;
+    const clock = vi.spyOn(performance, 'now').mockImplementation(() => (nowMs += 2_000));
+    onTestFinished(() => clock.mockRestore());
+    const lines = [...Array.from({ length: 300 }, () => hard), 'aa'];
+    expect(patternOf('^(a+)+$').testAll(lines).at(-1)).toBe('undecided');
   });
 
   it('ends for a flood of hard lines, and calls none of them harmless', () => {
