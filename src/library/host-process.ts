@@ -18,7 +18,7 @@ import { clearTimeout, setTimeout } from './real-time.ts';
 
 /** Only this many characters from the end of the host's standard error are kept. */
 const outputMax = 16 * 1024;
-/** More hosts without a cluster than this are ended at once. Each takes about 50 MB. */
+/** Only this many hosts wait for a cluster: the latest, since the next cluster is most likely of their kind. Each takes about 50 MB. */
 const idleMax = 2;
 /** How long a host waits for the next cluster. */
 const idleMs = 5_000;
@@ -128,11 +128,9 @@ export class HostProcess {
     this.#hold(false);
     if (reply === null) return;
     this.#hasServed = true;
-    if (idle.length >= idleMax) this.#leave();
-    else {
-      idle.push(this);
-      this.#leaving = setTimeout(() => this.#leave(), idleMs).unref();
-    }
+    idle.push(this);
+    this.#leaving = setTimeout(() => this.#leave(), idleMs).unref();
+    for (const oldest of idle.slice(0, -idleMax)) oldest.#leave();
   }
 
   #leave(): void {

@@ -11,6 +11,7 @@ import { type Cluster, ClusterError, startCluster } from 'clusterctl';
 import { execaSync } from 'execa';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Outcome, TestClient } from '../support/client.ts';
+import { statusOf } from '../support/clusters.ts';
 import { freePorts } from '../support/ports.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -229,6 +230,15 @@ describe('a cluster of a program', () => {
     process.kill(pid, 'SIGKILL');
     const second = await started(startCluster({ members: 1 }));
     expect(await second.leader()).toMatchObject({ name: 'etcd1' });
+  });
+
+  it('runs in the process of the last one, however many others wait with another environment', async () => {
+    const hostOf = async (kind: string) => {
+      await using cluster = await startCluster({ members: 1, processes: false, env: { KIND: kind } });
+      return (await statusOf(cluster)).pid;
+    };
+    await Promise.all([hostOf('a'), hostOf('b')]);
+    expect(await hostOf('c')).toBe(await hostOf('c'));
   });
 
   it.each(['SIGKILL', 'SIGTERM', null] as const)('ends with its program (%s)', async (signal) => {
