@@ -38,7 +38,7 @@ export async function expectGoldens(terminal: Tmux, moment: string, look: Look):
     const deadline = performance.now() + timeoutMs;
     let seen = '';
     while (seen !== golden && performance.now() < deadline) seen = await look.now(size);
-    expect(seen, file).toBe(golden);
+    expect(seen, `${file} differs from this screen:\n${seen}`).toBe(golden);
   }
 }
 

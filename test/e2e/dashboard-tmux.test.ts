@@ -160,9 +160,11 @@ async function withNewLeader(
       const [, leads, how] = /★ (etcd\d) leads in term \d+, [\d.]+m?s (\S+ \S+ ?\S*)/.exec(screen) ?? [];
       const rows = membersOn(screen);
       const isShown = leads !== undefined && leads !== hit && /^★ leader/.test(rows.get(leads)?.role ?? '');
-      return wanted.test(screen) && isShown && { leads, how };
+      // A supervisor that was kept waiting hears of the new leader before it hears that the old one has ended.
+      const isLatest = /^[\d:.]{12} ([★×]) /m.exec(screen)?.[1] === '★';
+      return wanted.test(screen) && isShown && { leads, isClean: isLatest && how?.trim() === `after ${hit}` };
     });
-    if (after.how?.trim() === `after ${hit}` || attempt === triesMax) return { leads: after.leads, hit };
+    if (after.isClean || attempt === triesMax) return { leads: after.leads, hit };
     hit = await whole(terminal);
   }
 }
