@@ -16,7 +16,8 @@ export class CandidateChecks {
   observe(
     id: bigint,
     name: string,
-    { role, term }: RaftView,
+    { role, term, firstIndex }: RaftView,
+    appliedIndex: number,
     voters: readonly bigint[],
     committed: readonly bigint[],
   ): void {
@@ -25,6 +26,8 @@ export class CandidateChecks {
       this.#active.add(id);
       if (!voters.includes(id))
         throw new Violation('election safety', `${name} is a ${role} in term ${term}, and no voter`);
+      if (appliedIndex < firstIndex - 1)
+        throw new Violation('election safety', `${name} campaigns before it has installed its snapshot`);
       if (role !== 'leader' && voters !== committed && voters.join() !== committed.join())
         throw new Violation('election safety', `${name} campaigns before it has applied a change of the voters`);
     }

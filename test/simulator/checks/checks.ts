@@ -252,7 +252,8 @@ export class Checks implements MachineWatcher {
     if (member.membership.isRemoved(memberId) && !machine.isStopping) this.#checkRemoved(machine);
     else if (this.#removedMs.size > 0) this.#removedMs.delete(machine);
     const voters = this.raft.members.votersAfter(appliedIndex);
-    this.#candidates.observe(memberId, name, view, voters, this.raft.members.votersAfter(view.committed));
+    const committedVoters = this.raft.members.votersAfter(view.committed);
+    this.#candidates.observe(memberId, name, view, appliedIndex, voters, committedVoters);
     this.#commits.observe(memberId, name, view);
     this.#catchUps.observe(memberId, name, view);
     this.#leadership.observe(memberId, name, view, voters);
