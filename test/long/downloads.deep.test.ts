@@ -160,6 +160,9 @@ END
       let shown = '';
       terminal.stdout.setEncoding('utf8').on('data', (chunk: string) => (shown += chunk));
       await expect.poll(() => stripVTControlCharacters(shown), patience).toMatch(/━━ Members[\s\S]*follower/);
+      // The output stays open for as long as the terminal is left.
+      terminal.kill();
+      await terminal;
     });
 
     it('serves agents', async () => {

@@ -31,5 +31,7 @@ export function apart(...command: readonly string[]): string[] {
 export function inRoot(root: string, user: string, script: string): string[] {
   const enter = 'mount -t proc proc "$1/proc"; mount --rbind /dev "$1/dev"; exec chroot --userspec="$0" "$@"';
   const env = ['env', '-i', '--chdir=/tmp', 'HOME=/tmp/home', 'PATH=/usr/local/bin:/usr/sbin:/usr/bin'];
-  return apart('sh', '-ec', enter, user, root, ...env, 'bash', '-ec', script);
+  // A process that changes its user forgets the signal that --kill-child has asked for.
+  const mortal = ['setpriv', '--pdeathsig', 'KILL'];
+  return apart('sh', '-ec', enter, user, root, ...env, ...mortal, 'bash', '-ec', script);
 }
