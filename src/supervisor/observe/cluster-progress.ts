@@ -24,11 +24,14 @@ export type ClusterMilestone = 'leader' | 'new-leader' | 'caught-up';
  * `caught-up` means what was committed when it first saw a leader, because under load there is always more.
  */
 export function milestoneCheck(milestone: ClusterMilestone): (now: Observation) => string | null {
-  let committed: ReadonlyMap<string, number> | null = null;
+  let committed: Map<string, number> | null = null;
   return (now) => {
     const problem = milestone === 'new-leader' ? newLeaderProblem(now) : leaderProblem(now);
     if (problem !== null || milestone !== 'caught-up') return problem;
-    committed ??= committedIndexes(now);
+    committed ??= new Map(committedIndexes(now));
+    // A restore begins a new log, and a member's index is that of the old one until it reports again.
+    if (now.events.some(isRestore))
+      for (const [name, index] of committedIndexes(now)) committed.set(name, Math.min(index, committed.get(name) ?? 0));
     return behindProblem(now, committed);
   };
 }

@@ -148,3 +148,20 @@ it('a cluster under load has caught up once it has applied what was committed at
   const problemOf = milestoneCheck('caught-up');
   expect([at(50, 40), at(60, 50)].map(problemOf)).toEqual(['etcd1 has applied 40 of 50 entries', null]);
 });
+
+it.each([
+  ['restore', null],
+  ['kill', 'etcd1 has applied 3 of 6 entries'],
+])('only a restore excuses a log that has become shorter: %s', (type, problem) => {
+  const fault = { id: 'f1', type, delayMs: null, command: '', text: '', targets: ['etcd1'], links: [] };
+  const times = { injectedMs: 2, effectiveMs: 2, healsMs: null };
+  const events: RunEvent[] = [{ type: 'fault-injected', atMs: 2, fault: { ...fault, ...times } }];
+  const at = (raftIndex: number, appliedIndex: number | null) =>
+    run([[{ role: 'leader', raftIndex, appliedIndex }]], events);
+  // A real member logs that it leads before it is asked for its index.
+  expect([at(6, null), at(3, 2), at(3, 3)].map(milestoneCheck('caught-up'))).toEqual([
+    'etcd1 has applied 0 of 6 entries',
+    expect.stringContaining('has applied 2'),
+    problem,
+  ]);
+});
