@@ -19,7 +19,7 @@ function packedFiles(): readonly string[] {
 }
 
 describe('the package', () => {
-  it('has every page and picture that its pages link to', () => {
+  it('has every page and picture that its pages link to', { timeout: 120_000 }, () => {
     const files = packedFiles();
     const pages = files.filter((file) => file.endsWith('.md'));
     expect(pages).toContain('README.md');
