@@ -210,8 +210,8 @@ class Mask {
     const padded = (text: string) => text.padStart(marks.length - 7);
     const lanes = new Map(rows.map((row) => [row.slice(0, 5), row]));
     return [
-      // What a lane shows before the fault can share the column of the fault, so that beginning is left out.
-      ...this.#names.map((name) => label(name) + padded(shown(lanes.get(name) ?? '').replace(/^[─×](?=.)/, ''))),
+      // What a lane shows before the fault can share the column of the fault, so it is left out, with the wait for the election.
+      ...this.#names.map((name) => label(name) + padded(shown(lanes.get(name) ?? '').replace(/^[─×░]+(?=.)/, ''))),
       // These signs may share a column with others, and then only one is shown, so they are left out.
       ' '.repeat(6) + padded(marks.slice(since).replace(/[ ★▲∘×↑]/g, '')),
       ...rows.slice(this.#names.length + 1).map((row) => row.replace(/\d/g, '#')),
