@@ -179,7 +179,7 @@ const member = await build({
     // The thread of the proxy for links. Only runs with a fabric or a relay load it.
     'link-proxy': 'src/faults/proxy/worker.ts',
     // The thread of the clients that chaos scripts run.
-    load: 'src/chaos/load/worker.ts',
+    load: 'src/chaos/load/etcd/worker.ts',
   },
   plugins: [loadLate],
 });

@@ -421,9 +421,10 @@ const pureFolders = [
   ].map((file) => `src/chaos/evidence/${file}.ts`),
   'src/chaos/runner/probe-tally.ts',
   ...['changes', 'replay'].map((file) => `src/chaos/recording/${file}.ts`),
-  ...['api', 'choice', 'keys', 'outcome', 'pace', 'parts', 'plan', 'values', 'write-facts'].map(
-    (file) => `src/chaos/load/${file}.ts`,
+  ...['api', 'choice', 'keys', 'outcome', 'pace', 'parts', 'plan', 'values'].map(
+    (file) => `src/chaos/load/etcd/${file}.ts`,
   ),
+  'src/chaos/load/write-facts.ts',
   ...['addressees', 'record', 'references', 'remote', 'scenario', 'schedule', 'sides', 'slips'].map(
     (file) => `src/chaos/scenario/${file}.ts`,
   ),

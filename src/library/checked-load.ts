@@ -3,9 +3,9 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../base/thrown.ts';
 import { timeAxis } from '../chaos/check/time-axis.ts';
-import type { LoadTarget, RunningLoad } from '../chaos/load/api.ts';
-import { loadPlan, usualLoad } from '../chaos/load/plan.ts';
-import { startLoad } from '../chaos/load/start-load.ts';
+import type { LoadTarget, RunningLoad } from '../chaos/load/etcd/api.ts';
+import { loadPlan, usualLoad } from '../chaos/load/etcd/plan.ts';
+import { startLoad } from '../chaos/load/etcd/start-load.ts';
 import { ClusterError, type Load, type LoadOptions, type PassedCheck } from './api.ts';
 import { milliseconds } from './time.ts';
 

@@ -3,7 +3,7 @@
  * closes, the host ends everything.
  */
 
-import type { LoadTarget } from '../chaos/load/api.ts';
+import type { LoadTarget } from '../chaos/load/etcd/api.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { ResetProblem, ResetRequest } from '../run/reset.ts';
 import type { Certificates, ClusterErrorCode, Member } from './api.ts';

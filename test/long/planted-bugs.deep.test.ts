@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, expect, it } from 'vitest';
-import { checkHistory } from '../../src/chaos/check/check.ts';
-import { HistoryParser } from '../../src/chaos/check/parse.ts';
+import { checkHistory } from '../../src/chaos/check/etcd/check.ts';
+import { HistoryParser } from '../../src/chaos/check/etcd/parse.ts';
 import type { FailureCode } from '../../src/chaos/check/verdict.ts';
 import { finds } from '../chaos/planted/finds.ts';
 

@@ -2,10 +2,11 @@
 import type { Problem } from '../../base/files/problem.ts';
 import { parseObject } from '../../base/json-check.ts';
 import type { Result } from '../../base/result.ts';
-import { type CheckLimits, checkHistory, type Finding } from './check.ts';
-import { History } from './history.ts';
+import { checkHistory } from './etcd/check.ts';
+import { History } from './etcd/history.ts';
+import { HistoryParser } from './etcd/parse.ts';
 import { isJepsen, JepsenParser } from './jepsen/parse.ts';
-import { HistoryParser } from './parse.ts';
+import type { CheckLimits, Finding } from './verdict.ts';
 import { checkWorkload } from './workloads/check.ts';
 import type { WorkloadHistory } from './workloads/history.ts';
 import { WorkloadParser } from './workloads/parse.ts';

@@ -1,14 +1,31 @@
 /**
  * Searches for an order of the operations on one key that explains all answers and agrees with the times: Wing and Gong 1993, with Lowe's memory
- * of where the search has been. Hot path: see tables.ts.
+ * of where the search has been. Hot path: see etcd/tables.ts.
  *
  * Two rules keep the search small. They leave out no history that has an order, because every such order can be brought into this form:
  * - A read comes as soon as the key is what it found.
  * - A write that may not have happened comes right before an operation that needs it, or not at all. Of several equal ones, the one that was
  *   asked for first is taken.
  */
-import { anything, never, type OperationOnKey } from './key-operations.ts';
 import type { Visited } from './visited.ts';
+
+/** What one operation found out about a key, and what it did to it. */
+export interface OperationOnKey {
+  /** Its place in the history. */
+  readonly operation: number;
+  /** When it began and ended, as places among all calls and returns of the history. It ended `never` if it may not have happened. */
+  readonly callAt: number;
+  readonly returnAt: number;
+  /** The value that it found (0: none), or `anything`. */
+  readonly expects: number;
+  /** Whether it found something other than `expects`. */
+  readonly isOther: boolean;
+  /** The value that it wrote (0: it deleted the key), or `anything` if it left the key alone. */
+  readonly writes: number;
+}
+
+export const anything = -1;
+export const never = 2 ** 30;
 
 export type SearchResult =
   | { readonly type: 'found'; readonly steps: number }

@@ -78,3 +78,21 @@ export interface WitnessEntry {
   readonly request: string;
   readonly answer: string;
 }
+
+/** What was checked, and the result. */
+export interface Finding {
+  readonly check: string;
+  readonly verdict: Verdict;
+}
+
+export interface CheckLimits {
+  /** The longest time without an acknowledged write. Null allows any. */
+  readonly writeGapMs: number | null;
+}
+
+/** The verdicts by the names of their checks. Null means that there is nothing to check. */
+export type Verdicts = Readonly<Record<string, Verdict | null>>;
+
+export function findingsOf(verdicts: Verdicts): readonly Finding[] {
+  return Object.entries(verdicts).flatMap(([check, verdict]) => (verdict === null ? [] : [{ check, verdict }]));
+}

@@ -1,8 +1,8 @@
 /** Writes the report of a scenario: one HTML file that needs nothing else, neither a network nor a script. */
 
 import { createHash } from 'node:crypto';
+import { counted } from '../../base/english.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import { counted } from '../check/describe.ts';
 import type { WitnessEntry } from '../check/verdict.ts';
 import { causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
 import type { Election } from './elections.ts';

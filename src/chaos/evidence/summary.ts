@@ -1,8 +1,8 @@
 /** Writes the result of a scenario for the page of a CI job, in Markdown. Pure. */
 
+import { counted } from '../../base/english.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import { counted } from '../check/describe.ts';
 import { timeAxis } from '../check/time-axis.ts';
 import { causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
 import { type CheckResult, type ScenarioResult, sinceStart } from './result.ts';

@@ -1,10 +1,10 @@
 /** Explores a subject from its first run to the result: learn, plan, search. */
 import { basename } from 'node:path';
+import { counted } from '../../base/english.ts';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { seededRandom } from '../../base/prng.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { counted } from '../check/describe.ts';
 import { causesOf } from '../evidence/causes.ts';
 import { severest } from '../evidence/result.ts';
 import { candidatesOf, isWanted } from './candidates.ts';

@@ -1,5 +1,5 @@
 /** The result of a search, as `--json` prints it, and its summary in words. Pure. */
-import { counted } from '../check/describe.ts';
+import { counted } from '../../base/english.ts';
 import { type CheckResult, type Outcome, type ScenarioResult, severest } from '../evidence/result.ts';
 import { calledBy, type Topology } from '../topology.ts';
 import type { Failure } from './confirm.ts';

@@ -5,7 +5,7 @@ import { formatProblem } from '../../base/files/problem.ts';
 import { errnoText } from '../../base/go/errno.ts';
 import { err, type Result } from '../../base/result.ts';
 import { type AnyHistory, AnyHistoryParser, checkAnyHistory } from '../check/any-history.ts';
-import type { Finding } from '../check/check.ts';
+import type { Finding } from '../check/verdict.ts';
 import type { CheckResult } from '../evidence/result.ts';
 import type { Expectations, PromiseName } from '../scenario/scenario.ts';
 

@@ -15,8 +15,8 @@ import { isMember, leaderless, type Observation } from '../../supervisor/observe
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { runClock } from '../clock.ts';
 import { type CheckResult, onClock, type ProcessOutput, type ScenarioResult, severest } from '../evidence/result.ts';
-import type { RunningLoad } from '../load/api.ts';
-import { startLoad } from '../load/start-load.ts';
+import type { RunningLoad } from '../load/etcd/api.ts';
+import { startLoad } from '../load/etcd/start-load.ts';
 import { clockMs, openRecording } from '../recording/recorder.ts';
 import { holdMs, settledAtMs } from '../scenario/ending.ts';
 import type { Step } from '../scenario/scenario.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describeExit } from '../../supervisor/process/machine.ts';
-import type { RunningLoad } from '../load/api.ts';
+import type { RunningLoad } from '../load/etcd/api.ts';
 import { lastWords } from './program.ts';
 import type { StepContext } from './step-context.ts';
 

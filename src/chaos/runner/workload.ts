@@ -12,7 +12,7 @@ import { endStrays } from '../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../supervisor/process/group.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import type { ProcessSpec } from '../../supervisor/process/spec.ts';
-import type { RunningLoad } from '../load/api.ts';
+import type { RunningLoad } from '../load/etcd/api.ts';
 import { HttpConnection } from '../load/workloads/http-connection.ts';
 import { type ClientProgram, LineConnection } from '../load/workloads/line-connection.ts';
 import type { StoreNode, WorkloadPlan } from '../load/workloads/plan.ts';

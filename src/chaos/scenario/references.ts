@@ -6,7 +6,7 @@ import { allProblem, allTarget } from '../../faults/all-target.ts';
 import { isOnLinks, targetsOf } from '../../faults/plan.ts';
 import { roleIn, roleTargets, userIn } from '../../faults/target-resolver.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
-import type { LoadPlan } from '../load/api.ts';
+import type { LoadPlan } from '../load/etcd/api.ts';
 import {
   type Expectations,
   isInstanceOf,

@@ -6,7 +6,7 @@ import type { YamlPath } from '../../base/files/yaml.ts';
 import type { ReleaseName } from '../../etcd/releases.ts';
 import type { WrittenCommands } from '../../faults/remote/read-commands.ts';
 import type { FaultCommand } from '../../faults/table.ts';
-import type { LoadPlan } from '../load/api.ts';
+import type { LoadPlan } from '../load/etcd/api.ts';
 import type { WorkloadPlan } from '../load/workloads/plan.ts';
 
 export interface Scenario {

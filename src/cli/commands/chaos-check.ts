@@ -2,10 +2,10 @@
 import { plainText } from '../../base/plain-text.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { type AnyHistory, checkAnyHistory, outcomesOf } from '../../chaos/check/any-history.ts';
-import type { Finding } from '../../chaos/check/check.ts';
-import { History } from '../../chaos/check/history.ts';
+import { History } from '../../chaos/check/etcd/history.ts';
 import { jepsenLines } from '../../chaos/check/jepsen/write.ts';
 import { timeAxis } from '../../chaos/check/time-axis.ts';
+import type { Finding } from '../../chaos/check/verdict.ts';
 import { type Anomaly, anomalies, consistencies, guaranteesProblem } from '../../chaos/check/workloads/history.ts';
 import { readHistory } from '../../chaos/runner/judge.ts';
 import { reportAll } from '../../run/report.ts';

@@ -1,7 +1,6 @@
 /** `clusterctl check --portable` shows what other tools would make of the Procfile. */
 import { dirname, relative } from 'node:path';
-import { listed } from '../../base/english.ts';
-import { counted } from '../../chaos/check/describe.ts';
+import { counted, listed } from '../../base/english.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { readProcfileText, usable } from '../../run/read-procfile.ts';

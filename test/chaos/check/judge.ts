@@ -1,6 +1,7 @@
 /** Checks histories that tests write as objects. */
-import { type CheckLimits, checkHistory, type Finding } from '../../../src/chaos/check/check.ts';
-import { HistoryParser } from '../../../src/chaos/check/parse.ts';
+import { checkHistory } from '../../../src/chaos/check/etcd/check.ts';
+import { HistoryParser } from '../../../src/chaos/check/etcd/parse.ts';
+import type { CheckLimits, Finding } from '../../../src/chaos/check/verdict.ts';
 import type { Line } from './model.ts';
 
 export function check(lines: readonly Line[], limits: CheckLimits = { writeGapMs: null }): readonly Finding[] {

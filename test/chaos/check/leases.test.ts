@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { checkHistory } from '../../../src/chaos/check/check.ts';
-import { HistoryParser } from '../../../src/chaos/check/parse.ts';
+import { checkHistory } from '../../../src/chaos/check/etcd/check.ts';
+import { HistoryParser } from '../../../src/chaos/check/etcd/parse.ts';
 import { check, codesOf, complaintsOf, inTurn } from './judge.ts';
 
 const start = { version: 1, electionTimeoutMs: 1000 };

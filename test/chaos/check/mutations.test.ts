@@ -1,7 +1,7 @@
 /** Changes histories of correct runs in every small way. The checkers must find each change that breaks a promise, and accuse no other. */
 import { expect, it } from 'vitest';
-import { checkHistory } from '../../../src/chaos/check/check.ts';
-import { HistoryParser } from '../../../src/chaos/check/parse.ts';
+import { checkHistory } from '../../../src/chaos/check/etcd/check.ts';
+import { HistoryParser } from '../../../src/chaos/check/etcd/parse.ts';
 import { seeds } from '../../support/sweep.ts';
 import { inTurn } from './judge.ts';
 import type { Line } from './model.ts';

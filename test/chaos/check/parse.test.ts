@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../../src/base/files/problem.ts';
-import { compareKeys, KeyOrder } from '../../../src/chaos/check/key-range.ts';
-import { type HistoryLimits, HistoryParser } from '../../../src/chaos/check/parse.ts';
+import { compareKeys, KeyOrder } from '../../../src/chaos/check/etcd/key-range.ts';
+import { type HistoryLimits, HistoryParser } from '../../../src/chaos/check/etcd/parse.ts';
 import { Texts } from '../../../src/chaos/check/texts.ts';
 
 /** Returns what is wrong with a history, or nothing. The lines follow the first one. */

@@ -1,8 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { anything, never, type OperationOnKey } from '../../../src/chaos/check/key-operations.ts';
 import { minimalPart } from '../../../src/chaos/check/minimal.ts';
-import { anyState, searchOrder } from '../../../src/chaos/check/search.ts';
+import { anyState, anything, never, type OperationOnKey, searchOrder } from '../../../src/chaos/check/search.ts';
 import { ExactSituations, HashedSituations, type Visited } from '../../../src/chaos/check/visited.ts';
 
 const value = fc.integer({ min: 0, max: 2 });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { LoadPlan } from '../../../src/chaos/load/api.ts';
-import { Choice, type OperationKind } from '../../../src/chaos/load/choice.ts';
+import type { LoadPlan } from '../../../src/chaos/load/etcd/api.ts';
+import { Choice, type OperationKind } from '../../../src/chaos/load/etcd/choice.ts';
 
 const plan: LoadPlan = {
   puts: 1,

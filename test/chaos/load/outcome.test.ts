@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { outcomeOf } from '../../../src/chaos/load/outcome.ts';
+import { outcomeOf } from '../../../src/chaos/load/etcd/outcome.ts';
 import {
   clientFailure,
   connectionFailure,

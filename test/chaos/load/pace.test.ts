@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Pace } from '../../../src/chaos/load/pace.ts';
+import { Pace } from '../../../src/chaos/load/etcd/pace.ts';
 
 function take(pace: Pace<string>, nowMs: number): string[] {
   const taken: string[] = [];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Values } from '../../../src/chaos/load/values.ts';
+import { Values } from '../../../src/chaos/load/etcd/values.ts';
 
 const values = new Values(8);
 

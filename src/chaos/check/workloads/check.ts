@@ -1,9 +1,9 @@
 /** Runs the checkers of a workload on each key of its history. */
 import { Duration } from '../../../base/duration.ts';
+import { counted } from '../../../base/english.ts';
 import { groupBy } from '../../../base/group-by.ts';
-import { type CheckLimits, type Finding, findingsOf, type Verdicts } from '../check.ts';
-import { counted } from '../describe.ts';
 import type { Verdict } from '../verdict.ts';
+import { type CheckLimits, type Finding, findingsOf, type Verdicts } from '../verdict.ts';
 import { checkCounter } from './counter.ts';
 import { andMore, failed, passed, undecided } from './describe.ts';
 import { finalState } from './final-state.ts';

@@ -3,8 +3,8 @@
  * have taken one value. One that finds nothing counts only at the end, because most queues answer so while they fail over.
  */
 
+import { counted } from '../../../base/english.ts';
 import { groupBy } from '../../../base/group-by.ts';
-import { counted } from '../describe.ts';
 import { shown } from '../fields.ts';
 import type { Verdict } from '../verdict.ts';
 import { andMore, failed, keyText, passed, undecided } from './describe.ts';

@@ -1,10 +1,9 @@
 /** Checks a register with compare-and-set, which has no value at first. */
 
 import { groupBy } from '../../../base/group-by.ts';
+import { contradictionIn } from '../contradiction.ts';
 import { shown } from '../fields.ts';
-import { anything, never, type OperationOnKey } from '../key-operations.ts';
-import { contradictionIn } from '../linearizability.ts';
-import { usefulOf } from '../search.ts';
+import { anything, never, type OperationOnKey, usefulOf } from '../search.ts';
 import { sortedPlaces } from '../sort-numbers.ts';
 import { Texts } from '../texts.ts';
 import type { Verdict } from '../verdict.ts';

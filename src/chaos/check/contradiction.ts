@@ -1,0 +1,60 @@
+/** Decides whether the operations on one key are linearizable, and reduces a violation to a small witness. */
+import { minimalPart } from './minimal.ts';
+import { anything, never, type OperationOnKey, searchOrder, usefulOf } from './search.ts';
+import { ExactSituations, HashedSituations } from './visited.ts';
+
+/** How many steps a search may take for one key. At a few million steps a second, it ends within seconds. */
+const defaultStepsMax = 20_000_000;
+/** How many steps may be spent on making a witness smaller. */
+const minimizingStepsMax = 20_000_000;
+
+/** Returns the places in the history of the few operations on a key that no order explains. See `searchOrder` for the arguments. */
+export function contradictionIn(
+  operations: readonly OperationOnKey[],
+  start: number,
+  stepsMax = defaultStepsMax,
+): readonly number[] | 'none' | 'undecided' {
+  const result = searchOrder(operations, start, new HashedSituations(), stepsMax);
+  if (result.type !== 'impossible') return result.type === 'found' ? 'none' : 'undecided';
+  return explain(begunBefore(operations, result.blocked.returnAt), start) ?? 'undecided';
+}
+
+/** Returns what had begun at a time. Whatever had not returned by then may not have happened. */
+function begunBefore(operations: readonly OperationOnKey[], at: number): readonly OperationOnKey[] {
+  return operations.filter(({ callAt }) => callAt < at).flatMap((one) => (one.returnAt <= at ? [one] : relaxed(one)));
+}
+
+/** Returns a write as one that may not have happened, and nothing for a read. This never rules out an order that was possible. */
+function relaxed(operation: OperationOnKey): readonly OperationOnKey[] {
+  return operation.writes === anything ? [] : [{ ...operation, returnAt: never }];
+}
+
+/** How many of the latest operations are tried first as the cause of a failure. */
+const latestMin = 16;
+
+/** Finds the few operations that contradict each other. Returns null if an exact search finds an order for them after all. */
+function explain(all: readonly OperationOnKey[], start: number): readonly number[] | null {
+  let operations = all;
+  let stepsLeft = minimizingStepsMax;
+  const withOnly = (kept: readonly OperationOnKey[]) => {
+    const certain = new Set(kept);
+    return operations.flatMap((one) => (certain.has(one) || one.returnAt === never ? [one] : relaxed(one)));
+  };
+  const isImpossible = (kept: readonly OperationOnKey[]) => {
+    const result = searchOrder(withOnly(kept), start, new HashedSituations(), stepsLeft);
+    stepsLeft -= result.steps;
+    return result.type === 'impossible';
+  };
+  let suspects = all.filter(({ returnAt }) => returnAt !== never);
+  for (let count = latestMin; count < suspects.length; count *= 4) {
+    const latest = suspects.slice(-count);
+    if (!isImpossible(latest)) continue;
+    operations = usefulOf(withOnly(latest));
+    suspects = latest;
+  }
+  const kept = minimalPart(suspects, isImpossible);
+  const rest = usefulOf(withOnly(kept));
+  if (searchOrder(rest, start, new ExactSituations(), defaultStepsMax).type !== 'impossible') return null;
+  const sources = kept.flatMap(({ expects }) => rest.filter(({ writes }) => writes === expects).slice(-1));
+  return [...kept, ...sources].map(({ operation }) => operation);
+}

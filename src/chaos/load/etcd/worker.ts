@@ -1,0 +1,54 @@
+/** The thread of a load. A busy supervisor cannot delay operations here, or make the times of answers wrong. */
+import { parentPort, workerData } from 'node:worker_threads';
+import { invariant } from '../../../base/assert.ts';
+import { messageOf } from '../../../base/thrown.ts';
+import { HistoryFile } from '../history-file.ts';
+import { Choice } from './choice.ts';
+import { LoadRun } from './load-run.ts';
+import { Tally } from './tally.ts';
+import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints } from './thread-protocol.ts';
+
+async function main(): Promise<void> {
+  const port = parentPort;
+  invariant(port !== null, 'this is a worker thread');
+  const { options, hrtimeOriginMs, tally }: LoadThreadData = workerData;
+  const tell = (news: LoadNews) => port.postMessage(news);
+  const originMs = hrtimeOriginMs + Number(process.hrtime.bigint()) / 1e6 - performance.now();
+  const file = new HistoryFile(options.history);
+  const shared = {
+    file,
+    originMs,
+    tally: new Tally(tally),
+    choice: new Choice(options.plan, options.seed, options.target.prefix),
+  };
+  let run = new LoadRun(options, shared);
+  const end = async (work: () => Promise<void>) => {
+    try {
+      await work().finally(() => file.close());
+      tell({ type: 'done' });
+    } catch (error) {
+      tell({ type: 'failed', reason: messageOf(error) });
+    }
+    // This ends only the thread, in which last reads may have begun. The port of Deno cannot be closed.
+    process.exit();
+  };
+  const fail = (error: unknown) => end(() => run.close().then(() => Promise.reject(error)));
+  const suspended = () => tell({ type: 'suspended' });
+  const commands: Readonly<Record<LoadCommand, () => Promise<void>>> = {
+    finish: () => end(() => run.finish()),
+    close: () => end(() => run.close()),
+    'finish-part': () => run.finish().then(suspended, fail),
+    'close-part': () => run.close().then(suspended, fail),
+    resume() {
+      run = new LoadRun(run.options, shared);
+      return run.resume().catch(fail);
+    },
+  };
+  port.on('message', (command: LoadCommand | NewEndpoints) => {
+    if (typeof command === 'string') void commands[command]();
+    else run.setEndpoints(command.endpoints);
+  });
+  await run.start().then(() => tell({ type: 'started' }), fail);
+}
+
+void main();
