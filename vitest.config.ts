@@ -25,61 +25,6 @@ const isolate = false;
 const unitWorkers = Math.max(3, availableParallelism() - 1);
 const e2eWorkers = Math.max(4, availableParallelism() - 1);
 
-/** These end-to-end tests take long, and look at what seldom changes. CI runs them, as does whoever names them. */
-const slow = [
-  '*.slow',
-  'chaos-run',
-  'client-certificates',
-  'client-port',
-  'completion',
-  'ctl-golden',
-  'dashboard-figures',
-  'dashboard-left',
-  'dashboard-screens',
-  'dashboard-tmux',
-  'declared-clusters',
-  'discovery',
-  'export',
-  'fault-data',
-  'fault-leftovers',
-  'fault-links',
-  'fault-orders',
-  'fault-recovery',
-  'first-minutes',
-  'grpc-golden',
-  'in-process-faults',
-  'load',
-  'mcp',
-  'member-flags',
-  'no-fsync',
-  'observation',
-  'observed-fields',
-  'page-sums',
-  'platforms',
-  'process-links',
-  'process-terminal',
-  'proxies',
-  'proxy-golden',
-  'remote-faults',
-  'remote-watching',
-  'reset',
-  'scale-members',
-  'settings-files',
-  'supervising',
-  'supervisor-attach',
-  'supervisor-changes',
-  'supervisor-foreman',
-  'supervisor-goreman',
-  'supervisor-lines',
-  'supervisor-logs',
-  'supervisor-stopping',
-  'supervisor-terminal',
-  'tap',
-  'tap-launcher',
-  'tour',
-].map((name) => `test/e2e/${name}.test.ts`);
-/** These slow tests run anyway outside Linux, where the code that they test is another. */
-const ofSystem = /\/(?:platforms|process-links|supervisor-stopping|supervisor-terminal)\./;
 const areFilesNamed = process.argv.some((word) => word.includes('test/'));
 const areAllWanted = isFull || areFilesNamed;
 const elsewhere = 'the tests with real etcd, the long tests and the simulations (.ci/run, .ci/deep)';
@@ -116,7 +61,7 @@ export default defineConfig({
           env,
           isolate,
           include: ['test/e2e/**/*.test.ts'],
-          exclude: areAllWanted ? [] : slow.filter((file) => process.platform === 'linux' || !ofSystem.test(file)),
+          exclude: areAllWanted ? [] : ['**/*.slow.test.ts'],
           maxWorkers: e2eWorkers,
           sequence: { groupOrder: 1 },
           // Programs may need longer than the usual second while many of them start.

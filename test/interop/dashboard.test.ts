@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, it } from 'vitest';
-import { DashboardTerminal, environmentIn } from '../e2e/dashboard-terminal.ts';
+import { DashboardTerminal, environmentIn } from '../e2e/ui/dashboard-terminal.ts';
 import { realProgram } from '../support/real-etcd.ts';
 
 const bin = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));

@@ -1,7 +1,7 @@
 /** What a run tells of the death of a leader. Works with any etcd. */
 import type { ClusterOptions } from 'clusterctl';
 import { expect } from 'vitest';
-import { ToldEvents } from '../e2e/observed-cluster.ts';
+import { ToldEvents } from '../e2e/supervisor/observed-cluster.ts';
 import { builtIn, Run } from '../e2e/supervisor-harness.ts';
 import { FaultRun } from './fault-run.ts';
 

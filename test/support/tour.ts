@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { EtcdClient } from '../../src/etcd/client/etcd-client.ts';
-import { DashboardTerminal, environmentIn } from '../e2e/dashboard-terminal.ts';
+import { DashboardTerminal, environmentIn } from '../e2e/ui/dashboard-terminal.ts';
 
 const bin = fileURLToPath(new URL('../../bin/clusterctl', import.meta.url));
 /** A member that is paused or down does not answer. */

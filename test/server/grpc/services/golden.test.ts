@@ -9,7 +9,7 @@ beforeAll(async () => {
 });
 afterAll(() => served.close());
 
-/** Calls that a single member without Raft cannot answer. Three processes can (test/e2e/grpc-golden.test.ts). */
+/** Calls that a single member without Raft cannot answer. Three processes can (test/e2e/server/grpc-golden.slow.test.ts). */
 const except: ReadonlyMap<number, string> = new Map([
   [155, 'there is no second member'],
   [161, 'nobody knows how far a learner is'],

@@ -1,0 +1,79 @@
+/** Runs the steps of action.yml as a runner of GitHub does: each as a script of its own, with inputs only in its environment. */
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, expect, it } from 'vitest';
+import { parse } from 'yaml';
+
+interface Step {
+  readonly name: string;
+  readonly run?: string;
+  readonly env?: Readonly<Record<string, string>>;
+}
+interface Action {
+  readonly inputs: Readonly<Record<string, { readonly default?: string }>>;
+  readonly runs: { readonly steps: readonly Step[] };
+}
+
+const root = fileURLToPath(new URL('../../..', import.meta.url));
+const action: Action = parse(readFileSync(join(root, 'action.yml'), 'utf8'));
+const folder = mkdtempSync(join(tmpdir(), 'clusterctl-action-'));
+const summary = join(folder, 'summary');
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+/** Runs the steps one after the other, until one fails. Returns its exit code. */
+function runAction(inputs: Readonly<Record<string, string>>): number | null {
+  const fill = (_: string, expression: string) => {
+    const [, input] = /^inputs\.(\w+)$/.exec(expression) ?? [];
+    if (input === undefined) return expression === 'github.action_path' ? root : expect.fail(expression);
+    return inputs[input] ?? action.inputs[input]?.default ?? expect.fail(`${input} is required`);
+  };
+  for (const { run, env = {} } of action.runs.steps) {
+    if (run === undefined) continue;
+    const filled = Object.entries(env).map(([name, text]) => [name, text.replace(/\$\{\{ (.+?) \}\}/g, fill)]);
+    const { status, error } = spawnSync('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', run], {
+      cwd: folder,
+      env: { ...process.env, TMPDIR: folder, GITHUB_STEP_SUMMARY: summary, ...Object.fromEntries(filled) },
+    });
+    if (error !== undefined) throw error;
+    if (status !== 0) return status;
+  }
+  return 0;
+}
+
+it('runs all scenarios that a pattern means, and puts what came of them on the page of the job', () => {
+  mkdirSync(join(folder, 'chaos'));
+  const scenario = 'cluster: { members: 1 }\nload: { puts: 50/s }\nsteps:\n  - { wait: 100ms }\n';
+  writeFileSync(join(folder, 'chaos/quiet.yaml'), scenario);
+  expect(runAction({ scenarios: 'chaos/*.yaml', flags: '--seed 7' })).toBe(0);
+  expect(readFileSync(summary, 'utf8')).toMatch(/^### ✅ quiet: passed\n\n.* · seed 7\n/);
+  const evidence = readdirSync(join(folder, 'chaos-evidence'));
+  expect(evidence).toEqual(expect.arrayContaining(['junit.xml', 'report.html', 'history.jsonl', 'logs']));
+});
+
+it('fails as clusterctl does', () => {
+  writeFileSync(join(folder, 'wrong.yaml'), 'steps: 7\n');
+  expect(runAction({ scenarios: 'wrong.yaml' })).toBe(2);
+});
+
+it('has every input that the example uses', () => {
+  const { jobs } = parse(readFileSync(join(root, 'examples/ci/github.yml'), 'utf8'));
+  const [use] = jobs.chaos.steps.filter((step: { uses?: string }) => step.uses?.includes('/clusterctl@') === true);
+  expect(Object.keys(action.inputs)).toEqual(expect.arrayContaining(Object.keys(use.with)));
+});
+
+it('gives no input to a shell as a part of its script', () => {
+  for (const { run = '' } of action.runs.steps) expect(run).not.toContain('${{');
+});
+
+it('explores instead, and shows only the summary of the search', () => {
+  rmSync(summary, { force: true });
+  writeFileSync(join(folder, 'Procfile'), 'web: exit 1\n');
+  writeFileSync(join(folder, 'shop.yaml'), 'cluster: { procfile: Procfile }\n');
+  expect(runAction({ scenarios: 'shop.yaml', explore: '1m', flags: '--jobs 1' })).not.toBe(0);
+  const text = readFileSync(summary, 'utf8');
+  expect(text.match(/^### [^:]*/gm)).toEqual(['### chaos explore']);
+  expect(text).toContain('the run without faults must pass first');
+});

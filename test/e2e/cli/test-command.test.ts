@@ -1,0 +1,95 @@
+/** `clusterctl test`: it runs a command while everything is up, and leaves nothing behind. */
+import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { beforeEach, expect, it } from 'vitest';
+import { until } from '../../support/until.ts';
+import { Run, workplace } from '../supervisor-harness.ts';
+
+const place = workplace();
+let temporary = '';
+beforeEach(() => {
+  temporary = join(place.cwd, 'tmp');
+  mkdirSync(temporary);
+  writeFileSync(join(place.cwd, 'Procfile'), 'web: echo up; exec sleep 1000\n');
+});
+
+/** The folders where a run may leave files. */
+const ownFolders = () => ({ TMPDIR: temporary, XDG_STATE_HOME: join(place.cwd, 'state') });
+const logs = () => readdirSync(join(place.cwd, 'state/clusterctl'));
+
+function test(...words: readonly string[]): Run {
+  return place.run(['test', ...words], { ...ownFolders() });
+}
+
+function nothingIsLeftOf(run: Run): void {
+  expect(run.survivors()).toEqual([]);
+  expect(readdirSync(temporary)).toEqual([]);
+  expect(logs()).toEqual([]);
+}
+
+it('runs a command beside the processes, twice at once in one folder, and passes its exit code on', async () => {
+  const line = 'echo $CLUSTERCTL_PORT_WEB; clusterctl run list; sleep 1000 & exit 7';
+  const path = `${join(place.installation.folder, 'bin')}:${process.env['PATH']}`;
+  const runs = [1, 2].map(() => place.run(['test', '--', line], { ...ownFolders(), PATH: path }));
+  const ended = await Promise.all(runs.map((run) => run.ended));
+  expect(ended.map(({ code }) => code)).toEqual([7, 7]);
+  const output = runs.map(({ lines }) => lines);
+  expect(output).toEqual([1, 2].map(() => [expect.stringMatching(/^\d+$/), 'web']));
+  expect(output[0]?.[0]).not.toBe(output[1]?.[0]);
+  for (const run of runs) nothingIsLeftOf(run);
+});
+
+it('does not run the command if something cannot start, and says what', async () => {
+  writeFileSync(join(place.cwd, 'Procfile'), 'web: echo no port; exit 4\n');
+  const run = test('touch', 'ran');
+  expect((await run.ended).code).toBe(1);
+  expect(run.stderr).toBe('clusterctl: web exited with code 4, so not everything can be ready\n  no port\n');
+  expect(existsSync(join(place.cwd, 'ran'))).toBe(false);
+  nothingIsLeftOf(run);
+});
+
+it('ends everything when it is told to end, or killed', async () => {
+  const told = test('echo running; exec sleep 1000');
+  await told.seen(/running/);
+  expect((await told.endBy('SIGTERM')).code).toBe(143);
+  nothingIsLeftOf(told);
+
+  writeFileSync(join(place.cwd, 'clusterctl.yaml'), 'processes: { web: { ready: { log: never } } }\n');
+  const early = test('true');
+  await until(() => early.survivors().some((one) => one.includes('sleep 1000')), { everyMs: 10 });
+  expect((await early.endBy('SIGINT')).code).toBe(130);
+  nothingIsLeftOf(early);
+  rmSync(join(place.cwd, 'clusterctl.yaml'));
+
+  const killed = test('echo running; exec sleep 1000');
+  await killed.seen(/running/);
+  killed.child.kill('SIGKILL');
+  await killed.ended;
+  await until(() => [killed.survivors(), readdirSync(temporary), logs()].flat().length === 0, { everyMs: 10 });
+});
+
+it('keeps data and logs if it is asked to', async () => {
+  const run = test('--keep', '--', 'true');
+  expect((await run.ended).code).toBe(0);
+  const [, folder = ''] = /clusterctl logs --state-dir (\S+)/.exec(run.stderr) ?? [];
+  const shown = place.run(['logs', '--state-dir', folder], ownFolders());
+  await shown.ended;
+  expect(shown.lines).toContain('web | up');
+});
+
+it('tells the command, and the processes beside them, where the etcds are', async () => {
+  // The installation of these tests has no etcd, so this uses the repository's own.
+  const bin = resolve(import.meta.dirname ?? '.', '../../../bin/clusterctl');
+  writeFileSync(join(place.cwd, 'Procfile'), 'etcd: etcd\nweb: echo at $CLUSTERCTL_ENDPOINTS; exec sleep 1000\n');
+  const line = `echo at $CLUSTERCTL_ENDPOINTS; ${bin} logs web.1 -n 1; ${bin} endpoints; ${bin} endpoints --shell`;
+  const args = ['test', '-m', 'etcd=2,web=1', line];
+  const run = new Run({ ...place.installation, bin }, { cwd: place.cwd, args, env: { ...ownFolders() } });
+  const { code } = await run.ended;
+  const [at = '', ofWeb, ...printed] = run.lines;
+  const urls = at.replace('at ', '').split(',');
+  expect([run.stderr, code]).toEqual(['', 0]);
+  expect(urls).toEqual([1, 2].map(() => expect.stringMatching(/^http:\/\/127\.0\.0\.1:\d+$/)));
+  expect(ofWeb).toBe(`web.1 | ${at}`);
+  expect(printed).toEqual([...urls, `export CLUSTERCTL_ENDPOINTS=${urls.join(',')}`]);
+  nothingIsLeftOf(run);
+});

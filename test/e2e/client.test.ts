@@ -1,8 +1,0 @@
-import { startCluster } from 'clusterctl';
-import { it } from 'vitest';
-import { surviveLeaderLoss } from '../support/client-under-loss.ts';
-
-it('the v3 client writes, watches and keeps its leases while the leader is killed', async () => {
-  await using cluster = await startCluster();
-  await surviveLeaderLoss(cluster);
-});

@@ -1,0 +1,115 @@
+/** Processes that run on a pseudo-terminal, in the built program. */
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { isAlive } from '../../../src/supervisor/process/alive.ts';
+import { DashboardTerminal, environmentIn } from '../ui/dashboard-terminal.ts';
+
+const bin = fileURLToPath(new URL('../../../bin/clusterctl', import.meta.url));
+let cwd: string;
+beforeEach(() => {
+  cwd = mkdtempSync(join(tmpdir(), 'clusterctl-tty-'));
+  mkdirSync(join(cwd, 'run'), { mode: 0o700 });
+  writeFileSync(join(cwd, 'clusterctl.yaml'), 'defaults: { tty: true }\n');
+});
+afterEach(() => rmSync(cwd, { recursive: true, force: true }));
+
+function start(procfile: string) {
+  writeFileSync(join(cwd, 'Procfile'), procfile);
+  const options = { cwd, env: environmentIn(cwd), extendEnv: false, reject: false } as const;
+  return execa(bin, ['start', '--timestamps=false', '--exit-code', 'first'], options);
+}
+
+it('print whole lines, and end with the code of their command', async () => {
+  const { stdout, exitCode } = await start('job: test -t 0 && test -t 2 && seq 100000 && exit 3\n');
+  const numbers = stdout.split('\n').flatMap((line) => /^job \| (\d+)$/.exec(line)?.[1] ?? []);
+  expect(numbers).toEqual(Array.from({ length: 100_000 }, (_, at) => String(at + 1)));
+  expect(exitCode).toBe(3);
+});
+
+it('end with a supervisor that is killed', async () => {
+  const run = start('job: echo "pid $$"; exec sleep 600\n');
+  const pid = await new Promise<number>((resolve) => {
+    let output = '';
+    run.stdout.on('data', (chunk) => {
+      output += String(chunk);
+      const [, found] = /pid (\d+)/.exec(output) ?? [];
+      if (found !== undefined) resolve(Number(found));
+    });
+  });
+  run.kill('SIGKILL');
+  await run;
+  await expect.poll(() => isAlive(pid), { timeout: 20_000 }).toBe(false);
+});
+
+it.each([['restart-all'], ['restart', '--rolling', 'job']])('are not for run %s %s', async (...words) => {
+  const { exitCode, stderr } = await execa(bin, ['run', '--tty', ...words], { cwd, reject: false });
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('--tty is for run restart NAME, not for')]);
+});
+
+it('say which folder is missing', async () => {
+  writeFileSync(join(cwd, 'clusterctl.yaml'), 'defaults: { tty: true, cwd: nowhere }\n');
+  const { stdout } = await start('job: true\n');
+  expect(stdout).toContain(`job | cannot start: there is no folder ${join(cwd, 'nowhere')}`);
+});
+
+it('get what is typed in the dashboard', async () => {
+  writeFileSync(join(cwd, 'Procfile'), `ask: printf 'Name? '; read name; echo "hello $name"; exec sleep 600\n`);
+  const dashboard = { file: bin, args: ['start'], cwd, env: environmentIn(cwd), columns: 80, rows: 24 };
+  const terminal = new DashboardTerminal(dashboard);
+  await terminal.shows(/Name\?/);
+  terminal.type('a');
+  await terminal.shows(/back to the dashboard/);
+  terminal.type('Bobb\x7f');
+  await terminal.shows(/Name\? Bob$/m);
+  terminal.type('\r');
+  await terminal.shows(/hello Bob$/m);
+  terminal.type('\x1d');
+  await terminal.shows(/q quit/);
+  terminal.type('\x03');
+  expect(await terminal.ended).toBe(0);
+});
+
+it('have the size of the pane that shows them, also after the window has changed', async () => {
+  // The line ends in the last column, and would be cut if it was longer.
+  const show = `show() { set -- $(stty size); printf "%\${2}s\\n" "$1 rows>"; }`;
+  writeFileSync(join(cwd, 'Procfile'), `sized: ${show}; trap show WINCH; show; while :; do sleep 0.1; done\n`);
+  const size = { columns: 80, rows: 24 };
+  const terminal = new DashboardTerminal({ file: bin, args: ['start'], cwd, env: environmentIn(cwd), ...size });
+  await terminal.shows(/^(?=.{80}$)\S+ sized .* 17 rows>$/m);
+  terminal.resize(100, 30);
+  await terminal.shows(/^(?=.{100}$)\S+ sized .* 23 rows>$/m);
+  terminal.type('\x03');
+  expect(await terminal.ended).toBe(0);
+});
+
+it('can be used from another terminal while the run is in the background', async () => {
+  const answer = `printf 'Name? '; read name; echo "hello $name"; while :; do stty size; sleep 0.1; done`;
+  writeFileSync(join(cwd, 'Procfile'), `ask: ${answer}\n`);
+  const env = environmentIn(cwd);
+  const options = { cwd, env, extendEnv: false } as const;
+  await execa(bin, ['start', '--detach'], options);
+  try {
+    const attached = { file: bin, args: ['attach', 'ask'], cwd, env, columns: 80, rows: 24 };
+    const terminal = new DashboardTerminal(attached);
+    // The question is older than the connection.
+    await terminal.wrote(/you type into ask; Ctrl-\] comes back[\s\S]*Name\? /);
+    terminal.type('Zoë\r');
+    await terminal.wrote(/Name\? Zoë\r\nhello Zoë\r\n24 80\r\n/);
+    terminal.resize(100, 30);
+    await terminal.wrote(/\n30 100\r\n/);
+    terminal.type('\x1d');
+    await terminal.wrote(/ask goes on/);
+    expect(await terminal.ended).toBe(0);
+    const again = new DashboardTerminal(attached);
+    await again.wrote(/hello Zoë/);
+    again.type('\x03');
+    await again.wrote(/ask has ended/);
+    expect(await again.ended).toBe(0);
+  } finally {
+    await execa(bin, ['stop'], { ...options, reject: false });
+  }
+});
