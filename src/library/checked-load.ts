@@ -4,12 +4,10 @@ import { join } from 'node:path';
 import { messageOf } from '../base/thrown.ts';
 import { timeAxis } from '../chaos/check/time-axis.ts';
 import type { LoadTarget, RunningLoad } from '../chaos/load/etcd/api.ts';
-import { loadPlan, usualLoad } from '../chaos/load/etcd/plan.ts';
+import { defaultLoad, loadPlan, operations } from '../chaos/load/etcd/plan.ts';
 import { startLoad } from '../chaos/load/etcd/start-load.ts';
 import { ClusterError, type Load, type LoadOptions, type PassedCheck } from './api.ts';
 import { milliseconds } from './time.ts';
-
-const operations = ['puts', 'gets', 'deletes', 'swaps', 'txns', 'leases', 'locks', 'watchers'] as const;
 
 export class CheckedLoad implements Load {
   readonly #load: RunningLoad;
@@ -29,13 +27,13 @@ export class CheckedLoad implements Load {
     { timeout, seed = 1, history, ...rates }: LoadOptions,
   ): Promise<CheckedLoad> {
     const timeoutMs = timeout === undefined ? undefined : milliseconds(timeout, 'timeout');
-    const isUsual = operations.every((operation) => rates[operation] === undefined);
+    const isDefault = operations.every((operation) => rates[operation] === undefined);
     const file = history ?? join(folder, 'history.jsonl');
     try {
       const load = await startLoad({
         program: join(__dirname, 'load.js'),
         target,
-        plan: loadPlan({ ...rates, ...(isUsual && usualLoad), timeoutMs }),
+        plan: loadPlan({ ...rates, ...(isDefault && defaultLoad), timeoutMs }),
         seed,
         history: file,
       });

@@ -1,7 +1,8 @@
 /** Turns the probes of a scenario from what the schema accepts into what the runner needs, and finds what the schema cannot. */
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { Probe, ProbeLimits, ProbeRequest } from './scenario.ts';
-import { limitMs, type RawProbe, timeMs } from './schema.ts';
+import type { RawProbe } from './schema.ts';
+import { limitMs, timeMs } from './value-schemas.ts';
 
 const kinds = ['http', 'tcp', 'command', 'never'] as const;
 const asking = ['http', 'tcp', 'command'] as const;

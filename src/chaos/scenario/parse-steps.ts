@@ -13,7 +13,8 @@ import {
   type StepExpectations,
   type TimeSpan,
 } from './scenario.ts';
-import { type RawStep, timeMs, verbs } from './schema.ts';
+import { type RawStep, verbs } from './schema.ts';
+import { timeMs } from './value-schemas.ts';
 
 /** How long a step may take that waits for the cluster, or runs a command. */
 const milestoneWithinMs = 10_000;

@@ -9,81 +9,73 @@ import {
   type Workload,
 } from '../check/workloads/history.ts';
 import type { HttpTemplate, WorkloadPlan } from '../load/workloads/plan.ts';
+import { type RawWorkload, rateOf } from './load-schema.ts';
 import { promises } from './scenario.ts';
-import { type RawScenario, timeMs } from './schema.ts';
+import type { RawScenario } from './schema.ts';
+import { timeMs } from './value-schemas.ts';
 import { variablesOf } from './workload-references.ts';
-import { guaranteeKeys, workloadKeys } from './workload-schema.ts';
 
-type RawLoad = Exclude<RawScenario['load'], false | undefined>;
 type RawExpect = NonNullable<RawScenario['expect']>;
 
-const ownKeys = [...Object.keys(workloadKeys), 'rate', 'settleWithin'];
-/** The load for etcd has these too. */
-const sharedKeys = ['clients', 'keys', 'timeout'];
 const optionalOperations: readonly OperationType[] = ['cas', 'remove'];
 const perSecondDefault = 100;
 
-/** Whether the load is meant as a workload, even if it does not name one. */
-export function isWorkload(load: RawLoad): boolean {
-  return ownKeys.some((key) => key in load);
-}
-
-/** `perSecond` is 0 if the load has no rate. */
-export function workloadPlanOf(workload: Workload, load: RawLoad, expect: RawExpect, perSecond: number): WorkloadPlan {
-  const requests = requestsOf(workload, load);
+export function workloadPlanOf(load: RawWorkload, expect: RawExpect): WorkloadPlan {
+  const { workload } = load;
+  const requests = requestsOf(load);
   const hasKeys = [...requests.values()].every(mentionsKey);
-  const usual = operationsOf[workload].filter((type) => type !== 'remove');
+  const defaults = operationsOf[workload].filter((type) => type !== 'remove');
   return {
     workload,
     guarantees: guaranteesOf(expect),
-    operations: load.http === undefined ? (load.operations ?? usual) : [...requests.keys()],
+    operations: load.http === undefined ? (load.operations ?? defaults) : [...requests.keys()],
     nodes: load.nodes === undefined ? null : [load.nodes].flat(),
     client: load.client === undefined ? { type: 'http', requests } : { type: 'program', command: load.client },
     from: load.from ?? 'outside',
     clients: load.clients ?? null,
     keys: load.keys ?? (workload === 'register' && hasKeys ? null : 1),
-    perSecond: perSecond || perSecondDefault,
+    perSecond: rateOf(load.rate) || perSecondDefault,
     timeoutMs: timeMs(load.timeout ?? '2s'),
     settleWithinMs: timeMs(load.settleWithin ?? '30s'),
   };
 }
 
-export function* workloadComplaints({ load = false, expect = {} }: RawScenario): Generator<Complaint> {
-  if (load === false || load.workload === undefined) {
-    const key = ownKeys.find((one) => load !== false && one in load);
-    const paths = Object.keys(guaranteeKeys).flatMap((one) => (one in expect ? [['expect', one]] : []));
-    for (const path of key === undefined ? paths : [['load', key]])
-      yield about(path, 'this is for a workload', 'add workload: register, set, counter, queue or lock to load');
-    return;
-  }
+export function* workloadComplaints(load: RawWorkload, expect: RawExpect): Generator<Complaint> {
   const { workload } = load;
-  for (const key of Object.keys(load).filter((one) => ![...ownKeys, ...sharedKeys].includes(one)))
-    yield about(['load', key], 'this is not for a workload', `leave out ${key} or workload`);
   for (const key of ['rate', 'timeout', 'settleWithin'] as const)
-    if (!/[1-9]/.test(String(load[key] ?? 1))) yield about(['load', key], 'expected more than 0');
-  for (const key of promises.filter((one) => one in expect))
-    yield about(['expect', key], 'a workload has checks of its own', 'leave this out; consistency and allow set them');
+    if (!/[1-9]/.test(String(load[key] ?? 1))) yield keyComplaint(['load', key], 'expected more than 0');
+  for (const key of promises.filter((name) => name in expect))
+    yield keyComplaint(
+      ['expect', key],
+      'a workload has checks of its own',
+      'leave this out; consistency and allow set them',
+    );
   const problem = guaranteesProblem(workload, guaranteesOf(expect));
-  if (problem !== null) yield about(['expect', problem.key], problem.message);
+  if (problem !== null) yield keyComplaint(['expect', problem.key], problem.message);
   if ((load.http === undefined) === (load.client === undefined))
-    yield about(['load', 'workload'], 'expected either http or client', 'one of them says how to do an operation');
+    yield keyComplaint(
+      ['load', 'workload'],
+      'expected either http or client',
+      'one of them says how to do an operation',
+    );
   else if (load.http !== undefined && load.operations !== undefined)
-    yield about(['load', 'operations'], 'http names the operations already', 'leave this out');
+    yield keyComplaint(['load', 'operations'], 'http names the operations already', 'leave this out');
   else if (load.http !== undefined) yield* operationComplaints(workload, Object.keys(load.http), 'http');
   else if (load.operations !== undefined) yield* operationComplaints(workload, load.operations, 'operations');
-  yield* requestComplaints(workload, load);
+  yield* requestComplaints(load);
 }
 
 function* operationComplaints(workload: Workload, given: readonly string[], key: string): Generator<Complaint> {
   const known: readonly OperationType[] = operationsOf[workload];
-  for (const name of given.filter((one) => !known.some((type) => type === one)))
-    yield about(['load', key], `a ${workload} has no operation ${name}`, `it has ${known.join(', ')}`);
-  for (const name of known.filter((one) => !given.includes(one) && !optionalOperations.includes(one)))
-    yield about(['load', key], `a ${workload} needs the operation ${name}`);
+  for (const name of given.filter((name) => !known.some((type) => type === name)))
+    yield keyComplaint(['load', key], `a ${workload} has no operation ${name}`, `it has ${known.join(', ')}`);
+  for (const name of known.filter((name) => !given.includes(name) && !optionalOperations.includes(name)))
+    yield keyComplaint(['load', key], `a ${workload} needs the operation ${name}`);
 }
 
-function* requestComplaints(workload: Workload, load: RawLoad): Generator<Complaint> {
-  const requests = requestsOf(workload, load);
+function* requestComplaints(load: RawWorkload): Generator<Complaint> {
+  const { workload } = load;
+  const requests = requestsOf(load);
   const hasKeys = (load.keys ?? 1) > 1 || [...requests.values()].some(mentionsKey);
   for (const [type, template] of requests) {
     const path = ['load', 'http', type];
@@ -94,14 +86,14 @@ function* requestComplaints(workload: Workload, load: RawLoad): Generator<Compla
       ...(isQuestion || workload === 'counter' || workload === 'lock' ? [] : ['VALUE']),
       ...(type === 'cas' ? ['EXPECTED'] : []),
     ];
-    for (const name of needed.filter((one) => !variablesOf(template).includes(one)))
-      yield about(path, `the request does not send $${name}`, 'put it into the address, the body or a header');
+    for (const name of needed.filter((name) => !variablesOf(template).includes(name)))
+      yield keyComplaint(path, `the request does not send $${name}`, 'put it into the address, the body or a header');
     if (template.path !== null && !isQuestion && type !== 'cas' && type !== 'acquire')
-      yield about([...path, 'path'], `${type} has no result, so only its status counts`, 'leave this out');
+      yield keyComplaint([...path, 'path'], `${type} has no result, so only its status counts`, 'leave this out');
   }
 }
 
-function requestsOf(workload: Workload, { http = {} }: RawLoad): ReadonlyMap<OperationType, HttpTemplate> {
+function requestsOf({ workload, http = {} }: RawWorkload): ReadonlyMap<OperationType, HttpTemplate> {
   const requests = new Map<OperationType, HttpTemplate>();
   for (const type of operationsOf[workload]) {
     const raw = http[type];
@@ -125,6 +117,6 @@ function guaranteesOf({ consistency = 'linearizable', allow = [] }: RawExpect): 
   return { consistency, allow };
 }
 
-function about(path: YamlPath, message: string, hint?: string): Complaint {
+export function keyComplaint(path: YamlPath, message: string, hint?: string): Complaint {
   return { path, target: 'key', message: `${path.join('.')}: ${message}`, ...(hint !== undefined && { hint }) };
 }

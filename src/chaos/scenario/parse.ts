@@ -9,21 +9,13 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandKeysAt } from '../../faults/remote/read-commands.ts';
-import type { LoadPlan } from '../load/etcd/api.ts';
-import { loadPlan, usualLoad } from '../load/etcd/plan.ts';
+import { loadComplaints, loadOf } from './parse-load.ts';
 import { probeComplaints, probeOf } from './parse-probes.ts';
 import { parseSteps, stepExpectationsOf } from './parse-steps.ts';
-import { isWorkload, workloadComplaints, workloadPlanOf } from './parse-workload.ts';
-import {
-  type AppPlan,
-  type ClusterPlan,
-  type Expectations,
-  type LoadChoice,
-  promises,
-  type Scenario,
-} from './scenario.ts';
-import { knownKeys, limitMs, type RawScenario, scenarioSchema, stepsError, timeMs } from './schema.ts';
+import { type AppPlan, type ClusterPlan, type Expectations, promises, type Scenario } from './scenario.ts';
+import { knownKeys, type RawScenario, scenarioSchema, stepsError } from './schema.ts';
 import { explainSlips } from './slips.ts';
+import { limitMs, timeMs } from './value-schemas.ts';
 
 const readyWithinDefault = '1m';
 /** The cluster exists only for one run, and listens only on this machine. */
@@ -41,7 +33,6 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     ...emptyComplaints(data),
     ...appComplaints(data),
     ...loadComplaints(data),
-    ...workloadComplaints(data),
     ...setup.complaints,
     ...probes.flatMap(([name, probe]) => [...probeComplaints(name, probe)]),
     ...complaints,
@@ -116,30 +107,6 @@ function* appComplaints({ run }: RawScenario): Generator<Complaint> {
   yield { path: ['run', 'readyWithin'], target: 'key', message, hint: 'add ready: http://localhost:$PORT/' };
 }
 
-const operations = ['puts', 'gets', 'deletes', 'swaps', 'txns', 'leases', 'locks', 'watchers'] as const;
-
-function* loadComplaints({ load, expect = {} }: RawScenario): Generator<Complaint> {
-  if (load === undefined) return;
-  if (load === false) {
-    const untested = [...promises, 'writeGap' as const].find((key) => (expect[key] ?? false) !== false);
-    if (untested === undefined) return;
-    const message = `expect.${untested}: only a load can test this`;
-    yield { path: ['expect', untested], target: 'key', message, hint: `leave out ${untested}, or load: false` };
-    return;
-  }
-  if (isWorkload(load)) return;
-  const others = Object.keys(load).filter((key) => key !== 'command');
-  const [other] = others;
-  if (load.command !== undefined && other !== undefined) {
-    const message = `load.${other}: your own program decides what it does`;
-    yield { path: ['load', other], target: 'key', message, hint: `leave out ${other} or command` };
-  }
-  if (load.command === undefined && operations.every((key) => rateOf(load[key]) === 0)) {
-    const hint = 'name operations, as in { puts: 50/s }, or write load: false';
-    yield { path: ['load'], target: 'value', message: 'load: nothing to do', hint };
-  }
-}
-
 function* endComplaints({ expect = {} }: RawScenario): Generator<Complaint> {
   if (expect.minority === undefined) return;
   const message = 'expect.minority: in the end, all faults are healed';
@@ -189,30 +156,6 @@ function appOf({ run, probes, steps, expect }: RawScenario): AppPlan | null {
 function hasFixedPort(text: string): boolean {
   const isFixed = /(?:localhost|127\.0\.0\.1|0\.0\.0\.0|\[::1\]):\d/.test(text);
   return isFixed && !/\$\{?(?:PORT|CLUSTERCTL_PORT_APP)\b/.test(text);
-}
-
-function loadOf({ load, expect = {} }: RawScenario): LoadChoice {
-  if (load === false) return { type: 'none' };
-  if (load?.workload !== undefined)
-    return { type: 'workload', plan: workloadPlanOf(load.workload, load, expect, rateOf(load.rate)) };
-  if (load?.command !== undefined) return { type: 'command', command: load.command };
-  return { type: 'plan', plan: load === undefined ? loadPlan(usualLoad) : planOf(load), isDefault: load === undefined };
-}
-
-function planOf(load: Exclude<NonNullable<RawScenario['load']>, false>): LoadPlan {
-  const { timeout, watchers, clients, keys, valueBytes } = load;
-  const perSecond = Object.fromEntries(
-    [...operations, 'compactions' as const].map((name) => [name, rateOf(load[name])]),
-  );
-  const timeoutMs = timeout === undefined ? undefined : timeMs(timeout);
-  return loadPlan({ ...perSecond, watchers, clients, keys, valueBytes, timeoutMs });
-}
-
-/** Returns operations a second. */
-function rateOf(rate: string | number | undefined): number {
-  if (typeof rate !== 'string') return rate ?? 0;
-  const [count, unit] = rate.split('/');
-  return Number(count) / (unit === 'm' ? 60 : 1);
 }
 
 function expectationsOf(raw: NonNullable<RawScenario['expect']>): Expectations {

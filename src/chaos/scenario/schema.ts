@@ -1,41 +1,17 @@
 /** The schema of scenarios. Messages say what is expected, and editors show the descriptions. */
 
 import * as z from 'zod';
-import { parseDuration } from '../../base/duration.ts';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandsSchema } from '../../faults/remote/read-commands.ts';
 import { isPattern } from '../../supervisor/config/clusters.ts';
+import { guaranteeKeys, loadKeys, loadSchema, requestSchema } from './load-schema.ts';
 import { addressees, milestones } from './scenario.ts';
-import { guaranteeKeys, requestSchema, text, workloadKeys } from './workload-schema.ts';
+import { commandError, text, time, timeMaxMs, timeMs, timePattern, whole, words } from './value-schemas.ts';
 
-const timeMaxMs = 24 * 60 * 60 * 1000;
 const repeatMax = 10_000;
-const rateMax = 100_000;
 const portMax = 65_535;
 /** As many as `clusterctl start --members` takes. */
 const membersMax = 9;
-
-/** Converts a time that the schema has accepted to milliseconds. */
-export function timeMs(text: string): number {
-  const parsed = parseDuration(text);
-  return parsed.ok ? Number(parsed.value / 1_000_000n) : Number.NaN;
-}
-
-/** Converts a limit that the schema has accepted, such as `< 3s`, to milliseconds. */
-export function limitMs(text: string): number {
-  return timeMs(text.replace(/^<=?\s*/, ''));
-}
-
-const timePattern = String.raw`(?:\d+(?:\.\d+)?(?:ms|s|m|h))+`;
-
-function time(description: string) {
-  const error = 'expected a time such as 150ms, 2s or 1m, at most 24h';
-  return z
-    .string({ error })
-    .regex(new RegExp(`^${timePattern}$`), { error, abort: true })
-    .refine((value) => timeMs(value) <= timeMaxMs, { error })
-    .describe(description);
-}
 
 const spanError = 'expected a time such as 3s, or a range such as 1s..5s';
 /** Matches a time, or two with dots between them. */
@@ -62,17 +38,7 @@ function limit(description: string) {
     .describe(description);
 }
 
-function words(description: string, error: string) {
-  return text(error).describe(description);
-}
-
-const commandError = 'expected a command, as for the shell';
 const flagError = 'expected true or false';
-
-function whole(from: number, to: number) {
-  const error = `expected a number from ${from} to ${to}`;
-  return z.int({ error }).min(from, { error }).max(to, { error });
-}
 
 const answerError = 'expected accepts or refuses';
 const answer = z.enum(['accepts', 'refuses'], { error: answerError });
@@ -179,42 +145,6 @@ z.globalRegistry.add(stepSchema, {
   description: 'A step of the scenario',
   oneOf: verbs.map((verb) => ({ required: [verb] })),
 });
-
-const rateError = 'expected a rate such as 50/s';
-function rate(description: string) {
-  return z
-    .union([whole(0, rateMax), z.string().regex(/^\d{1,6}(?:\.\d+)?\/(?:s|m)$/, { error: rateError })], {
-      error: rateError,
-    })
-    .optional()
-    .describe(`${description}, as in 50/s`);
-}
-
-const loadSchema = z.strictObject(
-  {
-    puts: rate('Writes of one key'),
-    gets: rate('Reads'),
-    deletes: rate('Deletes'),
-    swaps: rate('Writes on condition that nobody else has written meanwhile'),
-    txns: rate('Transactions on several keys'),
-    leases: rate('Leases that are granted, renewed for a while, and revoked or left to end'),
-    locks: rate('Locks that are taken, held and released'),
-    compactions: rate('Compactions, which remove all but the last few hundred revisions'),
-    watchers: whole(0, 1_000).optional().describe('Clients that watch all the time'),
-    clients: whole(1, 1_000).optional().describe('Connections that share the operations (default 8)'),
-    keys: whole(1, 100_000).optional().describe('Keys that the operations share (default 20)'),
-    valueBytes: whole(1, 1_000_000).optional().describe('Length of values (default 16)'),
-    timeout: time('When a client gives up on an answer (default 2s)').optional(),
-    command: words(
-      'A program of your own, which writes a history to the file in CLUSTERCTL_HISTORY',
-      commandError,
-    ).optional(),
-    ...workloadKeys,
-    rate: rate('With workload: the operations of all clients (default 100/s)'),
-    settleWithin: time('With workload: how long the first and final reads wait for nodes (default 30s)').optional(),
-  },
-  { error: 'expected operations, as in { puts: 50/s, watchers: 3 }, or false' },
-);
 
 const flagsError = 'expected flags of etcd, as in { snapshot-count: 100 }';
 const endpointsError = 'expected client URLs, as in [https://10.0.0.1:2379]';
@@ -406,10 +336,7 @@ export const scenarioSchema = z
       run: appSchema
         .optional()
         .describe('The application under test: the process app. It gets PORT and CLUSTERCTL_ENDPOINTS'),
-      load: z
-        .union([z.literal(false), loadSchema], { error: 'expected operations, as in { puts: 50/s }, or false' })
-        .optional()
-        .describe('What clients do meanwhile (default: some reads and writes)'),
+      load: loadSchema.optional().describe('What clients do meanwhile (default: some reads and writes)'),
       probes: z
         .record(probeName, probeSchema, { error: 'expected probes by name, as in { audit: { command: ./audit.sh } }' })
         .optional()
@@ -441,7 +368,7 @@ export const knownKeys = {
   cluster: Object.keys(clusterSchema.shape),
   explore: Object.keys(exploreSchema.shape),
   auth: ['password'],
-  load: Object.keys(loadSchema.shape),
+  load: loadKeys,
   request: Object.keys(requestSchema.shape),
   run: ['command', 'env', 'ready', 'readyWithin'],
   probe: Object.keys(probeSchema.shape),

@@ -1,7 +1,8 @@
 /** Finds where a workload refers to a node or a variable that its run will not have. Pure. */
+import { referencedVariables } from '../../base/expand.ts';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { etcdCluster } from '../../supervisor/config/clusters.ts';
-import { type HttpTemplate, mention, type WorkloadPlan } from '../load/workloads/plan.ts';
+import { type HttpTemplate, templateSyntax, type WorkloadPlan } from '../load/workloads/plan.ts';
 
 /** The part of `RunContents` that a workload can refer to. */
 interface Contents extends Readonly<Record<'names' | 'entries' | 'declared' | 'variables', readonly string[]>> {
@@ -37,6 +38,5 @@ export function* workloadReferences({ nodes, client }: WorkloadPlan, run: Conten
 
 /** Returns the names of the variables in a request. */
 export function variablesOf({ url, body, headers }: HttpTemplate): readonly string[] {
-  const mentions = [url, body, ...Object.values(headers)].join('\n').matchAll(mention);
-  return [...new Set([...mentions].flatMap(([, bare, braced]) => bare ?? braced ?? []))];
+  return [...new Set(referencedVariables([url, body, ...Object.values(headers)].join('\n'), templateSyntax))];
 }

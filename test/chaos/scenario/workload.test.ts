@@ -16,11 +16,13 @@ const set = 'workload: set, client: c';
 const http = (add: string) => `workload: set, http: { read: GET http://localhost/$KEY, add: ${add} }`;
 
 it.for<[string, string, string?]>([
-  ['a.yaml:1:9: load.client: this is for a workload', 'client: c'],
-  ['a.yaml:2:11: expect.consistency: this is for a workload', 'puts: 5', 'consistency: eventual'],
+  ['a.yaml:1:9: load: client requires load.workload', 'client: c'],
+  ['a.yaml:2:11: expect.consistency: this requires load.workload', 'puts: 5', 'consistency: eventual'],
   ['expected register, set, counter, queue or lock', 'workload: bank'],
   ['expected either http or client', 'workload: set'],
-  ['load.puts: this is not for a workload', `${set}, puts: 5`],
+  ['load: keys cannot be used with load.command', 'command: c, keys: 2'],
+  ['load: unknown key clint (known are', `${set}, clint: c`],
+  ['load: puts cannot be used with load.workload', `${set}, puts: 5`],
   ['load.rate: expected more than 0', `${set}, rate: 0/s`],
   ['a set has no operation cas', `${set}, operations: [read, add, cas]`],
   ['a set needs the operation read', `${set}, operations: [add]`],

@@ -2,7 +2,10 @@
 import type { LoadPlan } from './api.ts';
 
 /** What clients do by default. It is enough to find lost writes, stale reads and missing events. */
-export const usualLoad: Partial<LoadPlan> = { puts: 50, gets: 50, txns: 10, watchers: 2 };
+export const defaultLoad: Partial<LoadPlan> = { puts: 50, gets: 50, txns: 10, watchers: 2 };
+
+/** A plan without any of these does nothing. */
+export const operations = ['puts', 'gets', 'deletes', 'swaps', 'txns', 'leases', 'locks', 'watchers'] as const;
 
 const nothing: LoadPlan = {
   puts: 0,

@@ -1,11 +1,13 @@
 /** Turns an operation into an HTTP request, and the response into its reply. Pure. */
+
 import { invariant } from '../../../base/assert.ts';
+import { expand } from '../../../base/expand.ts';
 import { parseJson, valueAt } from '../../../base/json-value.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { shownUrl } from '../../../base/shown-url.ts';
 import { shown } from '../../check/fields.ts';
 import type { OperationType, Request, Workload } from '../../check/workloads/history.ts';
-import { type HttpPlan, type HttpTemplate, mention, type Reply } from './plan.ts';
+import { type HttpPlan, type HttpTemplate, type Reply, templateSyntax } from './plan.ts';
 
 export interface HttpRequest extends Omit<HttpTemplate, 'url'> {
   readonly url: URL;
@@ -36,17 +38,16 @@ export function filled(
   invariant(template !== undefined, 'a workload asks only for the operations that have a request');
   const values: Record<string, unknown> = { ...variables, KEY: key, VALUE: value, EXPECTED: expected, TOKEN: token };
   const missing: string[] = [];
+  const lookUp = (name: string) => {
+    if (values[name] === undefined) missing.push(name);
+    return String(values[name]);
+  };
   const fill = (text: string, quote: (value: string) => string) =>
-    text.replace(mention, (whole, bare?: string, braced?: string) => {
-      const found = values[bare ?? braced ?? ''];
-      if (whole === '$$') return '$';
-      if (found === undefined) missing.push(whole);
-      return quote(String(found));
-    });
+    expand(text, (name) => quote(lookUp(name)), templateSyntax);
   const url = fill(template.url, encodeURIComponent);
   const body = fill(template.body, quotingOf(template));
   const headers = Object.entries(template.headers).map(([name, text]) => [name, fill(text, String)]);
-  if (missing.length > 0) return err(`${missing[0]} has no value at this node`);
+  if (missing.length > 0) return err(`$${missing[0]} has no value at this node`);
   if (!URL.canParse(url)) return err(`${shownUrl(url)} is not an address`);
   return ok({ ...template, url: new URL(url), body, headers: Object.fromEntries(headers) });
 }

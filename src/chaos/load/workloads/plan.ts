@@ -1,4 +1,5 @@
 /** What a scenario asks of a workload, and what a workload needs of its clients. Pure. */
+import type { ExpandOptions } from '../../../base/expand.ts';
 import type { Guarantees, OperationType, Request, Workload } from '../../check/workloads/history.ts';
 
 export interface WorkloadPlan {
@@ -38,8 +39,7 @@ export interface HttpTemplate {
   readonly failed: readonly number[];
 }
 
-/** Matches `$NAME` and `${NAME}` in a template, and `$$`, which stands for a dollar sign. Names have no small letters, so `$set` is text. */
-export const mention = /\$(?:([A-Z][A-Z0-9_]*)|\{([A-Z][A-Z0-9_]*)\}|\$)/g;
+export const templateSyntax: ExpandOptions = { escape: 'dollar', upperCaseOnly: true };
 
 export type Reply =
   | { readonly type: 'ok'; readonly value: unknown }

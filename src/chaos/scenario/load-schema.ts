@@ -1,0 +1,153 @@
+/** The schema of each kind of load, and the keys that a workload adds to `expect`. */
+
+import * as z from 'zod';
+import { listed } from '../../base/english.ts';
+import { anomalies, consistencies, operationsOf, workloads } from '../check/workloads/history.ts';
+import { commandError, text, time, whole, words } from './value-schemas.ts';
+
+function oneOf<const Word extends string>(words: readonly Word[]) {
+  return z.enum(words, { error: `expected ${listed(words, 'or')}` });
+}
+
+const rateMax = 100_000;
+const rateError = 'expected a rate such as 50/s';
+function rate(description: string) {
+  return z
+    .union([whole(0, rateMax), z.string().regex(/^\d{1,6}(?:\.\d+)?\/(?:s|m)$/, { error: rateError })], {
+      error: rateError,
+    })
+    .optional()
+    .describe(`${description}, as in 50/s`);
+}
+
+const etcdLoadSchema = z.strictObject({
+  puts: rate('Writes of one key'),
+  gets: rate('Reads'),
+  deletes: rate('Deletes'),
+  swaps: rate('Writes on condition that nobody else has written meanwhile'),
+  txns: rate('Transactions on several keys'),
+  leases: rate('Leases that are granted, renewed for a while, and revoked or left to end'),
+  locks: rate('Locks that are taken, held and released'),
+  compactions: rate('Compactions, which remove all but the last few hundred revisions'),
+  watchers: whole(0, 1_000).optional().describe('Clients that watch all the time'),
+  clients: whole(1, 1_000).optional().describe('Connections that share the operations (default 8)'),
+  keys: whole(1, 100_000).optional().describe('Keys that the operations share (default 20)'),
+  valueBytes: whole(1, 1_000_000).optional().describe('Length of values (default 16)'),
+  timeout: time('When a client gives up on an answer (default 2s)').optional(),
+});
+
+const commandLoadSchema = z.strictObject({
+  command: words('A program of your own, which writes a history to the file in CLUSTERCTL_HISTORY', commandError),
+});
+
+const operation = oneOf([...new Set(Object.values(operationsOf).flat())]);
+const requestError = 'expected a method and an address, as in GET http://localhost:$NODE_PORT/kv/$KEY';
+const requestLine = z.string({ error: requestError }).regex(/^[A-Z]+ +https?:\/\/[^/\s]+\S*$/, { error: requestError });
+const headersError = 'expected headers, as in { If-Match: $EXPECTED }';
+const statusError = { error: 'expected statuses from 300 to 599, as in [421]' };
+const nodesError = 'expected the name of a cluster, or a list of processes';
+
+export const requestSchema = z.strictObject({
+  request: requestLine.describe('The method and the address'),
+  body: z
+    .union([z.string(), z.record(z.string(), z.unknown()), z.array(z.unknown())], {
+      error: 'expected text in quotes, or a map or list to send as JSON',
+    })
+    .optional()
+    .describe('Text, or a map or list to send as JSON'),
+  headers: z
+    .record(
+      z.string().regex(/^[\w-]+$/, { error: headersError }),
+      z.string({ error: headersError }).regex(/^[ -~]*$/, { error: headersError }),
+      { error: headersError },
+    )
+    .optional(),
+  path: text('expected keys with dots between them, as in node.value')
+    .optional()
+    .describe('Where the result is if the answer is JSON, as in node.value'),
+  failed: z
+    .array(z.int(statusError).min(300, statusError).max(599, statusError), statusError)
+    .optional()
+    .describe('The statuses with which a node says that it has certainly done nothing'),
+});
+
+const workloadSchema = z.strictObject({
+  workload: oneOf(workloads).describe('Tests the data of any store, through http or client'),
+  nodes: z
+    .union([text(nodesError), z.array(text(nodesError)).min(1, { error: nodesError })], { error: nodesError })
+    .optional()
+    .describe('The cluster or the processes that clients are spread over'),
+  http: z
+    .record(z.string(), z.union([requestLine, requestSchema], { error: requestError }), {
+      error: 'expected a request for each operation, as in { read: GET http://localhost:$NODE_PORT/kv/$KEY }',
+    })
+    .optional()
+    .describe('The request for each operation'),
+  client: text(commandError)
+    .optional()
+    .describe('A program that reads operations as JSON lines, and answers each with one'),
+  operations: z
+    .array(operation, { error: 'expected a list, as in [read, write, cas]' })
+    .optional()
+    .describe('With client: the operations that it knows (default: all but remove)'),
+  from: oneOf(['outside', 'inside', 'both'])
+    .optional()
+    .describe('Whether clients are inside the partitions, beside their nodes (default outside)'),
+  clients: whole(1, 1_000).optional().describe('The number of clients (default: two for each node and side)'),
+  keys: whole(1, 100_000).optional().describe('The number of keys that the operations share'),
+  rate: rate('The operations of all clients (default 100/s)'),
+  timeout: etcdLoadSchema.shape.timeout,
+  settleWithin: time('How long the first pass and the final reads wait for nodes (default 30s)').optional(),
+});
+
+export type RawEtcdLoad = z.output<typeof etcdLoadSchema>;
+export type RawWorkload = z.output<typeof workloadSchema>;
+
+const etcdKind = { selector: null, name: 'the etcd load', schema: etcdLoadSchema };
+/** A load is of the first kind whose selector is among its keys, and otherwise the etcd load. */
+const kinds = [
+  etcdKind,
+  { selector: 'workload', name: 'load.workload', schema: workloadSchema },
+  { selector: 'command', name: 'load.command', schema: commandLoadSchema },
+];
+
+export const loadKeys = [...new Set(kinds.flatMap(({ schema }) => Object.keys(schema.shape)))];
+
+export const loadSchema = z.preprocess(
+  checkSelectedKind,
+  z.union([z.literal(false), etcdLoadSchema, workloadSchema, commandLoadSchema], {
+    error: 'expected operations, as in { puts: 50/s }, or false',
+  }),
+);
+
+/** Reports only the errors of the selected kind. The union alone would report those of its first alternative. */
+function checkSelectedKind(load: unknown, context: z.RefinementCtx): unknown {
+  if (typeof load !== 'object' || load === null || Array.isArray(load)) return load;
+  const kind = kinds.find(({ selector }) => selector !== null && selector in load) ?? etcdKind;
+  for (const issue of kind.schema.safeParse(load).error?.issues ?? []) {
+    const [key = ''] = issue.code === 'unrecognized_keys' && issue.path.length === 0 ? issue.keys : [];
+    const owner = kinds.find(({ schema }) => Object.hasOwn(schema.shape, key));
+    if (owner === undefined) context.addIssue({ ...issue });
+    else {
+      const message = kind === etcdKind ? `${key} requires ${owner.name}` : `${key} cannot be used with ${kind.name}`;
+      context.addIssue({ code: 'invalid_key', origin: 'record', issues: [], path: [key], message });
+    }
+  }
+  // zod continues after an unknown key, so give the union a value that it accepts.
+  return context.issues.length === 0 ? load : false;
+}
+
+/** Converts a rate that the schema has accepted to operations a second. */
+export function rateOf(rate: string | number | undefined): number {
+  if (typeof rate !== 'string') return rate ?? 0;
+  const [count, unit] = rate.split('/');
+  return Number(count) / (unit === 'm' ? 60 : 1);
+}
+
+export const guaranteeKeys = {
+  consistency: oneOf(consistencies).optional().describe('With a workload: what reads return (default linearizable)'),
+  allow: z
+    .array(oneOf(anomalies), { error: 'expected a list, as in [repeated]' })
+    .optional()
+    .describe('With a workload: what the store does not rule out'),
+};
