@@ -103,15 +103,13 @@ const workloadSchema = z.strictObject({
 export type RawEtcdLoad = z.output<typeof etcdLoadSchema>;
 export type RawWorkload = z.output<typeof workloadSchema>;
 
-const etcdKind = { selector: null, name: 'the etcd load', schema: etcdLoadSchema };
+const etcdKind = { selector: null, schema: etcdLoadSchema };
 /** A load is of the first kind whose selector is among its keys, and otherwise the etcd load. */
 const kinds = [
   etcdKind,
-  { selector: 'workload', name: 'load.workload', schema: workloadSchema },
-  { selector: 'command', name: 'load.command', schema: commandLoadSchema },
+  { selector: 'workload', schema: workloadSchema },
+  { selector: 'command', schema: commandLoadSchema },
 ];
-
-export const loadKeys = [...new Set(kinds.flatMap(({ schema }) => Object.keys(schema.shape)))];
 
 export const loadSchema = z.preprocess(
   checkSelectedKind,
@@ -125,16 +123,27 @@ function checkSelectedKind(load: unknown, context: z.RefinementCtx): unknown {
   if (typeof load !== 'object' || load === null || Array.isArray(load)) return load;
   const kind = kinds.find(({ selector }) => selector !== null && selector in load) ?? etcdKind;
   for (const issue of kind.schema.safeParse(load).error?.issues ?? []) {
-    const [key = ''] = issue.code === 'unrecognized_keys' && issue.path.length === 0 ? issue.keys : [];
-    const owner = kinds.find(({ schema }) => Object.hasOwn(schema.shape, key));
-    if (owner === undefined) context.addIssue({ ...issue });
-    else {
-      const message = kind === etcdKind ? `${key} requires ${owner.name}` : `${key} cannot be used with ${kind.name}`;
-      context.addIssue({ code: 'invalid_key', origin: 'record', issues: [], path: [key], message });
-    }
+    if (issue.code !== 'unrecognized_keys') context.addIssue({ ...issue });
+    // zod would continue with the union after `unrecognized_keys`, but it stops after `invalid_key`.
+    else
+      for (const key of issue.keys) {
+        const message = issue.path.length === 0 ? foreignKeyError(key, kind) : unknownKeyError(key, requestSchema);
+        context.addIssue({ code: 'invalid_key', origin: 'record', issues: [], path: [...issue.path, key], message });
+      }
   }
-  // zod continues after an unknown key, so give the union a value that it accepts.
-  return context.issues.length === 0 ? load : false;
+  return load;
+}
+
+function foreignKeyError(key: string, kind: (typeof kinds)[number]): string {
+  const owner = kinds.find(({ schema }) => Object.hasOwn(schema.shape, key));
+  if (owner === undefined) return unknownKeyError(key, kind.schema);
+  return kind === etcdKind
+    ? `${key} requires load.${owner.selector}`
+    : `${key} cannot be used with load.${kind.selector}`;
+}
+
+function unknownKeyError(key: string, { shape }: z.ZodObject): string {
+  return `unknown key ${key} (known are ${Object.keys(shape).join(', ')})`;
 }
 
 /** Converts a rate that the schema has accepted to operations a second. */

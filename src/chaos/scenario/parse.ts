@@ -82,7 +82,7 @@ function keysAt(path: YamlPath): readonly string[] {
   if (path[0] === 'cluster' && path[1] === 'faults') return commandKeysAt(path.slice(2));
   if (typeof last === 'number') return knownKeys.step;
   if (last === 'expect') return path.length === 1 ? knownKeys.expect : knownKeys.stepExpect;
-  if (path.length === 1 && (last === 'cluster' || last === 'load' || last === 'run')) return knownKeys[last];
+  if (path.length === 1 && (last === 'cluster' || last === 'run')) return knownKeys[last];
   return [];
 }
 

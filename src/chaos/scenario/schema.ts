@@ -4,7 +4,7 @@ import * as z from 'zod';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandsSchema } from '../../faults/remote/read-commands.ts';
 import { isPattern } from '../../supervisor/config/clusters.ts';
-import { guaranteeKeys, loadKeys, loadSchema, requestSchema } from './load-schema.ts';
+import { guaranteeKeys, loadSchema, requestSchema } from './load-schema.ts';
 import { addressees, milestones } from './scenario.ts';
 import { commandError, text, time, timeMaxMs, timeMs, timePattern, whole, words } from './value-schemas.ts';
 
@@ -368,7 +368,6 @@ export const knownKeys = {
   cluster: Object.keys(clusterSchema.shape),
   explore: Object.keys(exploreSchema.shape),
   auth: ['password'],
-  load: loadKeys,
   request: Object.keys(requestSchema.shape),
   run: ['command', 'env', 'ready', 'readyWithin'],
   probe: Object.keys(probeSchema.shape),
