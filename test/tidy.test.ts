@@ -301,6 +301,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     ...['kind', 'link-words', 'table', 'target-resolver', 'view', 'words'].map((file) => `src/faults/${file}.ts`),
     'src/chaos/load',
     'src/chaos/runner/judge.ts',
+    'src/chaos/runner/history-checks.ts',
     'src/run/reset.ts',
     'src/supervisor',
     'src/base',

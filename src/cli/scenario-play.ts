@@ -10,7 +10,7 @@ import { takeFolder } from '../chaos/evidence/folder.ts';
 import type { ScenarioResult } from '../chaos/evidence/result.ts';
 import { writeEvidence } from '../chaos/evidence/write.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
-import { checkResult } from '../chaos/runner/judge.ts';
+import { inconclusive, judge } from '../chaos/runner/judge.ts';
 import { flagWords, programOf } from '../chaos/runner/request.ts';
 import type { ClusterFlags } from '../chaos/runner/run-options.ts';
 import { runScenario } from '../chaos/runner/run-scenario.ts';
@@ -96,7 +96,7 @@ function withoutVerdict(
     ...{ version: 1, name: scenario.name, file, seed, outcome: 'inconclusive', members: [], steps: [] },
     ...{ startedAt: new Date(startMs).toISOString(), startMs, durationMs: clockMs() - startMs },
     etcd: { program: programOf({ scenario, flags }), version: 'unknown' },
-    checks: [checkResult('run', 'inconclusive', reasons.join('; '))],
+    checks: [judge(inconclusive('run', reasons.join('; ')))],
     flags: flagWords(flags),
   };
 }

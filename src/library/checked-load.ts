@@ -1,4 +1,5 @@
 /** Runs a load on a cluster, and checks what its clients have seen. */
+
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../base/thrown.ts';
@@ -6,6 +7,7 @@ import { timeAxis } from '../chaos/check/time-axis.ts';
 import type { LoadTarget, RunningLoad } from '../chaos/load/etcd/api.ts';
 import { defaultLoad, loadPlan, operations } from '../chaos/load/etcd/plan.ts';
 import { startLoad } from '../chaos/load/etcd/start-load.ts';
+import { judge } from '../chaos/runner/judge.ts';
 import { ClusterError, type Load, type LoadOptions, type PassedCheck } from './api.ts';
 import { milliseconds } from './time.ts';
 
@@ -64,8 +66,8 @@ export class CheckedLoad implements Load {
     } catch (error) {
       throw new ClusterError('inconclusive', messageOf(error));
     }
-    const { judge } = await import('../chaos/runner/judge.ts');
-    const results = judge(this.#history, { promises: new Map(), writeGapMs });
+    const { historyChecks } = await import('../chaos/runner/history-checks.ts');
+    const results = historyChecks(this.#history, { promises: new Map(), writeGapMs }).map(judge);
     if (!this.#isKept) rmSync(this.#history, { force: true });
     const broken = results.filter(({ outcome }) => outcome === 'failed');
     if (broken.length > 0) {

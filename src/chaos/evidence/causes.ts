@@ -2,10 +2,20 @@
 
 import { shellWord } from '../../base/shell-word.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import { type CheckResult, type ProcessOutput, remoteProgram, type ScenarioResult, spanOf } from './result.ts';
+import {
+  type CheckKind,
+  type CheckResult,
+  type ProcessOutput,
+  remoteProgram,
+  type ScenarioResult,
+  spanOf,
+} from './result.ts';
 
-/** The names of the checks that report a process which has crashed, has not started, or has broken an assertion. */
-const processCheck = /^(?:application$|process |assertion )/;
+/** A step or a check that has not passed. */
+export type Cause = Pick<CheckResult, 'name' | 'outcome' | 'detail' | 'witness' | 'when'>;
+
+/** The checks that report a process which has crashed, has not started, or has broken an assertion. */
+const processKinds: readonly CheckKind[] = ['application', 'process', 'assertion'];
 /** A cause names no more faults than this: the latest ones. */
 const faultsMax = 5;
 
@@ -13,9 +23,9 @@ const faultsMax = 5;
  * Returns the steps and checks that have not passed, with the likeliest cause first. Failures come before what is undecided. A crash comes
  * before the steps, and those before the other checks, because each tends to make the later ones fail.
  */
-export function causesOf({ steps, checks }: Pick<ScenarioResult, 'steps' | 'checks'>): readonly CheckResult[] {
+export function causesOf({ steps, checks }: Pick<ScenarioResult, 'steps' | 'checks'>): readonly Cause[] {
   const all = [
-    ...checks.filter(({ name }) => processCheck.test(name)),
+    ...checks.filter(({ kind }) => processKinds.includes(kind)),
     ...steps.map(({ text, line, outcome, detail, when, startMs, endMs }) => ({
       name: `${text} (line ${line})`,
       outcome,
@@ -23,13 +33,13 @@ export function causesOf({ steps, checks }: Pick<ScenarioResult, 'steps' | 'chec
       witness: [],
       when: when ?? { fromMs: startMs, toMs: endMs },
     })),
-    ...checks.filter(({ name }) => !processCheck.test(name)),
+    ...checks.filter(({ kind }) => !processKinds.includes(kind)),
   ];
-  return (['failed', 'inconclusive'] as const).flatMap((outcome) => all.filter((one) => one.outcome === outcome));
+  return (['failed', 'inconclusive'] as const).flatMap((outcome) => all.filter((cause) => cause.outcome === outcome));
 }
 
 /** Returns a sentence for each fault that was active when a check failed, or else for the last one before. */
-export function faultsAround(cause: CheckResult, { faults = [] }: Pick<ScenarioResult, 'faults'>): readonly string[] {
+export function faultsAround(cause: Cause, { faults = [] }: Pick<ScenarioResult, 'faults'>): readonly string[] {
   if (faults.length === 0 || cause.outcome !== 'failed') return [];
   const when = cause.when ?? spanOf(cause.witness);
   if (when === undefined) return latest(faults.map(({ command }) => `in a run with fault ${command}`));

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { counted } from '../../base/english.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { WitnessEntry } from '../check/verdict.ts';
-import { causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
+import { type Cause, causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
 import type { Election } from './elections.ts';
 import type { LoadSeries } from './load-series.ts';
 import { html, type Markup, trusted } from './markup.ts';
@@ -99,7 +99,7 @@ function linkTo(name: string): string {
 
 const scriptHash = createHash('sha256').update(reportScript).digest('base64');
 
-function heading(result: ScenarioResult, [cause, ...others]: readonly CheckResult[]): Markup {
+function heading(result: ScenarioResult, [cause, ...others]: readonly Cause[]): Markup {
   const { name, outcome, checks, seed, durationMs, etcd, members, startedAt } = result;
   const more = others.length === 0 ? '' : `, and ${others.length} more`;
   const why = cause === undefined ? `${checks.length} of ${checks.length} checks passed` : `${cause.name}${more}`;
@@ -121,7 +121,7 @@ function badge(outcome: Outcome): Markup {
   return html`<span class="${outcome}">${words[outcome]}</span>`;
 }
 
-function failure(check: CheckResult, result: ScenarioResult): Markup {
+function failure(check: Cause, result: ScenarioResult): Markup {
   const { name, detail, outcome, witness } = check;
   return html`<h3>${name} ${outcome === 'failed' ? null : badge(outcome)}</h3>
 <p>${detail}</p>${faultsAround(check, result).map((text) => html`<p class="note">${text}</p>`)}

@@ -1,5 +1,6 @@
 /** The result of a scenario. Reports are made from it, and `result.json` contains it. */
-import type { WitnessEntry } from '../check/verdict.ts';
+import { type Count, type Coverage, countsText } from '../check/coverage.ts';
+import type { FailureCode, WitnessEntry } from '../check/verdict.ts';
 import type { Topology } from '../topology.ts';
 
 export type Outcome =
@@ -54,6 +55,8 @@ export interface Span {
 
 /** A fault, from its injection until it was over. */
 export interface FaultPeriod extends Span {
+  /** The verb of its command, such as `kill`. */
+  readonly type: string;
   /** The words that inject it, such as `kill etcd1`. */
   readonly command: string;
   /** What it did, for people. */
@@ -86,15 +89,85 @@ export interface StepResult {
   readonly when?: Span | undefined;
 }
 
-export interface CheckResult {
-  /** `lost writes`, `http http://localhost:3000/health`… */
-  readonly name: string;
-  readonly outcome: Outcome;
+export type CheckKind =
+  // The stages of a run or a search.
+  | 'run'
+  | 'start'
+  | 'cluster'
+  | 'heal'
+  | 'load'
+  | 'recovery'
+  | 'search'
+  | 'trial'
+  // What is watched throughout a run.
+  | 'probe'
+  | 'process'
+  | 'application'
+  | 'assertion'
+  | 'assertions'
+  | 'history'
+  // The keys of `expect`.
+  | 'http'
+  | 'command'
+  | 'majority'
+  | 'minority'
+  | 'leaderless'
+  | 'one-leader';
+
+/** Why a check has not passed. */
+export type CheckCode =
+  // Inconclusive.
+  | 'undecided'
+  | 'too-little-evidence'
+  | 'machine-stalled'
+  | 'ended-early'
+  // Failed.
+  | FailureCode
+  | 'crashed'
+  | 'not-recovered'
+  | 'assertion-failed'
+  | 'expectation-unmet'
+  | 'forbidden-line'
+  | 'outage'
+  | 'too-slow'
+  | 'no-leader'
+  | 'two-leaders';
+
+interface CheckDetails {
+  /** For people. Programs read the other fields. */
   readonly detail: string;
   /** The few operations that contradict each other, in their order. */
-  readonly witness: readonly WitnessEntry[];
+  readonly witness?: readonly WitnessEntry[];
   /** The time that decided the outcome. Absent if that is the whole run. */
   readonly when?: Span | undefined;
+}
+
+/** What a check has found. `passed` only means that it found no violation: `judge` decides whether that is enough. */
+export type Conclusion = CheckDetails &
+  (
+    | { readonly outcome: 'passed'; readonly coverage: Coverage }
+    | { readonly outcome: 'failed' | 'inconclusive'; readonly code: CheckCode }
+  );
+
+export type CheckReport = Conclusion & { readonly kind: CheckKind; readonly subject?: string | undefined };
+
+export interface CheckResult extends CheckDetails {
+  /** `lost writes`, `http http://localhost:3000/health`… */
+  readonly name: string;
+  readonly kind: CheckKind;
+  /** The probe, process, URL, command or property that was checked. Null if the kind says it all. */
+  readonly subject: string | null;
+  readonly outcome: Outcome;
+  /** Null if the check has passed. */
+  readonly code: CheckCode | null;
+  /** What the check has observed. Empty if it has failed, or could not be carried out. */
+  readonly coverage: readonly Count[];
+  readonly witness: readonly WitnessEntry[];
+}
+
+/** Returns the detail of a check, followed by its counts. */
+export function checkText({ detail, coverage }: Pick<CheckResult, 'detail' | 'coverage'>): string {
+  return coverage.length === 0 ? detail : `${detail} [${countsText(coverage)}]`.trimStart();
 }
 
 export function moment(atMs: number): Span {
@@ -123,8 +196,8 @@ export function sinceStart(
 }
 
 /** Returns the result with the times of its operations on another clock. */
-export function onClock(check: CheckResult, toClock: (ms: number) => number): CheckResult {
-  return { ...check, witness: withTimes(check.witness, toClock) };
+export function onClock<Check extends CheckDetails>(check: Check, toClock: (ms: number) => number): Check {
+  return { ...check, witness: withTimes(check.witness ?? [], toClock) };
 }
 
 function withTimes(witness: readonly WitnessEntry[], timeOf: (ms: number) => number): readonly WitnessEntry[] {

@@ -4,8 +4,8 @@ import { counted } from '../../base/english.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { timeAxis } from '../check/time-axis.ts';
-import { causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
-import { type CheckResult, type ScenarioResult, sinceStart } from './result.ts';
+import { type Cause, causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
+import { type ScenarioResult, sinceStart } from './result.ts';
 import { hasCluster, leadershipText, type Story } from './story.ts';
 
 /** The most failures and faults that the summary shows. The report has all of them. */
@@ -34,7 +34,7 @@ export function summaryMarkdown(result: ScenarioResult, story: Story | null): st
   return `${blocks.join('\n\n')}\n`;
 }
 
-function failureText(check: CheckResult, result: ScenarioResult): string {
+function failureText(check: Cause, result: ScenarioResult): string {
   const { name, outcome, witness } = check;
   const detail = [check.detail, ...faultsAround(check, result)].join('; ');
   const text = `**${inline(name)}** ${outcome === 'failed' ? 'failed' : 'is undecided'}: ${inline(detail)}`;

@@ -101,9 +101,12 @@ export function suitesOf({
 }: Exploration): readonly ScenarioResult[] {
   if (first === undefined) return [];
   const survived = trials.filter((one) => one.outcome === 'passed' && one.phase !== 'sequence');
+  const shared = { subject: null, code: null, coverage: [], witness: [] };
   const checks: CheckResult[] = [
-    { name: 'search', outcome, detail: summary, witness: [] },
-    ...survived.map(({ faults }) => ({ name: faults, outcome: 'passed' as const, detail: '', witness: [] })),
+    { ...shared, name: 'search', kind: 'search', outcome, detail: summary },
+    ...survived.map(
+      ({ faults }): CheckResult => ({ ...shared, name: faults, kind: 'trial', outcome: 'passed', detail: '' }),
+    ),
   ];
   return [{ ...first, checks: [...first.checks, ...checks] }, ...found];
 }

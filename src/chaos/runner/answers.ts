@@ -9,11 +9,11 @@ import { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { targetOf } from '../../etcd/client/member-socket.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
-import type { CheckResult } from '../evidence/result.ts';
+import type { CheckReport } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { StepExpectations, WriteAnswer } from '../scenario/scenario.ts';
 import { sidesOf } from '../scenario/sides.ts';
-import { checkResult } from './judge.ts';
+import { inconclusive } from './judge.ts';
 import { getPage } from './page.ts';
 import { lastWords } from './program.ts';
 import type { Stalls } from './stalls.ts';
@@ -49,8 +49,8 @@ export async function checkAnswers(
   context: Asked,
   endMs: number,
   commandEndMs = endMs,
-): Promise<readonly CheckResult[]> {
-  const results: Promise<CheckResult>[] = [];
+): Promise<readonly CheckReport[]> {
+  const results: Promise<CheckReport>[] = [];
   if (majority !== null || minority !== null) {
     const sides = sidesOf(await context.poll());
     // A member that is cut off from the leader refuses writes, although the cluster works.
@@ -71,9 +71,9 @@ async function checkSide(
   context: Asked,
   endMs: number,
   enough = names.length,
-): Promise<CheckResult> {
-  const title = `${side} ${expected}`;
-  if (names.length === 0) return checkResult(title, 'inconclusive', `no running member is in the ${side}`);
+): Promise<CheckReport> {
+  const title = { kind: side, subject: expected };
+  if (names.length === 0) return { ...inconclusive(side, `no running member is in the ${side}`), ...title };
   const { members, prefix, interrupted } = context;
   invariant(prefix !== null, 'writes to a cluster that runs elsewhere have a prefix');
   const done = new AbortController();
@@ -104,7 +104,7 @@ async function checkSide(
   }
   const verb = agreeing.size === 1 ? expected : expected.replace(/s$/, '');
   const listed = names.filter((name) => agreeing.has(name)).join(', ');
-  return failures.resultOf(title, null, `${listed} ${verb} writes`);
+  return failures.resultOf(title, null, `${listed} ${verb} writes`, agreeing.size, enough);
 }
 
 type Problem = { readonly outcome: 'failed' | 'inconclusive'; readonly text: string } | null;
@@ -122,13 +122,26 @@ class Failures {
   }
 
   /** Returns the result of the attempts. Without a problem, it has the detail `met`, and the time of the good attempt. */
-  resultOf(name: string, problem: Problem, met: string): CheckResult {
+  resultOf(
+    title: Pick<CheckReport, 'kind' | 'subject'>,
+    problem: Problem,
+    met: string,
+    seen = 1,
+    required = 1,
+  ): CheckReport {
     const when = { fromMs: problem === null ? this.#lastMs : this.#startMs, toMs: clockMs() };
-    return { ...checkResult(name, problem?.outcome ?? 'passed', problem?.text ?? met + this.#note), when };
+    if (problem !== null) {
+      const { outcome, text: detail } = problem;
+      return { ...title, outcome, code: outcome === 'failed' ? 'expectation-unmet' : 'undecided', detail, when };
+    }
+    const coverage = [
+      { what: 'good answers', phase: 'run', required, seen, advice: 'give the step more time' },
+    ] as const;
+    return { ...title, outcome: 'passed', detail: met + this.#note, when, coverage };
   }
 
   /** Returns the result, which is inconclusive instead of failed if stalls explain it. */
-  excuse(result: CheckResult, stalls: Stalls): CheckResult {
+  excuse(result: CheckReport, stalls: Stalls): CheckReport {
     const stalledMs = stalls.within({ fromMs: this.#startMs, toMs: clockMs() });
     const isBrief = stalledMs < Math.max(harmfulStallMs, (clockMs() - this.#startMs) / 2);
     return this.#count > 0 && isBrief ? result : stalls.excuse(result);
@@ -211,7 +224,7 @@ async function write(
   return answer.ok ? answer : err(answer.error.message);
 }
 
-async function checkHttp(url: string, expected: number, context: Asked, endMs: number): Promise<CheckResult> {
+async function checkHttp(url: string, expected: number, context: Asked, endMs: number): Promise<CheckReport> {
   const signal = context.interrupted;
   const ask = async (leftMs: number) => {
     const answer = await withDeadline(Math.min(httpMs, leftMs), signal, async (limit) =>
@@ -223,10 +236,13 @@ async function checkHttp(url: string, expected: number, context: Asked, endMs: n
   };
   const failures = new Failures();
   const problem = await untilMet(ask, { endMs, signal, failures });
-  return failures.excuse(failures.resultOf(`http ${url}`, problem, `answers with ${expected}`), context.stalls);
+  return failures.excuse(
+    failures.resultOf({ kind: 'http', subject: url }, problem, `answers with ${expected}`),
+    context.stalls,
+  );
 }
 
-async function checkCommand(command: string, context: Asked, endMs: number, lastMs: number): Promise<CheckResult> {
+async function checkCommand(command: string, context: Asked, endMs: number, lastMs: number): Promise<CheckReport> {
   const signal = context.interrupted;
   let output = '';
   const ask = async (leftMs: number) => {
@@ -238,5 +254,5 @@ async function checkCommand(command: string, context: Asked, endMs: number, last
   };
   const failures = new Failures();
   const problem = await untilMet(ask, { endMs, lastMs, pauseMs: commandAgainMs, signal, failures });
-  return failures.excuse(failures.resultOf(`command ${command}`, problem, output), context.stalls);
+  return failures.excuse(failures.resultOf({ kind: 'command', subject: command }, problem, output), context.stalls);
 }

@@ -1,8 +1,10 @@
 /** Judges the assertions that programs report through an Antithesis SDK, one JSON object a line. Pure. */
+
 import * as z from 'zod';
 import { parseObject } from '../../base/json-check.ts';
 import { shortened } from '../../base/shortened.ts';
-import { type CheckResult, moment } from '../evidence/result.ts';
+import { type CheckReport, moment } from '../evidence/result.ts';
+import { inconclusive } from './judge.ts';
 
 /** No more assertions than this are reported as broken, or listed as not reached. Their files have all of them. */
 const listedMax = 50;
@@ -21,7 +23,7 @@ type Report = z.output<typeof reportSchema>;
 
 export class AssertionTally {
   /** All three are keyed by the message, which names an assertion across processes and starts. */
-  readonly #broken = new Map<string, CheckResult>();
+  readonly #broken = new Map<string, CheckReport>();
   readonly #held = new Set<string>();
   readonly #unreached = new Map<string, string>();
   readonly #culprits = new Set<string>();
@@ -54,7 +56,7 @@ export class AssertionTally {
   }
 
   /** Returns a check for each broken assertion, and one for all others. There are none if no program has an SDK. */
-  checks(): readonly CheckResult[] {
+  checks(): readonly CheckReport[] {
     if (this.#reporters.size === 0 && this.#doubt === null) return [];
     const held = [...this.#held].filter((message) => !this.#broken.has(message));
     const unreached = [...this.#unreached]
@@ -62,9 +64,11 @@ export class AssertionTally {
       .map(([message, place]) => `${JSON.stringify(shortened(message))}${place}`);
     const missing =
       unreached.length === 0 ? '' : `; ${unreached.length} not reached: ${unreached.slice(0, listedMax).join(', ')}`;
-    const outcome = this.#doubt === null ? 'passed' : 'inconclusive';
-    const detail = this.#doubt ?? `${held.length} held${missing}`;
-    return [...[...this.#broken.values()].slice(0, listedMax), { name: 'assertions', outcome, detail, witness: [] }];
+    const broken = [...this.#broken.values()].slice(0, listedMax);
+    if (this.#doubt !== null) return [...broken, inconclusive('assertions', this.#doubt)];
+    const advice = 'use an Antithesis SDK';
+    const coverage = [{ what: 'programs', phase: 'run', required: 1, seen: this.#reporters.size, advice }] as const;
+    return [...broken, { kind: 'assertions', outcome: 'passed', detail: `${held.length} held${missing}`, coverage }];
   }
 
   #count(program: string, report: Report, atMs: number): void {
@@ -78,8 +82,14 @@ export class AssertionTally {
       const what = type === 'always' ? 'found it false' : 'reached what should be unreachable';
       const values = JSON.stringify(details ?? {});
       const detail = `${program} ${what}${place}${values === '{}' ? '' : `: ${shortened(values)}`}`;
-      const name = `assertion ${shortened(message)}`;
-      this.#broken.set(message, { name, outcome: 'failed', detail, witness: [], when: moment(atMs) });
+      this.#broken.set(message, {
+        kind: 'assertion',
+        subject: shortened(message),
+        outcome: 'failed',
+        code: 'assertion-failed',
+        detail,
+        when: moment(atMs),
+      });
       this.#culprits.add(program);
     }
   }

@@ -10,8 +10,7 @@ import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { isDone } from '../../supervisor/process/process-status.ts';
 import { fromUnixMs } from '../clock.ts';
-import { type CheckResult, moment } from '../evidence/result.ts';
-import { checkResult } from './judge.ts';
+import { type CheckReport, moment } from '../evidence/result.ts';
 import type { LogFiles } from './log-files.ts';
 
 /** An exit of a process that the supervisor had not told to end. */
@@ -63,7 +62,7 @@ export class Crashes {
   }
 
   /** Resolves to a check for each process that has crashed so far. Later exits belong to the end of the run. */
-  async checks(): Promise<readonly CheckResult[]> {
+  async checks(): Promise<readonly CheckReport[]> {
     this.#isJudged = true;
     const crashes = await Promise.all(this.#crashes);
     const { events } = this.#run.observer.observation();
@@ -112,7 +111,7 @@ export function isCausedByFault({ name, isMember, atMs }: Crash, events: readonl
 }
 
 /** Returns a check for each process. It fails unless the restart policy has brought the process back every time. */
-export function crashChecks(crashes: readonly Crash[]): readonly CheckResult[] {
+export function crashChecks(crashes: readonly Crash[]): readonly CheckReport[] {
   const lastOfEach = new Map(crashes.map((crash) => [crash.name, crash]));
   return [...lastOfEach].map(([name, last]) => {
     const own = crashes.filter((crash) => crash.name === name);
@@ -127,7 +126,12 @@ export function crashChecks(crashes: readonly Crash[]): readonly CheckResult[] {
         ? `${restarted}, last after it ${describeExit(exit)}`
         : `${count === 0 ? '' : `${restarted}, and then `}${describeExit(exit)} before the end${hint}`;
     const detail = `${application ?? name} ${what}${words === '' ? '' : `: ${words}`}`;
-    const title = application === undefined ? `process ${name}` : 'application';
-    return { ...checkResult(title, fatal === undefined ? 'passed' : 'failed', detail), when: moment(fromUnixMs(atMs)) };
+    const kind = application === undefined ? 'process' : 'application';
+    const report = { kind, subject: name, detail, when: moment(fromUnixMs(atMs)) } as const;
+    if (fatal !== undefined) return { ...report, outcome: 'failed', code: 'crashed' };
+    const coverage = [
+      { what: 'restarts', phase: 'run', required: own.length, seen: count, advice: 'set restart' },
+    ] as const;
+    return { ...report, outcome: 'passed', coverage };
   });
 }

@@ -27,8 +27,8 @@ export class FaultWatch {
         fault.effective.resolve();
       }
       if (event.type === 'fault-injected') {
-        const { id, command, text, injectedMs } = event.fault;
-        this.#periods.set(id, { command, text, fromMs: fromUnixMs(injectedMs) });
+        const { id, type, command, text, injectedMs } = event.fault;
+        this.#periods.set(id, { type, command, text, fromMs: fromUnixMs(injectedMs) });
       }
       if (event.type === 'fault-healed') {
         const period = this.#periods.get(event.id);

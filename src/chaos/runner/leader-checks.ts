@@ -5,9 +5,9 @@ import { LeaderTimeline } from '../../supervisor/observe/leader-timeline.ts';
 import type { Member } from '../../supervisor/observe/model.ts';
 import type { Observer } from '../../supervisor/observe/observer.ts';
 import { fromUnixMs } from '../clock.ts';
-import { type CheckResult, moment } from '../evidence/result.ts';
+import { type CheckReport, moment } from '../evidence/result.ts';
 import type { Expectations, LeaderlessLimit } from '../scenario/scenario.ts';
-import { checkResult } from './judge.ts';
+import { inconclusive } from './judge.ts';
 import { OneLeaderTally } from './one-leader.ts';
 import type { Stalls } from './stalls.ts';
 
@@ -47,41 +47,47 @@ export class LeaderChecks {
     );
   }
 
-  judge(stalls: Stalls): readonly CheckResult[] {
+  judge(stalls: Stalls): readonly CheckReport[] {
     const { leaderless, oneLeader } = this.#expect;
     const ofClusters = this.#tallies.flatMap(({ names, tally }) => {
       if (oneLeader === null) return [];
-      const { outcome, detail, atMs } = tally.judge(oneLeader, this.#awake(names), performance.now());
-      return {
-        ...checkResult('one leader', outcome, detail),
-        ...(atMs !== undefined && { when: moment(performance.timeOrigin + atMs) }),
-      };
+      const { when, ...conclusion } = tally.judge(oneLeader, this.#awake(names), performance.now());
+      return { kind: 'one-leader' as const, ...conclusion, when: when && moment(performance.timeOrigin + when.fromMs) };
     });
-    return [...leaderless.map((limit) => this.#leaderless(limit, stalls)), ...ofClusters];
+    return [
+      ...leaderless.map((limit) => ({ ...this.#leaderless(limit, stalls), subject: limit.cluster ?? undefined })),
+      ...ofClusters,
+    ];
   }
 
   close(): void {
     for (const leave of this.#leave) leave();
   }
 
-  #leaderless({ cluster, limitMs }: LeaderlessLimit, stalls: Stalls): CheckResult {
-    const title = cluster === null ? 'leaderless' : `leaderless ${cluster}`;
+  #leaderless({ cluster, limitMs }: LeaderlessLimit, stalls: Stalls): CheckReport {
     const ids = this.#members(cluster).flatMap(({ member }) => member.clusterId ?? []);
     const hasLed = (id: string) => this.#timeline.periods.some((period) => period.cluster === id);
-    if (ids.length === 0 || !ids.every(hasLed)) return checkResult(title, 'inconclusive', 'no leader was ever seen');
+    if (ids.length === 0 || !ids.every(hasLed)) return inconclusive('leaderless', 'no leader was ever seen');
     // A restore gives a cluster another id if one of its members has a new address.
     const isOurs = (leader: string) => this.#members(cluster).some(({ name }) => name === leader);
     if (this.#timeline.periods.some((period) => isOurs(period.leader) && !ids.includes(period.cluster)))
-      return checkResult(title, 'inconclusive', 'the cluster has got another id, so its downtime is not known');
+      return inconclusive('leaderless', 'the cluster has got another id, so its downtime is not known');
     const longestMs = this.#timeline.longestLeaderlessMs(Date.now(), ids);
     const detail = `at most ${Math.round(longestMs)} ms without a leader`;
-    if (longestMs <= limitMs) return checkResult(title, 'passed', detail);
+    if (longestMs <= limitMs) {
+      const seen = this.#timeline.periods.filter((period) => ids.includes(period.cluster)).length;
+      const coverage = [{ what: 'leaders', phase: 'run', required: 1, seen, advice: 'add wait: leader' }] as const;
+      return { kind: 'leaderless', outcome: 'passed', detail, coverage };
+    }
     const tooLong = this.#timeline
       .leaderless(Date.now(), ids)
       .filter(({ fromMs, toMs }) => toMs - fromMs > limitMs)
       .map(({ fromMs, toMs }) => ({ fromMs: fromUnixMs(fromMs), toMs: fromUnixMs(toMs) }));
     const when = tooLong.find((span) => !stalls.explain(span, limitMs)) ?? tooLong[0];
-    return stalls.excuse({ ...checkResult(title, 'failed', `${detail}, more than ${limitMs} ms`), when }, limitMs);
+    return stalls.excuse(
+      { kind: 'leaderless', outcome: 'failed', code: 'no-leader', detail: `${detail}, more than ${limitMs} ms`, when },
+      limitMs,
+    );
   }
 
   /** Returns the members of the cluster with this name. Null means those that the word `leader` is about. */

@@ -49,16 +49,28 @@ export class LogWatch {
     addSpan(this.#bad, moment(atMs));
   }
 
-  /** `stopMs` is when the processes were told to end. */
-  report(endMs: number, stopMs = endMs): ProbeReport {
+  /** `started` are the processes that have run. `stopMs` is when they were told to end. */
+  report(started: readonly string[], endMs: number, stopMs = endMs): ProbeReport {
     const { name, pattern } = this.#probe;
     const result = { name, fromMs: this.#startMs, toMs: endMs, bad: this.#bad };
     if (this.#first === null && this.#undecided !== null)
-      return { result, verdict: { outcome: 'inconclusive', detail: this.#undecided } };
+      return { result, verdict: { outcome: 'inconclusive', code: 'undecided', detail: this.#undecided } };
     if (this.#first === null)
       return {
         result,
-        verdict: { outcome: 'passed', detail: `none of ${this.#lines} lines matches /${pattern.source}/` },
+        verdict: {
+          outcome: 'passed',
+          detail: `none of ${this.#lines} lines matches /${pattern.source}/`,
+          coverage: [
+            {
+              what: 'running processes',
+              phase: 'run',
+              required: 1,
+              seen: started.filter((process) => this.reads(process)).length,
+              advice: 'start the process that `in` names',
+            },
+          ],
+        },
       };
     const { process, line, atMs } = this.#first;
     const more = this.#matches === 1 ? '' : ` (the first of ${this.#matches} such lines)`;
@@ -66,9 +78,13 @@ export class LogWatch {
     if (atMs > stopMs)
       return {
         result,
-        verdict: { outcome: 'failed', detail: `${process} printed as it was stopped in the end${more}: ${line}` },
+        verdict: {
+          outcome: 'failed',
+          code: 'forbidden-line',
+          detail: `${process} printed as it was stopped in the end${more}: ${line}`,
+        },
       };
     const detail = `${process} printed at ${clockText(atMs - this.#startMs)}${more}: ${line}`;
-    return { result, verdict: { outcome: 'failed', detail, when: moment(atMs) } };
+    return { result, verdict: { outcome: 'failed', code: 'forbidden-line', detail, when: moment(atMs) } };
   }
 }

@@ -1,14 +1,11 @@
 /** Judges `expect.oneLeader` from what the members of a cluster have said during a run. Pure. */
 import { Claims, type RoleSample } from '../../supervisor/observe/claims.ts';
 import { durationText, inTerm } from '../../supervisor/observe/event-text.ts';
-import type { CheckResult } from '../evidence/result.ts';
+import { type Conclusion, moment } from '../evidence/result.ts';
 import type { OneLeader } from '../scenario/scenario.ts';
 
 /** A member that runs and says nothing for longer than this may have led unseen. */
 export const silenceMaxMs = 5_000;
-
-/** A failure has the moment at which it was seen. */
-type Verdict = Pick<CheckResult, 'outcome' | 'detail'> & { readonly atMs?: number };
 
 /** The tally of one cluster. All times are on the monotonic clock. */
 export class OneLeaderTally {
@@ -20,8 +17,8 @@ export class OneLeaderTally {
   #answers = 0;
   #hasLed = false;
   /** The first findings of each kind. */
-  #together: Verdict | null = null;
-  #sameTerm: Verdict | null = null;
+  #together: Conclusion | null = null;
+  #sameTerm: Conclusion | null = null;
   #termless: string | null = null;
   #silence: string | null = null;
 
@@ -39,7 +36,12 @@ export class OneLeaderTally {
     this.#claims.add(sample);
     if (!leads) return;
     this.#hasLed = true;
-    const failure = (detail: string): Verdict => ({ outcome: 'failed', detail, atMs: heardMs });
+    const failure = (detail: string): Conclusion => ({
+      outcome: 'failed',
+      code: 'two-leaders',
+      detail,
+      when: moment(heardMs),
+    });
     const rivals = this.#claims.rivalsOf(cluster).map((one) => `${one.process}${inTerm(one.term)}`);
     if (rivals.length > 0) this.#together ??= failure(`${rivals.join(' and ')} claimed to lead at the same time`);
     if (term === null) this.#termless ??= process;
@@ -63,15 +65,21 @@ export class OneLeaderTally {
   }
 
   /** `awake` are the members that run at `endMs`. */
-  judge(rule: OneLeader, awake: readonly string[], endMs: number): Verdict {
+  judge(rule: OneLeader, awake: readonly string[], endMs: number): Conclusion {
     const broken = rule === 'always' ? (this.#together ?? this.#sameTerm) : this.#sameTerm;
     if (broken !== null) return broken;
     for (const name of awake) this.#noteSilence(name, endMs);
     const doubt = this.#doubt(rule, awake);
-    if (doubt !== null) return { outcome: 'inconclusive', detail: doubt };
+    if (doubt !== null) return { outcome: 'inconclusive', code: 'undecided', detail: doubt };
     const when = rule === 'always' ? 'at the same time' : 'in the same term';
     const names = [...this.#heard].sort().join(', ');
-    return { outcome: 'passed', detail: `no two of ${names} claimed to lead ${when}, in ${this.#answers} answers` };
+    return {
+      outcome: 'passed',
+      detail: `no two of ${names} claimed to lead ${when}, in ${this.#answers} answers`,
+      coverage: [
+        { what: 'members with a role', phase: 'run', required: 2, seen: this.#heard.size, advice: 'add a member' },
+      ],
+    };
   }
 
   /** Returns why two leaders could not have been seen, or null. */
@@ -79,7 +87,6 @@ export class OneLeaderTally {
     const unheard = awake.find((name) => !this.#heardMs.has(name) || !this.#heard.has(name));
     if (unheard !== undefined) return `${unheard} has not told its role, so it may lead unseen`;
     if (!this.#hasLed) return 'nobody ever claimed to lead';
-    if (this.#heard.size < 2) return `only ${[...this.#heard].join()} has told its role`;
     if (rule === 'per-term' && this.#termless !== null) return `${this.#termless} claimed to lead, and named no term`;
     return this.#silence;
   }

@@ -11,14 +11,21 @@ import { readinessNow, untilReady } from '../../run/ready.ts';
 import type { Run } from '../../run/run.ts';
 import { isRestore, leaderProblem, withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import { isMember, leaderless, type Observation } from '../../supervisor/observe/model.ts';
+import { leaderless, type Observation } from '../../supervisor/observe/model.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { runClock } from '../clock.ts';
-import { type CheckResult, onClock, type ProcessOutput, type ScenarioResult, severest } from '../evidence/result.ts';
+import {
+  type CheckReport,
+  type CheckResult,
+  onClock,
+  type ProcessOutput,
+  type ScenarioResult,
+  severest,
+} from '../evidence/result.ts';
 import type { RunningLoad } from '../load/etcd/api.ts';
 import { startLoad } from '../load/etcd/start-load.ts';
 import { clockMs, openRecording } from '../recording/recorder.ts';
-import { holdMs, settledAtMs } from '../scenario/ending.ts';
+import { holdMs } from '../scenario/ending.ts';
 import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import type { Topology } from '../topology.ts';
@@ -26,22 +33,22 @@ import { checkAnswers } from './answers.ts';
 import { enableAuth } from './auth.ts';
 import { Crashes } from './crashes.ts';
 import { topologyOf } from './excuses.ts';
-import { checkResult, judge } from './judge.ts';
+import { historyChecks } from './history-checks.ts';
+import { inconclusive, judge } from './judge.ts';
 import { LeaderChecks } from './leader-checks.ts';
 import type { LogFiles } from './log-files.ts';
 import { Probes } from './probes.ts';
+import { checkRecovery } from './recovery.ts';
 import type { ProgressListener } from './request.ts';
 import { flagWords, programOf, type ScenarioRequest } from './request.ts';
 import { folderOf, runOptionsOf } from './run-options.ts';
 import { excuseWriteGap } from './stalls.ts';
 import { StepContext } from './step-context.ts';
-import { checkOf, StepRunner } from './steps.ts';
+import { StepRunner } from './steps.ts';
 import { unbuffering } from './unbuffered.ts';
 import { startUserLoad } from './user-load.ts';
 import { startWorkload } from './workload.ts';
 
-/** How long the cluster may take to be whole again after the last fault. */
-const recoveryMs = 30_000;
 /** How long the application may take until it answers as expected in the end. */
 const answerMs = 10_000;
 /** How long a command that checks the end may take. It may compare much data, but one that hangs must not hold up a CI system. */
@@ -183,9 +190,8 @@ class ScenarioRun {
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
     if (interrupted.aborted) return;
-    if (this.#run.ending.aborted)
-      return this.#check(checkResult('cluster', 'inconclusive', 'somebody else has stopped the cluster'));
-    if (!healed.ok) this.#check(checkResult('heal', 'inconclusive', healed.error));
+    if (this.#run.ending.aborted) return this.#check(inconclusive('cluster', 'somebody else has stopped the cluster'));
+    if (!healed.ok) this.#check(inconclusive('heal', healed.error));
     await this.#judge();
     // This comes last, because a process may also crash while the cluster recovers, when clients connect again.
     await this.#checkCrashes();
@@ -200,17 +206,6 @@ class ScenarioRun {
     await pause(ms, this.#context.interrupted);
   }
 
-  /** Gives the application time to come back after the last fault, or to crash. Returns false if there is nothing to wait for. */
-  async #settle(): Promise<boolean> {
-    const { scenario, progress } = this.#request;
-    const leftMs = settledAtMs(this.#context.faults.periods, scenario.settleMs) - clockMs();
-    const hasApplication = this.#run.supervisor.processes.some(({ spec, over }) => spec.endpoint === null && !over);
-    if (leftMs <= 0 || !hasApplication || this.#steps.hasStopped) return false;
-    progress.begin(`watch the application for another ${durationText(leftMs)}`, 0);
-    await this.#probes.settle(leftMs);
-    return !this.#context.interrupted.aborted;
-  }
-
   /** Starts everything. Returns false if the steps cannot begin, after saying why. */
   async #start(): Promise<boolean> {
     const { interrupted } = this.#request;
@@ -222,7 +217,7 @@ class ScenarioRun {
       const ready = await this.#startCluster();
       const started = ready.ok && !this.#steps.hasStopped ? await this.#untilLed() : ready;
       if (interrupted.aborted) return false;
-      if (!started.ok) this.#check(checkResult('start', 'inconclusive', started.error));
+      if (!started.ok) this.#check(inconclusive('start', started.error));
       return started.ok && !this.#steps.hasStopped && (await this.#startApplication());
     } finally {
       interrupted.removeEventListener('abort', stop);
@@ -302,8 +297,7 @@ class ScenarioRun {
     const { type, reason } = ready.error;
     await this.#checkCrashes();
     const detail = type === 'late' ? `${reason} (run.readyWithin sets the limit)` : reason;
-    if (!this.#checks.some(({ name }) => name === 'application'))
-      this.#check(checkResult('application', 'inconclusive', detail));
+    if (!this.#checks.some(({ kind }) => kind === 'application')) this.#check(inconclusive('application', detail));
     return false;
   }
 
@@ -349,10 +343,10 @@ class ScenarioRun {
   #output(): readonly ProcessOutput[] {
     const { supervisor, application } = this.#run;
     const specs = supervisor.processes.map(({ spec }) => spec);
-    const blamed = this.#checks.filter(({ outcome }) => outcome !== 'passed').map(({ name }) => name);
+    const blamed = this.#checks.filter(({ kind, outcome }) => kind === 'process' && outcome !== 'passed');
     const names = new Set([
       ...(this.#unstarted === undefined ? [] : [this.#unstarted.spec.name]),
-      ...specs.filter(({ name }) => blamed.includes(`process ${name}`)).map(({ name }) => name),
+      ...blamed.flatMap(({ subject }) => subject ?? []),
       ...this.#context.assertions.tally.culprits,
       ...(application === undefined ? [] : [application.spec.name]),
       ...this.#probes.culprits,
@@ -375,7 +369,8 @@ class ScenarioRun {
     await Promise.all([this.#context.close(), this.#run.supervisor.execute({ command: 'stop', names })]);
   }
 
-  #check(result: CheckResult): void {
+  #check(report: CheckReport): void {
+    const result = judge(report);
     this.#checks.push(result);
     this.#request.progress.check(result);
   }
@@ -395,7 +390,7 @@ class ScenarioRun {
       const started = await startWorkload({ plan: load.plan, seed, history }, this.#context);
       if (started.ok) this.#load = started.value;
       else if (!this.#request.interrupted.aborted) {
-        this.#check(checkResult('load', 'inconclusive', started.error));
+        this.#check(inconclusive('load', started.error));
         await this.#checkCrashes();
       }
       return started.ok;
@@ -417,7 +412,7 @@ class ScenarioRun {
       });
       return true;
     } catch (error) {
-      this.#check(checkResult('load', 'inconclusive', messageOf(error)));
+      this.#check(inconclusive('load', messageOf(error)));
       return false;
     }
   }
@@ -434,8 +429,8 @@ class ScenarioRun {
       for (const check of await this.#probes.judgeAnswers()) this.#check(check);
       return;
     }
-    const recovery = await this.#recovery();
-    this.#check(recovery.outcome === 'passed' && (await this.#settle()) ? await this.#recovery() : recovery);
+    const watchers = { crashes: this.#crashes, probes: this.#probes, steps: this.#steps };
+    this.#check(await checkRecovery(this.#request, this.#context, watchers));
     if (!this.#context.interrupted.aborted) {
       const nowMs = clockMs();
       const answers = await checkAnswers(expect, this.#context, nowMs + answerMs, nowMs + commandMs);
@@ -448,47 +443,21 @@ class ScenarioRun {
     if (this.#load === null) return;
     if (this.#restores > (this.#load.restores ?? 0)) {
       const detail = 'the cluster was restored behind the back of the load: use the step fault: restore';
-      return this.#check(checkResult('load', 'inconclusive', detail));
+      return this.#check(inconclusive('load', detail));
     }
     progress.begin('read all keys once more, and check the history', 0);
     try {
       await this.#load.finish();
     } catch (error) {
-      return this.#check(checkResult('load', 'inconclusive', messageOf(error)));
+      return this.#check(inconclusive('load', messageOf(error)));
     }
     const missed = this.#load.tally?.missed ?? 0;
     if (missed > 0) {
       const detail = `${missed} operations were not started, because too many others had no answer yet: lower the rates`;
-      this.#check(checkResult('load', 'inconclusive', detail));
+      this.#check(inconclusive('load', detail));
     }
     const toRun = runClock(this.#startMs);
-    for (const found of judge(join(folder, 'history.jsonl'), expect))
+    for (const found of historyChecks(join(folder, 'history.jsonl'), expect))
       this.#check(excuseWriteGap(onClock(found, toRun), expect.writeGapMs, this.#context.stalls));
-  }
-
-  /** Waits until all members have caught up and all other processes are ready, except those that have ended. */
-  async #recovery(): Promise<CheckResult> {
-    const { progress, interrupted } = this.#request;
-    const hasCluster = this.#run.observer.observation().processes.some(isMember);
-    const goal = hasCluster ? 'all members have caught up' : 'all processes are ready';
-    const clusterProblem = checkOf('caught-up');
-    const problemOf = (now: Observation) => {
-      const readiness = readinessNow(
-        this.#run.supervisor.processes.filter((one) => one.spec.endpoint === null && !one.over),
-      );
-      return (hasCluster ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);
-    };
-    progress.begin(`wait until ${goal}`, 0);
-    const fromMs = clockMs();
-    const recovered = await this.#context.until(recoveryMs, problemOf, interrupted);
-    if (recovered.ok)
-      return checkResult(
-        'recovery',
-        'passed',
-        hasCluster || !this.#crashes.fatal.aborted ? goal : 'the processes that still run are ready',
-      );
-    const when = { fromMs, toMs: clockMs() };
-    const detail = `not within ${recoveryMs / 1_000} s: ${recovered.error}${await this.#context.memberTrouble()}`;
-    return this.#context.stalls.excuse({ ...checkResult('recovery', 'failed', detail), when });
   }
 }

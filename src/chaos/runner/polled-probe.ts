@@ -6,12 +6,12 @@ import { messageOf } from '../../base/thrown.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import { probe as checkOnce } from '../../supervisor/ready/probes.ts';
-import type { ProbeResult } from '../evidence/result.ts';
+import type { Conclusion, ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { PolledProbe, ProbeRequest } from '../scenario/scenario.ts';
 import type { Excuse } from './fairness.ts';
 import { checkPage } from './page.ts';
-import { type Attempt, ProbeTally, type Verdict } from './probe-tally.ts';
+import { type Attempt, ProbeTally } from './probe-tally.ts';
 import { lastWords } from './program.ts';
 import { blameMachine, type Stalls } from './stalls.ts';
 import type { StepContext } from './step-context.ts';
@@ -42,7 +42,7 @@ export interface PollOptions {
 }
 
 export interface ProbeReport {
-  readonly verdict: Verdict;
+  readonly verdict: Conclusion;
   readonly result: ProbeResult;
 }
 
@@ -95,7 +95,10 @@ export async function pollProbe(
     return { result, verdict: isExcused ? blameMachine(verdict, stalls.within(result)) : verdict };
   }
   if (cutShort === null) return { result, verdict };
-  return { result, verdict: { outcome: 'inconclusive', detail: `${cutShort}; ${verdict.detail}` } };
+  return {
+    result,
+    verdict: { outcome: 'inconclusive', code: 'ended-early', detail: `${cutShort}; ${verdict.detail}` },
+  };
 }
 
 /** Whether a stall may have made the attempt run out of time. */

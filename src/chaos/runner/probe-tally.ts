@@ -1,7 +1,7 @@
 /** Adds up the attempts of a probe, and judges them by its limits. Its memory does not grow with the length of a run. Pure. */
 import type { Result } from '../../base/result.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import type { CheckResult, Span } from '../evidence/result.ts';
+import type { Conclusion, Span } from '../evidence/result.ts';
 import { clockText } from '../evidence/time-scale.ts';
 import type { PolledProbe } from '../scenario/scenario.ts';
 
@@ -19,8 +19,6 @@ export interface Attempt {
   /** The run only waits for late harm. A good answer then must not improve the shares of the time under faults. */
   readonly isSettling?: boolean;
 }
-
-export type Verdict = Pick<CheckResult, 'outcome' | 'detail' | 'when'>;
 
 /** Lasts from the first question that gets a bad answer until a good answer arrives. */
 interface Outage extends Span {
@@ -108,8 +106,8 @@ export class ProbeTally {
     addSpan(this.#bad, { fromMs: open.fromMs, toMs: open.toMs });
   }
 
-  verdict(): Verdict {
-    if (this.#attempts === 0) return { outcome: 'inconclusive', detail: 'was never asked' };
+  verdict(): Conclusion {
+    if (this.#attempts === 0) return { outcome: 'inconclusive', code: 'undecided', detail: 'was never asked' };
     const problems = [this.#outageProblem(), this.#shareProblem(), this.#latencyProblem()].filter(
       (one) => one !== null,
     );
@@ -117,7 +115,7 @@ export class ProbeTally {
       const hint = this.#failedAtOnce
         ? ['even the first attempt failed, before any step: does the process have a ready check?']
         : [];
-      return { outcome: 'failed', detail: [...problems, ...hint].join('; '), when: this.#blamed() };
+      return { outcome: 'failed', code: 'outage', detail: [...problems, ...hint].join('; '), when: this.#blamed() };
     }
     const facts = [
       `${this.#attempts - this.#failures} of ${this.#attempts} answers were good`,
@@ -125,7 +123,19 @@ export class ProbeTally {
       ...(this.#longest === null ? [] : [`the longest outage lasted ${durationText(lengthOf(this.#longest))}`]),
       `the slowest answer took ${durationText(lengthOf(this.#slowest))}`,
     ];
-    return { outcome: 'passed', detail: facts.join('; ') };
+    return {
+      outcome: 'passed',
+      detail: facts.join('; '),
+      coverage: [
+        {
+          what: 'good answers',
+          phase: 'run',
+          required: 1,
+          seen: this.#attempts - this.#failures,
+          advice: 'add a ready check',
+        },
+      ],
+    };
   }
 
   /** Returns the time that the first problem is about. That of an outage ends when it has become too long. */

@@ -2,11 +2,10 @@
 
 import { setMaxListeners } from 'node:events';
 import { pause } from '../../base/pause.ts';
-import type { CheckResult, ProbeResult } from '../evidence/result.ts';
+import type { CheckReport, ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { isInstanceOf, type PolledProbe, type Probe } from '../scenario/scenario.ts';
 import { excuseOf } from './excuses.ts';
-import { checkResult } from './judge.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
 import type { StepContext } from './step-context.ts';
@@ -99,7 +98,7 @@ export class Probes {
   }
 
   /** Asks for the last time. Resolves to a check for each probe that asks. */
-  async judgeAnswers(): Promise<readonly CheckResult[]> {
+  async judgeAnswers(): Promise<readonly CheckReport[]> {
     this.#ending.abort();
     const reports = await Promise.all(this.#polls);
     this.#failed = this.#polled.filter((_, at) => reports[at]?.verdict.outcome === 'failed');
@@ -107,12 +106,15 @@ export class Probes {
   }
 
   /** Returns a check for each probe that reads output, whose processes were told to end at `stopMs`. Silence proves nothing in a run that has ended early. */
-  judgeOutput(stopMs: number): readonly CheckResult[] {
+  judgeOutput(stopMs: number): readonly CheckReport[] {
     for (const { name, bytes } of this.#context.run.allUnfinished()) this.#onOutput(name, bytes);
-    const checks = this.#checksOf(this.#watches.map((watch) => watch.report(clockMs(), stopMs)));
+    const started = this.#context.run.supervisor.processes.flatMap(({ spec, starts }) => (starts > 0 ? spec.name : []));
+    const checks = this.#checksOf(this.#watches.map((watch) => watch.report(started, clockMs(), stopMs)));
     if (this.#hasStarted && !this.#interrupted.signal.aborted) return checks;
-    return checks.map((one) =>
-      one.outcome === 'passed' ? checkResult(one.name, 'inconclusive', `the run ended early; ${one.detail}`) : one,
+    return checks.map((check) =>
+      check.outcome === 'passed'
+        ? { ...check, outcome: 'inconclusive', code: 'ended-early', detail: `the run ended early; ${check.detail}` }
+        : check,
     );
   }
 
@@ -134,8 +136,8 @@ export class Probes {
     if (this.#watches.some(({ culprit }) => culprit !== null)) this.#context.noteViolation();
   }
 
-  #checksOf(reports: readonly ProbeReport[]): readonly CheckResult[] {
+  #checksOf(reports: readonly ProbeReport[]): readonly CheckReport[] {
     this.#results.push(...reports.map(({ result }) => result));
-    return reports.map(({ result, verdict }) => ({ name: `probe ${result.name}`, ...verdict, witness: [] }));
+    return reports.map(({ result, verdict }) => ({ kind: 'probe', subject: result.name, ...verdict }));
   }
 }

@@ -2,7 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import { pause } from '../../base/pause.ts';
-import type { CheckResult } from '../evidence/result.ts';
+import type { CheckReport } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { nothingExpected, type StepExpectations } from '../scenario/scenario.ts';
 import { checkAnswers, expectWithinMs } from './answers.ts';
@@ -21,13 +21,13 @@ const freshMs = 1_000;
 export interface MetStep {
   readonly expect: StepExpectations;
   /** What `checkAnswers` has returned for them. */
-  readonly answers: readonly CheckResult[];
+  readonly answers: readonly CheckReport[];
   /** The ids of its faults. */
   readonly faults: readonly string[];
   /** When these heal by themselves. Infinite if they do not. */
   readonly healsMs: number;
   /** Called with an answer that has not passed. */
-  onBroken(answer: CheckResult): void;
+  onBroken(answer: CheckReport): void;
 }
 
 interface SingleExpectation {

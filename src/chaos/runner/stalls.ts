@@ -3,7 +3,7 @@
  * application.
  */
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import type { CheckResult, Span } from '../evidence/result.ts';
+import type { CheckReport, CheckResult, Span } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 
 const tickMs = 20;
@@ -74,12 +74,13 @@ export class Stalls {
 /** Makes a failure inconclusive, and says why. */
 export function blameMachine<T extends Judged>(result: T, stalledMs: number): T {
   const why = `the machine stood still for ${durationText(stalledMs)}, which may explain it: run again when it is less busy`;
-  return { ...result, outcome: 'inconclusive', detail: `${result.detail}; but ${why}` };
+  return { ...result, outcome: 'inconclusive', code: 'machine-stalled', detail: `${result.detail}; but ${why}` };
 }
 
 /** Returns a check of the history. A gap between two acknowledged writes is inconclusive if it is too long only because of stalls. */
-export function excuseWriteGap(check: CheckResult, limitMs: number | null, stalls: Stalls): CheckResult {
-  const returns = check.witness.flatMap(({ returnMs }) => returnMs ?? []);
-  if (check.name !== 'write gap' || limitMs === null || returns.length < 2) return check;
+export function excuseWriteGap(check: CheckReport, limitMs: number | null, stalls: Stalls): CheckReport {
+  if (check.outcome !== 'failed' || check.code !== 'write-gap') return check;
+  const returns = (check.witness ?? []).flatMap(({ returnMs }) => returnMs ?? []);
+  if (limitMs === null || returns.length < 2) return check;
   return stalls.excuse({ ...check, when: { fromMs: Math.min(...returns), toMs: Math.max(...returns) } }, limitMs);
 }

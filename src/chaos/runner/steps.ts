@@ -21,13 +21,14 @@ import {
 import { inTerm } from '../../supervisor/observe/event-text.ts';
 import { type FaultFacts, isMember, type Observation } from '../../supervisor/observe/model.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
-import type { CheckResult, StepResult } from '../evidence/result.ts';
+import type { CheckReport, StepResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { addresseesOf } from '../scenario/addressees.ts';
 import type { Addressee, Milestone } from '../scenario/scenario.ts';
 import type { PlannedStep, Task } from '../scenario/schedule.ts';
 import { sidesOf } from '../scenario/sides.ts';
 import { checkAnswers, expectWithinMs } from './answers.ts';
+import { judge } from './judge.ts';
 import { lastWords } from './program.ts';
 import { Rechecks } from './rechecks.ts';
 import { recoveredCheck } from './recovered.ts';
@@ -153,7 +154,7 @@ export class StepRunner {
   }
 
   /** Changes the result of a fault whose expectation was met at first, but no longer is. */
-  #revoke(at: number, done: Done, answer: CheckResult): void {
+  #revoke(at: number, done: Done, answer: CheckReport): void {
     const result = this.#results[at];
     if (result === undefined || result.outcome === 'failed') return;
     const later = { ...answer, detail: `met at first, but not later in the fault: ${answer.detail}` };
@@ -317,7 +318,8 @@ export class StepRunner {
 }
 
 /** Returns the verdict on a step together with its expectations. */
-function withAnswers(done: Verdict, answers: readonly CheckResult[]): Verdict {
+function withAnswers(done: Verdict, reports: readonly CheckReport[]): Verdict {
+  const answers = reports.map(judge);
   const bad =
     answers.find(({ outcome }) => outcome === 'failed') ?? answers.find(({ outcome }) => outcome !== 'passed');
   const output = bad === undefined ? answers.map(({ detail }) => detail) : [`expected ${bad.name}: ${bad.detail}`];

@@ -41,12 +41,12 @@ export function holdMs({ steps, probes }: Pick<Scenario, 'steps' | 'probes'>, ac
 
 /** Returns until when the application is watched after these faults. `settleMs` is what the scenario asks for. */
 export function settledAtMs(
-  faults: readonly { readonly command: string; readonly fromMs: number; readonly toMs: number }[],
+  faults: readonly { readonly type: string; readonly fromMs: number; readonly toMs: number }[],
   settleMs: number | null,
 ): number {
-  return faults.reduce((lastMs, { command, fromMs, toMs }) => {
+  return faults.reduce((lastMs, { type, fromMs, toMs }) => {
     // TCP doubles its pauses, so a connection can stay silent for as long again as it was cut.
-    const backOffMs = command.startsWith('partition ') ? Math.min(toMs - fromMs, settleMaxMs) : 0;
+    const backOffMs = type === 'partition' ? Math.min(toMs - fromMs, settleMaxMs) : 0;
     return Math.max(lastMs, toMs + (settleMs ?? Math.max(settleMinMs, backOffMs)));
   }, 0);
 }

@@ -7,7 +7,7 @@ import { jepsenLines } from '../../chaos/check/jepsen/write.ts';
 import { timeAxis } from '../../chaos/check/time-axis.ts';
 import type { Finding } from '../../chaos/check/verdict.ts';
 import { type Anomaly, anomalies, consistencies, guaranteesProblem } from '../../chaos/check/workloads/history.ts';
-import { readHistory } from '../../chaos/runner/judge.ts';
+import { readHistory } from '../../chaos/runner/history-checks.ts';
 import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';

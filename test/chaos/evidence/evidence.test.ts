@@ -35,6 +35,10 @@ const step = (text: string, line: number, outcome: Outcome = 'passed', detail = 
 });
 const lost: CheckResult = {
   name: 'lost writes',
+  kind: 'history',
+  subject: 'lost writes',
+  code: 'write-lost',
+  coverage: [],
   outcome: 'failed',
   detail: 'the last acknowledged write to x was lost',
   witness: [
@@ -47,7 +51,7 @@ const result: ScenarioResult = {
   ...{ startedAt: '2026-12-20T01:02:03.456Z', durationMs: 9_000, members: ['etcd1', 'etcd2', 'etcd3'] },
   etcd: { program: 'bundled', version: '3.6.5' },
   steps: [step('fault kill leader --for 3s', 6), step('fault kill leader --for 3s', 6, 'inconclusive', 'no effect')],
-  checks: [lost, { name: 'linearizable', outcome: 'passed', detail: 'all is well', witness: [] }],
+  checks: [lost, { ...lost, name: 'linearizable', code: null, outcome: 'passed', detail: 'all is well', witness: [] }],
 };
 
 /** Returns a result in which every text of a user is this one. */
@@ -154,7 +158,10 @@ it('leads with a failed step, although all checks passed, and then with the last
 });
 
 it('blames a crash before the step that it has made fail', () => {
-  const crashed = { steps: [step('run curl', 4, 'failed')], checks: [lost, { ...lost, name: 'process web' }] };
+  const crashed = {
+    steps: [step('run curl', 4, 'failed')],
+    checks: [lost, { ...lost, name: 'process web', kind: 'process' as const }],
+  };
   expect(causesOf(crashed).map(({ name }) => name)).toEqual(['process web', 'run curl (line 4)', 'lost writes']);
 });
 

@@ -1,4 +1,5 @@
 /** The search, with a lab in which a function stands for the application. */
+
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import {
@@ -15,12 +16,13 @@ import { type Finding, findingOf, outcomeOf, rateText } from '../../../src/chaos
 import { Search } from '../../../src/chaos/explore/search.ts';
 import { symptomsOf } from '../../../src/chaos/explore/symptom.ts';
 import { trialWords, type WrittenStep } from '../../../src/chaos/explore/trial.ts';
+import { judge } from '../../../src/chaos/runner/judge.ts';
 import { scenarioOf, shop } from './shop.ts';
 
 const scenario = scenarioOf('probes: { page: { tcp: "localhost:1", outage: < 5s } }');
 const plan = planOf(scenario, candidatesOf(shop), seededRandom(1));
-const down: CheckResult = { name: 'probe page', outcome: 'failed', detail: 'down: <script>', witness: [] };
-const crash = { ...down, name: 'process web' };
+const down = judge({ kind: 'probe', subject: 'page', outcome: 'failed', code: 'outage', detail: 'down: <script>' });
+const crash = judge({ kind: 'process', subject: 'web', outcome: 'failed', code: 'crashed', detail: down.detail });
 
 /** Says what ends a run after these steps, which are joined by semicolons. */
 type Application = (steps: string) => CheckResult | 'no effect' | 'no start' | false;

@@ -24,7 +24,7 @@ describe('a process that ends by itself', () => {
     [[restarted, crash], 'failed', 'worker was restarted once, and then exited with code 1 before the end: no space'],
     [[crash, restarted], 'failed', expect.any(String)],
   ])('fails the run unless its policy restarts it every time: %#', (crashes, outcome, detail) => {
-    expect(crashChecks(crashes)).toMatchObject([{ name: 'process worker', outcome, detail, witness: [] }]);
+    expect(crashChecks(crashes)).toMatchObject([{ kind: 'process', subject: 'worker', outcome, detail }]);
   });
 
   it('is excused only by a fault that can end it, while that lasts', () => {

@@ -1,41 +1,29 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import type { Requirement } from '../../../src/chaos/check/coverage.ts';
+import { checkText } from '../../../src/chaos/evidence/result.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
-import type { PromiseName } from '../../../src/chaos/scenario/scenario.ts';
-import { inTurn } from '../check/judge.ts';
-import type { Line } from '../check/model.ts';
 
-interface Expected {
-  readonly promises?: Readonly<Partial<Record<PromiseName, boolean>>>;
-  readonly writeGapMs?: number;
+const reads: Requirement = { what: 'reads', phase: 'before', required: 2, seen: 2, advice: 'raise load.rate' };
+
+function judgeWith(...changes: readonly Partial<Requirement>[]) {
+  const coverage = [reads, ...changes.map((change) => ({ ...reads, ...change }))] as const;
+  return judge({ kind: 'history', subject: 'lost writes', outcome: 'passed', detail: 'none', coverage });
 }
 
-/** Returns the name and the outcome of each check of a history. */
-function outcomesOf(lines: readonly Line[], { promises = {}, writeGapMs }: Expected = {}) {
-  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
-  const file = join(folder, 'history.jsonl');
-  writeFileSync(file, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
-  const output = new Map(Object.entries(promises) as [PromiseName, boolean][]); // the keys are typed above
-  const results = judge(file, { promises: output, writeGapMs: writeGapMs ?? null });
-  rmSync(folder, { recursive: true });
-  return results.map(({ name, outcome }) => [name, outcome]);
-}
-
-it('a limit for the time without writes is inconclusive if nobody writes', () => {
-  const get = { type: 'get', key: 'x', value: null, revision: 1 };
-  expect(outcomesOf([{ version: 1 }, ...inTurn([get])], { writeGapMs: 3000 })).toEqual([
-    ['serializability', 'passed'],
-    ['write gap', 'inconclusive'],
-  ]);
-  expect(outcomesOf([{ version: 1 }, ...inTurn([get])])).toEqual([['serializability', 'passed']]);
+it('passes a check that has met its requirements, and sums its counts', () => {
+  const result = judgeWith({ node: 'db.2' }, { phase: 'after' }, { what: 'keys', phase: 'run', required: 0, seen: 0 });
+  expect(result).toMatchObject({ name: 'lost writes', outcome: 'passed', code: null });
+  expect(checkText(result)).toBe('none [reads: 4 before, 2 after; keys: 0]');
 });
 
-it('a history without grants of the leases of its locks is inconclusive unless the scenario leaves locks out', () => {
-  const lock = { type: 'lock', name: 'm', client: 'A', lease: 'a', createRevision: 2 };
-  const lines = [{ version: 1 }, ...inTurn([lock, { ...lock, client: 'B', lease: 'b', createRevision: 3 }])];
-  expect(outcomesOf(lines)).toEqual([['locks', 'inconclusive']]);
-  expect(outcomesOf(lines, { promises: { locks: true } })).toEqual([['locks', 'inconclusive']]);
-  expect(outcomesOf(lines, { promises: { locks: false } })).toEqual([]);
+it.each<[Partial<Requirement>, string]>([
+  [{ node: 'db.2', seen: 1 }, 'only 1 of the required 2 reads on db.2 before the first fault'],
+  [{ phase: 'during', fault: 'kill db.1', seen: 0 }, 'no reads during kill db.1'],
+  [{ phase: 'after', seen: 0 }, 'no reads after the last heal'],
+])('is inconclusive with %j, whatever else was observed', (change, shortfall) => {
+  expect(judgeWith({ seen: 1_000 }, change)).toMatchObject({
+    outcome: 'inconclusive',
+    code: 'too-little-evidence',
+    detail: `too little evidence: ${shortfall}: raise load.rate`,
+  });
 });

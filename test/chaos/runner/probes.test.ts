@@ -107,7 +107,7 @@ describe('a probe that runs a command', () => {
   });
 
   it('is undecided if the run ends early', async () => {
-    expect(await verdictOf('true', none, 20_000, AbortSignal.abort())).toEqual({
+    expect(await verdictOf('true', none, 20_000, AbortSignal.abort())).toMatchObject({
       outcome: 'inconclusive',
       detail: 'the run ended early; was never asked',
     });
@@ -118,16 +118,23 @@ it('finds a forbidden line in the instances of an entry, whatever its colour', (
   const watch = new LogWatch({ type: 'log', name: 'a', pattern: /^panic$/u, process: 'web' }, 0);
   watch.onOutput('webhook', 'panic\n', 500);
   watch.onOutput('web.1', 'no panic\n', 500);
-  expect(watch.report(1_000).verdict).toEqual({ outcome: 'passed', detail: 'none of 1 lines matches /^panic$/' });
+  expect(watch.report(['web.1'], 1_000).verdict).toMatchObject({
+    outcome: 'passed',
+    detail: 'none of 1 lines matches /^panic$/',
+  });
   watch.onOutput('web.2', 'up\n\x1b[31mpanic\x1b[m\r\npanic\n', 2_000);
   const detail = 'web.2 printed at 2 s (the first of 2 such lines): panic';
-  expect(watch.report(3_000).verdict).toEqual({ outcome: 'failed', detail, when: { fromMs: 2_000, toMs: 2_000 } });
+  expect(watch.report(['web.1'], 3_000).verdict).toMatchObject({
+    outcome: 'failed',
+    detail,
+    when: { fromMs: 2_000, toMs: 2_000 },
+  });
 });
 
 it('does not pass a line that the pattern takes too long for', () => {
   const watch = new LogWatch({ type: 'log', name: 'a', pattern: /^(a+)+$/u, process: null }, 0);
   watch.onOutput('web', `${'a'.repeat(60)}!\n`, 500);
-  expect(watch.report(1_000).verdict).toEqual({
+  expect(watch.report(['web.1'], 1_000).verdict).toMatchObject({
     outcome: 'inconclusive',
     detail: 'in the output of web, /^(a+)+$/ takes too long on a line of 61 characters: make the pattern simpler',
   });

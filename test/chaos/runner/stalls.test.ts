@@ -1,6 +1,5 @@
 /** Which missed time limits are blamed on a machine that stood still. */
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { checkResult } from '../../../src/chaos/runner/judge.ts';
 import { type ProbeContext, pollProbe } from '../../../src/chaos/runner/polled-probe.ts';
 import type { Program } from '../../../src/chaos/runner/program.ts';
 import { excuseWriteGap, Stalls } from '../../../src/chaos/runner/stalls.ts';
@@ -35,7 +34,7 @@ it('excuses a wait only by long stalls within it', () => {
   pass(1_000, 2_000);
   pass(9_000, 0);
   const waited = (fromMs: number, toMs: number) =>
-    stalls.excuse({ ...checkResult('a', 'failed', 'late'), when: { fromMs, toMs } });
+    stalls.excuse({ outcome: 'failed', detail: 'late', when: { fromMs, toMs } });
   expect(waited(0, 5_000)).toMatchObject({
     outcome: 'inconclusive',
     detail: expect.stringContaining('stood still for 2 s'),
@@ -46,10 +45,10 @@ it('excuses a wait only by long stalls within it', () => {
 it('excuses a gap between writes only if the rest of it keeps the limit', () => {
   pass(1_000, 2_000);
   const witness = [0, 3_000].map((ms) => ({ who: '', request: '', answer: '', line: 1, callMs: ms, returnMs: ms }));
-  const outcomeOf = (name: string, limitMs: number) =>
-    excuseWriteGap({ ...checkResult(name, 'failed', ''), witness }, limitMs, stalls).outcome;
-  expect(outcomeOf('write gap', 1_100)).toBe('inconclusive');
-  expect([outcomeOf('write gap', 900), outcomeOf('lost writes', 1_100)]).toEqual(['failed', 'failed']);
+  const outcomeOf = (code: 'write-gap' | 'write-lost', limitMs: number) =>
+    excuseWriteGap({ kind: 'history', outcome: 'failed', code, detail: '', witness }, limitMs, stalls).outcome;
+  expect(outcomeOf('write-gap', 1_100)).toBe('inconclusive');
+  expect([outcomeOf('write-gap', 900), outcomeOf('write-lost', 1_100)]).toEqual(['failed', 'failed']);
 });
 
 /** An attempt takes a time with timers and one without. Its exit code is null if it runs out of time. */

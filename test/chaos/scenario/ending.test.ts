@@ -17,11 +17,11 @@ it.each([
 });
 
 it.each([
-  ['pause a', 20_000, null, 5_000],
-  ['partition --link a=b', 1_000, null, 5_000],
-  ['partition --link a=b', 20_000, null, 20_000],
-  ['partition --link a=b', 90_000, null, 30_000],
-  ['partition --link a=b', 20_000, 0, 0],
-])('after %s for %i ms with settle %s, the application has %i ms', (command, toMs, settleMs, expected) => {
-  expect(settledAtMs([{ command, fromMs: 0, toMs }], settleMs) - toMs).toBe(expected);
+  ['pause', 20_000, null, 5_000],
+  ['partition', 1_000, null, 5_000],
+  ['partition', 20_000, null, 20_000],
+  ['partition', 90_000, null, 30_000],
+  ['partition', 20_000, 0, 0],
+])('after %s for %i ms with settle %s, the application has %i ms', (type, toMs, settleMs, expected) => {
+  expect(settledAtMs([{ type, fromMs: 0, toMs }], settleMs) - toMs).toBe(expected);
 });

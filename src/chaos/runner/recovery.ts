@@ -1,0 +1,81 @@
+/** Checks that the cluster and the application come back after the last heal. */
+import { readinessNow } from '../../run/ready.ts';
+import { durationText } from '../../supervisor/observe/event-text.ts';
+import { isMember, type Observation } from '../../supervisor/observe/model.ts';
+import type { SupervisedProcess } from '../../supervisor/process/process.ts';
+import type { CheckReport } from '../evidence/result.ts';
+import { clockMs } from '../recording/recorder.ts';
+import { settledAtMs } from '../scenario/ending.ts';
+import type { Crashes } from './crashes.ts';
+import type { Probes } from './probes.ts';
+import type { ScenarioRequest } from './request.ts';
+import type { StepContext } from './step-context.ts';
+import { checkOf, type StepRunner } from './steps.ts';
+
+const recoveryTimeoutMs = 30_000;
+
+interface Watchers {
+  readonly crashes: Crashes;
+  readonly probes: Probes;
+  readonly steps: StepRunner;
+}
+
+/** Waits until everything is ready, gives the application time to show late harm, and checks again. */
+export async function checkRecovery(
+  request: ScenarioRequest,
+  context: StepContext,
+  { crashes, probes, steps }: Watchers,
+): Promise<CheckReport> {
+  const report = await untilRecovered(request, context, crashes);
+  if (report.outcome !== 'passed' || steps.hasStopped) return report;
+  const leftMs = settledAtMs(context.faults.periods, request.scenario.settleMs) - clockMs();
+  if (leftMs <= 0 || applicationProcesses(context).length === 0) return report;
+  request.progress.begin(`watch the application for another ${durationText(leftMs)}`, 0);
+  await probes.settle(leftMs);
+  return context.interrupted.aborted ? report : untilRecovered(request, context, crashes);
+}
+
+/** Waits until all members have caught up and all other processes are ready, except those that have exited. */
+async function untilRecovered(
+  { progress, interrupted }: ScenarioRequest,
+  context: StepContext,
+  crashes: Crashes,
+): Promise<CheckReport> {
+  const { observer } = context.run;
+  const hasCluster = observer.observation().processes.some(isMember);
+  const goal = hasCluster ? 'all members have caught up' : 'all processes are ready';
+  const clusterProblem = checkOf('caught-up');
+  const problemOf = (now: Observation) => {
+    const readiness = readinessNow(applicationProcesses(context));
+    return (hasCluster ? clusterProblem(now) : null) ?? (readiness.type === 'ready' ? null : readiness.reason);
+  };
+  progress.begin(`wait until ${goal}`, 0);
+  const fromMs = clockMs();
+  const recovered = await context.until(recoveryTimeoutMs, problemOf, interrupted);
+  if (!recovered.ok) {
+    const when = { fromMs, toMs: clockMs() };
+    const detail = `not within ${recoveryTimeoutMs / 1_000} s: ${recovered.error}${await context.memberTrouble()}`;
+    return context.stalls.excuse<CheckReport>({
+      kind: 'recovery',
+      outcome: 'failed',
+      code: 'not-recovered',
+      detail,
+      when,
+    });
+  }
+  const seen = observer.observation().processes.filter(({ ready }) => ready).length;
+  // A crash has a check of its own.
+  const required = crashes.fatal.aborted || context.faults.periods.length === 0 ? 0 : 1;
+  return {
+    kind: 'recovery',
+    outcome: 'passed',
+    detail: hasCluster || !crashes.fatal.aborted ? goal : 'the processes that still run are ready',
+    coverage: [
+      { what: 'ready processes', phase: 'after', required, seen, advice: 'start what the steps have stopped' },
+    ],
+  };
+}
+
+function applicationProcesses({ run }: StepContext): readonly SupervisedProcess[] {
+  return run.supervisor.processes.filter(({ spec, over }) => spec.endpoint === null && !over);
+}
