@@ -20,7 +20,7 @@ import { printable } from './line.ts';
 export interface Choice {
   readonly label: string;
   readonly action: DashboardAction;
-  /** The question to ask first. Null if the action is done at once, because it can be undone or concerns only one process. */
+  /** The question to ask first. Null if the action needs no confirmation. */
   readonly question: string | null;
 }
 
@@ -66,8 +66,12 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
       : at(offer);
   }
   switch (binding) {
-    case 'kill':
-      return process.pid === null ? notRunning(name) : at(kill(`Kill ${name}`, name));
+    case 'kill': {
+      if (process.pid === null) return notRunning(name);
+      // The default key means "up" in vi. A cluster survives a member killed by mistake; a migration may not.
+      const question = isMember(process) ? null : `Send SIGKILL to ${printable(name)}? It gets no time to clean up.`;
+      return at({ ...kill(`Kill ${name}`, name), question });
+    }
     case 'kill-leader':
       return leaderOf(observation) === null ? noLeader : at(kill('Kill the leader', 'leader'));
     case 'pause':

@@ -56,6 +56,13 @@ function commands(observation: Observation, ...keys: readonly string[]): string[
 }
 
 describe('keys that do something to the run', () => {
+  it('k asks before it kills a process that is not a member', () => {
+    const toWeb = ['down', 'down', 'down'];
+    expect(commands(calm, ...toWeb, 'k', 'k', 'k')).toEqual([]);
+    expect(commands(calm, ...toWeb, 'k', 'n')).toEqual([]);
+    expect(commands(calm, ...toWeb, 'k', 'y')).toEqual(['clusterctl fault kill web']);
+  });
+
   it.each([
     [['k'], 'clusterctl fault kill etcd1'],
     [['down', 'k'], 'clusterctl fault kill etcd2'],
