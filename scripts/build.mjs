@@ -44,6 +44,7 @@ const late = {
   judge: 'src/chaos/runner/judge.ts',
   'go-yaml': 'src/base/files/go-yaml.ts',
   'file-watch': 'src/supervisor/watch/file-watch.ts',
+  'terminal-screen': 'src/supervisor/process/terminal-screen.ts',
   yaml: 'yaml',
   execa: 'execa',
   restore: 'src/server/restore/restore.ts',

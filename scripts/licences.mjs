@@ -2,6 +2,16 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
+/** The copyright holders of packages that name them only in the headers of their sources. */
+const copyrightHolders = {
+  '@xterm/headless': [
+    '2014-2024 The xterm.js authors. All rights reserved.',
+    '2012-2013, Christopher Jeffrey',
+    '2011 Fabrice Bellard',
+    'Microsoft Corporation. All rights reserved.',
+  ],
+};
+
 /** Returns the text for dist/THIRD-PARTY-LICENSES.txt. `metafiles` come from esbuild. Rejects if a package has no licence text. */
 export async function licencesOf(root, metafiles) {
   const outputs = metafiles.flatMap((metafile) => Object.values(metafile.outputs));
@@ -27,11 +37,12 @@ async function section(folder) {
 
 /** Returns the licence text of a package that only names its licence. Throws unless that is the MIT licence with a known author. */
 function standardText({ name, license, author }) {
-  const holder = typeof author === 'string' ? author : author?.name;
-  if (license !== 'MIT' || holder === undefined) throw new Error(`${name} has no text of its licence (${license})`);
+  const holders = copyrightHolders[name] ?? [typeof author === 'string' ? author : author?.name];
+  if (license !== 'MIT' || holders.includes(undefined))
+    throw new Error(`${name} has no text of its licence (${license})`);
   return `MIT License
 
-Copyright (c) ${holder}
+${holders.map((holder) => `Copyright (c) ${holder}`).join('\n')}
 
 Permission is hereby granted, free of charge, to any person obtaining a copy of this software and associated documentation files (the "Software"), to deal in the Software without restriction, including without limitation the rights to use, copy, modify, merge, publish, distribute, sublicense, and/or sell copies of the Software, and to permit persons to whom the Software is furnished to do so, subject to the following conditions:
 

@@ -9,6 +9,7 @@ import type { Observation } from '../supervisor/observe/model.ts';
 import { standardOutput, terminalErrors } from '../supervisor/output/open-output.ts';
 import type { Output } from '../supervisor/output/output.ts';
 import { outcomeOf } from '../supervisor/process/process-status.ts';
+import { terminalsOf } from '../supervisor/process/terminals.ts';
 import type { Dashboard } from '../ui/dashboard.ts';
 import { commandText } from '../ui/source.ts';
 import type { Language } from '../ui/tour/languages.ts';
@@ -114,12 +115,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
           subscribe: (listener) => observer.subscribe(listener),
           history: history === null ? null : { folder: history, unfinished: () => run.unfinished() },
           act: (action) => actOn({ supervisor: run, faults: run.faults }, action),
-          type: (name, text) =>
-            supervisor.processes.find(({ spec }) => spec.name === name)?.terminal.type(text) ?? false,
-          resize: (name, size) => {
-            for (const process of supervisor.processes)
-              if (name === null || process.spec.name === name) process.terminal.resize(size);
-          },
+          terminals: terminalsOf(supervisor),
           load,
         },
         keymap: settings.keymap,

@@ -11,11 +11,11 @@ import { Scene } from './scene.ts';
 import { Screen } from './screen.ts';
 import type { DashboardSource } from './source.ts';
 import { Terminal } from './terminal/terminal.ts';
+import { TerminalSync } from './terminal-sync.ts';
 import type { ThemeName } from './theme.ts';
 import type { Language } from './tour/languages.ts';
 import { Texts } from './tour/texts.ts';
 import { firstPage } from './tour/tour-state.ts';
-import type { Layout } from './view-model/layout.ts';
 import { freeze, initialState } from './view-model/ui-state.ts';
 
 /** How often the screen is updated by itself. Keys are answered at once. */
@@ -23,8 +23,6 @@ const tickMs = 250;
 /** When to prepare the first dialog: after everything has started, and before most people want something. */
 const warmUpMs = 2_000;
 const backgroundQuery = '\x1b]11;?\x07';
-/** When to look for the answer of a terminal to what was typed. An unfinished line shows once nothing has followed it for 50 ms. */
-const echoMs = 80;
 /** How long to wait after an escape character. If nothing follows, it was the Escape key and not a sequence. */
 const escapeMs = 40;
 
@@ -58,13 +56,13 @@ export class Dashboard {
   readonly #frame: Frame;
   readonly #scene: Scene;
   readonly #screen: Screen;
+  readonly #terminalSync: TerminalSync | undefined;
   readonly #effects: Effects;
   readonly #guide: Guide;
   readonly #router: EventRouter;
   #ticks: NodeJS.Timeout | null = null;
   #escape: NodeJS.Timeout | null = null;
   #warmUp: NodeJS.Timeout | null = null;
-  #echo: NodeJS.Timeout | null = null;
   #unsubscribe: () => void = () => {};
   #closed = false;
   #lent: Promise<void> | null = null;
@@ -81,10 +79,7 @@ export class Dashboard {
       onTaken: options.onTerminalTaken,
     });
     this.#pane = options.pane({
-      changed: () => {
-        this.#screen.paneChanged();
-        setImmediate(() => this.#guarded(() => this.#screen.paint()));
-      },
+      changed: () => this.#paintSoon(),
       copy: (text) => this.#effects.copy(text),
       report: (text) => this.report(text),
       handOver: (run) => {
@@ -94,17 +89,17 @@ export class Dashboard {
     });
     const texts = tour === null ? null : new Texts(tour, keymap);
     const isOver = source.past !== undefined;
-    const { named = [] } = source;
+    const { named = [], terminals } = source;
     this.#frame = new Frame({ keymap, pane: this.#pane, named, offsetMinutes, isOver, texts });
-    const room = new ProcessRoom(source, this.#scene, this.#pane);
-    this.#screen = new Screen(this.#scene, this.#frame, this.#terminal, (layout) => room.fit(layout));
+    this.#terminalSync = terminals && new TerminalSync(terminals, this.#scene, this.#pane, () => this.#paintSoon());
+    this.#screen = new Screen(this.#scene, this.#frame, this.#terminal, (layout) => this.#terminalSync?.update(layout));
     const parts = { source, keymap, pane: this.#pane, scene: this.#scene, screen: this.#screen };
     this.#effects = new Effects({
       ...parts,
       terminal: this.#terminal,
       report: (text) => this.report(text),
       guarded: (work) => this.#guarded(work),
-      pollSoon: () => this.#pollSoon(),
+      type: (name, text) => this.#terminalSync?.type(name, text) ?? false,
       quit: () => options.onQuit(),
     });
     this.#guide = new Guide(source, keymap, this.#scene, this.#effects);
@@ -154,7 +149,7 @@ export class Dashboard {
     clearInterval(this.#ticks ?? undefined);
     clearTimeout(this.#escape ?? undefined);
     clearTimeout(this.#warmUp ?? undefined);
-    clearTimeout(this.#echo ?? undefined);
+    this.#terminalSync?.close();
     this.#unsubscribe();
   }
 
@@ -179,9 +174,9 @@ export class Dashboard {
     this.#screen.paint();
   }
 
-  #pollSoon(): void {
-    clearTimeout(this.#echo ?? undefined);
-    this.#echo = setTimeout(() => this.#guarded(() => this.#tick()), echoMs);
+  #paintSoon(): void {
+    this.#screen.paneChanged();
+    setImmediate(() => this.#guarded(() => this.#screen.paint()));
   }
 
   #onText(text: string): void {
@@ -208,36 +203,5 @@ export class Dashboard {
         this.#screen.repaint();
       });
     }
-  }
-}
-
-/** Many programs cannot do anything with a smaller terminal. */
-const leastTerminal = { columns: 20, rows: 5 };
-
-/** Gives the terminals of the processes whose lines are shown the size of the room for them. */
-class ProcessRoom {
-  readonly #source: DashboardSource;
-  readonly #scene: Scene;
-  readonly #pane: Pane | null;
-  /** What the terminals were told last: for whom, and how much room there is. */
-  #told = '';
-
-  constructor(source: DashboardSource, scene: Scene, pane: Pane | null) {
-    this.#source = source;
-    this.#scene = scene;
-    this.#pane = pane;
-  }
-
-  fit({ sections }: Layout): void {
-    const rect = sections.find((one) => one.name === 'logs')?.rect;
-    const { resize } = this.#source;
-    if (rect === undefined || resize === undefined || this.#pane === null) return;
-    const columns = Math.max(leastTerminal.columns, this.#pane.textWidth);
-    const rows = Math.max(leastTerminal.rows, rect.height - 1);
-    const { logsOf } = this.#scene.state;
-    const told = JSON.stringify([logsOf, columns, rows, this.#scene.observation.processes.length]);
-    if (told === this.#told) return;
-    this.#told = told;
-    resize(logsOf, { columns, rows });
   }
 }

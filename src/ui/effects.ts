@@ -21,8 +21,8 @@ export interface EffectTools {
   report(text: string): void;
   /** Runs what follows an action, unless the dashboard has been closed meanwhile. */
   guarded(work: () => void): void;
-  /** Has the dashboard look for the answer of a terminal to what was typed. */
-  pollSoon(): void;
+  /** Types into a process. Returns false if the process has no terminal. */
+  type(name: string, text: string): boolean;
   quit(): void;
 }
 
@@ -50,7 +50,7 @@ export class Effects {
         void this.toggleLoad();
         return;
       case 'type':
-        this.#type(effect.into, effect.text);
+        if (!this.#tools.type(effect.into, effect.text)) this.#tools.report(`${effect.into} has no terminal any more`);
         return;
       case 'show-logs':
         pane?.showOnly(effect.of);
@@ -100,12 +100,6 @@ export class Effects {
   /** Copies with OSC 52. Terminals that do not know it, or must not do it, ignore it. */
   copy(text: string): void {
     this.#tools.terminal.write(`\x1b]52;c;${Buffer.from(text).toString('base64')}\x07`);
-  }
-
-  /** Types into a process, and shows soon what its terminal makes of that. */
-  #type(into: string, text: string): void {
-    if (this.#tools.source.type?.(into, text) !== true) this.#tools.report(`${into} has no terminal any more`);
-    this.#tools.pollSoon();
   }
 
   async #open(url: string): Promise<void> {

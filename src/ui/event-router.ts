@@ -119,7 +119,9 @@ export class EventRouter {
     const isForPane = event.action === 'drag' || event.action === 'release' ? wasDragging : isInside;
     if (!isForPane) return false;
     const { scene } = this.#to;
-    if (event.action === 'press') scene.state = { ...scene.state, focus: 'logs' };
+    // The screen of a process does not scroll. The focus brings its log lines back.
+    if (event.action === 'press' || (event.action === 'wheel-up' && scene.processScreen !== null))
+      scene.state = { ...scene.state, focus: 'logs' };
     return pane.mouse({ ...event, row, column });
   }
 }

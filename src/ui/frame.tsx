@@ -17,10 +17,11 @@ import { abilityOf } from './view-model/ability.ts';
 import { headerLine, type KeyBarView, keyBarView, statusLine, titleLine } from './view-model/chrome.ts';
 import { dialogView } from './view-model/dialog.ts';
 import { type Layout, layoutOf, type Rect, type SectionName, type Size } from './view-model/layout.ts';
-import { type Line, span } from './view-model/line.ts';
+import { type Line, printable, span } from './view-model/line.ts';
 import { linksView } from './view-model/links.ts';
 import { membersView } from './view-model/members.ts';
 import { hasCluster } from './view-model/offers.ts';
+import { type ProcessScreen, screenRows } from './view-model/process-screen.ts';
 import { placeOf, stepsOf } from './view-model/steps.ts';
 import { timelineTitle, timelineView } from './view-model/timeline.ts';
 import type { Context, UiState } from './view-model/ui-state.ts';
@@ -33,6 +34,8 @@ export interface FrameInput {
   readonly newest: Observation;
   /** The writes of the gentle load, oldest first. */
   readonly writes: readonly WriteFacts[];
+  /** Drawn in place of the log lines. */
+  readonly processScreen?: ProcessScreen | null;
   readonly state: UiState;
   readonly size: Size;
 }
@@ -85,7 +88,7 @@ export class Frame {
     this.#paneIsStale = true;
   }
 
-  draw({ title, observation, newest, writes, state, size }: FrameInput): Drawn {
+  draw({ title, observation, newest, writes, processScreen = null, state, size }: FrameInput): Drawn {
     const { keymap, pane } = this.#setting;
     const theme = themeOf(state.theme);
     const contents = {
@@ -95,7 +98,7 @@ export class Frame {
     };
     const zoomed = state.zoomed ? state.focus : null;
     const layout = layoutOf(size, state.view, zoomed, contents, state.tour === null ? 0 : panelRows);
-    const place = { observation, newest, writes, state, theme };
+    const place = { observation, newest, writes, processScreen, state, theme };
     const bars = this.#bars(title, place, layout);
     const screen = new Rows(layout);
     screen.put(layout.header, bars.header);
@@ -126,6 +129,7 @@ export class Frame {
       firstProcessRow: members.row,
       helpScrollMax,
       keyBar: bars.hits,
+      inputModes: processScreen?.modes,
     };
     // A screen smaller than the smallest layout shows the upper left part of it. Text beyond the last column would overwrite that column.
     const rows = screen.rows.slice(0, size.height);
@@ -219,8 +223,21 @@ export class Frame {
       case 'links':
         return draw(linksView(observation, body).lines, 'round trip');
       case 'logs':
-        return { rows: this.#logs(rect, place), shown: [] };
+        return { rows: this.#processScreen(rect, place) ?? this.#logs(rect, place), shown: [] };
     }
+  }
+
+  #processScreen({ width, height }: Rect, { processScreen, state, theme }: Place): readonly string[] | null {
+    if (processScreen === null) return null;
+    const { keymap, pane } = this.#setting;
+    const isTyping = state.typing !== null;
+    const [logsKey] = isTyping || pane === null ? [] : keymap.keysOf('logs');
+    const hint = logsKey === undefined ? [] : [span(`${keyText(logsKey)} shows its log`, 'dim')];
+    const title = titleLine(`Screen of ${printable(processScreen.name)}`, hint, width, isTyping);
+    return [
+      ...this.#draw('screen', title, () => <LineText line={title} width={width} />, { width, height: 1 }, theme),
+      ...screenRows(processScreen, { width, height: height - 1 }, isTyping, theme),
+    ];
   }
 
   /** Draws the log pane. React draws only its title, because the rows below change with every line of a flood. */
@@ -266,6 +283,7 @@ interface Place {
   readonly observation: Observation;
   readonly newest: Observation;
   readonly writes: readonly WriteFacts[];
+  readonly processScreen: ProcessScreen | null;
   readonly state: UiState;
   readonly theme: Theme;
 }

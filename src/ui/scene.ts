@@ -5,6 +5,7 @@ import { RecentPast } from './past.ts';
 import type { DashboardSource } from './source.ts';
 import type { Layout, Size } from './view-model/layout.ts';
 import { agreedMoment } from './view-model/moment.ts';
+import { type ProcessScreen, processOnScreen } from './view-model/process-screen.ts';
 import { type Notice, settle, type UiState } from './view-model/ui-state.ts';
 
 /** Figures that change all the time are updated only with every second tick. Events are shown with the next one. */
@@ -15,6 +16,8 @@ const noticeMs = 10_000;
 export class Scene {
   /** True if something that is drawn has changed since the last frame. */
   isStale = true;
+  /** The last snapshot of the watched terminal, if any. */
+  processScreen: ProcessScreen | null = null;
   readonly #source: DashboardSource;
   #state: UiState;
   #observation: Observation;
@@ -87,6 +90,8 @@ export class Scene {
     const newest = this.#observation;
     const { frozen } = this.#state;
     const observation = frozen === null ? newest : agreedMoment(past.observationAt(frozen.atMs));
-    return { title, observation, newest, writes: load?.writes() ?? [], state: this.#state, size };
+    const isShown = processOnScreen(this.#state, newest)?.name === this.processScreen?.name;
+    const processScreen = isShown ? this.processScreen : null;
+    return { title, observation, newest, writes: load?.writes() ?? [], processScreen, state: this.#state, size };
   }
 }

@@ -4,7 +4,7 @@ import { shellWord } from '../base/shell-word.ts';
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
 import type { FaultCommand } from '../faults/table.ts';
 import type { Observation } from '../supervisor/observe/model.ts';
-import type { TerminalSize } from '../supervisor/process/leader.ts';
+import type { Terminals } from '../supervisor/process/terminals.ts';
 import type { Past } from './past.ts';
 
 /**
@@ -53,10 +53,8 @@ export interface DashboardSource {
   readonly load?: DashboardLoad;
   /** Null if the run keeps no history (`--history=false`). */
   readonly history: LogHistory | null;
-  /** Types into the terminal of a process. Returns false if it has none. Missing if nothing runs. */
-  readonly type?: (name: string, text: string) => boolean;
-  /** Tells the terminal of a process, or of all if `name` is null, how much room there is for its output. Missing if nothing runs. */
-  readonly resize?: (name: string | null, size: TerminalSize) => void;
+  /** Missing in a recording. */
+  readonly terminals?: Terminals;
   /** Resolves to what there is to say when the action is done. The error is a sentence for the user. */
   act(action: DashboardAction): Promise<Result<string, string>>;
 }

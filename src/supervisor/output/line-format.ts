@@ -84,6 +84,9 @@ const stringStarts: readonly number[] = [0x90, 0x98, 0x9d, 0x9e, 0x9f];
 const csiRest = /[0-?]*[ -/]*[@-~]?/y;
 const escapeRest = /[ -/]*[0-~]?/y;
 const styling = /^[\d;:]*m$/;
+/** Line editors and spinners use this sequence in place of a return, before or after they erase the line. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences begin with a control character.
+const toFirstColumn = /\x1b\[2K\x1b\[[01]?G|\x1b\[[01]?G\x1b\[[02]?[JK]/g;
 
 /**
  * Returns a line without its end as text for a screen that places it itself. Of the escape sequences only those of style remain. Tabs stay,
@@ -92,7 +95,7 @@ const styling = /^[\d;:]*m$/;
  */
 export function containedText(line: string): string {
   if (line.search(inText.control) < 0) return line;
-  const whole = withoutReturns(line);
+  const whole = withoutReturns(line.replace(toFirstColumn, '\r'));
   return contained(withoutErased(whole.slice(whole.lastIndexOf('\r') + 1)), '', inText);
 }
 

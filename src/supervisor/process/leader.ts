@@ -14,6 +14,23 @@ export interface TerminalViewer {
   ended(): void;
 }
 
+/** What the terminal of a process shows at one moment. */
+export interface ScreenSnapshot {
+  /** From the top. The only escape sequences are SGR, and each row ends in the default style. */
+  readonly rows: readonly string[];
+  /** Row and column count from 0. */
+  readonly cursor: { readonly row: number; readonly column: number; readonly isVisible: boolean };
+  readonly modes: InputModes;
+}
+
+/** The modes with which a program chooses how its input is encoded. */
+export interface InputModes {
+  readonly applicationCursorKeys: boolean;
+  readonly bracketedPaste: boolean;
+}
+
+export type ScreenListener = (snapshot: ScreenSnapshot) => void;
+
 /** The first process of a group, with pipes or on a terminal. */
 export interface GroupLeader {
   readonly stdout: Readable | null;

@@ -11,9 +11,10 @@ import { system } from '../../base/system/system.ts';
 import { isAlive } from './alive.ts';
 import { inShell } from './direct-command.ts';
 import { type Program, underLauncher } from './launcher.ts';
-import type { GroupLeader, TerminalSize, TerminalViewer } from './leader.ts';
+import type { GroupLeader, ScreenListener, TerminalSize, TerminalViewer } from './leader.ts';
 import { LineEnds } from './line-ends.ts';
 import type { ProcessSpec } from './spec.ts';
+import type { TerminalScreen } from './terminal-screen.ts';
 
 /** The size that terminals have while nobody looks at them. */
 export const usualSize: TerminalSize = { columns: 80, rows: 24 };
@@ -26,15 +27,20 @@ const outputBytesMax = 256 * 1024;
  * often whether the process is alive. Only a stall of the whole supervisor for that long can cut the end of the output.
  */
 const pollMs = 50;
+/** Queries for the cursor position, device attributes and modes. If they were replayed, a viewer would respond again. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences begin with a control character.
+const queries = /\x1b\[[?>]?\d*(?:[nc]|\$p)/g;
 
 /** Null until it is needed, because it is native code that a platform may lack. */
 let library: typeof import('@lydell/node-pty') | null = null;
+let emulator: typeof import('./terminal-screen.ts') | null = null;
 
 /** Call this before the first process starts on a terminal. The error says how to get what is missing. */
 export async function loadTerminals(): Promise<Result<null, string>> {
   // The library would load, and crash when it starts the first process.
   if (!system.hasUsualLibc())
     return err('terminals need glibc, and this system has another C library, such as musl: leave out tty');
+  emulator ??= await import('./terminal-screen.ts');
   try {
     library ??= await import('@lydell/node-pty');
     return ok(null);
@@ -50,7 +56,7 @@ export function startOnTerminal(
   env: ProcessSpec['env'],
   { columns: cols, rows }: TerminalSize,
 ): TerminalLeader {
-  if (library === null) throw new Error('terminals have not been loaded');
+  if (library === null || emulator === null) throw new Error('terminals have not been loaded');
   accessSync(cwd);
   const variables = Object.entries(env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]));
   const term = env['TERM'] === undefined || env['TERM'] === 'dumb' ? 'xterm-256color' : env['TERM'];
@@ -65,6 +71,7 @@ export function startOnTerminal(
       // Each character is a byte, so that no chunk ends within a character.
       encoding: 'latin1',
     }),
+    emulator.TerminalScreen,
   );
 }
 
@@ -73,13 +80,18 @@ export class TerminalLeader implements GroupLeader {
   readonly stdout: Readable;
   readonly stderr = null;
   readonly #pty: IPty;
+  readonly #screen: TerminalScreen;
   #hasEnded = false;
   /** The end of its output. Each character is a byte. */
   #shown = '';
   readonly #viewers = new Set<TerminalViewer>();
 
-  constructor(pty: IPty) {
+  constructor(pty: IPty, Screen: typeof TerminalScreen) {
     this.#pty = pty;
+    this.#screen = new Screen({ columns: pty.cols, rows: pty.rows }, (response) => {
+      // A viewer's own terminal responds too.
+      if (this.#viewers.size === 0) this.type(response);
+    });
     this.pid = pty.pid;
     this.stdout = this.#read();
   }
@@ -101,11 +113,17 @@ export class TerminalLeader implements GroupLeader {
   /** Shows the terminal to somebody, until its process ends or the returned function is called. */
   watch(viewer: TerminalViewer): () => void {
     this.#viewers.add(viewer);
-    if (this.#shown !== '') viewer.onOutput(Buffer.from(this.#shown, 'latin1'));
+    if (this.#shown !== '') viewer.onOutput(Buffer.from(this.#shown.replace(queries, ''), 'latin1'));
     return () => this.#viewers.delete(viewer);
   }
 
+  /** Reports the emulated screen, until the process exits or the returned function is called. */
+  watchScreen(listener: ScreenListener): () => void {
+    return this.#hasEnded ? () => {} : this.#screen.watch(listener);
+  }
+
   #show(chunk: string): void {
+    this.#screen.write(chunk);
     const shown = this.#shown + chunk;
     const from = shown.length - shownBytesMax;
     // A sequence that was cut would show as text. Hardly any goes on in the next line.
@@ -115,7 +133,9 @@ export class TerminalLeader implements GroupLeader {
 
   /** Changes the size of the terminal, and tells the process with SIGWINCH if that makes a difference. */
   resize({ columns, rows }: TerminalSize): void {
-    if (!this.#hasEnded && (this.#pty.cols !== columns || this.#pty.rows !== rows)) this.#pty.resize(columns, rows);
+    if (this.#hasEnded || (this.#pty.cols === columns && this.#pty.rows === rows)) return;
+    this.#pty.resize(columns, rows);
+    this.#screen.resize({ columns, rows });
   }
 
   #read(): Readable {
@@ -144,6 +164,7 @@ export class TerminalLeader implements GroupLeader {
     });
     pty.onExit(() => {
       this.#hasEnded = true;
+      this.#screen.close();
       for (const viewer of this.#viewers) viewer.ended();
       if (kept !== null) closeSync(kept);
       clearInterval(timer ?? undefined);

@@ -1,8 +1,8 @@
 /** The terminal of a process, for those who look at it or type into it. It outlives the instances of the process. */
-import type { TerminalSize, TerminalViewer } from './leader.ts';
+import type { ScreenListener, TerminalSize, TerminalViewer } from './leader.ts';
 import { type TerminalLeader, usualSize } from './on-terminal.ts';
 
-type OpenTerminal = Pick<TerminalLeader, 'type' | 'watch' | 'resize'>;
+type OpenTerminal = Pick<TerminalLeader, 'type' | 'watch' | 'watchScreen' | 'resize'>;
 
 export class ProcessTerminal {
   /** Null while the process does not run on a terminal. */
@@ -49,6 +49,11 @@ export class ProcessTerminal {
       this.#viewers.delete(viewer);
       if (this.#viewers.size === 0 && this.#viewerSize !== null) this.resize(this.#size);
     };
+  }
+
+  /** Reports the screen of the running instance, until the returned function is called. Null if it has no terminal. */
+  watchScreen(listener: ScreenListener): (() => void) | null {
+    return this.#open?.watchScreen(listener) ?? null;
   }
 
   /** Changes its size, now and after each start. */

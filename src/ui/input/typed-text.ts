@@ -1,4 +1,5 @@
 /** What a terminal sends to a program for the keys of a user, who types into it through the dashboard. Pure. */
+import type { InputModes } from '../../supervisor/process/leader.ts';
 import type { KeyEvent, PasteEvent } from './event.ts';
 
 /** The keys that send something else than `sequence` returns. */
@@ -42,10 +43,15 @@ const ends: Readonly<Record<string, string | number>> = {
   f12: 24,
 };
 
+const cursorKeys = ['up', 'down', 'right', 'left', 'home', 'end'];
+
 /** Returns the text for a program on a terminal. Empty for keys that no terminal sends. */
-export function typedText(event: KeyEvent | PasteEvent): string {
-  // Each line that is pasted is entered.
-  if (event.type === 'paste') return event.text.replace(/\r?\n/g, '\r');
+export function typedText(event: KeyEvent | PasteEvent, modes?: InputModes): string {
+  if (event.type === 'paste') {
+    const text = event.text.replace(/\r?\n/g, '\r');
+    return modes?.bracketedPaste ? `\x1b[200~${text}\x1b[201~` : text;
+  }
+  if (modes?.applicationCursorKeys && cursorKeys.includes(event.key)) return `\x1bO${ends[event.key]}`;
   return event.text === '' ? sentFor(event.key) : event.text;
 }
 

@@ -2,6 +2,7 @@
 
 import { unreachable } from '../../base/assert.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
+import type { InputModes } from '../../supervisor/process/leader.ts';
 import type { Binding } from '../input/bindings.ts';
 import type { InputEvent, KeyEvent, MouseEvent } from '../input/event.ts';
 import { keyText } from '../input/keymap.ts';
@@ -84,6 +85,8 @@ export interface Context extends DialogContext {
   readonly firstProcessRow: number;
   /** The keys of the key bar with their columns, for clicks. */
   readonly keyBar: readonly { readonly from: number; readonly to: number; readonly key: string }[];
+  /** The modes of the process whose screen is shown. */
+  readonly inputModes?: InputModes | undefined;
 }
 
 export function initialState(theme: ThemeName): UiState {
@@ -132,7 +135,7 @@ export function update(state: UiState, event: InputEvent, around: Context): UiTr
     }
     if (event.type === 'key' && around.keymap.typingBindingOf(event.key) === 'type-end')
       return only({ ...state, typing: null, notice: null });
-    return { state, effects: [{ type: 'type', into: typing, text: typedText(event) }] };
+    return { state, effects: [{ type: 'type', into: typing, text: typedText(event, around.inputModes) }] };
   }
   switch (event.type) {
     case 'key':

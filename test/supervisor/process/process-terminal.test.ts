@@ -10,7 +10,12 @@ let sizes: unknown[];
 beforeEach(() => {
   sizes = [];
   terminal = new ProcessTerminal();
-  terminal.replace({ type: () => {}, watch: () => () => {}, resize: (size) => sizes.push(size) });
+  terminal.replace({
+    type: () => {},
+    watch: () => () => {},
+    watchScreen: () => () => {},
+    resize: (size) => sizes.push(size),
+  });
   terminal.resize(wide);
 });
 
