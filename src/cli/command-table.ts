@@ -12,6 +12,7 @@ export const commands: CommandTable = {
   run: () => import('./commands/run.ts'),
   exec: () => import('./commands/exec.ts'),
   status: () => import('./commands/status.ts'),
+  dashboard: () => import('./commands/dashboard.ts'),
   logs: () => import('./commands/logs.ts'),
   wait: () => import('./commands/wait.ts'),
   fault: () => import('./commands/fault.ts'),

@@ -171,7 +171,8 @@ export async function mayRun(flags: TargetValues): Promise<boolean> {
   return (await anyListens(sourcesHere(flags))) || (await livingOrigins(flags)).length > 0;
 }
 
-async function anyListens(sources: readonly Source[]): Promise<boolean> {
+/** Whether a supervisor has the socket of one of these sources, even if it does not respond. */
+export async function anyListens(sources: readonly Source[]): Promise<boolean> {
   return (await Promise.all(sources.flatMap(socketsOf).map(mayListen))).includes(true);
 }
 

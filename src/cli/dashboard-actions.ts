@@ -1,7 +1,7 @@
 /** Does what the dashboard asks for as the command line would: `run stop web`, `fault kill leader`. */
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
-import { type ControlCommand, controlCommands } from '../supervisor/control/protocol.ts';
+import { type ControlRequest, controlCommands } from '../supervisor/control/protocol.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import type { DashboardAction } from '../ui/source.ts';
 
@@ -20,12 +20,16 @@ export async function actOn(
     const done = await faults.execute(fault);
     return done.ok ? ok(done.value.text) : done;
   }
-  const [verb = '', word = '', ...rest] = words;
-  const command: ControlCommand | undefined = rest.includes('--rolling')
-    ? 'rolling-restart'
-    : controlCommands.find((one) => one === word);
-  if (verb !== 'run' || command === undefined) return err(`there is no command ${words.join(' ')}`);
-  const names = rest.filter((one) => !one.startsWith('--'));
-  const done = await supervisor.execute({ command, names, ...(rest.includes('--tty') && { tty: true }) }, 'user');
+  const request = requestOf(words);
+  const done = request.ok ? await supervisor.execute(request.value, 'user') : request;
   return done.ok ? ok('done') : done;
+}
+
+/** Parses the words of an action that is not a fault, such as `run stop web`. */
+export function requestOf(words: readonly string[]): Result<ControlRequest, string> {
+  const [verb = '', word = '', ...args] = words;
+  const command = args.includes('--rolling') ? 'rolling-restart' : controlCommands.find((name) => name === word);
+  if (verb !== 'run' || command === undefined) return err(`there is no command ${words.join(' ')}`);
+  const names = args.filter((arg) => !arg.startsWith('--'));
+  return ok({ command, names, ...(args.includes('--tty') && { tty: true }) });
 }

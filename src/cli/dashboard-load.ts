@@ -2,16 +2,17 @@
 
 import type { GentleLoad } from '../chaos/load/gentle-load.ts';
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
-import type { Run } from '../run/run.ts';
+import type { ProcessStatus } from '../supervisor/control/protocol.ts';
 import { clustersOf } from '../supervisor/observe/cluster-progress.ts';
-import type { Observer } from '../supervisor/observe/observer.ts';
+import type { Observation } from '../supervisor/observe/model.ts';
 import type { DashboardLoad } from '../ui/source.ts';
 
 interface LoadedRun {
   readonly ended: Promise<unknown>;
-  readonly everybody: Run['everybody'];
-  readonly remote?: Run['remote'];
-  readonly observer: Pick<Observer, 'observation'>;
+  /** The prefix of the keys that may be written. Null if none may. */
+  readonly writePrefix: string | null;
+  observation(): Observation;
+  endpoints(): Promise<readonly Pick<ProcessStatus, 'name' | 'endpoint'>[]>;
 }
 
 export class RunLoad implements DashboardLoad {
@@ -39,9 +40,9 @@ export class RunLoad implements DashboardLoad {
       this.#end();
       return 'The load has ended.';
     }
-    const { prefix = '' } = this.#run.remote ?? {};
+    const prefix = this.#run.writePrefix;
     if (prefix === null) return 'This cluster runs elsewhere: --write-prefix PREFIX allows a load.';
-    const members = this.#members();
+    const members = await this.#members();
     if (members.length === 0) return 'No etcd runs here that could be written to.';
     // The client is loaded when somebody wants it.
     const { GentleLoad, gentleKey, writesPerSecond } = await import('../chaos/load/gentle-load.ts');
@@ -51,8 +52,8 @@ export class RunLoad implements DashboardLoad {
   }
 
   async read(member: string, consistency: 'linearizable' | 'serializable'): Promise<string | null> {
-    const endpoint = this.#run.everybody.find(({ spec }) => spec.name === member)?.spec.endpoint ?? null;
-    if (endpoint === null) return null;
+    const [endpoint] = await this.#endpointsOf([member]);
+    if (endpoint === undefined) return null;
     const { readGentleKey } = await import('../chaos/load/gentle-load.ts');
     return readGentleKey(endpoint, consistency === 'serializable');
   }
@@ -70,13 +71,16 @@ export class RunLoad implements DashboardLoad {
 
   /** Returns how to reach the members of the first cluster. */
   #members() {
-    const [cluster = []] = clustersOf(this.#run.observer.observation().processes);
+    const [cluster = []] = clustersOf(this.#run.observation().processes);
     // At the address of a member that runs elsewhere and does not answer, there may be another etcd.
     const names = cluster
       .filter(({ remote, state }) => remote === undefined || state === 'running')
       .map(({ name }) => name);
-    return this.#run.everybody.flatMap(({ spec }) =>
-      names.includes(spec.name) && spec.endpoint !== null ? [spec.endpoint] : [],
-    );
+    return this.#endpointsOf(names);
+  }
+
+  async #endpointsOf(names: readonly string[]) {
+    const all = await this.#run.endpoints();
+    return all.flatMap(({ name, endpoint }) => (names.includes(name) && endpoint !== null ? [endpoint] : []));
   }
 }

@@ -19,6 +19,11 @@ export interface DashboardSettings {
   readonly isThemeGuessed: boolean;
 }
 
+interface DashboardFlags {
+  readonly tui: boolean | null;
+  readonly color: ColourChoice;
+}
+
 /** Returns the user's own configuration file, which applies to all runs. Null if there is none. */
 function userFile(): string | null {
   let folder = process.env['XDG_CONFIG_HOME'] ?? '';
@@ -35,9 +40,17 @@ function userFile(): string | null {
  * Returns the settings of the dashboard. The run's file wins over the user's own. Null means lines instead of a dashboard, which `--tui`
  * overrides. The error is for the user and contains the name of the file.
  */
+export function dashboardSettings(
+  ofRun: DashboardConfig,
+  flags: DashboardFlags & { readonly tui: true },
+): Promise<Result<DashboardSettings, string>>;
+export function dashboardSettings(
+  ofRun: DashboardConfig,
+  flags: DashboardFlags,
+): Promise<Result<DashboardSettings | null, string>>;
 export async function dashboardSettings(
   ofRun: DashboardConfig,
-  { tui, color }: { readonly tui: boolean | null; readonly color: ColourChoice },
+  { tui, color }: DashboardFlags,
 ): Promise<Result<DashboardSettings | null, string>> {
   const own = await readOwn();
   if (!own.ok) return own;

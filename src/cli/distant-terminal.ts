@@ -2,6 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { StringDecoder } from 'node:string_decoder';
 import { openTerminal } from '../supervisor/control/client.ts';
+import { inputChunks } from '../supervisor/control/protocol.ts';
 import { complain } from './complain.ts';
 import type { ControlTarget } from './control-target.ts';
 import { exitCode } from './exit-codes.ts';
@@ -9,8 +10,6 @@ import { PrivateModes } from './private-modes.ts';
 
 /** Ctrl-], as in the dashboard and in telnet. */
 const leaveKey = '\x1d';
-/** A paste is sent in pieces of at most 8192 characters, because the length of a message is limited. */
-const pieces = /[\s\S]{1,8192}/gu;
 
 /** Resolves to the exit code when somebody has pressed Ctrl-], which does not end the process, or when it has ended. */
 export async function connectTerminal({ address }: ControlTarget, name: string): Promise<number> {
@@ -28,7 +27,7 @@ export async function connectTerminal({ address }: ControlTarget, name: string):
     const typed = decoder.write(chunk);
     const end = typed.indexOf(leaveKey);
     const text = end < 0 ? typed : typed.slice(0, end);
-    for (const [piece] of text.matchAll(pieces)) terminal.send({ text: piece });
+    for (const chunk of inputChunks(text)) terminal.send({ text: chunk });
     if (end < 0) return;
     hasLeft = true;
     terminal.close();

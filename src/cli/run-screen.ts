@@ -106,7 +106,12 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
       const named = wordsNaming(run.source);
       const logs = history === null ? null : commandText({ words: ['logs'] }, named);
       if (tour === null) closing = closingOutputOf(run, logs);
-      load = new RunLoad(run);
+      load = new RunLoad({
+        ended: run.ended,
+        writePrefix: run.dashboardSetup.writePrefix,
+        observation: () => observer.observation(),
+        endpoints: async () => run.everybody.map(({ spec }) => spec),
+      });
       dashboard = ui.openDashboard({
         source: {
           title: tour === null ? titleOf(run) : 'tour',

@@ -13,7 +13,13 @@ import type { Groups } from '../supervisor/config/settings.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { Handler } from '../supervisor/control/connection.ts';
 import { controlFolder, type Source, socketPath, sourceText } from '../supervisor/control/path.ts';
-import type { ControlReply, ControlRequest, FaultRequest, RunStatus } from '../supervisor/control/protocol.ts';
+import type {
+  ControlReply,
+  ControlRequest,
+  DashboardSetup,
+  FaultRequest,
+  RunStatus,
+} from '../supervisor/control/protocol.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { readOrMakeToken, renewToken, tokenFileOf } from '../supervisor/control/token.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
@@ -21,6 +27,7 @@ import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
 import type { LogMux } from '../supervisor/output/log-mux.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import { terminalsOf } from '../supervisor/process/terminals.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { ControlSocket } from './control-socket.ts';
 import { checkHasProcesses, needsProcess } from './in-process.ts';
@@ -36,6 +43,7 @@ export interface ControlledRun {
   readonly observer: Observer;
   readonly faults: FaultController;
   readonly requests: Activity;
+  readonly dashboardSetup: DashboardSetup;
   readonly groups: Groups;
   /** The folder of the logs, or null if none is kept. */
   readonly history: string | null;
@@ -132,6 +140,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   return {
     answer: async (request) => {
       if (request.command === 'terminal') return replyTo(checkTerminal(request.name));
+      if (request.command === 'dashboard') return { ok: true, status: status(), dashboard: run.dashboardSetup };
       if (request.command === 'events' || request.command === 'lines') return { ok: true, status: status() };
       if (request.command === 'observation') {
         // The Raft messages are left out, because there can be many, and they are useful only as they come.
@@ -153,6 +162,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       }
       return request.command === 'status' ? control(request) : requests.track(() => control(request));
     },
+    dashboard: { observer, terminals: terminalsOf(supervisor) },
     follow: (sinceMs, listener) => {
       const past = sinceMs === null ? [] : observer.observation().events.filter((event) => event.atMs >= sinceMs);
       for (const event of past) listener(event);

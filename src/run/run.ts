@@ -15,7 +15,7 @@ import type { FaultController } from '../faults/controller.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
 import type { Groups } from '../supervisor/config/settings.ts';
 import type { Source } from '../supervisor/control/path.ts';
-import type { ControlRequest } from '../supervisor/control/protocol.ts';
+import type { ControlRequest, DashboardSetup } from '../supervisor/control/protocol.ts';
 import { filledIn } from '../supervisor/env-file/template.ts';
 import { eventText } from '../supervisor/observe/event-text.ts';
 import { Observer } from '../supervisor/observe/observer.ts';
@@ -224,6 +224,11 @@ export class Run {
 
   get groups(): Groups {
     return this.#files.groups;
+  }
+
+  get dashboardSetup(): DashboardSetup {
+    const writePrefix = this.remote === null ? '' : this.remote.prefix;
+    return { source: this.source, config: this.#plan.config.dashboard, writePrefix };
   }
 
   /** True if other programs can reach the run. */

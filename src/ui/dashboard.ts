@@ -89,8 +89,8 @@ export class Dashboard {
     });
     const texts = tour === null ? null : new Texts(tour, keymap);
     const isOver = source.past !== undefined;
-    const { named = [], terminals } = source;
-    this.#frame = new Frame({ keymap, pane: this.#pane, named, offsetMinutes, isOver, texts });
+    const { named = [], isJoined = false, terminals } = source;
+    this.#frame = new Frame({ keymap, pane: this.#pane, named, offsetMinutes, isOver, isJoined, texts });
     this.#terminalSync = terminals && new TerminalSync(terminals, this.#scene, this.#pane, () => this.#paintSoon());
     this.#screen = new Screen(this.#scene, this.#frame, this.#terminal, (layout) => this.#terminalSync?.update(layout));
     const parts = { source, keymap, pane: this.#pane, scene: this.#scene, screen: this.#screen };

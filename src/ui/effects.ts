@@ -43,7 +43,7 @@ export class Effects {
         this.copy(effect.text);
         return;
       case 'quit':
-        this.#tools.report('stopping everything; once more kills what is left');
+        if (!this.#tools.source.isJoined) this.#tools.report('stopping everything; once more kills what is left');
         this.#tools.quit();
         return;
       case 'load':

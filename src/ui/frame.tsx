@@ -51,6 +51,8 @@ export interface FrameSetting {
   readonly offsetMinutes: number;
   /** True if the run is a recording. */
   readonly isOver: boolean;
+  /** True if another process supervises the run. */
+  readonly isJoined?: boolean;
   /** The words of the tour, if there is one. */
   readonly texts: Texts | null;
 }
@@ -122,6 +124,7 @@ export class Frame {
       observation,
       newest,
       isOver: this.#setting.isOver,
+      isJoined: this.#setting.isJoined ?? false,
       named: this.#setting.named,
       layout,
       keymap,

@@ -43,6 +43,8 @@ export interface DashboardSource {
   readonly title: string;
   /** The words that commands need to mean this run, such as `-f Procfile.dev`. Missing if they mean it anyway. */
   readonly named?: readonly string[];
+  /** True if another process supervises the run, so that quitting stops nothing. */
+  readonly isJoined?: boolean;
   /** Returns the newest observation. If nothing has changed, it is mostly the same object as before. */
   observation(): Observation;
   /** Calls `listener` after each change, at most a few times a second, until the returned function is called. */

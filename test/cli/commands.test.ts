@@ -43,6 +43,7 @@ const effective: Readonly<Record<string, string>> = {
   events: `${target} ${json} since`,
   logs: `${lines} follow`,
   attach: lines,
+  dashboard: `${target} color`,
   wait: `${target} ${json} for deadline`,
   'fault list': `${target} ${json} for`,
   'chaos run': `${json} ${remote} seed repeat until-fail fail-fast etcd etcd-version members procfile formation report junit color`,

@@ -1,20 +1,18 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { RunLoad } from '../../src/cli/dashboard-load.ts';
 import { plainEndpoint } from '../../src/etcd/member-endpoint.ts';
-import type { Supervisor } from '../../src/supervisor/supervisor.ts';
 import { answerWith, grpcServer } from '../support/grpc-answers.ts';
 import { calm } from '../ui/observations.ts';
 
 it('ends with the run, even if the dashboard stays open', async () => {
   const server = await grpcServer((stream) => answerWith(stream, '/etcdserverpb.KV/Put', {}));
   onTestFinished(() => server.close());
-  const processes = [{ spec: { name: 'etcd1', endpoint: plainEndpoint(server.url) } }];
+  const processes = [{ name: 'etcd1', endpoint: plainEndpoint(server.url) }];
   let end = () => {};
   const ended = new Promise<void>((resolve) => {
     end = resolve;
   });
-  const supervisor = { processes } as unknown as Supervisor; // only what is read
-  const load = new RunLoad({ everybody: supervisor.processes, observer: { observation: () => calm }, ended });
+  const load = new RunLoad({ endpoints: async () => processes, writePrefix: '', observation: () => calm, ended });
   onTestFinished(() => load.close());
   await load.toggle();
   expect(load.isOn).toBe(true);

@@ -7,12 +7,13 @@ import { chronicleOf } from '../../chaos/evidence/chronicle.ts';
 import type { RecordedRun } from '../../chaos/recording/read.ts';
 import { Replay } from '../../chaos/recording/replay.ts';
 import { timelineOf } from '../../supervisor/observe/leader-timeline.ts';
+import type { DashboardSource } from '../../ui/source.ts';
 import { defineCommand } from '../command.ts';
 import { complain, failed, misused } from '../complain.ts';
 import { type DashboardSettings, dashboardSettings } from '../dashboard-settings.ts';
-import { exitCode, signalCode } from '../exit-codes.ts';
 import { type OutputValues, printResult } from '../output.ts';
 import { outputFlags, projectFlags, screenFlags } from '../shared-flags.ts';
+import { showDashboard } from '../show-dashboard.ts';
 import { wantsDashboard } from '../terminal-use.ts';
 import { leaderTable } from './timeline.ts';
 
@@ -49,30 +50,15 @@ function printStory(recorded: RecordedRun, run: Replay, flags: OutputValues): nu
 }
 
 /** Resolves to the exit code when the user has quit, or a signal has. */
-async function show(run: Replay, title: string, { keymap, theme, isThemeGuessed }: DashboardSettings): Promise<number> {
-  const { openDashboard } = await (await import('../load-dashboard.ts')).loadDashboard();
+function show(run: Replay, title: string, settings: DashboardSettings): Promise<number> {
   const whole = run.observationAt(run.toMs);
-  return new Promise((resolve, reject) => {
-    const end = (code: number) => {
-      dashboard.close();
-      resolve(code);
-    };
-    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => end(signalCode(signal)));
-    const dashboard = openDashboard({
-      source: {
-        title,
-        observation: () => whole,
-        subscribe: () => () => {},
-        past: { observationAt: (atMs) => run.observationAt(run.clockOf(atMs)) },
-        history: null,
-        act: async () => err('this is a recording: nothing can be done to it'),
-      },
-      ...{ keymap, theme, isThemeGuessed, input: process.stdin, output: process.stdout, environment: process.env },
-      offsetMinutes: -new Date().getTimezoneOffset(),
-      tour: null,
-      onQuit: () => end(exitCode.ok),
-      onTerminalTaken: () => {},
-      onFailed: reject,
-    });
-  });
+  const source: DashboardSource = {
+    title,
+    observation: () => whole,
+    subscribe: () => () => {},
+    past: { observationAt: (atMs) => run.observationAt(run.clockOf(atMs)) },
+    history: null,
+    act: async () => err('this is a recording: nothing can be done to it'),
+  };
+  return showDashboard(source, settings);
 }

@@ -1,12 +1,14 @@
 /** `clusterctl start` runs the Procfile or a generated cluster in this terminal, with the dashboard or with lines. */
 
 import { ok, type Result } from '../../base/result.ts';
+import { sourceOf } from '../../run/options.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { defineCommand } from '../command.ts';
 import { misused } from '../complain.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
 import { detachedTask, startDetached } from '../detached-start.ts';
 import { durationFlag, switchFlag, type Values } from '../flags.ts';
+import { offerToJoin } from '../join-offer.ts';
 import { remoteFlagProblem, remoteFlags } from '../remote-flags.ts';
 import { runHere } from '../run-here.ts';
 import { runOptions } from '../run-options.ts';
@@ -60,7 +62,7 @@ export const command = defineCommand({
     detach
       ? { form: 'start --detach', flags: ['tui', 'color', 'timestamps', 'prefix'] }
       : { form: 'start without --detach', flags: ['deadline'] },
-  run({ words, flags, from, settings }) {
+  async run({ words, flags, from, settings }) {
     const { members, tls, snapshot, fresh, etcd } = flags;
     const ofMembers = {
       'etcd-flags': flags['etcd-flags'],
@@ -76,6 +78,11 @@ export const command = defineCommand({
     const task = detachedTask(flags.deadline);
     if (flags.detach && task === null) return startDetached(flags, from);
     const options = runOptions(flags, words);
+    const isSameRun = flags.endpoints === null && (words.length > 0 || !choosesEntries);
+    if (task === null && isSameRun && wantsDashboard(flags)) {
+      const code = await offerToJoin(sourceOf(options), words, flags.color);
+      if (code !== null) return code;
+    }
     const folders = [...new Set([from, process.cwd()])];
     // Nobody reads the output of a detached run.
     return runHere({

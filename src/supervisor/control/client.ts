@@ -157,7 +157,7 @@ export function supervisorGone(address: ControlAddress): Promise<void> {
  * knows the token. If the sender does not know the token, `onMessage` gets one refusal, and the connection is closed. `send` sends another line
  * after the request.
  */
-function converse(
+export function converse(
   address: ControlAddress,
   request: AnyRequest,
   onMessage: (line: string) => void,
@@ -209,7 +209,7 @@ function onLines(socket: Socket, onMessage: (line: string) => void): void {
 }
 
 /** Returns null if the text is not JSON. */
-function parseLine<T>(text: string): T | null {
+export function parseLine<T>(text: string): T | null {
   // The supervisor belongs to this user and is this program, perhaps of another version, so its lines keep to the protocol.
   return tryOr(() => JSON.parse(text) as T, null);
 }

@@ -1,13 +1,17 @@
 /** One connection to the remote control of a supervisor. Its requests are answered one after the other. */
 import type { Socket } from 'node:net';
+import type { Result } from '../../base/result.ts';
 import type { RunEvent } from '../observe/model.ts';
 import type { TerminalViewer } from '../process/leader.ts';
+import { type DashboardBackend, DashboardStream } from './dashboard-stream.ts';
 import { newNonce, nonceOf, ProvenLines } from './proof.ts';
 import {
   type AnyRequest,
   type ControlReply,
+  type DashboardUpdate,
   type EventLine,
   isHello,
+  parseDashboardInput,
   parseRequest,
   parseTerminalInput,
   requestBytesMax,
@@ -43,6 +47,8 @@ export interface Handler {
   lines(names: readonly string[], onMessage: (records: Buffer) => void): () => void;
   /** Connects `viewer` to the terminal of a process. Returns null if it has none any more. */
   terminal(name: string, viewer: TerminalViewer): RemoteTerminal | null;
+  /** Absent if `answer` refuses `dashboard` requests. */
+  readonly dashboard?: DashboardBackend;
 }
 
 export class ControlConnection {
@@ -55,8 +61,9 @@ export class ControlConnection {
   #admitted = false;
   #firstRequestTimer: NodeJS.Timeout | null = null;
   #proven: ProvenLines | null = null;
-  /** Set once the client has asked for one. Everything it sends after that is for the terminal. */
-  #terminal: RemoteTerminal | null = null;
+  /** Set after a `terminal` or `dashboard` request. All further lines are input for that stream. */
+  #onInput: ((line: string) => void) | null = null;
+  #dashboard: DashboardStream | null = null;
   #pending = '';
   #answering: Promise<void> | null = null;
   #over = false;
@@ -76,7 +83,7 @@ export class ControlConnection {
     socket.once('end', () => {
       this.#hasLeft = true;
       if (this.#answering !== null) return; // the connection ends after that
-      if (this.#over || this.#terminal !== null) socket.end();
+      if (this.#over || this.#onInput !== null) socket.end();
       else this.#take('');
     });
     socket.once('close', () => clearTimeout(this.#firstRequestTimer ?? undefined));
@@ -91,6 +98,7 @@ export class ControlConnection {
   async finish(): Promise<void> {
     this.#over = true;
     await this.#answering;
+    this.#dashboard?.end();
     this.#socket.end();
   }
 
@@ -142,10 +150,8 @@ export class ControlConnection {
     }
     this.#admitted = true;
     clearTimeout(this.#firstRequestTimer ?? undefined);
-    if (this.#terminal !== null) {
-      const input = parseTerminalInput(text);
-      if (input.ok) this.#terminal.take(input.value);
-      else this.#send({ ok: false, error: input.error });
+    if (this.#onInput !== null) {
+      this.#onInput(text);
       return;
     }
     const request = parseRequest(text);
@@ -154,7 +160,7 @@ export class ControlConnection {
       : { ok: false, error: request.error };
     this.#send(reply);
     if (request.ok && reply.ok) this.#follow(request.value);
-    if (this.#hasLeft && (this.#over || this.#terminal !== null)) this.#socket.end();
+    if (this.#hasLeft && (this.#over || this.#onInput !== null)) this.#socket.end();
   }
 
   #greet(token: string, hello: string): void {
@@ -191,7 +197,7 @@ export class ControlConnection {
     this.#socket.resume();
   }
 
-  #send(message: ControlReply | EventLine | TerminalOutput): void {
+  #send(message: ControlReply | EventLine | TerminalOutput | DashboardUpdate): void {
     this.#sendLine(JSON.stringify(message));
   }
 
@@ -201,6 +207,7 @@ export class ControlConnection {
 
   #follow(request: AnyRequest): void {
     if (request.command === 'terminal') this.#connectTerminal(request);
+    if (request.command === 'dashboard' && this.#handler.dashboard) this.#connectDashboard(this.#handler.dashboard);
     const { command } = request;
     if (command !== 'events' && command !== 'lines') return;
     this.#ignoreRest();
@@ -240,9 +247,31 @@ export class ControlConnection {
       socket.end();
       return;
     }
-    this.#terminal = terminal;
     terminal.take({ columns, rows });
-    if (socket.destroyed) terminal.close();
-    else socket.once('close', () => terminal.close());
+    this.#routeInput(parseTerminalInput, terminal);
+  }
+
+  #connectDashboard(backend: DashboardBackend): void {
+    const stream = new DashboardStream(backend, {
+      send: (update) => this.#send(update),
+      isFull: () => this.#socket.writableNeedDrain,
+    });
+    this.#dashboard = stream;
+    this.#socket.on('drain', () => stream.flush());
+    this.#routeInput(parseDashboardInput, stream);
+  }
+
+  /** Passes all further lines to `stream`, and closes it with the connection. */
+  #routeInput<Input>(
+    parse: (line: string) => Result<Input, string>,
+    stream: { take(input: Input): void; close(): void },
+  ): void {
+    this.#onInput = (line) => {
+      const input = parse(line);
+      if (input.ok) stream.take(input.value);
+      else this.#send({ ok: false, error: input.error });
+    };
+    if (this.#socket.destroyed) stream.close();
+    else this.#socket.once('close', () => stream.close());
   }
 }

@@ -19,10 +19,13 @@ import {
 } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
+import type { DashboardConfig } from '../config/settings.ts';
 import { instancesMax } from '../formation.ts';
+import type { ObservationDelta } from '../observe/delta.ts';
 import type { FaultFacts, Observation, RunEvent } from '../observe/model.ts';
-import type { TerminalSize } from '../process/leader.ts';
+import type { ScreenSnapshot, TerminalSize } from '../process/leader.ts';
 import type { Exit } from '../process/machine.ts';
+import type { Source } from './path.ts';
 
 export const controlCommands = [
   'status',
@@ -96,6 +99,31 @@ export interface TerminalOutput {
 /** What somebody types, in which a return is the Enter key, or the size that their terminal has now. */
 export type TerminalInput = { readonly text: string } | TerminalSize;
 
+/** After the reply, the supervisor sends `DashboardUpdate` and the client `DashboardInput`, until either closes. */
+interface DashboardRequest {
+  readonly command: 'dashboard';
+}
+
+/** What a dashboard needs to know once. */
+export interface DashboardSetup {
+  readonly source: Source;
+  readonly config: DashboardConfig;
+  /** The prefix of the keys that a load may write. Null if it may write none. */
+  readonly writePrefix: string | null;
+}
+
+export type DashboardUpdate =
+  | { readonly delta: ObservationDelta }
+  | { readonly name: string; readonly screen: ScreenSnapshot }
+  | { readonly ended: true };
+
+export type DashboardInput =
+  | { readonly type: 'input'; readonly name: string; readonly text: string }
+  /** A null `name` resizes all terminals. */
+  | ({ readonly type: 'resize'; readonly name: string | null } & TerminalSize)
+  /** Chooses the process whose screen is sent, or none. */
+  | { readonly type: 'watch'; readonly name: string | null };
+
 /** Lets a process that calls `etcd` find another one from its next start on. */
 export interface EtcdRequest {
   readonly command: 'choose-etcd';
@@ -131,6 +159,7 @@ export type AnyRequest =
   | ObserveRequest
   | FaultRequest
   | TerminalRequest
+  | DashboardRequest
   | EtcdRequest
   | EndpointsRequest;
 
@@ -139,12 +168,13 @@ export interface EventLine {
 }
 
 export type ControlReply =
-  /** `observation`, `fault` and `endpoints` are set if they were asked for. */
+  /** `observation`, `fault`, `dashboard` and `endpoints` are set if they were asked for. */
   | {
       readonly ok: true;
       readonly status: RunStatus;
       readonly observation?: Observation;
       readonly fault?: FaultReply;
+      readonly dashboard?: DashboardSetup;
       readonly endpoints?: readonly string[];
       /** The names of the request, with the process in place of each `leader` or `infra1`. */
       readonly names?: readonly string[];
@@ -209,8 +239,9 @@ export const requestBytesMax = 64 * 1024;
 
 const texts = anyListOf(anyText);
 const timeout = numberFrom(0, 24 * 60 * 60 * 1000);
-/** A larger terminal does not exist. */
-const cells = integerFrom(1, 1_000);
+/** Maximum number of columns or rows of a terminal. */
+export const terminalCellsMax = 1_000;
+const cells = integerFrom(1, terminalCellsMax);
 const size = { columns: cells, rows: cells };
 
 /** Parses one line. The error goes back to the sender. Its texts are part of the protocol. */
@@ -222,6 +253,7 @@ export function parseRequest(line: string): Result<AnyRequest, string> {
     case undefined:
       return err('a request has a command');
     case 'observation':
+    case 'dashboard':
       return ok({ command });
     case 'events':
       return ok({ command, sinceMs: typeof sinceMs === 'number' ? sinceMs : null });
@@ -293,6 +325,23 @@ export function parseTerminalInput(line: string): Result<TerminalInput, string> 
   if (typeof input?.['text'] === 'string') return ok({ text: input['text'] });
   const resized = atLeast(size)(input, 'size');
   return resized.ok ? resized : err('a terminal takes {"text":"…"} or {"columns":80,"rows":24}');
+}
+
+/** Parses a line that follows a `dashboard` request. The error goes back to the sender. */
+export function parseDashboardInput(line: string): Result<DashboardInput, string> {
+  const input = parseObject(line) ?? {};
+  const { type, name, text } = input;
+  if (name !== null && typeof name !== 'string') return err('name must be a string or null');
+  if (type === 'watch') return ok({ type, name });
+  if (type === 'input' && name !== null && typeof text === 'string') return ok({ type, name, text });
+  if (type !== 'resize') return err('expected the type watch, resize, or input with a name and a text');
+  const resized = atLeast(size)(input, type);
+  return resized.ok ? ok({ type, name, ...resized.value }) : resized;
+}
+
+/** Splits typed or pasted text so that no message exceeds `requestBytesMax`. */
+export function inputChunks(text: string): readonly string[] {
+  return text.match(/[\s\S]{1,8192}/gu) ?? [];
 }
 
 /** The error for a client over TCP that does not know the token. */

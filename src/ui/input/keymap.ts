@@ -37,6 +37,8 @@ export interface Keymap {
   tourBindingOf(key: string): TourBinding | null;
   /** Returns the keys of a binding. The first one is the one to show. */
   keysOf(binding: AnyBinding): readonly string[];
+  /** Returns the texts of a binding for the key bar and the help. */
+  describe(binding: AnyBinding): { readonly label: string; readonly help: string };
 }
 
 type Keys = Map<AnyBinding, readonly string[]>;
@@ -63,7 +65,14 @@ export function keymapOf(...files: readonly KeySettings[]): Result<Keymap, reado
     typingBindingOf: lookUp(namesOf(typingBindings), keys),
     tourBindingOf: lookUp(namesOf(tourBindings), keys),
     keysOf: (binding) => keys.get(binding) ?? [],
+    describe: (binding) => allBindings[binding],
   });
+}
+
+/** Returns the keymap for a dashboard that has joined the run of another process. */
+export function withLeaveKey(keymap: Keymap): Keymap {
+  const leave = { label: 'leave', help: 'Leave the dashboard; the run continues' };
+  return { ...keymap, describe: (binding) => (binding === 'quit' ? leave : keymap.describe(binding)) };
 }
 
 /** Returns all problems that a single file has by itself. */

@@ -5,7 +5,6 @@ import { elapsedText } from '../../supervisor/observe/format.ts';
 import { isEtcd, isMember, type Observation, type ProcessFacts } from '../../supervisor/observe/model.ts';
 import {
   type AnyBinding,
-  allBindings,
   type Binding,
   dialogBindings,
   type LogBinding,
@@ -248,7 +247,7 @@ interface KeyCell {
   readonly key: string;
 }
 
-function keyCell(keymap: Keymap, binding: AnyBinding, label = allBindings[binding].label): KeyCell | null {
+function keyCell(keymap: Keymap, binding: AnyBinding, label = keymap.describe(binding).label): KeyCell | null {
   const [key] = keymap.keysOf(binding);
   return key === undefined ? null : { spans: cellSpans(keyText(key), label), key };
 }
@@ -265,7 +264,7 @@ function cellsWidth(cells: readonly KeyCell[]): number {
 export function helpLines(keymap: Keymap, hasLogs: boolean, observation: Observation): readonly Line[] {
   const row = (name: AnyBinding): Line => {
     const keys = keymap.keysOf(name).map(keyText).join(' ');
-    return [span(padTo(keys === '' ? '-' : keys, helpKeysWidth), 'accent'), span(allBindings[name].help)];
+    return [span(padTo(keys === '' ? '-' : keys, helpKeysWidth), 'accent'), span(keymap.describe(name).help)];
   };
   const part = (title: string, names: readonly AnyBinding[]): readonly Line[] => [
     [span(title, 'title')],

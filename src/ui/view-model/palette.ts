@@ -2,7 +2,7 @@
 
 import { parseFault } from '../../faults/parse.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
-import { type Binding, screenBindings } from '../input/bindings.ts';
+import type { Binding } from '../input/bindings.ts';
 import { type Keymap, keyText } from '../input/keymap.ts';
 import { commandText } from '../source.ts';
 import { allChoices, type Choice } from './actions.ts';
@@ -42,7 +42,7 @@ export function paletteItems(query: string, observation: Observation, keymap: Ke
     .map((binding): PaletteItem => {
       return {
         type: 'binding',
-        label: screenBindings[binding].help,
+        label: keymap.describe(binding).help,
         hint: keymap.keysOf(binding).map(keyText).join(' '),
         binding,
       };

@@ -77,6 +77,8 @@ export interface Context extends DialogContext {
   readonly newest: Observation;
   /** True if there is no present, only a recording. */
   readonly isOver: boolean;
+  /** True if quitting stops nothing, because another process supervises the run. */
+  readonly isJoined?: boolean;
   /** The words that commands need to mean the run. */
   readonly named: readonly string[];
   readonly layout: Layout;
@@ -198,7 +200,7 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
   switch (binding) {
     case 'quit':
       // While everything is being stopped, the key ends what is left. A replay has no processes to stop.
-      return !around.isOver && around.newest.processes.some(isAlive)
+      return !around.isOver && !around.isJoined && around.newest.processes.some(isAlive)
         ? only({ ...state, dialog: { type: 'quit' } })
         : { state, effects: [{ type: 'quit' }] };
     case 'suspend':

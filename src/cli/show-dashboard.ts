@@ -1,0 +1,39 @@
+/** Shows the dashboard in a process that supervises nothing: for a recording, or for the run of another process. */
+import type { Dashboard } from '../ui/dashboard.ts';
+import type { DashboardSource } from '../ui/source.ts';
+import type { DashboardSettings } from './dashboard-settings.ts';
+import { exitCode, signalCode } from './exit-codes.ts';
+
+/**
+ * Resolves to the exit code when the user has quit, a signal has arrived, or `onOpen` has called `close`. Rejects if
+ * the dashboard fails.
+ */
+export async function showDashboard(
+  source: DashboardSource,
+  settings: DashboardSettings,
+  onOpen?: (dashboard: Pick<Dashboard, 'report' | 'lent'>, close: (code: number) => void) => void,
+): Promise<number> {
+  const { openDashboard } = await (await import('./load-dashboard.ts')).loadDashboard();
+  return new Promise((resolve, reject) => {
+    const close = (code: number) => {
+      dashboard.close();
+      resolve(code);
+    };
+    for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => close(signalCode(signal)));
+    // Ctrl-C in a pager is meant for the pager.
+    process.on('SIGINT', () => dashboard.lent === null && close(signalCode('SIGINT')));
+    const dashboard = openDashboard({
+      ...settings,
+      source,
+      input: process.stdin,
+      output: process.stdout,
+      environment: process.env,
+      offsetMinutes: -new Date().getTimezoneOffset(),
+      tour: null,
+      onQuit: () => close(exitCode.ok),
+      onTerminalTaken: () => {},
+      onFailed: reject,
+    });
+    onOpen?.(dashboard, close);
+  });
+}

@@ -1,0 +1,138 @@
+/** `clusterctl dashboard` and a second `start`, on a run that another process supervises. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
+import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
+
+const bin = fileURLToPath(new URL('../../../bin/clusterctl', import.meta.url));
+const worker = 'worker: echo started | tee -a starts; exec sleep 600\n';
+const terminals: DashboardTerminal[] = [];
+let cwd: string;
+
+beforeEach(() => {
+  cwd = mkdtempSync(join(tmpdir(), 'clusterctl-join-'));
+  mkdirSync(join(cwd, 'run'), { mode: 0o700 });
+});
+afterEach(async () => {
+  for (const terminal of terminals) terminal.kill('SIGTERM');
+  await Promise.all(terminals.splice(0).map(({ ended }) => ended));
+  await clusterctl('stop');
+  rmSync(cwd, { recursive: true, force: true });
+});
+
+function clusterctl(...args: string[]) {
+  return execa(bin, args, { cwd, env: environmentIn(cwd), extendEnv: false, reject: false });
+}
+
+function onTerminal(...args: string[]): DashboardTerminal {
+  const terminal = new DashboardTerminal({ file: bin, args, cwd, env: environmentIn(cwd), columns: 100, rows: 30 });
+  terminals.push(terminal);
+  return terminal;
+}
+
+async function startDetached(procfile: string, config = '{}', ...args: string[]): Promise<void> {
+  writeFileSync(join(cwd, 'Procfile'), procfile);
+  writeFileSync(join(cwd, 'clusterctl.yaml'), config);
+  expect(await clusterctl('start', '--detach', ...args)).toMatchObject({ exitCode: 0 });
+}
+
+async function status(): Promise<RunStatus> {
+  return JSON.parse((await clusterctl('status', '--json')).stdout);
+}
+
+describe('clusterctl dashboard', () => {
+  it('shows logs, timeline, faults and load in two terminals, and leaving stops nothing', async () => {
+    await startDetached('etcd: etcd\n', 'keys: { kill-leader: X }', '-m', 'etcd=3');
+    const [first, second] = [onTerminal('dashboard'), onTerminal('dashboard')];
+    for (const terminal of [first, second])
+      await terminal.shows(/3\/3 up {2}★[\s\S]*leads in term[\s\S]*Logs .* \d\d+ lines/);
+    first.type('X');
+    await second.shows(/1 fault[\s\S]*down, SIGKILL[\s\S]*silent, \S+ yes/);
+    second.type('w');
+    await second.shows(/Writing clusterctl\/load/);
+    await expect
+      .poll(async () => (await clusterctl('etcdctl', 'get', 'clusterctl/load')).stdout, { timeout: 20_000 })
+      .not.toBe('');
+    first.type('\x03');
+    expect(await first.ended).toBe(0);
+    expect(first.bytes).toContain('the run continues; clusterctl stop ends it');
+    expect((await status()).faults).toHaveLength(1);
+    second.type('H');
+    await second.shows(/3\/3 up/);
+    await clusterctl('stop');
+    expect(await second.ended).toBe(0);
+    expect(second.bytes).toContain('the run has ended');
+  });
+
+  it('shows the screen of a process, types into it and resizes it, also after a restart', async () => {
+    await startDetached(`console: PS1='ready> ' sh -i\n`, 'defaults: { tty: true }', '--grace', '100ms');
+    const terminal = onTerminal('dashboard');
+    await terminal.shows(/console +ready>/);
+    terminal.type('astty size\r');
+    await terminal.shows(/^23 100$/m);
+    terminal.resize(80, 24);
+    await terminal.shows(/^━━ Screen of console ━{59}$/m);
+    terminal.type('stty size\r');
+    await terminal.shows(/^17 80$/m);
+    terminal.type('\x1dr');
+    await terminal.shows(/Screen of console.*\nready>\n\n/);
+  });
+
+  it('reports a supervisor that is suspended, and fails when it is killed', async () => {
+    await startDetached(worker);
+    const { pid } = await status();
+    const terminal = onTerminal('dashboard');
+    await terminal.shows(/q leave/);
+    process.kill(pid, 'SIGSTOP');
+    await terminal.shows(/is not responding/).finally(() => process.kill(pid, 'SIGKILL'));
+    expect(await terminal.ended).toBe(1);
+    expect(terminal.bytes).toContain(`lost the connection to the supervisor (process ${pid})`);
+  });
+
+  it('needs a terminal and a run', async () => {
+    expect(await clusterctl('dashboard')).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('terminal') });
+    const terminal = onTerminal('dashboard');
+    expect(await terminal.ended).toBe(1);
+    expect(terminal.bytes).toContain('no supervisor runs');
+  });
+});
+
+describe('a second start', () => {
+  const starts = () => readFileSync(join(cwd, 'starts'), 'utf8').match(/started/g)?.length;
+
+  async function answer(input: string, ...args: string[]): Promise<DashboardTerminal> {
+    const terminal = onTerminal('start', ...args);
+    await terminal.wrote(/Procfile is already running[\s\S]*Join that run/);
+    terminal.type(input);
+    return terminal;
+  }
+
+  it('offers to join, and runs nothing twice unless the user asks for it', async () => {
+    await startDetached(worker);
+    const joined = await answer('\r');
+    await joined.shows(/worker +started[\s\S]*q leave/);
+    joined.type('q');
+    expect(await joined.ended).toBe(0);
+    expect(await (await answer('what\rn\r', 'worker')).ended).toBe(1);
+    expect(await (await answer('\x04')).ended).toBe(1);
+    await (await answer('\x03')).ended;
+    expect(starts()).toBe(1);
+    await (await answer('s\r')).shows(/q quit/);
+    await expect.poll(starts, { timeout: 20_000 }).toBe(2);
+  });
+
+  it('does not ask about an entry that the run has left out', async () => {
+    await startDetached(`${worker}web: exec sleep 600\n`, '{}', 'web');
+    await onTerminal('start', 'worker').shows(/worker +● running[\s\S]*q quit/);
+  });
+
+  it('does not ask in a script', async () => {
+    await startDetached('job: echo started >> starts\n', '{}', '--exit-on-stop=false');
+    expect(await clusterctl('start')).toMatchObject({ exitCode: 0 });
+    expect(starts()).toBe(2);
+  });
+});
