@@ -6,7 +6,10 @@ export interface GetOptions {
   readonly signal: AbortSignal;
   /** The longest body. Without it, the body is not read, so it may be endless. */
   readonly bodyBytesMax?: number;
+  /** As in fetch, credentials are sent on only within their origin. */
   readonly followsRedirects?: boolean;
+  /** Returns a redirect to another origin instead of following it. */
+  readonly staysOnOrigin?: boolean;
   /** Opens the connection. The default trusts the certificates that Node trusts. */
   readonly connect?: (url: URL) => Socket;
 }
@@ -37,8 +40,13 @@ export async function httpGet(address: string, options: GetOptions): Promise<Htt
   for (let redirects = 0; redirects <= redirectsMax; redirects++) {
     const answer = await getOnce(url, options, isEnough);
     const { status, location, body } = answer;
-    if (isRedirect(answer)) url = new URL(utf8(location), url);
-    else return { status, body: bodyBytesMax === undefined ? '' : utf8(body) };
+    if (!isRedirect(answer)) return { status, body: bodyBytesMax === undefined ? '' : utf8(body) };
+    const next = new URL(utf8(location), url);
+    if (next.origin === url.origin) {
+      next.username ||= url.username;
+      next.password ||= url.password;
+    } else if (options.staysOnOrigin) return { status, body: '' };
+    url = next;
   }
   throw new Error(`more than ${redirectsMax} redirects`);
 }

@@ -2,10 +2,16 @@
 
 /** An error or a log line shows no more than this of a text that a client has sent. */
 const shownCharsMax = 1024;
+const quotedCharsMax = 60;
 
 /** Returns a text, or its beginning and three dots. */
 export function shortened(text: string): string {
   return abridged(text, shownCharsMax, '...');
+}
+
+/** Returns the beginning of a text on one line, in quotes. */
+export function quoted(text: string): string {
+  return JSON.stringify(abridged(text, quotedCharsMax));
 }
 
 /** Returns a text, or at most `lengthMax` of its beginning and an ellipsis. */

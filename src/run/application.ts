@@ -1,11 +1,11 @@
 /** The application that a program adds to a run: a process that is neither in the Procfile nor in `clusterctl.yaml`. */
 import { ok, type Result } from '../base/result.ts';
 import { portIn } from '../supervisor/config/ports.ts';
-import { resolveReady } from '../supervisor/config/settings.ts';
 import type { Spec } from '../supervisor/plan.ts';
 import { defaultRestart } from '../supervisor/process/restart-policy.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ReadyCheck } from '../supervisor/ready/check.ts';
+import { resolveReady } from '../supervisor/ready/setting.ts';
 import type { Application } from './options.ts';
 import { type Addressed, besideRunEnv, portVariables, withVariables } from './variables.ts';
 
@@ -85,6 +85,5 @@ export function applicationProcess(
 
 function checkOf(url: string | null): Result<ReadyCheck, string> {
   if (url === null) return ok({ type: 'started' });
-  const check = resolveReady({ type: 'http', url, status: 200, timeoutMs: answerMs }, null);
-  return check.ok && check.value.type === 'http' ? ok({ ...check.value, followsRedirects: true }) : check;
+  return resolveReady({ type: 'http', url, status: 200, timeoutMs: answerMs }, null);
 }

@@ -11,7 +11,7 @@ import { headlessOptions } from '../../run/headless.ts';
 import { planRun } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { portVariables } from '../../run/variables.ts';
-import type { ReadySetting } from '../../supervisor/config/settings.ts';
+import type { ReadySetting } from '../../supervisor/ready/setting.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from '../runner/run-options.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import { recoveredWithinMs } from '../scenario/parse-steps.ts';

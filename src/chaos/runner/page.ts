@@ -2,8 +2,8 @@
 import { connectUnverified, type GetOptions, type HttpAnswer, httpGet } from '../../base/http-get.ts';
 import { parseJson, valueAt } from '../../base/json-value.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { quoted } from '../../base/shortened.ts';
 import { shownUrl } from '../../base/shown-url.ts';
-import { quoted } from '../../supervisor/observe/role-answers.ts';
 import type { WantedPage } from '../scenario/scenario.ts';
 
 /** A longer page counts as no answer. */

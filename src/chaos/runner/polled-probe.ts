@@ -1,11 +1,13 @@
 /** Asks one probe again and again while a scenario runs. */
+
 import { withDeadline } from '../../base/deadline.ts';
 import { pause } from '../../base/pause.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
-import { probe as checkOnce } from '../../supervisor/ready/probes.ts';
+import { attempt } from '../../supervisor/ready/attempt.ts';
+import { shellRunner } from '../../supervisor/ready/command.ts';
 import type { Conclusion, ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { PolledProbe, ProbeRequest } from '../scenario/scenario.ts';
@@ -152,5 +154,7 @@ function askAddress(
 ): Promise<Attempt['answer']> {
   if (question.type === 'http') return withDeadline(timeoutMs, signal, (limit) => checkPage(address, question, limit));
   const port = Number(address.split(':').at(-1));
-  return checkOnce({ type: 'port', port, timeoutMs, intervalMs: 0 }, { cwd: '/', env: {} }, signal);
+  return attempt({ type: 'port', port }, { timeoutMs, signal, run: shellRunner({ cwd: '/', env: {} }) }).then(
+    (result) => (result.type === 'passed' ? ok(undefined) : err(result.message)),
+  );
 }

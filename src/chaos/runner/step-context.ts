@@ -9,7 +9,7 @@ import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Run } from '../../run/run.ts';
 import { besideRunEnv, withVariables } from '../../run/variables.ts';
 import type { Observation } from '../../supervisor/observe/model.ts';
-import { etcdHealth } from '../../supervisor/ready/probes.ts';
+import { etcdHealth } from '../../supervisor/ready/attempt.ts';
 import { AssertionFiles } from './assertion-files.ts';
 import { FaultWatch } from './fault-watch.ts';
 import { Program } from './program.ts';

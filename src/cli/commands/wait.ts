@@ -18,7 +18,7 @@ import {
 } from '../../supervisor/observe/cluster-progress.ts';
 import { isEtcd, isMember, type Observation } from '../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
-import { etcdHealth } from '../../supervisor/ready/probes.ts';
+import { etcdHealth } from '../../supervisor/ready/attempt.ts';
 import { defineCommand } from '../command.ts';
 import { complain } from '../complain.ts';
 import { findSupervisor, isCalled, mayRun, processNames } from '../control-target.ts';

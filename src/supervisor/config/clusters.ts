@@ -1,8 +1,10 @@
 /** The clusters that `clusterctl.yaml` declares, and what that means for a single process. Pure. */
+
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { expand } from '../../base/expand.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { shownUrl } from '../../base/shown-url.ts';
-import type { Timing } from '../ready/check.ts';
+import type { Check, Timing } from '../ready/check.ts';
 
 /** Regular expressions that tell the roles apart. A group called `term` is the member's term. */
 export interface RolePatterns {
@@ -13,10 +15,9 @@ export interface RolePatterns {
 }
 
 /** How to ask a member for its role. */
-export interface RoleQuery extends Timing {
-  readonly type: 'exec' | 'http';
-  /** The command or the URL. */
-  readonly text: string;
+export type RoleQuery = Exclude<Check, { type: 'port' }> & Timing & RolePaths;
+
+interface RolePaths {
   /** Where the role is in a JSON answer, as keys with dots between them. Null if the answer is plain text. */
   readonly path: string | null;
   /** Where the term is in a JSON answer, or null. */
@@ -66,9 +67,7 @@ export function membershipOf(
   const env: EnvironmentVariables = { ...process.env, [processVariable]: process.name };
   const missing = new Set<string>();
   const fill = (text: string, quote: (value: string) => string) =>
-    text.replace(mention, (whole, bare?: string, braced?: string) => {
-      const name = bare ?? braced;
-      if (name === undefined) return whole;
+    expandEscaped(text, (name) => {
       if (env[name] === undefined) missing.add(name);
       return quote(env[name] ?? '');
     });
@@ -77,7 +76,7 @@ export function membershipOf(
   const membership: Membership = {
     cluster,
     // The shell fills in the variables of a command.
-    question: question?.type === 'http' ? { ...question, text: fill(urlOf(question.text), String) } : question,
+    question: question?.type === 'http' ? { ...question, url: fill(urlOf(question.url), String) } : question,
     patterns: {
       leader: filled(leader),
       candidate: candidate && filled(candidate),
@@ -86,14 +85,15 @@ export function membershipOf(
   };
   const [unset] = missing;
   if (unset !== undefined) return refuse(`$${unset} has no value: set it in the env of ${process.name}`);
-  const url = membership.question?.type === 'http' ? membership.question.text : null;
+  const url = membership.question?.type === 'http' ? membership.question.url : null;
   if (url !== null && !URL.canParse(url)) return refuse(`${shownUrl(url)} is not an address`);
   const wrong = Object.values(membership.patterns).find((pattern) => pattern !== null && !isPattern(pattern));
   return wrong === undefined ? ok(membership) : refuse(`${wrong} is not a regular expression`);
 }
 
-/** Matches `$NAME` and `${NAME}`, and whatever a backslash quotes, so that `\$NAME` stays. */
-const mention = /\\.|\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})/g;
+function expandEscaped(text: string, scope: (name: string) => string): string {
+  return expand(text, scope, { escape: 'regexp' });
+}
 
 function urlOf(text: string): string {
   return text.startsWith('/') ? `http://127.0.0.1:$PORT${text}` : text;
@@ -101,7 +101,7 @@ function urlOf(text: string): string {
 
 /** Whether a text is a regular expression, whatever its variables stand for. */
 export function isRolePattern(text: string): boolean {
-  return isPattern(text.replace(mention, (whole) => (whole.startsWith('$') ? 'x' : whole)));
+  return isPattern(expandEscaped(text, () => 'x'));
 }
 
 export function isPattern(text: string): boolean {

@@ -10,17 +10,11 @@ import { isOurs, templateOf } from '../env-file/template.ts';
 import type { Spec } from '../plan.ts';
 import type { Signal } from '../process/machine.ts';
 import type { RestartPolicy } from '../process/restart-policy.ts';
+import { toChecks, toTiming } from '../ready/check-schema.ts';
+import { toReady } from '../ready/setting-schema.ts';
 import { defaultDebounceMs } from '../watch/settings.ts';
 import { clustersWith, type DeclaredCluster } from './clusters.ts';
-import {
-  configSchema,
-  durationMs,
-  knownKeys,
-  type RawCluster,
-  type RawConfig,
-  type RawSettings,
-  userSchema,
-} from './schema.ts';
+import { configSchema, knownKeys, type RawCluster, type RawConfig, type RawSettings, userSchema } from './schema.ts';
 import {
   type Config,
   type DashboardConfig,
@@ -28,9 +22,9 @@ import {
   type EtcdSettings,
   emptyConfig,
   type KeyProblem,
-  type ReadySetting,
   type Settings,
 } from './settings.ts';
+import { durationMs } from './value-schemas.ts';
 
 export interface ParsedConfig {
   /** Empty if there are problems. */
@@ -84,7 +78,8 @@ const readScalar: ReadScalar = ({ value, source }, path) => {
   const isVariable = path.at(-2) === 'env' && path.length === (path[0] === 'defaults' ? 3 : 4);
   const isRole =
     path[0] === 'clusters' && path.length > 2 && /^(?:leader|follower|candidate)$/.test(String(path.at(-1)));
-  return (isVariable || isRole) && value !== null ? (source ?? String(value)) : value;
+  const isContent = path.at(-2) === 'ready' && path.at(-1) === 'contains';
+  return (isVariable || isRole || isContent) && value !== null ? (source ?? String(value)) : value;
 };
 
 /** Returns the JSON Schema (draft 2020-12) of the file, for editors. */
@@ -182,15 +177,14 @@ function toConfig(raw: RawConfig): Config {
 }
 
 function toCluster(name: string, raw: RawCluster): DeclaredCluster {
-  const { members, exec, http, log, path = null, term: termPath = null, timeout = '2s' } = raw;
+  const { members, log, path = null, term: termPath = null } = raw;
   const { leader = '', follower = null, candidate = null } = log ?? raw;
   const patterns = { leader, follower, candidate };
-  if (log !== undefined) return { name, members, patterns, question: null };
+  const [check] = toChecks(raw);
+  if (check === undefined || check.type === 'port') return { name, members, patterns, question: null };
   // Commands are run less often, because each one is a new process.
-  const { interval = exec === undefined ? '250ms' : '500ms' } = raw;
-  const timing = { intervalMs: durationMs(interval), timeoutMs: durationMs(timeout) };
-  const type = exec === undefined ? 'http' : 'exec';
-  return { name, members, patterns, question: { type, text: exec ?? http ?? '', path, termPath, ...timing } };
+  const timing = { intervalMs: check.type === 'exec' ? 500 : 250, timeoutMs: 2_000, ...toTiming(raw) };
+  return { name, members, patterns, question: { ...check, path, termPath, ...timing } };
 }
 
 function toDashboardConfig({ tui, theme, keys }: Pick<RawConfig, 'tui' | 'theme' | 'keys'>): DashboardConfig {
@@ -246,19 +240,6 @@ function toWatch(raw: NonNullable<RawSettings['watch']>): Settings['watch'] {
 
 function toEtcd({ endpoint, cacert, cert, key }: NonNullable<RawSettings['etcd']>): EtcdSettings {
   return { endpoint: endpoint ?? null, cacert: cacert ?? null, cert: cert ?? null, key: key ?? null };
-}
-
-function toReady(raw: NonNullable<RawSettings['ready']>): ReadySetting {
-  if (raw === 'started' || raw === 'finished') return { type: raw };
-  if (raw === 'port') return { type: 'port', port: '$PORT' };
-  const timing = {
-    ...(raw.interval !== undefined && { intervalMs: durationMs(raw.interval) }),
-    ...(raw.timeout !== undefined && { timeoutMs: durationMs(raw.timeout) }),
-  };
-  if (raw.port !== undefined) return { type: 'port', port: String(raw.port), ...timing };
-  if (raw.http !== undefined) return { type: 'http', url: raw.http, status: raw.status ?? 200, ...timing };
-  if (raw.exec !== undefined) return { type: 'exec', command: raw.exec, ...timing };
-  return { type: 'log', pattern: raw.log ?? '' };
 }
 
 function toRestart(raw: NonNullable<RawSettings['restart']>): Partial<RestartPolicy> {

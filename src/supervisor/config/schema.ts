@@ -1,94 +1,13 @@
 /** The schema of `clusterctl.yaml`. It is loaded only if there is such a file, because zod takes time to load. */
 
 import * as z from 'zod';
-import { parseDuration } from '../../base/duration.ts';
 import { instancesMax } from '../formation.ts';
 import { maxRestartsMax } from '../process/restart-policy.ts';
-import { etcdCluster, isPattern, isRolePattern } from './clusters.ts';
+import { commandKeys, refineCheck, timingKeys, urlSchema } from '../ready/check-schema.ts';
+import { readySchema } from '../ready/setting-schema.ts';
+import { etcdCluster, isRolePattern } from './clusters.ts';
 import { namedPortsMax } from './ports.ts';
-import { namedPortMention, resolveReady } from './settings.ts';
-
-const durationMaxMs = 24 * 60 * 60 * 1000;
-
-function duration(description: string) {
-  const error = 'expected a duration such as 150ms, 2s or 1m, at most 24h';
-  return z
-    .string({ error })
-    .regex(/^(\d+(\.\d+)?(ms|s|m|h))+$/, { error, abort: true })
-    .refine((text) => durationMs(text) <= durationMaxMs, { error })
-    .describe(description);
-}
-
-/** Converts a duration that the schema has accepted to milliseconds. */
-export function durationMs(text: string): number {
-  const parsed = parseDuration(text);
-  return parsed.ok ? Number(parsed.value / 1_000_000n) : Number.NaN;
-}
-
-function words(description: string, error: string) {
-  return z.string({ error }).min(1, { error }).describe(description);
-}
-
-function wholeNumber(max: number, error: string) {
-  return z.int({ error }).min(1, { error }).max(max, { error });
-}
-
-const portError = 'expected a port from 1 to 65535, or $PORT';
-const port = z
-  .union([wholeNumber(65_535, portError), z.string().regex(/^\$PORT(?:_\w+)?$/, { error: portError })], {
-    error: portError,
-  })
-  .describe('Ready when this TCP port of the machine accepts connections');
-
-const urlError = 'expected an address such as http://127.0.0.1:$PORT/health, or a path such as /health';
-const url = z
-  .string({ error: urlError })
-  .regex(/^(?:https?:\/\/[^/\s]|\/)\S*$/, { error: urlError, abort: true })
-  // Other variables, such as $WEB_PORT, are not filled in.
-  .refine((text) => resolveReady({ type: 'http', url: text.replace(namedPortMention, '1'), status: 200 }, 1).ok, {
-    error: urlError,
-  })
-  .describe('Ready when this address answers; a path alone is asked for at the PORT of the process');
-
-const pattern = z
-  .string({ error: 'expected a regular expression' })
-  .min(1, { error: 'expected a regular expression', abort: true })
-  .refine(isPattern, { error: 'expected a regular expression as JavaScript has them' })
-  .describe('Ready when a line of its output matches this regular expression');
-
-const checks = ['port', 'http', 'log', 'exec'] as const;
-
-const readyObject = z
-  .strictObject({
-    port: port.optional(),
-    http: url.optional(),
-    status: z
-      .int({ error: 'expected an HTTP status such as 200' })
-      .min(100, { error: 'expected an HTTP status such as 200' })
-      .max(599, { error: 'expected an HTTP status such as 200' })
-      .optional()
-      .describe('With http: the status to wait for (default 200)'),
-    log: pattern.optional(),
-    exec: words('Ready when this command exits with 0', 'expected a command').optional(),
-    interval: duration('From one attempt to the next (default 100ms, with exec 500ms)').optional(),
-    timeout: duration('An attempt that takes longer has failed (default 1s, with exec 5s)').optional(),
-  })
-  .refine((ready) => checks.filter((check) => ready[check] !== undefined).length === 1, {
-    error: `expected exactly one of ${checks.join(', ')}`,
-  })
-  .refine((ready) => ready.status === undefined || ready.http !== undefined, {
-    path: ['status'],
-    error: 'only http has a status',
-  })
-  .meta({ oneOf: checks.map((check) => ({ required: [check] })) });
-
-const ready = z
-  .union([z.enum(['started', 'finished', 'port']), readyObject], {
-    error: 'expected started, finished, port, or a check such as { http: /health }',
-  })
-  .describe(
-    'When the process is ready: once started, once finished with code 0, or by a check; port alone means its PORT. An etcd is ready when it knows a leader.',
-  );
+import { duration, wholeNumber, words } from './value-schemas.ts';
 
 const whenError = 'expected no, on-failure or always';
 const when = z.enum(['no', 'on-failure', 'always'], { error: whenError });
@@ -229,7 +148,7 @@ const etcdOfOne = z
   .meta({ description: 'How the supervisor asks this etcd for its status', ...pairRule });
 
 const common = {
-  ready: ready.optional(),
+  ready: readySchema.optional(),
   restart: restart.optional(),
   stopSignal: stopSignal.optional(),
   grace: duration('From the stop signal to SIGKILL (default 10s)').optional(),
@@ -300,17 +219,15 @@ const roleLog = z
   )
   .describe('Reads the role of each member from its output');
 
-const roleUrlError = 'expected an address such as http://127.0.0.1:$PORT/status, or a path such as /status';
 const answerKeys = {
   path: jsonPath('Where the role is, if the answer is JSON').optional(),
   term: jsonPath('Where the term is in that JSON').optional(),
   leader: rolePattern('Matches a whole line of the answer of a member that leads').optional(),
   follower: rolePattern('The same for a follower (default: any other answer)').optional(),
   candidate: rolePattern('The same for a member that asks for votes').optional(),
-  interval: duration('From one answer to the next question (default 250ms, with exec 500ms)').optional(),
-  timeout: duration('An attempt that takes longer has failed (default 2s)').optional(),
+  ...timingKeys('250ms, or 500ms for a command', '2s'),
 };
-const roleSources = ['exec', 'http', 'log'] as const;
+const roleSources = ['exec', 'http', 'log', 'command'] as const;
 
 const members = z
   .array(words('The name of a process', 'expected the name of a process'), {
@@ -323,17 +240,14 @@ const clusterSchema = z
   .strictObject(
     {
       members,
-      exec: words('Prints the role of a member; runs in its folder and environment', 'expected a command').optional(),
-      http: z
-        .string({ error: roleUrlError })
-        .regex(/^(?:https?:\/\/[^/\s]|\/)\S*$/, { error: roleUrlError })
-        .describe('Answers with the role of a member; a path alone is asked for at its PORT')
-        .optional(),
+      ...commandKeys('Prints the role of a member; runs in its folder and environment'),
+      http: urlSchema.optional().describe('Responds with the role of a member; a path alone is requested at its PORT'),
       log: roleLog.optional(),
       ...answerKeys,
     },
     { error: 'expected a cluster, as in { members: [db], http: /status, path: role, leader: primary }' },
   )
+  .superRefine(refineCheck)
   .superRefine((cluster, context) => {
     const complain = (message: string, ...path: string[]) => context.addIssue({ code: 'custom', path, message });
     if (roleSources.filter((source) => cluster[source] !== undefined).length !== 1)

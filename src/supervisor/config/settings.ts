@@ -1,24 +1,14 @@
 /** The settings of `clusterctl.yaml`, and what they mean for a single process. Pure. */
 
-import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { expand, referencedVariables } from '../../base/expand.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { shownUrl } from '../../base/shown-url.ts';
 import { substitute, type Templates } from '../env-file/template.ts';
 import type { Spec } from '../plan.ts';
 import type { Signal } from '../process/machine.ts';
 import { defaultRestart, type RestartPolicy } from '../process/restart-policy.ts';
-import { defaultExecTiming, defaultTiming, type ReadyCheck, type Timing } from '../ready/check.ts';
+import type { ReadySetting } from '../ready/setting.ts';
 import type { WatchSettings } from '../watch/settings.ts';
 import type { DeclaredCluster } from './clusters.ts';
-
-/** `$PORT` in a check stands for the PORT of the instance. */
-export type ReadySetting =
-  | { readonly type: 'started' | 'finished' }
-  | { readonly type: 'log'; readonly pattern: string }
-  | ({ readonly type: 'port'; readonly port: string } & Partial<Timing>)
-  /** `url` may be just a path, which is then requested at the PORT of the instance. */
-  | ({ readonly type: 'http'; readonly url: string; readonly status: number } & Partial<Timing>)
-  | ({ readonly type: 'exec'; readonly command: string } & Partial<Timing>);
 
 /** The settings of one process or the defaults for all. What the file does not set is null or empty. */
 export interface Settings {
@@ -189,61 +179,12 @@ export function dependenciesOf(config: Config, spec: Named, specs: readonly Name
   return specs.filter((one) => dependsOn.includes(one.name) || dependsOn.includes(one.entry)).map((one) => one.name);
 }
 
-/**
- * Returns the check with the ports of the instance filled in. `env` has its named ones. The error says that there is no such port, or that
- * nothing can be asked there.
- */
-export function resolveReady(
-  setting: ReadySetting,
-  port: number | null,
-  env: EnvironmentVariables = {},
-): Result<ReadyCheck, string> {
-  const written = setting.type === 'port' ? setting.port : setting.type === 'http' ? setting.url : '';
-  const unknown = variablesMentioned(written).find((name) => name.startsWith('PORT_') && env[name] === undefined);
-  if (unknown !== undefined) return err(`ready: $${unknown} has no value: add its name to ports`);
-  const target = written.replace(namedPortMention, (_, bare, braced) => env[bare ?? braced] ?? '');
-  switch (setting.type) {
-    case 'started':
-    case 'finished':
-    case 'log':
-      return ok(setting);
-    case 'port': {
-      const text = withPort(target, port);
-      if (text === null) return err(noPort);
-      const number = Number(text);
-      if (!(number >= 1 && number <= portMax)) return err(`ready: the PORT is ${text}, expected 1 to ${portMax}`);
-      return ok({ ...defaultTiming, ...setting, port: number });
-    }
-    case 'http': {
-      const isPath = setting.url.startsWith('/');
-      const text = withPort(isPath ? `http://127.0.0.1:$PORT${target}` : target, port);
-      if (text === null) return err(noPort);
-      if (!URL.canParse(text)) return err(`ready: ${shownUrl(text)} is not an address`);
-      // Many servers listen on `localhost`, which may be ::1 alone. It comes second, because another program may have the same port there.
-      const other = isPath && { otherUrl: text.replace('127.0.0.1', '[::1]') };
-      return ok({ ...defaultTiming, ...setting, url: text, ...other });
-    }
-    case 'exec':
-      // The shell that runs the command has PORT in its environment.
-      return ok({ ...defaultExecTiming, ...setting });
-  }
-}
-
 /** Returns the endpoint with the PORT of the instance filled in, or null if none is set. The error says that there is no PORT. */
 export function resolveEndpoint({ endpoint }: EtcdSettings, port: number | null): Result<string | null, string> {
   if (endpoint === null) return ok(null);
-  const text = withPort(endpoint, port);
-  return text === null ? err('etcd.endpoint: there is no PORT: name the port') : ok(text);
-}
-
-export const namedPortMention = /\$(?:(PORT_\w+)|\{(PORT_\w+)\})/g;
-const portMax = 65_535;
-const noPort = 'ready: there is no PORT to ask at: name the port';
-
-function withPort(text: string, port: number | null): string | null {
-  const mention = /\$PORT\b|\$\{PORT\}/g;
-  if (port === null) return mention.test(text) ? null : text;
-  return text.replace(mention, String(port));
+  if (port === null && referencedVariables(endpoint).includes('PORT'))
+    return err('etcd.endpoint: there is no PORT: name the port');
+  return ok(expand(endpoint, (name) => (name === 'PORT' ? String(port) : undefined)));
 }
 
 /** A mistake in the user's keys, and where it is. */

@@ -1,7 +1,7 @@
 /** Waits until the etcds of a run report that they are one healthy cluster. */
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
-import { etcdHealth } from '../ready/probes.ts';
+import { etcdHealth } from '../ready/attempt.ts';
 
 /** One etcd of the run. */
 export interface EtcdProcess {

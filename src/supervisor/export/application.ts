@@ -1,9 +1,9 @@
 /** The application that is exported: instances, each a command in an environment. The wording that all formats share is here too. Pure. */
 
-import type { ReadySetting } from '../config/settings.ts';
 import type { Templates } from '../env-file/template.ts';
 import type { Signal } from '../process/machine.ts';
 import type { RestartPolicy } from '../process/restart-policy.ts';
+import type { ReadySetting } from '../ready/setting.ts';
 
 /** One instance of an entry. */
 export interface Unit {

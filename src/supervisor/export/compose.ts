@@ -181,7 +181,9 @@ function checkScript(ready: Extract<ReadyCheck, { type: 'exec' | 'port' | 'http'
     `curl -gksi ${shellWord(href)}`,
     `wget -S -O /dev/null --no-check-certificate ${shellWord(href)}`,
   ];
-  return `{ ${ways.join(' || ')}; } 2>&1 | grep -m 1 '^ *HTTP/' | grep -q '^ *HTTP/[0-9.]* ${ready.status}'`;
+  // bash cannot follow a redirect, so the redirect itself counts as a success, as any 3xx does in Kubernetes.
+  const statuses = ready.status < 300 ? `(${ready.status}|30[12378])` : ready.status;
+  return `{ ${ways.join(' || ')}; } 2>&1 | grep -m 1 '^ *HTTP/' | grep -Eq '^ *HTTP/[0-9.]* ${statuses}'`;
 }
 
 function envFile(app: string, { name }: Workload): string {

@@ -1,11 +1,11 @@
 /** Turns the instances of an application into what an engine for containers runs: clusters of real etcd, and services. Pure. */
 import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord, shellWords } from '../../base/shell-word.ts';
-import { resolveReady } from '../config/settings.ts';
 import { commandOption, isMember } from '../etcd/endpoint.ts';
 import { programWord } from '../plan.ts';
 import { firstCommand } from '../procfile/first-command.ts';
 import type { ReadyCheck } from '../ready/check.ts';
+import { resolveReady } from '../ready/setting.ts';
 import type { Unit } from './application.ts';
 
 type Variables = Readonly<Record<string, string>>;
@@ -203,6 +203,9 @@ function differences(workload: Cluster | Service, group: readonly Unit[]): strin
     usesStateDir(workload) &&
       `CLUSTERCTL_STATE_DIR will be ${stateDir} of its own container, and be lost with it: mount a volume there`,
     'PATH' in unit.env && 'its PATH replaces that of the image',
+    workload.ready.type === 'http' &&
+      (workload.ready.contains ?? workload.ready.json) !== undefined &&
+      'the engine checks only the status of its ready check, not the body: use exec',
     workload.ready.type === 'log' && 'no engine reads log lines, so it counts as ready at once: check a port or a URL',
     !unit.finishes && withExec(unit.command) === null && 'only its shell will get the stop signal: use a script',
   ];

@@ -1,52 +1,29 @@
 /** Asks a member of a declared cluster once, with a command or over HTTP. */
-import type { Readable } from 'node:stream';
-import { withDeadline } from '../../base/deadline.ts';
-import { connectUnverified, httpGet } from '../../base/http-get.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { runShell, type ShellPlace } from '../../base/shell.ts';
+import type { ShellPlace } from '../../base/shell.ts';
 import type { RoleQuery } from '../config/clusters.ts';
-import { describeExit } from '../process/machine.ts';
-import { quoted } from './role-answers.ts';
+import { attempt } from '../ready/attempt.ts';
+import { shellRunner } from '../ready/command.ts';
 
 /** A longer answer counts as none. */
 export const answerBytesMax = 1024 * 1024;
 
-type Answer = Result<string, string>;
-
-/** Resolves to the answer, or to the reason why there is none. Never rejects. Ends at once when `calledOff` aborts. */
-export function askRole(question: RoleQuery, place: ShellPlace, calledOff: AbortSignal): Promise<Answer> {
-  return withDeadline(question.timeoutMs, calledOff, (limit) =>
-    question.type === 'exec' ? run(question.text, place, limit) : get(question, limit),
-  );
-}
-
-/** Resolves to what the command prints, if it exits with 0. Its process group is killed afterwards, or when `limit` aborts. */
-async function run(command: string, { cwd, env }: ShellPlace, limit: AbortSignal): Promise<Answer> {
-  const { child, exited, kill } = runShell(command, { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] });
-  const end = () => {
-    kill('SIGKILL');
-    child.stdout?.destroy();
-    child.stderr?.destroy();
-  };
-  limit.addEventListener('abort', end);
-  const [exit, output, errors] = await Promise.all([exited, textOf(child.stdout), textOf(child.stderr)]).finally(end);
-  if (exit.code === 0) return ok(output);
-  return err(`the command ${describeExit(exit)}${errors.trim() === '' ? '' : `: ${quoted(errors.trim())}`}`);
-}
-
-/** Resolves to the body. Servers answer with 503 and their role in JSON if they do not lead, so that status is no failure with a path. */
-async function get({ text: url, path }: RoleQuery, signal: AbortSignal): Promise<Answer> {
-  const { status, body } = await httpGet(url, { signal, bodyBytesMax: answerBytesMax, connect: connectUnverified });
-  return status < 300 || (status === 503 && path !== null) ? ok(body) : err(`the answer has the status ${status}`);
-}
-
-async function textOf(stream: Readable | null): Promise<string> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of stream ?? []) {
-    chunks.push(chunk);
-    bytes += chunk.length;
-    if (bytes > answerBytesMax) throw new Error(`the answer is longer than ${answerBytesMax} bytes`);
-  }
-  return Buffer.concat(chunks).toString('utf8');
+/** Resolves to the answer, or to the reason why there is none. Never rejects. Ends at once when `signal` aborts. */
+export async function askRole(
+  query: RoleQuery,
+  place: ShellPlace,
+  signal: AbortSignal,
+): Promise<Result<string, string>> {
+  const result = await attempt(query, {
+    timeoutMs: query.timeoutMs,
+    signal,
+    run: shellRunner(place, answerBytesMax),
+    bodyBytesMax: answerBytesMax,
+    // Some servers respond with 503 and their role in JSON if they do not lead.
+    acceptsStatus: (status) => status < 300 || (status === 503 && query.path !== null),
+    // A follower may redirect to the leader, whose role is not its own.
+    staysOnOrigin: true,
+  });
+  if (result.type === 'passed') return ok(result.body);
+  return err(result.code === 'exit' ? `the command ${result.message}` : result.message);
 }

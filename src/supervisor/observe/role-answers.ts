@@ -2,7 +2,7 @@
 
 import { parseJson, valueAt } from '../../base/json-value.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { abridged } from '../../base/shortened.ts';
+import { quoted } from '../../base/shortened.ts';
 import type { RolePatterns, RoleQuery } from '../config/clusters.ts';
 import { LinePattern } from '../output/line-pattern.ts';
 import { withTimeLimit } from '../output/time-limit.ts';
@@ -15,9 +15,6 @@ export interface ReportedRole {
   /** What is missing in the answer, or null. */
   readonly problem: string | null;
 }
-
-/** An error shows no more than this of an answer. */
-const quotedCharsMax = 60;
 
 const roles = ['leader', 'candidate', 'follower'] as const;
 
@@ -95,9 +92,4 @@ function termOf(text: string | null): number | null {
 function textAt(json: unknown, path: string): string | null {
   const value = valueAt(json, path);
   return value === undefined || typeof value === 'object' ? null : String(value);
-}
-
-/** Returns the beginning of a text on one line, in quotes. */
-export function quoted(text: string): string {
-  return JSON.stringify(abridged(text, quotedCharsMax));
 }

@@ -1,34 +1,77 @@
-/** Defines when a started process counts as ready. Other processes can wait for that before they start. Pure. */
+/** The check that ready checks, probes, `expect` and clusters share, and the result of one attempt. Pure. */
 
 import { shownUrl } from '../../base/shown-url.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 
-/** The check that tells whether a process is ready. It is repeated until it succeeds. */
-export type ReadyCheck =
-  /** Ready as soon as it runs. */
+/** As it is written in a file, `Port` is a string, and the port and the URL may contain variables. */
+export type Check<Port = number> =
+  /** The port accepts TCP connections on localhost. */
+  | { readonly type: 'port'; readonly port: Port }
+  | HttpCheck
+  /** The command exits with 0. */
+  | { readonly type: 'exec'; readonly command: string };
+
+/** A GET request gets the expected response. Any certificate is accepted. */
+export interface HttpCheck {
+  readonly type: 'http';
+  readonly url: string;
+  /** Redirects are followed unless this is a 3xx status. */
+  readonly status: number;
+  readonly contains?: string;
+  /** Values of a JSON body by their paths, such as `members.0.state`. */
+  readonly json?: Readonly<Record<string, string | number | boolean | null>>;
+  /** Requested if `url` does not pass. */
+  readonly otherUrl?: string;
+  /** While the process is ready, the supervisor only connects, because most servers log each request. */
+  readonly isQuiet?: true;
+}
+
+/** An etcd is healthy, which it is only while it knows a leader. */
+export interface EtcdCheck {
+  readonly type: 'etcd';
+  readonly endpoint: MemberEndpoint;
+}
+
+export type PolledCheck = (Check | EtcdCheck) & Timing;
+
+/** Waits for an event of the process, so it cannot be repeated. */
+export type EventCheck =
   | { readonly type: 'started' }
-  /** Ready when it has exited with code 0. This is for tasks that run once, before other processes. */
+  /** The process has exited with code 0. This is for tasks that run once, before other processes. */
   | { readonly type: 'finished' }
-  /** Something accepts TCP connections on the port of this machine. */
-  | ({ readonly type: 'port'; readonly port: number } & Timing)
-  /** The address answers with the status. */
-  | ({
-      readonly type: 'http';
-      readonly url: string;
-      readonly status: number;
-      /** The address that is asked if `url` does not answer with the status. Default: none. */
-      readonly otherUrl?: string;
-      /** The status is that of the page where a browser would end up. */
-      readonly followsRedirects?: true;
-      /** While the process is ready, the check only connects. Most servers log each request. */
-      readonly isQuiet?: true;
-    } & Timing)
   /** A line of its output, on either stream, matches the regular expression. */
-  | { readonly type: 'log'; readonly pattern: string }
-  /** The command, run in the environment and the folder of the process, exits with 0. */
-  | ({ readonly type: 'exec'; readonly command: string } & Timing)
-  /** An etcd that says it is healthy; it says so only while it knows a leader. */
-  | ({ readonly type: 'etcd'; readonly endpoint: MemberEndpoint } & Timing);
+  | { readonly type: 'log'; readonly pattern: string };
+
+/** Tells whether a process is ready. */
+export type ReadyCheck = EventCheck | PolledCheck;
+
+export function isEventCheck(check: { readonly type: ReadyCheck['type'] }): check is EventCheck {
+  return check.type === 'started' || check.type === 'finished' || check.type === 'log';
+}
+
+export type AttemptResult = { readonly type: 'passed'; readonly body: string } | AttemptFailure;
+
+export interface AttemptFailure {
+  /** `unavailable`: there was no answer, or one that says to try later. `wrong`: the answer contradicts the check. */
+  readonly type: 'unavailable' | 'wrong';
+  readonly code: 'timeout' | 'no-response' | 'status' | 'content' | 'exit';
+  /** For people. Programs read the other fields. */
+  readonly message: string;
+  readonly status?: number;
+  /** Null if a signal has ended the command. */
+  readonly exitCode?: number | null;
+  /** The start of the response body, or of a command's last lines, if they were read. */
+  readonly body?: string;
+}
+
+/** With this exit code, a command says that it could not look. It is EX_TEMPFAIL of sysexits.h. */
+export const unavailableExitCode = 75;
+
+/** Returns the URL, port or command of a check. */
+export function targetOf(check: Check<string | number>): string {
+  if (check.type === 'port') return String(check.port);
+  return check.type === 'http' ? check.url : check.command;
+}
 
 export interface Timing {
   /** The delay from the end of one attempt to the next. */

@@ -2,8 +2,9 @@
 
 import type { ShellPlace } from '../../base/shell.ts';
 import { LinePattern } from '../output/line-pattern.ts';
-import { describeCheck, type ReadyCheck } from './check.ts';
-import { type PolledCheck, probe, stillListens } from './probes.ts';
+import { attempt, stillListens } from './attempt.ts';
+import { describeCheck, type PolledCheck, type ReadyCheck } from './check.ts';
+import { shellRunner } from './command.ts';
 
 /** If a process is not ready after this time, the log says what is missing. */
 const slowAfterMs = 10_000;
@@ -62,12 +63,12 @@ export class ReadyWatch {
     /** Null if no such line is expected, or if the attempt that follows it has been taken. */
     let served = check.type === 'etcd' ? this.#untilServed(watched) : null;
     while (!signal.aborted) {
-      const result = await probe(check, watched, signal);
-      if (result.ok) {
+      const result = await attempt(check, { timeoutMs: check.timeoutMs, signal, run: shellRunner(watched) });
+      if (result.type === 'passed') {
         this.#ready();
         break;
       }
-      this.#reason = result.error;
+      this.#reason = check.type === 'exec' ? `\`${check.command}\` ${result.message}` : result.message;
       const isServed = await Promise.race([pause(check.intervalMs), ...(served === null ? [] : [served])]);
       if (isServed) served = null;
     }
@@ -83,11 +84,11 @@ export class ReadyWatch {
       if (signal.aborted) return;
       // After a failure, only the right answer shows that the process is back.
       if (failures === 0 && check.type === 'http' && check.isQuiet && (await stillListens(check, signal))) continue;
-      const result = await probe(check, environment, signal);
+      const result = await attempt(check, { timeoutMs: check.timeoutMs, signal, run: shellRunner(environment) });
       if (signal.aborted) return;
-      if (result.ok && failures >= failuresUntilLost) this.#events.onRegained();
-      failures = result.ok ? 0 : failures + 1;
-      if (!result.ok && failures === failuresUntilLost) this.#events.onLost(result.error);
+      if (result.type === 'passed' && failures >= failuresUntilLost) this.#events.onRegained();
+      failures = result.type === 'passed' ? 0 : failures + 1;
+      if (result.type !== 'passed' && failures === failuresUntilLost) this.#events.onLost(result.message);
     }
   }
 

@@ -7,9 +7,9 @@ import {
   over,
   ownSettings,
   resolveEndpoint,
-  resolveReady,
   restartPolicy,
 } from '../../../src/supervisor/config/settings.ts';
+import { resolveReady } from '../../../src/supervisor/ready/setting.ts';
 
 const specs = [
   { name: 'web', entry: 'web' },
@@ -260,6 +260,24 @@ processes:
 });
 
 describe('a ready check', () => {
+  const parse = (keys: string) => parseConfig('f', `defaults: { ready: { ${keys} } }`, known);
+
+  it.each([
+    ['tcp: "localhost:$PORT", every: 1s', { type: 'port', port: '$PORT', intervalMs: 1_000 }],
+    ['command: ./up', { type: 'exec', command: './up' }],
+    ['http: /, contains: 1.10', { type: 'http', url: '/', status: 200, contains: '1.10' }],
+  ])('accepts the keys of a probe: %s', (keys, expected) => {
+    expect(parse(keys).config.defaults.ready).toEqual(expected);
+  });
+
+  it.each([
+    ['exec: a, command: b', 'another spelling of exec'],
+    ['port: 1, interval: 1s, every: 2s', 'another spelling of interval'],
+    ['port: 1, contains: a', 'this needs http'],
+  ])('refuses %s', (keys, message) => {
+    expect(parse(keys).problems).toMatchObject([{ message: expect.stringContaining(message) }]);
+  });
+
   it('has the PORT of its instance', () => {
     const timing = { intervalMs: 100, timeoutMs: 1_000 };
     expect(resolveReady({ type: 'port', port: '$PORT' }, 5100)).toEqual({

@@ -35,8 +35,13 @@ it('finds the roles in a log, in order', () => {
 });
 
 describe('a question', () => {
-  async function ask(type: RoleQuery['type'], text: string, changes: Partial<RoleQuery> = {}) {
-    const question = { type, text, path: null, termPath: null, intervalMs: 0, timeoutMs: 15_000, ...changes };
+  async function ask(
+    type: RoleQuery['type'],
+    text: string,
+    changes: Partial<Pick<RoleQuery, 'path' | 'timeoutMs'>> = {},
+  ) {
+    const check = type === 'exec' ? { type, command: text } : { type, url: text, status: 200 };
+    const question = { ...check, path: null, termPath: null, intervalMs: 0, timeoutMs: 15_000, ...changes };
     const answer = await askRole(question, { cwd: '/', env: process.env }, new AbortController().signal);
     return answer.ok ? answer.value : `failed: ${answer.error}`;
   }
@@ -45,9 +50,21 @@ describe('a question', () => {
     expect(await ask('exec', 'echo leader; echo refused >&2; exit 3')).toBe(
       'failed: the command exited with code 3: "refused"',
     );
-    expect(await ask('exec', 'sleep 100', { timeoutMs: 20 })).toBe('failed: no answer within 0.02 s');
+    expect(await ask('exec', 'sleep 100', { timeoutMs: 20 })).toBe('failed: not done within 20 ms');
     expect(await ask('exec', `head -c ${answerBytesMax} /dev/zero`)).toHaveLength(answerBytesMax);
-    expect(await ask('exec', `head -c ${answerBytesMax + 1} /dev/zero`)).toMatch('failed: the answer is longer');
+    expect(await ask('exec', `head -c ${answerBytesMax + 1} /dev/zero`)).toMatch('failed: the output is longer');
+  });
+
+  it('over HTTP follows a redirect, but not to another member', async () => {
+    const server = createServer(({ url, socket }, response) => {
+      const location = url === '/own' ? '/role' : `http://localhost:${socket.localPort}/role`;
+      response.writeHead(url === '/role' ? 200 : 307, { location }).end('leader');
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const url = `http://127.0.0.1:${Object(server.address()).port}`;
+    expect(await ask('http', `${url}/own`)).toBe('leader');
+    expect(await ask('http', `${url}/other`)).toBe(`failed: ${url}/other answers 307`);
   });
 
   it('over HTTP takes a 503 for an answer only if that is JSON with a path', async () => {
@@ -57,7 +74,7 @@ describe('a question', () => {
     const url = `http://127.0.0.1:${Object(server.address()).port}`;
     expect(await ask('http', `${url}/200`)).toBe('{}');
     expect(await ask('http', `${url}/503`, { path: 'role' })).toBe('{}');
-    expect(await ask('http', `${url}/503`)).toBe('failed: the answer has the status 503');
-    expect(await ask('http', `${url}/404`, { path: 'role' })).toBe('failed: the answer has the status 404');
+    expect(await ask('http', `${url}/503`)).toBe(`failed: ${url}/503 answers 503`);
+    expect(await ask('http', `${url}/404`, { path: 'role' })).toBe(`failed: ${url}/404 answers 404`);
   });
 });

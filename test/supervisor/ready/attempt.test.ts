@@ -8,9 +8,11 @@ import { join } from 'node:path';
 import { afterEach, describe, expect, it } from 'vitest';
 import { newAuthority } from '../../../src/base/certificates/authority.ts';
 import { plainEndpoint } from '../../../src/etcd/member-endpoint.ts';
-import { resolveReady } from '../../../src/supervisor/config/settings.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
-import { etcdHealth, type PolledCheck, probe } from '../../../src/supervisor/ready/probes.ts';
+import { attempt, etcdHealth } from '../../../src/supervisor/ready/attempt.ts';
+import type { PolledCheck } from '../../../src/supervisor/ready/check.ts';
+import { shellRunner } from '../../../src/supervisor/ready/command.ts';
+import { resolveReady } from '../../../src/supervisor/ready/setting.ts';
 import { freePorts } from '../../support/ports.ts';
 import { setsid } from '../../support/processes.ts';
 import { serveFakeMember } from '../../support/served-member.ts';
@@ -29,19 +31,58 @@ async function listen(server: Server, host = '127.0.0.1', wanted?: number): Prom
 }
 
 const timing = { intervalMs: 10, timeoutMs: 1_000 };
+const run = shellRunner({ cwd: '/', env: { PATH: process.env['PATH'], X: '7' } });
+const context = { timeoutMs: 15_000, signal: new AbortController().signal, run };
 
 /** Resolves to the error, or to null. */
-async function attempt(what: PolledCheck, signal = new AbortController().signal): Promise<string | null> {
-  const result = await probe(what, { cwd: '/', env: { PATH: process.env['PATH'], X: '7' } }, signal);
-  return result.ok ? null : result.error;
+async function errorOf(what: PolledCheck, signal = new AbortController().signal): Promise<string | null> {
+  const result = await attempt(what, { timeoutMs: what.timeoutMs, signal, run });
+  return result.type === 'passed' ? null : result.message;
 }
 
 describe('an attempt', () => {
+  it.each([
+    [200, 'wrong', 'content'],
+    [404, 'wrong', 'status'],
+    [429, 'unavailable', 'status'],
+    [503, 'unavailable', 'status'],
+  ])('classifies status %i with another body as %s', async (status, type, code) => {
+    const port = await listen(createHttpServer((_, response) => response.writeHead(status).end('b'.repeat(999))));
+    const result = await attempt(
+      { type: 'http', url: `http://127.0.0.1:${port}`, status: 200, contains: 'a' },
+      context,
+    );
+    expect(result).toMatchObject({ type, code, status, body: `${'b'.repeat(200)}…` });
+  });
+
+  it.each([
+    [1, 'wrong'],
+    [75, 'unavailable'],
+  ])('classifies exit code %i as %s', async (exitCode, type) => {
+    expect(await attempt({ type: 'exec', command: `exit ${exitCode}` }, context)).toMatchObject({ type, exitCode });
+  });
+
+  it('follows redirects unless it expects one, and sends credentials only to their origin', async () => {
+    const server = createHttpServer(({ url, headers, socket }, response) => {
+      if (url === '/login') response.writeHead(headers.authorization === undefined ? 401 : 200).end();
+      else response.writeHead(302, { location: `http:/${url}:${socket.localPort}/login` }).end();
+    });
+    const origin = `http://ann:secret@127.0.0.1:${await listen(server)}`;
+    for (const [host, status] of [
+      ['127.0.0.1', 200],
+      ['127.0.0.1', 302],
+      ['localhost', 401],
+    ] as const)
+      expect(await attempt({ type: 'http', url: `${origin}/${host}`, status }, context)).toMatchObject({
+        type: 'passed',
+      });
+  });
+
   it('at a port succeeds when somebody listens', async () => {
     const port = await listen(createServer((socket) => socket.destroy()));
-    expect(await attempt({ type: 'port', port, ...timing })).toBeNull();
+    expect(await errorOf({ type: 'port', port, ...timing })).toBeNull();
     for (const server of servers.splice(0)) await new Promise((resolve) => server.close(resolve));
-    expect(await attempt({ type: 'port', port, ...timing })).toContain(`:${port}: connection refused`);
+    expect(await errorOf({ type: 'port', port, ...timing })).toContain(`:${port}: connection refused`);
   });
 
   it('at an address wants its status, however long and in however many pieces the answer is', async () => {
@@ -51,9 +92,9 @@ describe('an attempt', () => {
       response.end();
     });
     const url = `http://127.0.0.1:${await listen(server)}`;
-    expect(await attempt({ type: 'http', url: `${url}/up?x=1`, status: 200, ...timing })).toBeNull();
-    expect(await attempt({ type: 'http', url, status: 503, ...timing })).toBeNull();
-    expect(await attempt({ type: 'http', url, status: 200, ...timing })).toBe(`${url} answers 503`);
+    expect(await errorOf({ type: 'http', url: `${url}/up?x=1`, status: 200, ...timing })).toBeNull();
+    expect(await errorOf({ type: 'http', url, status: 503, ...timing })).toBeNull();
+    expect(await errorOf({ type: 'http', url, status: 200, ...timing })).toBe(`${url} answers 503`);
   });
 
   it('at an address does not wait for the end of an answer that never ends', async () => {
@@ -62,8 +103,8 @@ describe('an attempt', () => {
     const secure = createSecureServer(certificate, stream);
     for (const [scheme, server] of [['http', createHttpServer(stream)] as const, ['https', secure] as const]) {
       const url = `${scheme}://127.0.0.1:${await listen(server)}/`;
-      expect(await attempt({ type: 'http', url, status: 200, ...timing })).toBeNull();
-      expect(await attempt({ type: 'http', url, status: 204, ...timing })).toBe(`${url} answers 200`);
+      expect(await errorOf({ type: 'http', url, status: 200, ...timing })).toBeNull();
+      expect(await errorOf({ type: 'http', url, status: 204, ...timing })).toBe(`${url} answers 200`);
       server.closeAllConnections();
     }
   });
@@ -74,10 +115,10 @@ describe('an attempt', () => {
     const port = await listen(other, '::1');
     const check = resolveReady({ type: 'http', url: '/', status: 200 }, port);
     if (!check.ok || check.value.type !== 'http') throw new Error('no address');
-    expect(await attempt(check.value)).toBe(`http://[::1]:${port}/ answers 403`);
-    expect(await attempt({ ...check.value, status: 403 })).toBeNull();
+    expect(await errorOf(check.value)).toBe(`http://[::1]:${port}/ answers 403`);
+    expect(await errorOf({ ...check.value, status: 403 })).toBeNull();
     await listen(serve(200), '127.0.0.1', port);
-    expect(await attempt(check.value)).toBeNull();
+    expect(await errorOf(check.value)).toBeNull();
   });
 
   it('at a path finds an app on ::1 while another program answers at 127.0.0.1', async () => {
@@ -87,9 +128,9 @@ describe('an attempt', () => {
     if (!check.ok || check.value.type !== 'http') throw new Error('no address');
     const app = serve(503);
     await listen(app, '::1', port);
-    expect(await attempt(check.value)).toBe(`http://127.0.0.1:${port}/ answers 403`);
+    expect(await errorOf(check.value)).toBe(`http://127.0.0.1:${port}/ answers 403`);
     app.removeAllListeners('request').on('request', (_, response) => response.end());
-    expect(await attempt(check.value)).toBeNull();
+    expect(await errorOf(check.value)).toBeNull();
   });
 
   it('at an address with a user logs in', async () => {
@@ -99,28 +140,28 @@ describe('an attempt', () => {
     });
     const port = await listen(server);
     const url = (user: string) => `http://${user}127.0.0.1:${port}/`;
-    expect(await attempt({ type: 'http', url: url('ann:p%C3%A4:ss@'), status: 200, ...timing })).toBeNull();
-    expect(await attempt({ type: 'http', url: url(''), status: 401, ...timing })).toBeNull();
+    expect(await errorOf({ type: 'http', url: url('ann:p%C3%A4:ss@'), status: 200, ...timing })).toBeNull();
+    expect(await errorOf({ type: 'http', url: url(''), status: 401, ...timing })).toBeNull();
   });
 
   it('is not deceived by what is no HTTP', async () => {
     const port = await listen(createServer((socket) => socket.resume().end('SSH-2.0-x\r\n')));
     const url = `http://127.0.0.1:${port}/`;
-    expect(await attempt({ type: 'http', url, status: 200, ...timing })).toBe(`no HTTP answer from 127.0.0.1:${port}`);
+    expect(await errorOf({ type: 'http', url, status: 200, ...timing })).toBe(`no HTTP answer from 127.0.0.1:${port}`);
   });
 
   it('at what cannot be asked has a reason', async () => {
-    expect(await attempt({ type: 'port', port: 70_000, ...timing })).toContain('70000');
-    expect(await attempt({ type: 'http', url: 'http://localhost:$X/', status: 200, ...timing })).toBe('Invalid URL');
+    expect(await errorOf({ type: 'port', port: 70_000, ...timing })).toContain('70000');
+    expect(await errorOf({ type: 'http', url: 'http://localhost:$X/', status: 200, ...timing })).toBe('Invalid URL');
   });
 
   it('ends in time when nobody answers', async () => {
     const silent = createServer((socket) => socket.resume().on('error', () => {}));
     const url = `http://127.0.0.1:${await listen(silent)}/`;
-    const reason = await attempt({ type: 'http', url, status: 200, intervalMs: 10, timeoutMs: 50 });
+    const reason = await errorOf({ type: 'http', url, status: 200, intervalMs: 10, timeoutMs: 50 });
     expect(reason).toBe('no answer within 0.05 s');
     const command: PolledCheck = { type: 'exec', command: 'sleep 60 & sleep 60', intervalMs: 10, timeoutMs: 50 };
-    expect(await attempt(command)).toBe('no answer within 0.05 s');
+    expect(await errorOf(command)).toBe('not done within 50 ms');
   });
 
   it('that hangs leaves nothing behind, not even what has left its process group', async () => {
@@ -128,7 +169,7 @@ describe('an attempt', () => {
     const pids = join(folder, 'pids');
     try {
       const command = `${setsid} sleep 60 & echo $! >${pids}; sleep 60 & echo $! >>${pids}; wait`;
-      expect(await attempt({ type: 'exec', command, intervalMs: 10, timeoutMs: 1_000 })).toBe('no answer within 1 s');
+      expect(await errorOf({ type: 'exec', command, intervalMs: 10, timeoutMs: 1_000 })).toBe('not done within 1 s');
       const started = readFileSync(pids, 'utf8').trim().split('\n').map(Number);
       expect(started).toHaveLength(2);
       await expect.poll(() => started.filter(isAlive), { timeout: 5_000 }).toEqual([]);
@@ -139,14 +180,14 @@ describe('an attempt', () => {
 
   it('ends at once when it is called off', async () => {
     const abort = new AbortController();
-    const looking = attempt({ type: 'exec', command: 'sleep 60', intervalMs: 10, timeoutMs: 60_000 }, abort.signal);
+    const looking = errorOf({ type: 'exec', command: 'sleep 60', intervalMs: 10, timeoutMs: 60_000 }, abort.signal);
     abort.abort();
     expect(await looking).not.toBeNull();
   });
 
   it('by a command runs in the environment it is given', async () => {
-    expect(await attempt({ type: 'exec', command: 'test "$X $PWD" = "7 /"', ...timing })).toBeNull();
-    expect(await attempt({ type: 'exec', command: 'exit 3', ...timing })).toBe('`exit 3` exits with 3');
+    expect(await errorOf({ type: 'exec', command: 'test "$X $PWD" = "7 /"', ...timing })).toBeNull();
+    expect(await errorOf({ type: 'exec', command: 'exit 3', ...timing })).toBe('exited with code 3');
   });
 
   it('at an etcd wants a leader', async () => {

@@ -1,0 +1,35 @@
+/** Compares an HTTP response with what a check expects. Pure. */
+import { parseJson, valueAt } from '../../base/json-value.ts';
+import { abridged, quoted } from '../../base/shortened.ts';
+import { shownUrl } from '../../base/shown-url.ts';
+import type { AttemptResult, HttpCheck } from './check.ts';
+
+/** A failure keeps this much of a body. */
+export const keptBodyChars = 200;
+
+export function classifyResponse(check: HttpCheck, status: number, body: string): AttemptResult {
+  const code = status === check.status ? 'content' : 'status';
+  const problem = code === 'content' ? bodyProblem(body, check) : String(status);
+  if (problem === null) return { type: 'passed', body };
+  const isUnavailable = code === 'status' && (status >= 500 || status === 408 || status === 429);
+  const message = `${shownUrl(check.url)} answers ${problem}`;
+  return { type: isUnavailable ? 'unavailable' : 'wrong', code, message, status, body: abridged(body, keptBodyChars) };
+}
+
+function bodyProblem(body: string, { contains, json }: HttpCheck): string | null {
+  if (contains !== undefined && !body.includes(contains)) return `without ${quoted(contains)}: ${quoted(body)}`;
+  if (json === undefined) return null;
+  const document = parseJson(body);
+  if (document === undefined) return `without JSON: ${quoted(body)}`;
+  for (const [path, wanted] of Object.entries(json)) {
+    const found = valueAt(document, path);
+    if (found === undefined) return `without a value at ${path}: ${quoted(body)}`;
+    if (found !== wanted) return `with ${valueText(found)} at ${path}, expected ${valueText(wanted)}`;
+  }
+  return null;
+}
+
+function valueText(value: unknown): string {
+  if (typeof value === 'object' && value !== null) return Array.isArray(value) ? 'a list' : 'an object';
+  return typeof value === 'string' ? quoted(value) : String(value);
+}

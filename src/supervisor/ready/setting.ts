@@ -1,0 +1,51 @@
+/** The setting `ready`, and the check that it means for one instance. Pure. */
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { expand, referencedVariables } from '../../base/expand.ts';
+import { err, ok, type Result } from '../../base/result.ts';
+import { shownUrl } from '../../base/shown-url.ts';
+import {
+  type Check,
+  defaultExecTiming,
+  defaultTiming,
+  type EventCheck,
+  isEventCheck,
+  type ReadyCheck,
+  type Timing,
+  targetOf,
+} from './check.ts';
+
+/** `$PORT` and `$PORT_NAME` stand for ports of the instance. A URL may be a path, which is requested at its PORT. */
+export type ReadySetting = EventCheck | (Check<string> & Partial<Timing>);
+
+export const portMax = 65_535;
+
+/** Fills in the ports of an instance. `env` has the named ports. Fails if a port is missing or invalid. */
+export function resolveReady(
+  setting: ReadySetting,
+  port: number | null,
+  env: EnvironmentVariables = {},
+): Result<ReadyCheck, string> {
+  if (isEventCheck(setting)) return ok(setting);
+  // The shell expands the variables of a command.
+  if (setting.type === 'exec') return ok({ ...defaultExecTiming, ...setting });
+  const isPath = targetOf(setting).startsWith('/');
+  const written = `${isPath ? 'http://127.0.0.1:$PORT' : ''}${targetOf(setting)}`;
+  const ports: EnvironmentVariables = { ...env, PORT: port?.toString() };
+  const missing = referencedVariables(written).find((name) => isPortVariable(name) && ports[name] === undefined);
+  if (missing === 'PORT') return err('ready: there is no PORT to ask at: name the port');
+  if (missing !== undefined) return err(`ready: $${missing} has no value: add its name to ports`);
+  const target = expand(written, (name) => (isPortVariable(name) ? ports[name] : undefined));
+  if (setting.type === 'port') {
+    const number = Number(target);
+    if (!(number >= 1 && number <= portMax)) return err(`ready: the PORT is ${target}, expected 1 to ${portMax}`);
+    return ok({ ...defaultTiming, ...setting, port: number });
+  }
+  if (!URL.canParse(target)) return err(`ready: ${shownUrl(target)} is not an address`);
+  // `localhost` may be ::1 alone. That address comes second, because another program may have the same port there.
+  const other = isPath && { otherUrl: target.replace('127.0.0.1', '[::1]') };
+  return ok({ ...defaultTiming, ...setting, url: target, ...other });
+}
+
+export function isPortVariable(name: string): boolean {
+  return name === 'PORT' || name.startsWith('PORT_');
+}
