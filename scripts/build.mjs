@@ -7,11 +7,11 @@
 // - index.js is what programs import.
 // - shims/ has these programs under their usual names, for people and for the end of the PATH of supervised processes, so that the tools
 //   that users have of their own come first. path-first/ has only etcd, for the beginning of that PATH.
-// - tap*.c and tap*.h are the sources of the relay's C programs, which a run with --links compiles.
+// - *.c and *.h are the sources of the tap and the disk tracer, which a run compiles when it needs them.
 // - THIRD-PARTY-LICENSES.txt has the licences of all bundled packages.
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { chmod, copyFile, mkdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { chmod, copyFile, mkdir, readdir, readFile, rename, rm, rmdir, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -193,8 +193,10 @@ for (const shim of ['path-first/etcd', 'shims/etcd', 'shims/etcdctl', 'shims/etc
   await copyFile(join(root, 'scripts', 'shim.sh'), join(dist, shim));
   await chmod(join(dist, shim), 0o755);
 }
-for (const source of ['tap.c', 'tap-cuts.c', 'tap-cuts.h', 'tap-drop.c', 'tap-retry.c'])
-  await copyFile(join(root, 'src', 'faults', 'tap', source), join(dist, source));
+for (const folder of ['tap', 'disk'].map((name) => join(root, 'src', 'faults', name))) {
+  const sources = (await readdir(folder)).filter((file) => /\.[ch]$/.test(file));
+  for (const source of sources) await copyFile(join(folder, source), join(dist, source));
+}
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
 await writeLaunchers(dist, programs);
 for (const program of programs) {

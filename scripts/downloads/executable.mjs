@@ -5,11 +5,12 @@ import { build } from 'esbuild';
 import { fetched, root, run } from './tools.mjs';
 
 const programs = ['clusterctl', 'host', 'member-host', 'etcd', 'etcdctl', 'etcdutl'];
-/** The output, sources and flags of each, as in src/run/tap-program.ts. */
+/** The output, sources and flags of each, as in src/run/c-program.ts. */
 const cPrograms = [
   ['tap', 'tap.c', 'tap-cuts.c'],
   ['tap-drop', 'tap-drop.c'],
   ['tap-retry.so', 'tap-retry.c', '-shared', '-fPIC', '-nostdlib', '-fno-stack-protector'],
+  ['disk-tracer', 'disk-calls.c', 'disk-files.c', 'disk-filter.c', 'disk-main.c', 'disk-threads.c', 'disk-undo.c'],
 ];
 /** The main script is no asset. The library and the scripts that start Node are of no use in the executable. */
 const leftOut = /^dist\/(?:main\.js|index\.|shims\/|path-first\/|\.built|THIRD-PARTY)/;

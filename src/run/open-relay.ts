@@ -4,9 +4,9 @@ import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { ProxyThread } from '../faults/proxy/thread.ts';
 import { Relay } from '../faults/relay.ts';
+import { openCProgram } from './c-program.ts';
 import { programsFolder } from './programs.ts';
 import type { Report } from './report.ts';
-import { openTapProgram } from './tap-program.ts';
 
 export interface OpenRelay {
   readonly relay: Relay;
@@ -22,9 +22,9 @@ export async function openRelay(proxy: ProxyThread, report: Report): Promise<Res
   if (!['auto', 'on', 'off'].includes(choice)) return err(`${tapVariable} is auto, on or off, not ${choice}`);
   const off = err(`${tapVariable} is off`);
   const programs = await Promise.all([
-    choice === 'off' ? off : openTapProgram(programsFolder, 'tap'),
-    choice === 'off' ? off : openTapProgram(programsFolder, 'tap-retry.so'),
-    openTapProgram(programsFolder, 'tap-drop'),
+    choice === 'off' ? off : openCProgram(programsFolder, 'tap'),
+    choice === 'off' ? off : openCProgram(programsFolder, 'tap-retry.so'),
+    openCProgram(programsFolder, 'tap-drop'),
   ]);
   const [launcher, library, dropper] = programs;
   const close = () => {

@@ -1,13 +1,13 @@
 /** Linux tells nearly everything through /proc, so this works in an image without `ps`. */
-import type { Connection, EnvironmentTable, PortHolder, ProcessStatus, ProcessTable, System } from './api.ts';
+import type { Connection, EnvironmentTable, PortHolder, ProcessTable, System } from './api.ts';
 import { bindError } from './bind.ts';
 import { claimName, lock } from './linux-locks.ts';
-import { filesOf, numbersIn, openFile, parseStat, readProc, tcpSockets, udpSockets } from './proc.ts';
+import { filesOf, numbersIn, openFile, readProc, readStatus, tcpSockets, udpSockets } from './proc.ts';
 
 /** Each call reads the kernel's present state, so one object serves every poll. */
 const table: ProcessTable & EnvironmentTable = {
   ids: () => numbersIn(''),
-  status,
+  status: readStatus,
   children: (pid) => readProc(`${pid}/task/${pid}/children`)?.match(/\d+/g)?.map(Number) ?? [],
   residentBytes: (pid) => Number(/^VmRSS:\s+(\d+) kB$/m.exec(readProc(`${pid}/status`) ?? '')?.[1] ?? 0) * 1024,
   environment: (pid) => readProc(`${pid}/environ`),
@@ -15,7 +15,7 @@ const table: ProcessTable & EnvironmentTable = {
 
 export const linux: System = {
   name: 'Linux',
-  status,
+  status: readStatus,
   // In a container whose first process does not reap its children, every orphan stays as a zombie.
   isZombie: (pid) => /\) Z [^)]*$/.test(readProc(`${pid}/stat`) ?? ''),
   program: (pid) => ({
@@ -49,13 +49,9 @@ export const linux: System = {
   hasUsualLibc: () => /^$|\/libc(?:\.so\.6|-2\.\d+\.so)\b/.test(readProc('self/maps') ?? ''),
 };
 
-function status(pid: number): ProcessStatus | null {
-  return parseStat(readProc(`${pid}/stat`) ?? '');
-}
-
 async function killTree(root: number): Promise<void> {
   // `children` would miss those that other threads have started.
-  const parents = table.ids().map((pid) => [pid, status(pid)?.parentId] as const);
+  const parents = table.ids().map((pid) => [pid, readStatus(pid)?.parentId] as const);
   const tree = new Set([root]);
   for (const one of tree) for (const [pid, parent] of parents) if (parent === one) tree.add(pid);
   for (const pid of tree) {

@@ -6,6 +6,9 @@ import type { ProcessStatus } from './api.ts';
 
 /** Linux reports CPU time in hundredths of a second, whatever its clock. */
 const ticksPerSecond = 100;
+/** See "Group-stop" in ptrace(2). */
+const ptraceEventStop = 128;
+const sigtrap = 5;
 /** The kernel's numbers for the states of TCP sockets. */
 const socketStates = { established: '01', connecting: '02', listening: '0A' } as const;
 
@@ -47,11 +50,26 @@ export function isHidden(pid: number): boolean {
   }
 }
 
-/** Parses /proc/PID/stat. Returns null for a zombie. Pure. */
-export function parseStat(text: string): ProcessStatus | null {
+/** Returns null for a process that has ended. */
+export function readStatus(pid: number): ProcessStatus | null {
+  const stat = readProc(`${pid}/stat`) ?? '';
+  const status = parseStat(stat);
+  if (status === null || statFields(stat)(3) !== 't') return status;
+  // A traced process has the state `t` both in a pause and in a stopped call. Its thread's exit code tells which.
+  const stopCode = Number(statFields(readProc(`${pid}/task/${pid}/stat`) ?? '')(52));
+  return { ...status, isSuspended: stopCode >> 8 === ptraceEventStop && (stopCode & 0xff) !== sigtrap };
+}
+
+/** Returns the fields after the name by their numbers in proc(5). */
+function statFields(text: string): (number: number) => string {
   // The second field is the name, in parentheses. It may itself contain spaces and parentheses.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-  const field = (number: number) => fields[number - 3] ?? '';
+  return (number) => fields[number - 3] ?? '';
+}
+
+/** Parses /proc/PID/stat. Returns null for a zombie. Pure. */
+export function parseStat(text: string): ProcessStatus | null {
+  const field = statFields(text);
   if (['', 'Z', 'X'].includes(field(3))) return null;
   return {
     parentId: Number(field(4)),

@@ -1,4 +1,4 @@
-/** Compiles the C programs of the relay unless the installation has them compiled, keeps them in the user's cache, and tests them. */
+/** Compiles a C program unless the installation has it compiled, keeps it in the user's cache, and tests it. */
 import { createHash } from 'node:crypto';
 import { chmodSync, closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,7 @@ import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import { tryOr } from '../base/try-or.ts';
 
-export interface TapProgram {
+export interface CProgram {
   /** It stays valid until `close`, whatever happens to the cache. */
   readonly path: string;
   /** What its test has printed. */
@@ -22,23 +22,35 @@ const recipes = {
   tap: { sources: ['tap.c', 'tap-cuts.c', 'tap-cuts.h'], flags: [] },
   'tap-drop': { sources: ['tap-drop.c'], flags: [] },
   'tap-retry.so': { sources: ['tap-retry.c'], flags: ['-shared', '-fPIC', '-nostdlib', '-fno-stack-protector'] },
+  'disk-tracer': {
+    sources: [
+      'disk.h',
+      'disk-calls.c',
+      'disk-files.c',
+      'disk-filter.c',
+      'disk-main.c',
+      'disk-threads.c',
+      'disk-undo.c',
+    ],
+    flags: [],
+  },
 } as const;
 type Name = keyof typeof recipes;
 
 /** A compiler or a test that takes longer than this is killed. */
 const timeoutMs = 60_000;
-/** How the launcher begins its own errors. */
-const launcherPrefix = 'clusterctl: tap: ';
+/** How the programs begin their own errors. */
+const errorPrefix = /^clusterctl: (?:tap|disk-tracer): /;
 
 /** `folder` has the sources. The error says why the program cannot be used. */
-export async function openTapProgram(folder: string, name: Name): Promise<Result<TapProgram, string>> {
+export async function openCProgram(folder: string, name: Name): Promise<Result<CProgram, string>> {
   if (process.platform !== 'linux') return err('it needs Linux');
   const opened = await openFirstThatRuns(folder, name).catch((error) => err(messageOf(error)));
-  return opened.ok ? opened : err(opened.error.replace(launcherPrefix, 'the kernel refuses it: '));
+  return opened.ok ? opened : err(opened.error.replace(errorPrefix, 'the kernel refuses it: '));
 }
 
 /** A copy in the installation or in the cache may be damaged, or made for another C library. Throws if files cannot be read or written. */
-async function openFirstThatRuns(folder: string, name: Name): Promise<Result<TapProgram, string>> {
+async function openFirstThatRuns(folder: string, name: Name): Promise<Result<CProgram, string>> {
   const sources = new Map(recipes[name].sources.map((source) => [source, readOwnFile(join(folder, source))]));
   const hash = createHash('sha256').update(Buffer.concat([...sources.values()]));
   const cacheName = `${name.replace('tap-', '')}-${process.arch}-${hash.digest('hex').slice(0, 16)}`;
@@ -47,7 +59,7 @@ async function openFirstThatRuns(folder: string, name: Name): Promise<Result<Tap
     // An empty file would run as a shell script, and succeed.
     if (copy === null || copy.toString('latin1', 1, 4) !== 'ELF') continue;
     const opened = await openChecked(name, copy);
-    if (opened.ok || opened.error.startsWith(launcherPrefix)) return opened;
+    if (opened.ok || errorPrefix.test(opened.error)) return opened;
   }
   const compiled = await compile(name, sources);
   if (!compiled.ok) return compiled;
@@ -56,7 +68,7 @@ async function openFirstThatRuns(folder: string, name: Name): Promise<Result<Tap
   return openChecked(name, compiled.value);
 }
 
-async function openChecked(name: Name, bytes: Buffer): Promise<Result<TapProgram, string>> {
+async function openChecked(name: Name, bytes: Buffer): Promise<Result<CProgram, string>> {
   const isLibrary = name.endsWith('.so');
   // Only root's processes can become other users, who cannot open our descriptors.
   const file = isLibrary && process.geteuid?.() === 0 ? writePublic(name, bytes) : writeNameless(name, bytes);
@@ -70,12 +82,12 @@ async function openChecked(name: Name, bytes: Buffer): Promise<Result<TapProgram
   return checked.ok ? err(checked.value) : checked;
 }
 
-function writePublic(name: string, bytes: Buffer): Omit<TapProgram, 'output'> {
+function writePublic(name: string, bytes: Buffer): Omit<CProgram, 'output'> {
   const path = join(newFolder(), name);
   const close = () => rmSync(dirname(path), { recursive: true, force: true });
   try {
     writeFileSync(path, bytes);
-    for (const one of [path, dirname(path)]) chmodSync(one, 0o755);
+    for (const target of [path, dirname(path)]) chmodSync(target, 0o755);
     return { path, close };
   } catch (error) {
     close();
@@ -84,7 +96,7 @@ function writePublic(name: string, bytes: Buffer): Omit<TapProgram, 'output'> {
 }
 
 /** The file has only a descriptor, so nobody can delete it, and it is never left behind. */
-function writeNameless(name: string, bytes: Buffer): Omit<TapProgram, 'output'> {
+function writeNameless(name: string, bytes: Buffer): Omit<CProgram, 'output'> {
   const file = writePublic(name, bytes);
   try {
     const descriptor = openSync(file.path, 'r');

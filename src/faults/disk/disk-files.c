@@ -1,0 +1,96 @@
+/* Inspects the data folder, and the files and memory of traced threads. Changes nothing. */
+#include "disk.h"
+
+#include <sys/ioctl.h>
+#include <sys/statvfs.h>
+#include <sys/uio.h>
+#include <sys/vfs.h>
+
+#include <linux/fs.h>
+
+const char *data_folder;
+
+/* Thread 0 is the tracer itself. */
+Link link_to(pid_t thread, int descriptor) {
+  Link link;
+  snprintf(link.path, sizeof link.path, "/proc/%d/fd/%d", thread == 0 ? getpid() : thread, descriptor);
+  return link;
+}
+
+static bool read_link(Link link, char path[PATH_MAX]) {
+  ssize_t length = readlink(link.path, path, PATH_MAX - 1);
+  path[length < 0 ? 0 : length] = '\0';
+  return length > 0;
+}
+
+/*
+ * Sets `path` to the real path of a file. Returns the part of it below the data folder, or NULL if the file is outside.
+ * The folder is resolved each time, because the program may create or replace it.
+ */
+const char *name_in_folder(Link link, char path[PATH_MAX]) {
+  char root[PATH_MAX];
+  int folder = open(data_folder, O_PATH | O_DIRECTORY);
+  if (folder < 0) return NULL;
+  bool is_resolved = read_link(link_to(0, folder), root) && read_link(link, path);
+  close(folder);
+  if (!is_resolved || strncmp(path, root, strlen(root)) != 0) return NULL;
+  const char *rest = path + strlen(root);
+  return *rest == '/' ? rest + 1 : *rest == '\0' ? rest : NULL;
+}
+
+bool is_in_folder(Link link) {
+  char path[PATH_MAX];
+  return name_in_folder(link, path) != NULL;
+}
+
+/* Whether writes become durable without a sync call: by `mount -o sync`, by `chattr +S`, or on a server at close(). */
+bool syncs_implicitly(int descriptor) {
+  static const uint32_t remote_types[] = {
+      0x6969 /* NFS */, 0xff534d42 /* CIFS */, 0xfe534d42 /* SMB2 */, 0x01021997 /* 9p */, 0x65735546 /* FUSE */};
+  struct statfs mount;
+  long attributes = 0;
+  if (fstatfs(descriptor, &mount) < 0) return false;
+  for (size_t i = 0; i < sizeof remote_types / sizeof *remote_types; i++)
+    if ((uint32_t)mount.f_type == remote_types[i]) return true;
+  ioctl(descriptor, FS_IOC_GETFLAGS, &attributes);
+  return (mount.f_flags & ST_SYNCHRONOUS) || (attributes & FS_SYNC_FL);
+}
+
+/* Whether a write to this range grows the file or fills a hole. */
+bool needs_space(Link link, const struct stat *status, off_t start, off_t end) {
+  if (end > status->st_size) return true;
+  /* SEEK_HOLE also finds preallocated space. */
+  if (status->st_blocks * 512 >= status->st_size) return false;
+  int file = open(link.path, O_RDONLY | O_NONBLOCK);
+  if (file < 0) return false;
+  off_t hole = lseek(file, start, SEEK_HOLE);
+  close(file);
+  return hole >= 0 && hole < end;
+}
+
+/* Returns whether all bytes were read. Those before an unmapped page are read in any case. */
+bool read_memory(pid_t thread, uint64_t address, void *buffer, size_t size) {
+  struct iovec local = {buffer, size}, remote = {(void *)(uintptr_t)address, size};
+  return process_vm_readv(thread, &local, 1, &remote, 1, 0) == (ssize_t)size;
+}
+
+/* Reads the file position and the open flags of a descriptor. */
+bool read_position(pid_t thread, int descriptor, off_t *position, unsigned *flags) {
+  char path[64], text[128] = {0};
+  snprintf(path, sizeof path, "/proc/%d/fdinfo/%d", thread, descriptor);
+  int info = open(path, O_RDONLY);
+  if (info < 0) return false;
+  bool is_read = read(info, text, sizeof text - 1) > 0;
+  close(info);
+  return is_read && sscanf(text, "pos: %ld flags: %o", position, flags) == 2;
+}
+
+/* Resolves the path at `address` as openat() in the thread would. Returns an O_PATH descriptor, or -1. */
+int open_path(pid_t thread, int folder, uint64_t address, int flags) {
+  char given[PATH_MAX] = {0}, path[sizeof(Link) + PATH_MAX];
+  read_memory(thread, address, given, sizeof given - 1);
+  if (given[0] == '/') snprintf(path, sizeof path, "/proc/%d/root%s", thread, given);
+  else if (folder == AT_FDCWD) snprintf(path, sizeof path, "/proc/%d/cwd/%s", thread, given);
+  else snprintf(path, sizeof path, "%s/%s", link_to(thread, folder).path, given);
+  return open(path, O_PATH | flags);
+}

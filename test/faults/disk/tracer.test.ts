@@ -1,0 +1,225 @@
+import { readdirSync } from 'node:fs';
+import { beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { filesOf, readProc, readStatus } from '../../../src/base/system/proc.ts';
+import { seeds } from '../../support/sweep.ts';
+import { whyNoTap } from '../../support/tap.ts';
+import { until } from '../../support/until.ts';
+import { DiskModel } from './model.ts';
+import { buildTracer, responseOf, TracedFolder } from './traced-folder.ts';
+
+const healthy = { slowMs: 0, error: null, isFull: false };
+const untraced = { isTraced: false };
+
+describe.skipIf(whyNoTap !== null)(`the disk tracer${whyNoTap ?? ''}`, { timeout: 60_000 }, () => {
+  let program: string;
+  let folder: TracedFolder;
+  const hits = async () => (await responseOf(folder.tracer.status())).hits;
+  beforeAll(async () => {
+    const [path, remove] = await buildTracer();
+    program = path;
+    return remove;
+  }, 120_000);
+  beforeEach(() => {
+    folder = new TracedFolder(program);
+  });
+
+  describe('without a fault', () => {
+    it.each(seeds(8))('gives the results and files of an untraced program (seed %i)', async (seed) => {
+      const model = new DiskModel(seed);
+      const code = model.nextProgram(150);
+      expect(await folder.run(code)).toEqual(await new TracedFolder(program).run(code, untraced));
+      for (const [name, file] of model.files) expect(folder.read(name)).toBe(file.content);
+    });
+
+    it('delivers signals without interrupting file calls', async () => {
+      const output = await folder.run(`
+import signal
+caught = []
+signal.signal(signal.SIGALRM, lambda *_: caught.append(1)); signal.setitimer(signal.ITIMER_REAL, .001, .001)
+fd = opened('f')
+while len(caught) < 100: checked(libc.write(fd, b'x', 1)); checked(libc.rename(b'f', b'f'))
+signal.setitimer(signal.ITIMER_REAL, 0); print('done')`);
+      expect(output).toEqual(['done']);
+    });
+
+    it('lets a thread execute an unsynced program', async () => {
+      const running = await folder.start(`
+import threading
+fd = opened('echo'); os.write(fd, open('/bin/echo', 'rb').read()); os.close(fd)
+threading.Thread(target=os.execv, args=['echo', ['echo', 'executed']]).start(); time.sleep(600)`);
+      expect(await running.lines()).toEqual(['executed']);
+      expect((await folder.cutPower()).lost).toMatchObject([{ file: 'echo' }]);
+    });
+
+    it('refuses io_uring, which would hide syncs', async () => {
+      expect(await folder.run('attempt(lambda: checked(libc.syscall(425, 1, None)))')).toEqual(['ENOSYS']);
+    });
+
+    it('releases deleted files', async () => {
+      await folder.run(`os.write(opened('f'), b'x'); os.unlink('f')`);
+      await until(() => !filesOf(folder.tracer.pid ?? 0).some((file) => file.startsWith(folder.root)));
+    });
+
+    it('shows a pause as a suspension, and a held sync as none', async () => {
+      await folder.tracer.setRule({ ...healthy, slowMs: 600_000 });
+      const running = await folder.start(`synced('f', b'x'); print('synced'); time.sleep(600)`);
+      await until(async () => (await hits()) > 0);
+      expect(readProc(`${running.pid}/stat`)).toContain(') t ');
+      expect(readStatus(running.pid)?.isSuspended).toBe(false);
+      await folder.tracer.setRule(null);
+      await running.nextLine();
+      process.kill(running.pid, 'SIGSTOP');
+      await until(() => readStatus(running.pid)?.isSuspended);
+      await folder.tracer.status();
+      expect(readStatus(running.pid)?.isSuspended).toBe(true);
+      process.kill(running.pid, 'SIGCONT');
+      process.kill(running.pid, 'SIGTERM');
+      expect(await running.ended).toBe('SIGTERM');
+    });
+
+    it('takes its programs with it when it crashes, and is replaced with the same rule', async () => {
+      await folder.tracer.setRule({ ...healthy, error: 'EIO' });
+      const running = await folder.start(`print('started'); time.sleep(600)`);
+      await running.nextLine();
+      process.kill(folder.tracer.pid ?? Number.NaN, 'SIGKILL');
+      expect(await running.ended).toBe('SIGKILL');
+      expect(await until(() => folder.crashes.pop())).toBe('the disk tracer has ended (SIGKILL)');
+      expect(await folder.run(`attempt(lambda: synced('f', b'x'))`)).toEqual(['EIO']);
+    });
+  });
+
+  describe('in a power failure', () => {
+    it.each(seeds(32))('leaves exactly what the model calls durable (seed %i)', async (seed) => {
+      const model = new DiskModel(seed);
+      for (let round = 0; round < 4; round++) {
+        await folder.run(model.nextProgram(25));
+        const lost = [...model.files].flatMap(([file, { lostBytes: bytes }]) => (bytes > 0 ? { file, bytes } : []));
+        expect(new Set((await folder.cutPower()).lost)).toEqual(new Set(lost));
+        model.cutPower();
+        expect(new Set(readdirSync(folder.tracer.folder))).toEqual(new Set(model.files.keys()));
+        for (const [name, file] of model.files) expect(folder.read(name)).toBe(file.content);
+      }
+    });
+
+    it.each(seeds(16))('keeps what concurrent daemons have synced in one page (seed %i)', async (seed) => {
+      const running = await folder.start(`
+fd = synced('f', b'0' * 24)
+for slot in range(3):
+    if os.fork() > 0: continue
+    os.setsid()
+    for count in range(1, 10 ** 8):
+        os.pwrite(fd, b'%08d' % count, 8 * slot)
+        if count % (5 + slot) == 0: os.fdatasync(fd); os.write(1, b'%d %d\\n' % (slot, count))`);
+      const acknowledged: string[] = [];
+      while (acknowledged.length < 5 * seed) acknowledged.push((await running.nextLine()) ?? '');
+      expect((await folder.cutPower()).kept).toEqual([]);
+      const slots = folder.read('f').match(/.{8}/g) ?? [];
+      for (const line of [...acknowledged, ...(await running.lines())]) {
+        const [slot, count] = line.split(' ');
+        expect(Number(slots[Number(slot)])).toBeGreaterThanOrEqual(Number(count));
+      }
+    });
+
+    it('takes back a write whose sync is held', async () => {
+      await folder.tracer.holdSyncs();
+      const running = await folder.start(`synced('f', b'x'); print('acknowledged')`);
+      await until(async () => (await responseOf(folder.tracer.status())).calls === 2);
+      await folder.cutPower();
+      expect([folder.read('f'), await running.lines()]).toEqual(['', []]);
+    });
+
+    it('counts syncfs as a sync of all files', async () => {
+      await folder.run(`fd = opened('f'); os.write(fd, b'old'); libc.syncfs(os.pipe()[0]); os.write(fd, b'new')`);
+      await folder.cutPower();
+      expect(folder.read('f')).toBe('old');
+    });
+
+    it('restores a read-only file with a line break in its name', async () => {
+      await folder.run(`fd = synced('a\\nb', b'old'); os.write(fd, b'new'); os.fchmod(fd, 0o444)`);
+      expect((await folder.cutPower()).lost).toEqual([{ file: 'a\nb', bytes: 3 }]);
+    });
+
+    it.each([
+      ['a rename', `os.write(opened('next'), b'new'); os.rename('next', 'f')`],
+      ['O_TRUNC', `os.write(opened('f', os.O_TRUNC), b'new')`],
+    ])('empties a file replaced by %s only if strict', async (_, replace) => {
+      await folder.run(`synced('f', b'old'); ${replace}`);
+      expect(await folder.cutPower()).toMatchObject({ lost: [], kept: [{ file: 'f', reason: 'replaced' }] });
+      await folder.run(`${replace}; os.fsync(opened('f'))`);
+      expect((await folder.cutPower(true)).lost).toEqual([]);
+      await folder.run(replace);
+      await folder.cutPower(true);
+      expect(folder.read('f')).toBe('');
+    });
+
+    it.each([
+      ['a name with the same prefix', `os.write(opened('../data2'), b'new')`],
+      ['a symbolic link', `os.symlink('../data2', 'f'); os.write(opened('f'), b'new')`],
+      ['a linked folder', `os.symlink('..', 'up'); os.write(opened('up/data2'), b'new')`],
+      ['a hard link', `os.write(opened('f'), b'new'); os.link('f', '../data2')`],
+      ['a removed hard link', `os.write(opened('f'), b'new'); os.link('f', '../data2'); os.unlink('f')`],
+      ['a move', `os.write(opened('f'), b'new'); os.rename('f', '../data2'); os.symlink('../data2', 'f')`],
+    ])('does not leave the folder through %s', async (_, code) => {
+      await folder.run(code);
+      expect((await folder.cutPower(true)).lost).toEqual([]);
+      expect(folder.read('../data2')).toBe('new');
+    });
+
+    it.each([0, 1])('keeps what an untraced process has written, before %i further writes', async (further) => {
+      const append = (text: string) => `os.write(opened('f', os.O_APPEND), b'${text}')`;
+      await folder.run(append('own '));
+      await folder.run(append('foreign'), untraced);
+      await folder.run(append('x'.repeat(further)));
+      expect((await folder.cutPower()).kept).toEqual([{ file: 'f', reason: 'untraced' }]);
+      expect(folder.read('f')).toBe('own foreign');
+    });
+
+    it('takes nothing back from a hidden process', async () => {
+      await folder.run(`fd = opened('f'); os.write(fd, b'new'); libc.prctl(4, 0, 0, 0, 0); os.fsync(fd)`);
+      expect(await folder.cutPower()).toMatchObject({ blindness: 'hidden', lost: [] });
+      await folder.run(`os.write(opened('g'), b'new')`);
+      expect(await folder.cutPower()).toMatchObject({ blindness: null, lost: [{ file: 'g' }] });
+    });
+
+    it('keeps and reports what exceeds the limits of the undo log', async () => {
+      await folder.run(`
+fd = opened('large'); os.ftruncate(fd, 300 << 20); os.sendfile(fd, synced('../source', b'x'), 0, 300 << 20)
+for name in range(4010): fd = opened(str(name)); os.write(fd, b'x'); os.close(fd)`);
+      const { lost, kept } = await folder.cutPower();
+      expect(kept).toEqual(['large', ''].map((file) => ({ file, reason: 'limit' })));
+      expect(lost).toHaveLength(3999);
+    });
+  });
+
+  describe('under a rule', () => {
+    it('fails every kind of sync in the folder, and leaves the data unsynced', async () => {
+      await folder.tracer.setRule({ ...healthy, error: 'EROFS' });
+      const output = await folder.run(`
+fd = opened('f'); os.write(fd, b'new')
+attempt(lambda: os.fsync(fd)); attempt(lambda: os.fdatasync(fd)); attempt(lambda: os.fsync(os.open('.', 0)))
+attempt(mmap.mmap(fd, 0).flush); attempt(lambda: checked(libc.syncfs(fd)))
+attempt(lambda: os.write(opened('f', os.O_DSYNC), b'x')); attempt(lambda: os.fsync(opened('../outside')))`);
+      expect(output).toEqual([...Array<string>(6).fill('EROFS'), 'None']);
+      expect(await folder.cutPower()).toMatchObject({ hits: 6, lost: [{ file: 'f', bytes: 3 }] });
+    });
+
+    it('refuses only writes that need space on a full disk', async () => {
+      await folder.run(`os.posix_fallocate(opened('allocated'), 0, 8192); os.ftruncate(opened('sparse'), 8192)`);
+      await folder.tracer.setRule({ ...healthy, isFull: true });
+      const output = await folder.run(`
+for name, offset in ('allocated', 8191), ('../outside', 0), ('allocated', 8192), ('sparse', 0):
+    attempt(lambda: os.pwrite(opened(name), b'x', offset))
+attempt(lambda: os.posix_fallocate(opened('new'), 0, 10))`);
+      expect(output).toEqual(['1', '1', 'ENOSPC', 'ENOSPC', 'ENOSPC']);
+    });
+
+    it('delays a sync, which then counts', async () => {
+      await folder.tracer.setRule({ ...healthy, slowMs: 100 });
+      const [seconds] = await folder.run(
+        `start = time.monotonic(); synced('f', b'x'); print(time.monotonic() - start)`,
+      );
+      expect(Number(seconds)).toBeGreaterThanOrEqual(0.1);
+      expect(await folder.cutPower()).toMatchObject({ hits: 1, lost: [] });
+    });
+  });
+});
