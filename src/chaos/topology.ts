@@ -1,36 +1,36 @@
-/** Who runs in a scenario, and who calls whom. Pure. */
+/** Who takes part in a scenario, and who calls whom. Pure. */
 import type { CallFacts } from '../supervisor/observe/model.ts';
+import { groupOf, type Participant } from '../supervisor/participant.ts';
 
 export interface Topology {
-  readonly processes: readonly Peer[];
+  readonly participants: readonly Participant[];
+  /** The names of the processes that are not meant to run during the steps. */
+  readonly tasks: readonly string[];
   /** Every call that has passed the relay since the start. */
   readonly calls: readonly CallFacts[];
 }
 
-export interface Peer {
-  readonly name: string;
-  /** Its cluster, which is `etcd` for all etcds, or else its entry in the Procfile. A majority of a group can do the work of all. */
-  readonly group: string;
-  /** A `member` belongs to a cluster that `clusterctl.yaml` declares. A `task` is not meant to run during the steps. */
-  readonly type: 'etcd' | 'member' | 'service' | 'task';
-  readonly port: number | null;
-  readonly dependsOn: readonly string[];
+/** A topology as the result of a scenario has it. `processes` is a summary for other programs. */
+export interface ReportedTopology extends Topology {
+  readonly processes: readonly {
+    readonly name: string;
+    readonly group: string;
+    readonly type: 'etcd' | 'member' | 'service' | 'task';
+    readonly port: number | null;
+    readonly dependsOn: readonly string[];
+  }[];
 }
 
-export function isInCluster({ type }: Peer): boolean {
-  return type === 'etcd' || type === 'member';
+export function peersIn({ participants }: Topology, group: string): readonly Participant[] {
+  return participants.filter((participant) => groupOf(participant) === group);
 }
 
-export function peersIn({ processes }: Topology, group: string): readonly Peer[] {
-  return processes.filter((one) => one.group === group);
+export function groupsOf(participants: readonly Participant[]): readonly string[] {
+  return [...new Set(participants.map(groupOf))];
 }
 
-export function groupsOf(peers: readonly Peer[]): readonly string[] {
-  return [...new Set(peers.map(({ group }) => group))];
-}
-
-/** Returns the other processes that this one has called. */
-export function calledBy({ processes, calls }: Topology, caller: string): readonly Peer[] {
+/** Returns the other participants that this one has called. */
+export function calledBy({ participants, calls }: Topology, caller: string): readonly Participant[] {
   const servers = new Set(calls.flatMap((call) => (call.caller === caller ? call.server : [])));
-  return processes.filter(({ name }) => name !== caller && servers.has(name));
+  return participants.filter(({ name }) => name !== caller && servers.has(name));
 }

@@ -16,9 +16,9 @@ import {
 } from '../etcd/admin-protocol.ts';
 import { type AdminCommand, askMember } from '../supervisor/etcd/admin-client.ts';
 import type { Link, LinkBackend, LinkObservation, LinkRule } from './link-backend.ts';
-import type { FaultProcess, FaultProcesses } from './processes.ts';
+import { isAwake } from './live-state.ts';
+import type { FaultProcesses, ProcessHandle } from './processes.ts';
 import { type DiskRule, firstFailure, type MemberBackend, type Outcome, success } from './tools.ts';
-import { isAwake } from './view.ts';
 
 /** How long a member may take to answer. A living one takes a few milliseconds, or a few hundred on a busy machine. */
 const answerTimeoutMs = 2_000;
@@ -70,7 +70,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     for (const rule of rules) {
       const { from, to } = rule;
       const [sends, receives] = [this.#hasAdmin(from), this.#hasAdmin(to)];
-      if (!sends && !receives) return err(`${from} and ${to} are no bundled members`);
+      if (!sends && !receives) return err(`${from} and ${to} are not bundled members`);
       if (sends) push(links, from, adminRuleOf(rule, this.#ids.get(to) ?? '', 'out'));
       // Only the sender delays and loses messages. If both ends did, the effect would be too large.
       const theirs = sends ? { ...rule, delayMs: 0, jitterMs: 0, loss: 0 } : rule;
@@ -82,7 +82,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
 
   async setDisk(name: string, rule: DiskRule | null): Promise<Outcome> {
     const bundled = rule === null ? success : this.supports(name);
-    if (!bundled.ok) return err(`${bundled.error}: only bundled members can have disk faults`);
+    if (!bundled.ok) return bundled;
     if (rule === null) this.#disks.delete(name);
     else this.#disks.set(name, { syncDelayMs: rule.slowMs, syncError: rule.error, isFull: rule.isFull });
     return this.#sendAll((one) => (one === name ? { op: 'set-disk', rule: this.#disks.get(name) ?? null } : null));
@@ -90,7 +90,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
 
   async setClock(name: string, rule: AdminClockRule | null): Promise<Outcome> {
     const bundled = rule === null ? success : this.supports(name);
-    if (!bundled.ok) return err(`${bundled.error}: other etcds use the clock of this machine, which only root can set`);
+    if (!bundled.ok) return bundled;
     if (rule === null) this.#clocks.delete(name);
     else this.#clocks.set(name, rule);
     return this.#sendAll((one) => (one === name ? { op: 'set-clock', rule } : null));
@@ -98,8 +98,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
 
   async losePower(name: string): Promise<Result<number, string>> {
     const bundled = this.supports(name);
-    if (!bundled.ok)
-      return err(`${bundled.error}: it is unknown what other etcds have not synced: leave out --lose-unsynced`);
+    if (!bundled.ok) return bundled;
     const reply = await askMember(this.#process(name)?.adminSocket ?? '', { op: 'lose-power' }, powerTimeoutMs);
     if (reply.type !== 'answer') return err(`${name} does not answer: leave out --lose-unsynced`);
     return reply.answer.ok ? ok(reply.answer.lostBytes ?? 0) : err(reply.answer.error);
@@ -135,7 +134,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
   }
 
   async observed(among?: ReadonlySet<string>): Promise<readonly LinkObservation[]> {
-    const isMeant = ({ name, adminSocket }: FaultProcess) => adminSocket !== null && (among?.has(name) ?? true);
+    const isMeant = ({ name, adminSocket }: ProcessHandle) => adminSocket !== null && (among?.has(name) ?? true);
     const members = this.#processes.all().filter(isMeant);
     const statuses = await Promise.all(members.map(async ({ name }) => ({ name, status: await this.status(name) })));
     const names = new Map([...this.#ids].map(([name, id]) => [id, name]));
@@ -173,7 +172,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     );
   }
 
-  #process(name: string): FaultProcess | undefined {
+  #process(name: string): ProcessHandle | undefined {
     return this.#processes.all().find((process) => process.name === name);
   }
 

@@ -1,27 +1,27 @@
 /** The target `all`, which makes one command a fault on each member. Pure. */
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import type { LiveParticipant } from './live-state.ts';
 import { type FaultPlan, isOnLinks, planFault, retarget, targetsOf } from './plan.ts';
 import { type FaultCommand, type Injection, verbOf } from './table.ts';
 import { TargetResolver } from './target-resolver.ts';
-import type { ProcessView } from './view.ts';
 
 /** Stands for all members of the main cluster, or for all processes if there is no cluster. A process with this name has priority. */
 export const allTarget = 'all';
 
 /** Returns why this command cannot have the target `all`, or null if it can. */
-export function allProblem(command: FaultCommand): string | null {
+function allProblem(command: FaultCommand): string | null {
   const isIsolation = command.type === 'partition' && command.partition.type === 'isolate';
   if (verbOf(command).takesAll || isIsolation) return null;
   return isOnLinks(command)
-    ? 'all is no end of a link: write etcd for all members, as in --link web=etcd, or use partition --isolate all'
+    ? 'all is not an end of a link: write etcd for all members, as in --link web=etcd, or use partition --isolate all'
     : `${command.type} takes one member at a time, not all`;
 }
 
 /** Plans the faults of a command: one, or with `all` one for each process that it can hit. Those that are down already are left out. */
 export function planFaults(
   command: Injection,
-  processes: readonly ProcessView[],
+  processes: readonly LiveParticipant[],
   random: Random,
 ): Result<readonly FaultPlan[], string> {
   const isAll =

@@ -6,9 +6,9 @@ import type { EtcdClient } from '../etcd/client/etcd-client.ts';
 import { rpcErrors } from '../etcd/grpc/status.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { mayBeOneCluster } from '../supervisor/etcd/members.ts';
-import type { FaultProcess } from './processes.ts';
+import { isAwake } from './live-state.ts';
+import type { ProcessHandle } from './processes.ts';
 import { type FaultTools, processCalled } from './tools.ts';
-import { isAwake } from './view.ts';
 
 const callTimeoutMs = 5_000;
 /** Servers refuse changes for 5 s after they have lost a connection, and for as long as there is no leader. */
@@ -19,7 +19,7 @@ const pauseMs = 100;
  * Returns the etcds of the run that may belong to the same cluster as this one, whether they run or not. It is among them itself, unless a
  * reload has taken it out of the run.
  */
-export function clusterOf(member: FaultProcess, { processes }: FaultTools): readonly FaultProcess[] {
+export function clusterOf(member: ProcessHandle, { processes }: FaultTools): readonly ProcessHandle[] {
   return processes
     .all()
     .filter(
@@ -31,7 +31,7 @@ export function clusterOf(member: FaultProcess, { processes }: FaultTools): read
 }
 
 /** Returns a client of the running members among these processes. */
-export async function clientOf(members: readonly FaultProcess[], tools: FaultTools): Promise<EtcdClient> {
+export async function clientOf(members: readonly ProcessHandle[], tools: FaultTools): Promise<EtcdClient> {
   const endpoints = endpointsOf(members);
   if (endpoints.length === 0) throw new Error('no other member runs that could be asked');
   return tools.connect(endpoints);
@@ -48,11 +48,11 @@ export function endpointsWithout(name: string, tools: FaultTools): readonly Memb
 }
 
 /** Returns the other members of this one's cluster, whether they run or not. */
-export function othersOf(name: string, tools: FaultTools): readonly FaultProcess[] {
+export function othersOf(name: string, tools: FaultTools): readonly ProcessHandle[] {
   return clusterOf(processCalled(name, tools), tools).filter((one) => one.name !== name);
 }
 
-function endpointsOf(members: readonly FaultProcess[]): readonly MemberEndpoint[] {
+function endpointsOf(members: readonly ProcessHandle[]): readonly MemberEndpoint[] {
   return members.filter(isAwake).flatMap(({ endpoint }) => endpoint ?? []);
 }
 

@@ -75,7 +75,7 @@ export class ClusterFabric {
   }
 
   /** Fails if the fabric cannot apply this rule. The error says what to do instead. */
-  checkRule({ from, to, cut, mode, loss }: LinkRule): Result<void, string> {
+  checkRule({ from, to, loss }: LinkRule): Result<void, string> {
     // Without a fabric, only a rule whose bundled members have left the run gets here, and it has nothing to apply to.
     if (this.#socks === null) return ok(undefined);
     const [source, target] = [this.#members.get(from), this.#members.get(to)];
@@ -83,11 +83,6 @@ export class ClusterFabric {
       return err(`the fabric knows no member ${source === undefined ? from : to}`);
     }
     if (from === to || source.cluster !== target.cluster) return err(`there is no link from ${from} to ${to}`);
-    if (cut && mode === 'drop') {
-      return err(
-        `no cut that drops on the link from ${from} to ${to}: a fabric carries streams, whose bytes it can only hold or reset; leave out --mode drop, or lose 100%`,
-      );
-    }
     if (loss > 0 && (source.tls || target.tls)) {
       return err(
         `no loss on the link from ${from} to ${to}: it would have to be of whole Raft messages, which TLS hides; delay or cut the link, or use bundled members (--etcd bundled), which can, or peers without TLS`,

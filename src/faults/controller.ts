@@ -17,13 +17,13 @@ import { composeLinks } from './compose.ts';
 import { settleLeftovers } from './leftovers.ts';
 import { lift, startAgain } from './lifting.ts';
 import { endsOf } from './links.ts';
+import type { LiveParticipant } from './live-state.ts';
 import type { FaultPlan } from './plan.ts';
 import type { Procedures } from './procedures.ts';
 import type { StandIns } from './stand-ins.ts';
 import { carrierOf, type FaultCommand, type Injection } from './table.ts';
 import { TargetResolver } from './target-resolver.ts';
 import { type FaultTools, findProcess, firstFailure, type Outcome, success } from './tools.ts';
-import type { ProcessView } from './view.ts';
 
 export interface FaultOptions extends FaultTools {
   readonly procedures: Pick<Procedures, 'begin' | 'end' | 'close'>;
@@ -31,7 +31,7 @@ export interface FaultOptions extends FaultTools {
   adopt?(plan: FaultPlan): Result<FaultPlan, string>;
   readonly standIns?: StandIns;
   /** Returns who runs, and who leads which cluster, at this moment. */
-  views(): Promise<readonly ProcessView[]>;
+  participants(): Promise<readonly LiveParticipant[]>;
   readonly random: Random;
   /** Returns the Unix time in milliseconds. */
   now(): number;
@@ -95,7 +95,7 @@ export class FaultController {
 
   /** Resolves to the name of the process that a target such as `leader` stands for now. */
   async processOf(target: string): Promise<Result<string, string>> {
-    const found = new TargetResolver(await this.#options.views(), this.#options.random).process(target);
+    const found = new TargetResolver(await this.#options.participants(), this.#options.random).process(target);
     return found.ok ? ok(found.value.name) : found;
   }
 
@@ -189,7 +189,7 @@ export class FaultController {
   async #inject(command: Injection): Promise<Result<FaultOutcome, string>> {
     const begun = await this.#turns.take(async () => {
       if (this.#closing !== null) return err('everything is being stopped already');
-      const planned = planFaults(command, await this.#views(), this.#options.random);
+      const planned = planFaults(command, await this.#participants(), this.#options.random);
       if (!planned.ok) return planned;
       const plans: FaultPlan[] = [];
       for (const plan of planned.value) {
@@ -239,11 +239,14 @@ export class FaultController {
   }
 
   /** Returns who runs, who leads, and who is cut off from whom. */
-  async #views(): Promise<readonly ProcessView[]> {
+  async #participants(): Promise<readonly LiveParticipant[]> {
     const cuts = composeLinks(this.#active.plans).filter(isSevered);
     const cutFrom = (name: string) =>
       new Set(cuts.flatMap(({ from, to }) => (from === name ? [to] : to === name ? [from] : [])));
-    return (await this.#options.views()).map((view) => ({ ...view, cutFrom: cutFrom(view.name) }));
+    return (await this.#options.participants()).map((participant) => ({
+      ...participant,
+      cutFrom: cutFrom(participant.name),
+    }));
   }
 
   async #begin(plan: FaultPlan, request: Injection): Promise<Result<Begun, string>> {

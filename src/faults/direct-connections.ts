@@ -1,12 +1,12 @@
 /** Finds TCP connections between two processes that do not pass the relay. */
 import { system } from '../base/system/system.ts';
 import type { Link } from './link-backend.ts';
-import type { FaultProcess } from './processes.ts';
+import type { ProcessHandle } from './processes.ts';
 
 /** Returns the first of these links whose processes have the two ends of one connection now, or null. Takes some milliseconds. */
 export function directlyConnected(
   links: readonly Link[],
-  processes: readonly Pick<FaultProcess, 'name' | 'pids'>[],
+  processes: readonly Pick<ProcessHandle, 'name' | 'pids'>[],
 ): Link | null {
   const meant = processes.filter(({ name }) => links.some(({ from, to }) => name === from || name === to));
   const owners = new Map(meant.flatMap(({ name, pids }) => pids().map((pid) => [pid, name] as const)));

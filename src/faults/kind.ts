@@ -5,9 +5,10 @@
 import type { Fields } from '../base/json-check.ts';
 import { ok, type Result } from '../base/result.ts';
 import type { LinkRule } from './link-backend.ts';
-import type { FaultProcess } from './processes.ts';
+import type { ProcessHandle } from './processes.ts';
+import type { Requirement, Requires } from './requirements.ts';
 import type { Target, TargetResolver } from './target-resolver.ts';
-import type { FaultTools, Outcome, Steps } from './tools.ts';
+import type { FaultTools, Outcome, ProcessTools, Steps } from './tools.ts';
 import type { Flags, Words } from './words.ts';
 
 export interface Timed {
@@ -56,7 +57,26 @@ export interface Verb<C extends Command> {
   needsLeader?(command: C): boolean;
 }
 
-export type FaultKind<C extends Command> = Verb<C> & Traits<C> & (Immediate<C> | Stepwise<C>);
+/** A kind as the controller sees it. Kinds are written with one of the three `define…Fault` functions. */
+export type FaultKind<C extends Command> = Definition<C, FaultTools> &
+  ProcessEffects<C> &
+  ClusterEffects & { readonly family: 'process' | 'link' | 'etcd'; readonly requires: Requires<C> };
+
+type Definition<C extends Command, Tools> = Verb<C> & Traits<C> & (Immediate<C, Tools> | Stepwise<C, Tools>);
+
+/** Defines a fault on any process of the run. */
+export function defineProcessFault<C extends Command>(
+  kind: Definition<C, ProcessTools> & ProcessEffects<C>,
+): FaultKind<C> {
+  return { ...kind, family: 'process', requires: ['supervised', ...(kind.requires ?? [])] };
+}
+
+/** Defines a fault on etcd members or on their cluster. */
+export function defineEtcdFault<C extends Command>(
+  kind: Definition<C, FaultTools> & ProcessEffects<C> & ClusterEffects,
+): FaultKind<C> {
+  return { ...kind, family: 'etcd', requires: ['etcd', ...(kind.requires ?? [])] };
+}
 
 /** A fault that has been decided. Who `leader` is does not change any more. */
 export interface Plan<C extends Command = Command> {
@@ -87,7 +107,13 @@ export type Harm = 'stops' | 'stops-in-turn' | 'stops-cluster' | 'slows' | 'rese
  */
 export type Sample = readonly [rank: 1 | 2 | 3, words: string, says?: string];
 
-interface Traits<C extends Command> {
+export interface Traits<C extends Command> {
+  /** What its targets and links must be. Lint, refusals, the search and the manual's tables follow from this. */
+  readonly requires?: Requires<C>;
+  /** Returns the closest fault that works where a requirement is not met, as words. */
+  alternative?(target: string): Partial<Record<Requirement, string>>;
+  /** A command of the user can carry it out on a member that runs elsewhere, whose responses show the effect. */
+  readonly worksRemotely?: true;
   /** Decides what the fault does, given who runs and who leads now. The error says what is possible instead. */
   plan(command: C, resolver: TargetResolver): Result<Plan<C>, string>;
   /** Returns the palette's entries for one member. */
@@ -98,28 +124,36 @@ interface Traits<C extends Command> {
   readonly samples?: readonly Sample[];
   /** If absent, the fault stops what it hits. */
   harm?(command: C): Harm;
-  /** The fault takes back, on purpose, what was written since the fault with this verb. */
-  readonly goesBackTo?: string;
-  /** Refuses a fault that is impossible in this run, or beside the active ones. */
+  /** Refuses a fault that is impossible in the current state of the run, or beside the active ones. */
   admit?(plan: Plan<C>, tools: FaultTools, active: readonly Plan[]): Outcome;
+}
+
+interface ProcessEffects<C extends Command> {
   /** Whether the fault ends its process, at once or as soon as it writes. No other fault that is healed starts it meanwhile. */
   keepsDown?(command: C): boolean;
   /** Whether healing starts the process again if it is down. If absent: whether the fault keeps it down. */
-  bringsBack?(command: C, process: FaultProcess): boolean;
+  bringsBack?(command: C, process: ProcessHandle): boolean;
   /** Whether somebody has undone the fault without healing it. `hasStarted`: the process was started since, or has left the run. */
-  isUndone?(hasStarted: boolean, process: FaultProcess | undefined): boolean;
+  isUndone?(hasStarted: boolean, process: ProcessHandle | undefined): boolean;
   /** The fault reaches an etcd only through its process. `silences`: the etcd answers nobody once the effect has shown. */
   readonly onProcess?: 'silences' | 'hinders';
   /** Processes may exit because of the fault, although it does not keep them down. */
   readonly causesExits?: true;
   /** Whether the fault explains that its process has exited without being told to. If absent, such an exit is a crash. */
   explainsExit?(exit: { readonly isMember: boolean; readonly isHealed: boolean }, command: C): boolean;
-  /** The fault changes the whole cluster, and is refused while another one with this trait is in progress. */
-  readonly isExclusive?: true;
   /** The fault suspends and resumes its process all the time, which must not be shown as paused. */
   readonly isSuspending?: true;
   /** The fault is healed before others, because its member cannot be told to lift them until then. */
   readonly healsFirst?: true;
+  /** The member carries out the fault itself, and could not lift it after becoming another kind of etcd. */
+  readonly isTiedToEtcd?: true;
+}
+
+interface ClusterEffects {
+  /** The fault takes back, on purpose, what was written since the fault with this verb. */
+  readonly goesBackTo?: string;
+  /** The fault changes the whole cluster, and is refused while another one with this trait is in progress. */
+  readonly isExclusive?: true;
   /** The members have to agree before the fault is undone. */
   readonly needsQuorum?: true;
   /** The fault has its effect until it is undone completely, not only until healing begins. */
@@ -128,30 +162,28 @@ interface Traits<C extends Command> {
   readonly outlastsRun?: true;
   /** A new member takes the place of the old one. It has another id, which the rules of links must name. */
   readonly bringsNewMember?: true;
-  /** The member carries out the fault itself, and could not lift it after becoming another kind of etcd. */
-  readonly isTiedToEtcd?: true;
 }
 
 /** A fault that is applied at once, and then polled until its effect shows. `active` are the faults that are to have an effect now. */
-export interface Immediate<C extends Command> {
+export interface Immediate<C extends Command, Tools> {
   /** Called before `apply`. Resolves to a function that tells whether the effect has shown since. */
-  watch(plan: Plan<C>, tools: FaultTools): Promise<() => boolean | Promise<boolean>>;
-  apply(plan: Plan<C>, tools: FaultTools, active: readonly Plan[]): Promise<Outcome>;
+  watch(plan: Plan<C>, tools: Tools): Promise<() => boolean | Promise<boolean>>;
+  apply(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Promise<Outcome>;
   /** Called once for all faults of this kind on one process that are healed together, and once for all faults on links. */
-  lift?(plan: Plan<C>, tools: FaultTools, active: readonly Plan[]): Promise<Outcome>;
+  lift?(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Promise<Outcome>;
   /** How long the command waits for the effect, if not 3 s. The supervisor keeps watching afterwards. */
   readonly effectTimeoutMs?: number;
   /** The likely reason if no effect has shown by then. */
   readonly whyUnseen?: string;
   /** Returns what keeps the fault from having any effect in this run, if that is known. */
-  hint?(plan: Plan<C>, tools: FaultTools): string | null;
+  hint?(plan: Plan<C>, tools: Tools): string | null;
   /** Called after `apply`. Resolves to a clause for everything that the fault misses. They become a part of its text. */
-  gaps?(plan: Plan<C>, tools: FaultTools): Promise<readonly string[]>;
+  gaps?(plan: Plan<C>, tools: Tools): Promise<readonly string[]>;
 }
 
 /** A fault that takes several steps, while other faults come and go. It observes its effect itself, and has its own time limits. */
-interface Stepwise<C extends Command> {
-  steps(plan: Plan<C>, tools: FaultTools): Steps;
+interface Stepwise<C extends Command, Tools> {
+  steps(plan: Plan<C>, tools: Tools): Steps;
   /** Names what the steps change. They begin only when no fault with the same subject is being undone. */
   subject?(command: C): string;
   /** Faults with the same subject make one change together, which the last of them undoes. */

@@ -31,7 +31,8 @@ export async function settleLeftovers(
   }
   for (const { name, dataDir } of members) {
     if (!hasToBeReplaced(dataDir)) continue;
-    const hasOther = () => processes.all().some((one) => one.isEtcd && one.ready && one.name !== name);
+    const hasOther = () =>
+      processes.all().some((other) => other.endpoint !== null && other.ready && other.name !== name);
     if (!(await pollUntil(hasOther, { timeoutMs, signal: over }))) return;
     processes.note(name, 'the last run has ended while this member was removed: replacing it');
     const replaced = await replace(name);

@@ -1,6 +1,6 @@
 /** Lifts the faults that were applied at once, and starts the processes that faults have ended. `active` are the faults that go on. */
 import type { FaultPlan } from './plan.ts';
-import type { FaultProcess } from './processes.ts';
+import type { ProcessHandle } from './processes.ts';
 import { carrierOf, kindOf } from './table.ts';
 import { type FaultTools, firstFailure, type Outcome, success } from './tools.ts';
 
@@ -34,11 +34,11 @@ export async function startAgain(
   // These are undone later. A member that was removed, for example, starts only when a new one has been added in its place.
   const later = faults.map(({ plan }) => plan).filter(({ command }) => kindOf(command).needsQuorum);
   const kept = new Set([...active, ...later].filter(keepsDown).map(({ process }) => process));
-  const returns = (process: FaultProcess) =>
+  const returns = (process: ProcessHandle) =>
     !kept.has(process.name) && faults.some((fault) => bringsBack(fault, process));
   // A process that is still ending starts again afterwards.
   const down = processes.all().filter((process) => process.state !== 'running' && returns(process));
-  const start = (process: FaultProcess) => {
+  const start = (process: ProcessHandle) => {
     // What it needs may be down because of a fault that goes on.
     const isAlone = [...process.needs()].some((name) => kept.has(name));
     return processes.control(isAlone ? 'restart' : 'start', process.name);
@@ -47,7 +47,7 @@ export async function startAgain(
 }
 
 /** Whether healing the fault starts this process again if it is down. */
-export function bringsBack({ plan, wasRunning }: Injected, process: FaultProcess): boolean {
+export function bringsBack({ plan, wasRunning }: Injected, process: ProcessHandle): boolean {
   if (!wasRunning || plan.process !== process.name) return false;
   return kindOf(plan.command).bringsBack?.(plan.command, process) ?? keepsDown(plan);
 }

@@ -1,5 +1,3 @@
-/** Hands each link of a run to its carrier: the admin socket of a bundled member, or the proxy, as the fabric or as the relay. */
-import { err } from '../base/result.ts';
 import type { ClusterFabric } from './cluster-fabric.ts';
 import type { Link, LinkBackend, LinkObservation, LinkRule } from './link-backend.ts';
 import type { ProxyThread } from './proxy/thread.ts';
@@ -27,10 +25,6 @@ export function linksOf({ admin, fabric, proxy, ...ofRelay }: Carriers): LinkBac
     ...ofRelay,
 
     async setLinks(rules: readonly LinkRule[]): Promise<Outcome> {
-      if (rules.filter(onFabric).some(({ messages }) => messages !== undefined))
-        return err(
-          'only bundled members tell types of Raft messages apart: leave out --messages, or use --etcd bundled',
-        );
       const checked = firstFailure(rules.filter(onFabric).map((rule) => fabric.checkRule(rule)));
       if (!checked.ok) return checked;
       const inProxy = proxy.isStarted ? proxy.ask('setRules', rules.filter(onProxy)) : success;

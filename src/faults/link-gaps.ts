@@ -4,7 +4,7 @@ import { filesOf, isHidden, udpSockets, unixPathsOf } from '../base/system/proc.
 import { system } from '../base/system/system.ts';
 import type { LinkRule } from './link-backend.ts';
 import { endsOf } from './links.ts';
-import type { FaultProcess } from './processes.ts';
+import type { ProcessHandle } from './processes.ts';
 import { isComplete, type LauncherFacts } from './tap/launchers.ts';
 
 /** A process at one end of a link. */
@@ -18,12 +18,12 @@ interface End {
 /** Returns a clause for each gap. Members speak only TCP, and processes that are down speak nothing. Takes some milliseconds. */
 export function gapsOf(
   rules: readonly LinkRule[],
-  processes: readonly Pick<FaultProcess, 'name' | 'pids' | 'isEtcd'>[],
+  processes: readonly Pick<ProcessHandle, 'name' | 'pids' | 'endpoint'>[],
   launchers: readonly LauncherFacts[],
 ): string[] {
   const names = endsOf(rules);
   const ends = processes
-    .filter(({ name, isEtcd }) => !isEtcd && names.includes(name))
+    .filter(({ name, endpoint }) => endpoint === null && names.includes(name))
     .map(({ name, pids }) => ({ name, pids: pids(), launchers: launchers.filter((one) => one.name === name) }))
     .filter(({ pids }) => pids.length > 0);
   return [

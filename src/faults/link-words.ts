@@ -1,6 +1,7 @@
 /** How the faults on links say which links and messages they mean, in words and in JSON. Pure. */
 import { flag, listOf, object, orNull, text, variants, where } from '../base/json-check.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import type { FlagRequirement } from './requirements.ts';
 import type { Target } from './target-resolver.ts';
 import { type Flags, flagWords, only, targetField, type Words } from './words.ts';
 
@@ -30,6 +31,12 @@ export const scopeFlags = {
   member: { takes: 'value', summary: 'All links of this process', values: 'targets' },
   messages: { takes: 'value', summary: 'Only these types of Raft messages' },
 } as const satisfies Flags;
+
+export const messagesRequirement: FlagRequirement<Pick<LinkScope, 'messages'>> = {
+  flag: '--messages',
+  isSet: ({ messages }) => messages !== null,
+  requires: ['raft-link', 'bundled-link'],
+};
 
 const messageType = /^Msg[A-Za-z]+$/;
 
@@ -94,7 +101,7 @@ export function parseLinks(values: readonly string[]): Result<readonly LinkSpec[
     const [, from, sign, to] = /^([^<>=,]+)([<>=])([^<>=,]+)$/.exec(text) ?? [];
     if (from === undefined || to === undefined) {
       return err(
-        `${text === '' ? '--link' : text} is no link: write 'etcd1>etcd2' for one direction, etcd1=etcd2 for both`,
+        `${text === '' ? '--link' : text} is not a link: write 'etcd1>etcd2' for one direction, etcd1=etcd2 for both`,
       );
     }
     if (from === to) return err(`${text}: a member has no link to itself`);

@@ -1,11 +1,12 @@
 /** Finds the links that are meant: certain ones, those of a process, or all links of the cluster. Pure. */
 import { unreachable } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { isEtcd } from '../supervisor/participant.ts';
 import type { Command, Plan } from './kind.ts';
 import type { Link, LinkRule } from './link-backend.ts';
 import type { LinkChoice, LinkScope, LinkSpec } from './link-words.ts';
+import type { LiveParticipant } from './live-state.ts';
 import { needsRelay, type Target, type TargetResolver } from './target-resolver.ts';
-import { isEtcd, type ProcessView } from './view.ts';
 
 interface ChosenLinks<Choice = LinkChoice> {
   readonly links: readonly Link[];
@@ -72,9 +73,12 @@ export function allPeers(resolver: TargetResolver): Result<readonly string[], st
 }
 
 /** Returns among whom a fault applies that names this group: its cluster if it has only members of one, or else everybody. */
-export function peersOf(group: readonly ProcessView[], resolver: TargetResolver): Result<readonly string[], string> {
+export function peersOf(
+  group: readonly LiveParticipant[],
+  resolver: TargetResolver,
+): Result<readonly string[], string> {
   const [first] = group;
-  const stranger = group.find(({ member }) => member === null);
+  const stranger = group.find(({ cluster }) => cluster === undefined);
   if (stranger !== undefined)
     return stranger.relay === undefined ? withoutRelay(stranger.name) : ok(namesOf(resolver.everybody));
   const cluster = resolver.clusterOf(first?.name ?? '');
@@ -97,7 +101,7 @@ export function routed(rules: readonly LinkRule[], resolver: TargetResolver): Li
   });
 }
 
-function isTapped({ relay }: ProcessView): boolean {
+function isTapped({ relay }: LiveParticipant): boolean {
   return relay?.isTapped === true;
 }
 
@@ -126,7 +130,7 @@ export function specifiedLinks(
   return ok({ links, choice: { type: 'links', links: named }, where });
 }
 
-function linkBetween(a: ProcessView, b: ProcessView, resolver: TargetResolver): Result<Link, string> {
+function linkBetween(a: LiveParticipant, b: LiveParticipant, resolver: TargetResolver): Result<Link, string> {
   const [from, to] = [a.name, b.name];
   if (isEtcd(a) && isEtcd(b)) {
     if (resolver.clusterOf(from).includes(b)) return ok({ from, to });
@@ -170,10 +174,10 @@ export function linksAround(target: Target, resolver: TargetResolver): Result<Li
 }
 
 function withoutRelay(name: string): Result<never, string> {
-  return err(`${name} is no etcd, so faults on its links need the relay: ${needsRelay}`);
+  return err(`${name} is not an etcd member, so faults on its links need the relay: ${needsRelay}`);
 }
 
-function areRelayed(a: ProcessView, b: ProcessView): boolean {
+function areRelayed(a: LiveParticipant, b: LiveParticipant): boolean {
   return a.relay?.servers.includes(b.name) === true || b.relay?.servers.includes(a.name) === true;
 }
 

@@ -3,11 +3,13 @@
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
+import { isRemoteMember, type Participant } from '../supervisor/participant.ts';
 import type { Plan, Timed } from './kind.ts';
 import { routed } from './links.ts';
+import type { LiveParticipant } from './live-state.ts';
+import { refusalOf, requirementsOf } from './requirements.ts';
 import { type FaultCommand, type Injection, isInjection, kindOf, verbOf } from './table.ts';
-import { needsRelay, roleIn, type Target, TargetResolver, userIn } from './target-resolver.ts';
-import type { ProcessView } from './view.ts';
+import { needsRelay, roleIn, type Target, TargetResolver } from './target-resolver.ts';
 import { formatMs } from './words.ts';
 
 export type FaultPlan = Plan<Injection>;
@@ -15,17 +17,19 @@ export type FaultPlan = Plan<Injection>;
 /** Plans a fault. The error says what is possible instead. */
 export function planFault(
   command: Injection,
-  processes: readonly ProcessView[],
+  participants: readonly LiveParticipant[],
   random: Random,
 ): Result<FaultPlan, string> {
-  const resolver = new TargetResolver(processes, random);
+  const resolver = new TargetResolver(participants, random);
   const plan = kindOf(command).plan(command, resolver);
   if (!plan.ok) return plan;
   const links = plan.value.links && routed(plan.value.links, resolver);
-  if (links?.length === 0 && processes.every(({ relay }) => relay === undefined))
-    return err(`faults on the links of processes that are no etcds need the relay: ${needsRelay}`);
+  if (links?.length === 0 && participants.every(({ relay }) => relay === undefined))
+    return err(`faults on the links of processes other than etcd members need the relay: ${needsRelay}`);
   if (links?.length === 0)
     return err('these processes have no addresses for each other in their CLUSTERCTL_ variables');
+  const refusal = unmetRequirement({ ...plan.value, ...(links && { links }) }, participants);
+  if (refusal !== null) return err(refusal);
   const doubts = [...new Set(targetsOf(command))].flatMap((target) => resolver.doubtAbout(target) ?? []);
   return ok({
     ...plan.value,
@@ -34,6 +38,22 @@ export function planFault(
     text: [withTimes(plan.value.text, command), ...doubts].join('; '),
     ...(doubts.length > 0 && { doubt: doubts.join('; ') }),
   });
+}
+
+/** Returns why the plan does not meet the requirements of its kind, or null if it does. */
+function unmetRequirement(plan: FaultPlan, participants: readonly Participant[]): string | null {
+  const { command, targets } = plan;
+  // The user's commands decide what is possible on a member that runs elsewhere.
+  if (participants.some((target) => targets.includes(target.name) && isRemoteMember(target))) return null;
+  const kind = kindOf(command);
+  for (const { requirement, flag } of requirementsOf(kind.requires, command)) {
+    const refusal = refusalOf(requirement, plan, participants);
+    if (refusal === null) continue;
+    const alternative = kind.alternative?.(plan.process ?? 'NAME')[requirement];
+    const advice = alternative === undefined ? '' : `; the closest fault is \`${alternative}\``;
+    return `${flag ?? command.type} ${refusal}${advice}`;
+  }
+  return null;
 }
 
 /** Completes the text of a fault with how often it comes, and how long it lasts. */
@@ -59,14 +79,7 @@ export function targetsOf(command: FaultCommand): readonly Target[] {
 
 /** Whether a command is a fault on links. Its targets can then be entries of the Procfile as well. */
 export function isOnLinks(command: FaultCommand): boolean {
-  return verbOf(command).flaps === true;
-}
-
-/** Returns the targets whose links a command needs. Without a target, that is `leader` for its whole cluster. */
-export function linkEndsOf(command: FaultCommand): readonly Target[] {
-  const targets = targetsOf(command);
-  if (targets.length === 0 && isOnLinks(command)) return ['leader'];
-  return targets.flatMap((target) => userIn(target) ?? (isOnLinks(command) ? target : []));
+  return isInjection(command) && kindOf(command).family === 'link';
 }
 
 /**

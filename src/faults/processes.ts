@@ -2,13 +2,9 @@ import type { Result } from '../base/result.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import type { ClusterHint } from '../supervisor/etcd/members.ts';
 
-/** A process of the run as faults see it. It comes from a supervisor, or from a test. */
-export interface FaultProcess {
+/** A handle with which a fault observes and signals the process of a participant. */
+export interface ProcessHandle {
   readonly name: string;
-  /** The entry of the Procfile that it is an instance of. */
-  readonly entry?: string;
-  /** Its name in its etcd cluster, such as `infra1`. */
-  readonly etcdName?: string | undefined;
   readonly state: 'running' | 'stopped' | 'changing';
   /** Whether its ready check has succeeded since the last start. For an etcd that means that it knows a leader. */
   readonly ready: boolean;
@@ -32,7 +28,6 @@ export interface FaultProcess {
   needs(): ReadonlySet<string>;
   /** How often it has been started. */
   readonly starts: number;
-  readonly isEtcd: boolean;
   /** How clients reach it, if it is an etcd. */
   readonly endpoint: MemberEndpoint | null;
   /** Returns what it is told about its cluster, if it is an etcd. */
@@ -49,13 +44,8 @@ export interface GeneratedMember {
   readonly peerUrl: string;
 }
 
-/** Says why a fault does not touch the data of a process, and what to do instead. */
-export function notGenerated(name: string, instead = 'use clusterctl start --members 3'): string {
-  return `${name} is not a member of a generated cluster, and faults never touch other data: ${instead}`;
-}
-
 export interface FaultProcesses {
-  all(): readonly FaultProcess[];
+  all(): readonly ProcessHandle[];
   /** Sends SIGKILL to the whole process. Resolves when nothing of it is alive. It stays down, whatever its restart policy. */
   kill(name: string): Promise<void>;
   /** Does the same as `clusterctl run`: only `start` also starts what the process needs. Resolves when that is done. */

@@ -1,12 +1,14 @@
 /** The relay of a run (`--links`), as the supervisor sees it: how processes get into the proxy, and whom they call through it. */
+
+import type { Address } from '../supervisor/participant.ts';
 import type { Link, LinkRule } from './link-backend.ts';
 import { gapsOf } from './link-gaps.ts';
 import { endsOf, namesOf, othersThan } from './links.ts';
-import type { FaultProcess } from './processes.ts';
+import type { LiveParticipant } from './live-state.ts';
+import type { ProcessHandle } from './processes.ts';
 import { drops } from './proxy/link-policy.ts';
-import type { Address, Call } from './proxy/proxy.ts';
+import type { Call } from './proxy/proxy.ts';
 import type { ProxyThread } from './proxy/thread.ts';
-import type { ProcessView } from './view.ts';
 
 export class Relay {
   /** The launcher and its first arguments. Null if processes get addresses of their own instead. */
@@ -54,7 +56,7 @@ export class Relay {
   }
 
   /** See `LinkBackend.gaps`. */
-  async gaps(rules: readonly LinkRule[], processes: readonly FaultProcess[]): Promise<readonly string[]> {
+  async gaps(rules: readonly LinkRule[], processes: readonly ProcessHandle[]): Promise<readonly string[]> {
     const launchers = await this.#proxy.ask('launchers');
     const gaps = gapsOf(rules, processes, launchers.ok ? launchers.value : []);
     if (this.#whyNoDrop === null || !rules.some(drops)) return gaps;
@@ -64,17 +66,25 @@ export class Relay {
     ];
   }
 
-  /** Adds whom each process can call and whom it uses, and a view for each caller that is no process of the run. */
-  async withCalls(processes: readonly ProcessView[], tapped: readonly string[]): Promise<readonly ProcessView[]> {
+  /** Adds whom each process can call and whom it uses, and a participant for each caller that is not a process of the run. */
+  async withCalls(
+    processes: readonly LiveParticipant[],
+    tapped: readonly string[],
+  ): Promise<readonly LiveParticipant[]> {
     const open = await this.#proxy.ask('openCalls');
     const clients = othersThan(namesOf(processes), [...this.ownServers.keys()]).map(
-      (name): ProcessView => ({ name, state: 'running', paused: false, member: null, isClient: true }),
+      (name): LiveParticipant => ({ name, entry: name, addresses: [], state: 'running', paused: false }),
     );
-    return [...processes, ...clients].map((view) => {
-      const used = open.ok ? open.value.flatMap(({ caller, server }) => (caller === view.name ? [server] : [])) : [];
-      if (tapped.includes(view.name))
-        return { ...view, relay: { servers: othersThan([view.name], namesOf(processes)), used, isTapped: true } };
-      return { ...view, relay: { servers: [...(this.ownServers.get(view.name) ?? [])], used } };
+    return [...processes, ...clients].map((participant) => {
+      const used = open.ok
+        ? open.value.flatMap(({ caller, server }) => (caller === participant.name ? [server] : []))
+        : [];
+      if (tapped.includes(participant.name))
+        return {
+          ...participant,
+          relay: { servers: othersThan([participant.name], namesOf(processes)), used, isTapped: true },
+        };
+      return { ...participant, relay: { servers: [...(this.ownServers.get(participant.name) ?? [])], used } };
     });
   }
 }

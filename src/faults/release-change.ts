@@ -4,7 +4,8 @@ import { oneOf, orElse } from '../base/json-check.ts';
 import { pollUntil } from '../base/poll-until.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { parseReleaseName, type ReleaseName, releaseNames } from '../etcd/releases.ts';
-import { type FaultTools, type Outcome, processCalled, success } from './tools.ts';
+import type { FlagRequirement } from './requirements.ts';
+import { type Outcome, type ProcessTools, processCalled, success } from './tools.ts';
 import { type Flags, flagValue, flagWords, type Words } from './words.ts';
 
 export interface ReleaseChange {
@@ -16,6 +17,12 @@ const startTimeoutMs = 60_000;
 
 export const releaseFlags: Flags = {
   'etcd-version': { takes: 'value', summary: 'Come back as this version of etcd', values: releaseNames },
+};
+
+export const releaseRequirement: FlagRequirement<ReleaseChange> = {
+  flag: '--etcd-version',
+  isSet: ({ etcdVersion }) => etcdVersion !== undefined,
+  requires: ['bundled'],
 };
 
 export const releaseFields = { etcdVersion: orElse(oneOf(releaseNames), undefined) };
@@ -44,7 +51,7 @@ export async function restartAs(
   { etcdVersion }: ReleaseChange,
   names: readonly string[],
   restart: () => Promise<Outcome>,
-  tools: FaultTools,
+  tools: ProcessTools,
   over: AbortSignal,
 ): Promise<Outcome> {
   if (!etcdVersion) return restart();

@@ -8,7 +8,7 @@ import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
 import { leadersIn } from '../supervisor/observe/cluster-progress.ts';
 import { isEtcd, type MemberFacts, type Observation, type RunEvent } from '../supervisor/observe/model.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
-import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
+import type { Participant } from '../supervisor/participant.ts';
 import { sharedTable } from '../supervisor/process/parts.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { isWanted } from '../supervisor/process/process-status.ts';
@@ -18,16 +18,16 @@ import { AdminBackend } from './admin-backend.ts';
 import type { ClusterFabric } from './cluster-fabric.ts';
 import { FaultController } from './controller.ts';
 import { linksOf } from './link-carriers.ts';
+import type { LiveParticipant } from './live-state.ts';
 import { answers, memberClients } from './member-clients.ts';
 import type { FaultPlan } from './plan.ts';
 import { Procedures } from './procedures.ts';
-import type { FaultProcess, FaultProcesses } from './processes.ts';
+import type { FaultProcesses, ProcessHandle } from './processes.ts';
 import type { ProxyThread } from './proxy/thread.ts';
 import type { Relay } from './relay.ts';
 import type { RemoteFaults } from './remote/remote-faults.ts';
 import { StandIns } from './stand-ins.ts';
 import { type FaultTools, firstFailure, type Outcome, success } from './tools.ts';
-import type { ProcessView } from './view.ts';
 
 /**
  * How long to wait for members to say who leads. The supervisor mostly knows that already, and a paused or cut-off member does not answer,
@@ -41,6 +41,7 @@ const endTimeoutMs = 3_000;
 
 export interface RunFaultsOptions {
   readonly supervisor: Supervisor;
+  readonly inventory: () => readonly Participant[];
   /** Knows who leads, and the ids of etcds that are not bundled. */
   readonly observer: Pick<Observer, 'poll' | 'pollRoles' | 'observation'>;
   readonly proxy: ProxyThread;
@@ -48,7 +49,7 @@ export interface RunFaultsOptions {
   /** Null if the run has no relay. */
   readonly relay: Relay | null;
   /** Null unless the cluster runs elsewhere. */
-  readonly remote: { readonly members: readonly RemoteMember[]; readonly faults: RemoteFaults } | null;
+  readonly remote: { readonly faults: RemoteFaults } | null;
   /** Writes a line into the log of a process, or of a member that runs elsewhere. */
   readonly note: FaultProcesses['note'];
   readonly onEvent: (event: RunEvent) => void;
@@ -58,6 +59,7 @@ export interface RunFaultsOptions {
 
 export function newRunFaults({
   supervisor,
+  inventory,
   observer,
   proxy,
   fabric,
@@ -74,9 +76,9 @@ export function newRunFaults({
     const facts = [...(await factsOf())];
     return new Map(facts.flatMap(([name, { memberId }]) => (memberId === null ? [] : [[name, memberId] as const])));
   });
-  const views = async () => {
+  const live = async () => {
     const observation = await observer.pollRoles(viewTimeoutMs);
-    return viewsOf([...(remote?.members.map(viewed) ?? []), ...processes.all()], observation);
+    return withLiveState(inventory(), processes.all(), observation);
   };
   const moveLeader = (from: string, to: string) => moveLeadership(from, to, processes, admin, factsOf);
   const leaderOf = async (names: readonly string[]) =>
@@ -102,7 +104,7 @@ export function newRunFaults({
     ...tools,
     ...(remote !== null && { adopt: (plan: FaultPlan) => remote.faults.adopt(plan) }),
     standIns,
-    views: relay === null ? views : async () => relay.withCalls(await views(), tapped()),
+    participants: relay === null ? live : async () => relay.withCalls(await live(), tapped()),
     procedures: new Procedures(tools),
     random: { below: (bound) => randomInt(bound) },
     now: () => Date.now(),
@@ -125,28 +127,24 @@ function factsIn({ processes }: Observation): ReadonlyMap<string, MemberFacts> {
   return new Map(processes.filter(isEtcd).map(({ name, member }) => [name, member]));
 }
 
-type Viewed = Pick<FaultProcess, 'name' | 'entry' | 'etcdName' | 'state' | 'paused' | 'isEtcd'>;
-
-function viewed({ spec: { name, etcdName }, isSilent }: RemoteMember): Viewed {
-  return {
-    name,
-    etcdName,
-    state: isSilent ? 'stopped' : 'running',
-    paused: false,
-    isEtcd: true,
-  };
-}
-
-function viewsOf(all: readonly Viewed[], observation: Observation): readonly ProcessView[] {
+function withLiveState(
+  inventory: readonly Participant[],
+  handles: readonly ProcessHandle[],
+  observation: Observation,
+): readonly LiveParticipant[] {
   const leaders = leadersIn(observation);
-  return all.map(({ name, entry = name, etcdName, state, paused, isEtcd }) => {
-    // An etcd that has never started has no facts yet.
-    const facts = observation.processes.find((one) => one.name === name)?.member ?? null;
-    const member = { cluster: facts?.clusterId ?? null, leads: leaders.includes(name) };
-    const declared = observation.clusters?.some((cluster) => cluster.name === member.cluster)
-      ? { ...member, declared: { role: facts?.role ?? null } }
-      : null;
-    return { name, entry, etcdName, state, paused, member: isEtcd ? member : declared };
+  return inventory.map((participant) => {
+    const { name, etcd } = participant;
+    const handle = handles.find((candidate) => candidate.name === name);
+    const facts = observation.processes.find((candidate) => candidate.name === name);
+    const isFollower = etcd !== undefined || facts?.member?.role === 'follower';
+    return {
+      ...participant,
+      state: handle?.state ?? (facts?.state === 'stopped' ? 'stopped' : 'running'),
+      paused: handle?.paused ?? false,
+      role: leaders.includes(name) ? 'leader' : isFollower ? 'follower' : undefined,
+      clusterId: facts?.member?.clusterId ?? undefined,
+    };
   });
 }
 
@@ -179,15 +177,13 @@ class SupervisedFaultProcesses implements FaultProcesses {
     this.note = note;
   }
 
-  all(): readonly FaultProcess[] {
+  all(): readonly ProcessHandle[] {
     const { processes } = this.#supervisor;
     const needs = (name: string) =>
       withDependencies(new Map(processes.map(({ spec }) => [spec.name, spec.dependsOn])), [name]);
     const table = sharedTable();
     return processes.map((process) => ({
       name: process.spec.name,
-      entry: process.spec.entry,
-      etcdName: process.spec.etcdName,
       state: process.over ? 'stopped' : process.settled && process.state.type === 'running' ? 'running' : 'changing',
       ready: process.ready,
       paused: process.paused,
@@ -199,7 +195,6 @@ class SupervisedFaultProcesses implements FaultProcesses {
       pids: () => (process.over ? [] : (process.group?.findParts(table) ?? [])),
       needs: () => needs(process.spec.name),
       starts: process.starts,
-      isEtcd: process.spec.endpoint !== null,
       endpoint: process.spec.endpoint,
       cluster: () => clusterHintOf(process.spec.command, process.spec.env),
       adminSocket: process.spec.adminSocket,

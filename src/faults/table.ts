@@ -89,9 +89,11 @@ export function kindOf(command: Injection): FaultKind<Injection> {
 export function carrierOf({ command, isRemote }: Plan<Injection>): FaultKind<Injection> {
   const kind = kindOf(command);
   if (isRemote !== true) return kind;
-  const { type, usage, fields, parse, format, plan, lasts } = kind;
+  const { type, usage, fields, parse, format, plan, family, requires, lasts } = kind;
+  const words = { type, usage, fields, parse, format, plan, family, requires };
   return {
-    ...{ type, usage, fields, parse, format, plan, ...(lasts && { lasts }) },
+    ...words,
+    ...(lasts && { lasts }),
     // Other faults come and go while a member takes its time to come back.
     needsQuorum: true,
     steps(planned, { remote }) {

@@ -1,11 +1,11 @@
 /** Finds out which processes the words of a fault mean at the moment when it is injected. Pure. */
 
-import { unreachable } from '../base/assert.ts';
 import type { Random } from '../base/ports.ts';
 import { quorumOf } from '../base/quorum.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { etcdCluster } from '../supervisor/config/clusters.ts';
-import { isAwake, isEtcd, type ProcessView } from './view.ts';
+import { clusterNames, declaredClusters, isClient, isEtcd, isInCluster } from '../supervisor/participant.ts';
+import { isAwake, type LiveParticipant } from './live-state.ts';
 
 /** The name of a process, or one of the `roleTargets`, or `leader:CLUSTER`, `follower:CLUSTER` or `used-by:NAME`. */
 export type Target = string;
@@ -25,7 +25,7 @@ export interface RoleTarget {
 /** Returns what a target such as `leader` or `follower:db` stands for, or null if it is none of these. */
 export function roleIn(target: Target): RoleTarget | null {
   const [, word = target, cluster = null] = /^(leader|follower):(.+)$/.exec(target) ?? [];
-  const role = roleTargets.find((one) => one === word);
+  const role = roleTargets.find((candidate) => candidate === word);
   return role === undefined ? null : { role, cluster };
 }
 
@@ -37,39 +37,39 @@ export function userIn(target: Target): string | null {
 export const needsRelay = 'start the run with --links, or startCluster({ links: true })';
 
 export class TargetResolver {
-  readonly #processes: readonly ProcessView[];
-  /** The processes, and the clients beside the run. */
-  readonly everybody: readonly ProcessView[];
+  /** All participants but clients, which only faults on links can name. */
+  readonly #targets: readonly LiveParticipant[];
+  readonly everybody: readonly LiveParticipant[];
   readonly #random: Random;
 
-  constructor(processes: readonly ProcessView[], random: Random) {
-    this.#processes = processes.filter(({ isClient }) => !isClient);
-    this.everybody = processes;
+  constructor(participants: readonly LiveParticipant[], random: Random) {
+    this.#targets = participants.filter((participant) => !isClient(participant));
+    this.everybody = participants;
     this.#random = random;
   }
 
   /** Returns the process that is meant, whatever it is. */
-  process(target: Target): Result<ProcessView, string> {
-    const named = this.#processes.find(({ name }) => name === target);
+  process(target: Target): Result<LiveParticipant, string> {
+    const named = this.#targets.find(({ name }) => name === target);
     if (named !== undefined) return ok(named);
     const role = roleIn(target);
     if (role !== null) return this.#byRole(role);
     const user = userIn(target);
     if (user !== null) return this.#usedBy(user);
-    const [member, other] = this.#processes.filter(({ etcdName }) => etcdName === target);
+    const [member, other] = this.#targets.filter(({ etcd }) => etcd?.name === target);
     if (member !== undefined)
       return other === undefined
         ? ok(member)
         : err(`${member.name} and ${other.name} are both called ${target}: name one of them`);
-    const names = this.#processes.map(({ name }) => name).join(', ');
+    const names = this.#targets.map(({ name }) => name).join(', ');
     return err(`there is no process ${target} (processes: ${names}; or leader, follower, random)`);
   }
 
   /** Returns who is meant at one end of a link: a process, a client, all instances of an entry, or for `etcd` all members. */
-  ends(target: Target): Result<readonly ProcessView[], string> {
+  ends(target: Target): Result<readonly LiveParticipant[], string> {
     const named = this.everybody.filter(({ name }) => name === target);
     if (named.length > 0) return ok(named);
-    const instances = this.#processes.filter(({ entry }) => entry === target);
+    const instances = this.#targets.filter(({ entry }) => entry === target);
     if (instances.length > 0) return ok(instances);
     if (target === 'etcd' && this.members().length > 0) return ok(this.members());
     const found = this.process(target);
@@ -77,18 +77,18 @@ export class TargetResolver {
   }
 
   /** Returns the etcd that is meant, whether it runs or not. */
-  member(target: Target): Result<ProcessView, string> {
+  member(target: Target): Result<LiveParticipant, string> {
     const found = this.process(target);
     if (!found.ok || isEtcd(found.value)) return found;
     const names = this.members().map(({ name }) => name);
-    const others = [...names, ...(found.value.member === null ? [] : [`or leader:${etcdCluster}`])].join(', ');
+    const others = [...names, ...(found.value.cluster === undefined ? [] : [`or leader:${etcdCluster}`])].join(', ');
     return err(
-      `${found.value.name} is no etcd${names.length === 0 ? ', nor is any other process' : ` (etcds: ${others})`}`,
+      `${found.value.name} is not an etcd member${names.length === 0 ? ', and the run has none' : ` (members: ${others})`}`,
     );
   }
 
   /** Returns the process that is meant, if it runs. It may be paused. */
-  running(target: Target): Result<ProcessView, string> {
+  running(target: Target): Result<LiveParticipant, string> {
     const found = this.process(target);
     return !found.ok || found.value.state === 'running' ? found : err(`${found.value.name} does not run`);
   }
@@ -118,49 +118,52 @@ export class TargetResolver {
     const found = this.expendable(target, isForced);
     if (!found.ok || isForced) return found;
     const { quorum, others } = this.#without(found.value);
-    return others.some(({ cutFrom }) => others.filter((one) => cutFrom?.has(one.name) !== true).length >= quorum)
+    return others.some(({ cutFrom }) => others.filter((other) => cutFrom?.has(other.name) !== true).length >= quorum)
       ? found
       : err(`without ${found.value}, no member reaches a quorum: heal the links between the others first`);
   }
 
   #without(name: string) {
     const cluster = this.clusterOf(name);
-    const others = cluster.filter((one) => one.name !== name && isAwake(one));
+    const others = cluster.filter((member) => member.name !== name && isAwake(member));
     return { size: cluster.length, quorum: quorumOf(cluster.length), others };
   }
 
   /** Returns the etcds. */
-  members(): readonly ProcessView[] {
-    return this.#processes.filter(isEtcd);
+  members(): readonly LiveParticipant[] {
+    return this.#targets.filter(isEtcd);
   }
 
   /** Returns the processes that run and are not paused, whatever they are. */
-  awake(): readonly ProcessView[] {
-    return this.#processes.filter(isAwake);
+  awake(): readonly LiveParticipant[] {
+    return this.#targets.filter((participant) => participant.process !== undefined && isAwake(participant));
   }
 
   /** Returns all members of the cluster that this one belongs to, in the order of the processes. */
-  clusterOf(name: string): readonly ProcessView[] {
-    const own = this.#processes.find((one) => one.name === name)?.member;
-    if (own?.declared !== undefined) return this.#processes.filter(({ member }) => member?.cluster === own.cluster);
-    const known = new Set(this.members().flatMap(({ member }) => (member?.cluster == null ? [] : [member.cluster])));
-    // Members that do not name their cluster belong to the only one there is.
-    if (known.size < 2) return this.members();
-    const cluster = own?.cluster ?? null;
-    return this.members().filter((one) => one.name === name || (cluster !== null && one.member?.cluster === cluster));
+  clusterOf(name: string): readonly LiveParticipant[] {
+    const own = this.#targets.find((participant) => participant.name === name);
+    if (own?.cluster !== undefined && !isEtcd(own)) return this.#membersOf(own.cluster);
+    // Members that have not reported a cluster id belong to the only cluster there is.
+    if (this.#etcdClusterCount() < 2) return this.members();
+    return this.members().filter(
+      (member) => member === own || (member.clusterId !== undefined && member.clusterId === own?.clusterId),
+    );
   }
 
   /** Returns the members of the only etcd cluster. */
-  cluster(): Result<readonly ProcessView[], string> {
-    const [first] = this.members();
-    if (first === undefined) return err('no process is an etcd');
-    const clusters = new Set(this.members().flatMap(({ member }) => (member?.cluster == null ? [] : [member.cluster])));
-    return clusters.size < 2 ? ok(this.members()) : err(`there are ${clusters.size} clusters: name the members`);
+  cluster(): Result<readonly LiveParticipant[], string> {
+    if (this.members().length === 0) return err('no process is an etcd');
+    const count = this.#etcdClusterCount();
+    return count < 2 ? ok(this.members()) : err(`there are ${count} clusters: name the members`);
+  }
+
+  #etcdClusterCount(): number {
+    return new Set(this.members().flatMap(({ clusterId }) => clusterId ?? [])).size;
   }
 
   /** Returns the members of the cluster that the `roleTargets` are about. */
-  mainCluster(): Result<readonly ProcessView[], string> {
-    const names = this.#declaredNames();
+  mainCluster(): Result<readonly LiveParticipant[], string> {
+    const names = declaredClusters(this.#targets);
     const [only = etcdCluster] = names;
     if (names.length < 2) return this.#clusterCalled(only);
     return err(`there are the clusters ${names.join(', ')}: name a member, or say which one, as in leader:${only}`);
@@ -168,22 +171,17 @@ export class TargetResolver {
 
   /** Whether any process is a member of a cluster. */
   get hasCluster(): boolean {
-    return this.#processes.some(({ member }) => member !== null);
+    return this.#targets.some(isInCluster);
   }
 
-  #declaredNames(): readonly string[] {
-    return [
-      ...new Set(
-        this.#processes.flatMap(({ member }) => (member?.declared === undefined ? [] : (member.cluster ?? []))),
-      ),
-    ];
+  #membersOf(name: string): readonly LiveParticipant[] {
+    return this.#targets.filter(({ cluster }) => cluster === name);
   }
 
-  #clusterCalled(name: string): Result<readonly ProcessView[], string> {
+  #clusterCalled(name: string): Result<readonly LiveParticipant[], string> {
     if (name === etcdCluster) return this.cluster();
-    const declared = this.#declaredNames();
-    if (declared.includes(name)) return ok(this.#processes.filter(({ member }) => member?.cluster === name));
-    const known = [...declared, ...(this.members().length > 0 ? [etcdCluster] : [])];
+    const known = clusterNames(this.#targets);
+    if (known.includes(name)) return ok(this.#membersOf(name));
     return err(
       `there is no cluster ${name} (${known.length === 0 ? 'clusterctl.yaml can declare one' : `clusters: ${known.join(', ')}`})`,
     );
@@ -197,12 +195,12 @@ export class TargetResolver {
     return `${user?.name} uses several members (${names.join(', ')}), and ${target} is only the busiest: name each member in a fault of its own`;
   }
 
-  #membersUsedBy({ relay }: ProcessView): readonly ProcessView[] {
+  #membersUsedBy({ relay }: LiveParticipant): readonly LiveParticipant[] {
     return relay?.used.flatMap((server) => this.members().filter(({ name }) => name === server)) ?? [];
   }
 
-  #usedBy(name: string): Result<ProcessView, string> {
-    const user = this.everybody.find((one) => one.name === name);
+  #usedBy(name: string): Result<LiveParticipant, string> {
+    const user = this.everybody.find((participant) => participant.name === name);
     if (user === undefined) return err(`used-by:${name}: there is no process ${name}`);
     if (user.relay === undefined) return err(`used-by:${name} needs the relay: ${needsRelay}`);
     const [member] = this.#membersUsedBy(user);
@@ -211,31 +209,20 @@ export class TargetResolver {
       : ok(member);
   }
 
-  #byRole({ role, cluster: name }: RoleTarget): Result<ProcessView, string> {
+  #byRole({ role, cluster: name }: RoleTarget): Result<LiveParticipant, string> {
     if (role === 'random' && !this.hasCluster) return this.#anyOf(this.awake(), 'no process runs');
+    if (name === null && !this.hasCluster)
+      return err(`there is no ${role}: no process is an etcd or a member of a declared cluster`);
     const cluster = name === null ? this.mainCluster() : this.#clusterCalled(name);
     if (!cluster.ok) return cluster;
     const running = cluster.value.filter(isAwake);
-    switch (role) {
-      case 'leader': {
-        const leader = running.find(({ member }) => member?.leads === true);
-        return leader === undefined ? err('no member leads now: wait for an election, or name a member') : ok(leader);
-      }
-      case 'follower': {
-        const follower = running.find(
-          ({ member }) =>
-            member?.leads === false && (member.declared === undefined || member.declared.role === 'follower'),
-        );
-        return follower === undefined ? err('no follower runs') : ok(follower);
-      }
-      case 'random':
-        return this.#anyOf(running, 'no member runs');
-      default:
-        return unreachable(role);
-    }
+    if (role === 'random') return this.#anyOf(running, 'no member runs');
+    const member = running.find((candidate) => candidate.role === role);
+    if (member !== undefined) return ok(member);
+    return err(role === 'leader' ? 'no member leads now: wait for an election, or name a member' : 'no follower runs');
   }
 
-  #anyOf(processes: readonly ProcessView[], ifNone: string): Result<ProcessView, string> {
+  #anyOf(processes: readonly LiveParticipant[], ifNone: string): Result<LiveParticipant, string> {
     const chosen = processes.length === 0 ? undefined : processes[this.#random.below(processes.length)];
     return chosen === undefined ? err(ifNone) : ok(chosen);
   }

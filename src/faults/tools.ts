@@ -1,13 +1,13 @@
 /** What a fault can use while it is carried out. Names are those of processes. */
 
-import { err, ok, type Result } from '../base/result.ts';
+import { ok, type Result } from '../base/result.ts';
 import type { AdminClockRule, AdminStatus } from '../etcd/admin-protocol.ts';
 import type { EtcdClient } from '../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { RestoreOptions, RestoreProblem } from '../server/restore/restore.ts';
 import type { LinkBackend } from './link-backend.ts';
-import { type FaultProcess, type FaultProcesses, type GeneratedMember, notGenerated } from './processes.ts';
+import type { FaultProcesses, GeneratedMember, ProcessHandle } from './processes.ts';
 
 /** The result of work that has no value. The error is a sentence for the user. */
 export type Outcome = Result<void, string>;
@@ -19,10 +19,21 @@ export function firstFailure(outcomes: readonly Outcome[]): Outcome {
   return outcomes.find((one) => !one.ok) ?? success;
 }
 
-export interface FaultTools {
+export interface ProcessTools {
+  readonly processes: FaultProcesses;
+  /** What a process can be told to do to itself. Only commands that require `bundled` may use it. */
+  readonly members: MemberBackend;
+  /** Lets a bundled member be this release from its next start on. Returns the function that reverts the choice. */
+  chooseRelease(name: string, release: ReleaseName): Result<() => void, string>;
+}
+
+export interface LinkTools {
   readonly processes: FaultProcesses;
   readonly links: LinkBackend;
-  readonly members: MemberBackend;
+}
+
+/** All tools. Only faults on etcd get them. */
+export interface FaultTools extends ProcessTools, LinkTools {
   /** Returns a client of these members, which the caller has to close. */
   connect(endpoints: readonly MemberEndpoint[]): Promise<EtcdClient>;
   /** Absent unless the cluster runs elsewhere. */
@@ -43,8 +54,6 @@ export interface FaultTools {
   newCertificates(): NewCertificates | null;
   /** Gives a member of a generated cluster new ports, which it uses from its next start on. */
   giveNewAddress(name: string): Promise<Outcome>;
-  /** Lets a bundled member be this release from its next start on. Returns what takes that back. */
-  chooseRelease(name: string, release: ReleaseName): Result<() => void, string>;
   /** Returns who leads the cluster of these members, or null. */
   leaderOf(names: readonly string[]): Promise<string | null>;
   /** Resolves when the leadership has moved. */
@@ -111,18 +120,18 @@ export interface Closing {
 export function findProcess(
   name: string | undefined,
   { processes }: Pick<FaultTools, 'processes'>,
-): FaultProcess | undefined {
+): ProcessHandle | undefined {
   return processes.all().find((process) => process.name === name);
 }
 
-export function processCalled(name: string, tools: FaultTools): FaultProcess {
+export function processCalled(name: string, tools: ProcessTools): ProcessHandle {
   const found = findProcess(name, tools);
   if (found === undefined) throw new Error(`there is no process ${name} any more`);
   return found;
 }
 
 /** Returns a function that tells whether the process has ended since this call. */
-export function watchEnd(name: string, tools: FaultTools): () => boolean {
+export function watchEnd(name: string, tools: ProcessTools): () => boolean {
   const starts = findProcess(name, tools)?.starts ?? 0;
   return () => {
     const process = findProcess(name, tools);
@@ -130,14 +139,9 @@ export function watchEnd(name: string, tools: FaultTools): () => boolean {
   };
 }
 
-/** Refuses to change the data of a process that is no member of a generated cluster. */
-export function mayChangeData(name: string, tools: FaultTools): Outcome {
-  return findProcess(name, tools)?.generated === null ? err(notGenerated(name)) : success;
-}
-
-/** Returns what is known of a member whose data may be changed. */
-export function ownMember(name: string, tools: FaultTools): GeneratedMember {
+/** Returns the data folder and peer URL of a member. The fault must require `generated`. */
+export function ownMember(name: string, tools: ProcessTools): GeneratedMember {
   const { generated } = processCalled(name, tools);
-  if (generated === null) throw new Error(notGenerated(name));
+  if (generated === null) throw new Error(`${name} is not a member of a generated cluster`);
   return generated;
 }

@@ -30,7 +30,7 @@ import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { terminalsOf } from '../supervisor/process/terminals.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { ControlSocket } from './control-socket.ts';
-import { checkHasProcesses, needsProcess } from './in-process.ts';
+import { needsProcess } from './in-process.ts';
 import type { ControlOptions } from './options.ts';
 import type { Report } from './report.ts';
 
@@ -109,9 +109,6 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   const executeFault = async (request: FaultRequest): Promise<ControlReply> => {
     const command = request.fault === undefined ? parseFault(request.words) : checkFaultCommand(request.fault);
     if (!command.ok) return command;
-    const specs = supervisor.processes.map(({ spec }) => spec);
-    const possible = checkHasProcesses(command.value, specs);
-    if (!possible.ok) return possible;
     const execute = () => faults.execute(command.value);
     const done = await (command.value.type === 'list' ? execute() : requests.track(execute));
     return done.ok ? { ok: true, status: status(), fault: done.value } : { ok: false, error: done.error };

@@ -8,6 +8,7 @@ import type { StartInProcess } from '../base/in-process.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { FabricChoice } from '../faults/cluster-fabric.ts';
 import type { WrittenCommands } from '../faults/remote/read-commands.ts';
+import type { Injection } from '../faults/table.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import type { EnvRules } from '../supervisor/env-file/parse.ts';
 import type { Formation } from '../supervisor/formation.ts';
@@ -52,8 +53,10 @@ export interface RunOptions {
   /** Variables that are meant for this run. Those of the environment may be meant for others. */
   readonly variables: Readonly<Record<string, string>>;
   readonly fabric: FabricChoice;
-  /** Whether processes reach each other through the relay. With names of processes or entries: only if one of them is no etcd. */
-  readonly links: boolean | readonly string[];
+  /** Whether processes reach each other through the relay. */
+  readonly links: boolean;
+  /** The faults that will be injected, if they are known. The run turns on at its start what they need. */
+  readonly plannedFaults: readonly Injection[];
   /** The folder of generated clusters. It also names the run if there is no Procfile. */
   readonly stateDir: string | null;
   /** Gives new generated clusters certificates of their own, for clients and peers. */
@@ -165,6 +168,7 @@ export const defaultOptions: RunOptions = {
   variables: {},
   fabric: 'auto',
   links: false,
+  plannedFaults: [],
   stateDir: null,
   tls: false,
   snapshot: null,

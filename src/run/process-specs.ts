@@ -11,7 +11,7 @@ import { dependenciesOf, restartPolicy, type Settings } from '../supervisor/conf
 import { filledIn, type Templates, textOf } from '../supervisor/env-file/template.ts';
 import type { AdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { memberDataDir } from '../supervisor/etcd/cluster-state.ts';
-import { endpointsVariable, isMember, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
+import { endpointsVariable, neighbourEnv } from '../supervisor/etcd/endpoint.ts';
 import { hasToBeReplaced, hasToJoin, undoDamage } from '../supervisor/etcd/fault-notes.ts';
 import { type GeneratedCluster, joiningEnv } from '../supervisor/etcd/members.ts';
 import { programOf, programWord, type Spec } from '../supervisor/plan.ts';
@@ -24,6 +24,7 @@ import { applicationProcess } from './application.ts';
 import { generatedEnv, makeCertificates } from './certificates.ts';
 import type { Etcds } from './etcds.ts';
 import { asObject } from './in-process.ts';
+import { runsChosenEtcd } from './inventory.ts';
 import { isolatedData, isolatedPortStart } from './isolated.ts';
 import { type RunOptions, stateDirOf } from './options.ts';
 import { seenBy, withOwnAddresses } from './own-addresses.ts';
@@ -201,9 +202,8 @@ async function processSpec(
   const isEtcd = programOf(spec.command) === 'etcd';
   const hasTls = [...clusters.values()].some(({ peers }) => peers.scheme === 'https');
   const etcd = etcds.of(spec.name);
-  // If the command names the folder of its program, that may be any etcd, without an admin socket.
-  const isBundled = etcd.isBundled && programWord(spec.command) === 'etcd' && isMember(spec.command);
-  const adminSocket = isBundled && admin !== null ? admin.socketOf(spec.name) : null;
+  const adminSocket =
+    etcd.isBundled && runsChosenEtcd(spec.command) && admin !== null ? admin.socketOf(spec.name) : null;
   const ofProcess = processSettings(spec, config, options);
   const { all: settings, cwd, port, ports, graceMs, stopSignal } = ofProcess;
   const told = cluster === undefined || member === undefined ? {} : generatedEnv(cluster, member, stateDir);

@@ -5,16 +5,14 @@ import { warning } from '../base/notice.ts';
 import { ok, type Result } from '../base/result.ts';
 import { within } from '../base/within.ts';
 import { ClusterFabric } from '../faults/cluster-fabric.ts';
+import { usesRelay } from '../faults/dry-run.ts';
 import { ProxyThread } from '../faults/proxy/thread.ts';
-import { roleIn } from '../faults/target-resolver.ts';
-import { clustersWith } from '../supervisor/config/clusters.ts';
 import { type AdminFolder, openAdminFolder } from '../supervisor/etcd/admin-folder.ts';
-import { isMember } from '../supervisor/etcd/endpoint.ts';
-import { programOf, programWord, type Spec } from '../supervisor/plan.ts';
+import { programOf } from '../supervisor/plan.ts';
 import { releasePort } from '../supervisor/ports/claims.ts';
 import { Etcds } from './etcds.ts';
+import { plannedParticipants } from './inventory.ts';
 import type { RunPlan } from './plan.ts';
-import { processSettings } from './process-settings.ts';
 import type { RunResources } from './process-specs.ts';
 import { programsFolder } from './programs.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
@@ -79,26 +77,9 @@ async function remoteOf(
   return (await import('./remote-cluster.ts')).openRemote(options.remote, remote, taken, report);
 }
 
-function wantsRelay({ options, planned, config }: RunPlan, etcds: Etcds): boolean {
-  const { links } = options;
-  if (typeof links === 'boolean') return links;
-  const { specs, application } = planned;
-  const isEtcd = (spec: Spec) =>
-    spec !== application &&
-    (isMember(spec.command) || processSettings(spec, config, options).all.etcd.endpoint !== null);
-  // Bundled members cut their links themselves, and generated ones have the fabric.
-  const hasOtherWay = ({ name, command, cluster }: Spec) =>
-    cluster !== null || (etcds.of(name).isBundled && programWord(command) === 'etcd');
-  const meantBy = (target: string) => {
-    const named = specs.filter(({ name, entry }) => name === target || entry === target);
-    if (named.length > 0 || options.remote !== null) return named;
-    const role = roleIn(target);
-    const declared = config.clusters.filter(({ name }) => role !== null && name === (role.cluster ?? name));
-    const members = specs.filter((spec) => clustersWith(declared, spec).length > 0);
-    if (members.length > 0) return members;
-    return specs.some(isEtcd) ? specs.filter(isEtcd) : specs;
-  };
-  return links.flatMap(meantBy).some((spec) => !isEtcd(spec) || !hasOtherWay(spec));
+function wantsRelay(plan: RunPlan, etcds: Etcds): boolean {
+  const { links, plannedFaults } = plan.options;
+  return links || plannedFaults.some((command) => usesRelay(command, plannedParticipants(plan, etcds)));
 }
 
 /** Creates the folder for admin sockets. If that fails, says why and returns null: the members run without them. */

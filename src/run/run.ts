@@ -24,6 +24,7 @@ import type { OutputStyle } from '../supervisor/output/line-format.ts';
 import { type LogChannel, LogMux, type UnfinishedLine } from '../supervisor/output/log-mux.ts';
 import { runEventRecord } from '../supervisor/output/ndjson-format.ts';
 import type { Output } from '../supervisor/output/output.ts';
+import { type Participant, processParticipant, remoteParticipant } from '../supervisor/participant.ts';
 import { programWord } from '../supervisor/plan.ts';
 import { portConflicts } from '../supervisor/ports/preflight.ts';
 import { isAlive } from '../supervisor/process/alive.ts';
@@ -185,6 +186,7 @@ export class Run {
     this.observer.watch(() => this.supervisor.processes);
     this.faults = newRunFaults({
       supervisor: this.supervisor,
+      inventory: () => this.participants,
       observer: this.observer,
       proxy: resources.proxy,
       fabric: resources.fabric,
@@ -220,6 +222,14 @@ export class Run {
   get everybody(): readonly (RemoteMember | SupervisedProcess)[] {
     const { processes } = this.supervisor;
     return this.remote === null ? processes : [...this.remote.members, ...processes];
+  }
+
+  /** The inventory of the run, as its files were last read. */
+  get participants(): readonly Participant[] {
+    return [
+      ...this.#remoteSpecs().map(remoteParticipant),
+      ...this.supervisor.processes.map(({ spec }) => processParticipant(spec)),
+    ];
   }
 
   get groups(): Groups {

@@ -4,12 +4,12 @@ import { expect, it } from 'vitest';
 import { ok } from '../../src/base/result.ts';
 import { adminOrdersSuffix } from '../../src/etcd/admin-protocol.ts';
 import { AdminBackend } from '../../src/faults/admin-backend.ts';
-import type { FaultProcess, FaultProcesses } from '../../src/faults/processes.ts';
+import type { FaultProcesses, ProcessHandle } from '../../src/faults/processes.ts';
 import { scratchFolder } from '../support/clusters.ts';
 
 it('a disk and a clock are healed although a reload has removed their member, which obeys no old order when it returns', async () => {
   const adminSocket = join(scratchFolder(), 'etcd3.sock');
-  const member = { name: 'etcd3', state: 'stopped', adminSocket } as FaultProcess; // only what the backend reads
+  const member = { name: 'etcd3', state: 'stopped', adminSocket } as ProcessHandle; // only what the backend reads
   let all = [member];
   const backend = new AdminBackend({ all: () => all } as unknown as FaultProcesses, async () => new Map());
   const slow = { slowMs: 1_000, error: null, isFull: false };

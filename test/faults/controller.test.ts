@@ -5,14 +5,15 @@ import type { LinkBackend, LinkObservation, LinkRule } from '../../src/faults/li
 import { memberClients } from '../../src/faults/member-clients.ts';
 import { parseFault } from '../../src/faults/parse.ts';
 import type { FaultPlan } from '../../src/faults/plan.ts';
-import type { FaultProcess, FaultProcesses } from '../../src/faults/processes.ts';
+import type { FaultProcesses, ProcessHandle } from '../../src/faults/processes.ts';
 import { kindOf } from '../../src/faults/table.ts';
 import { type DiskRule, type FaultTools, type Outcome, success } from '../../src/faults/tools.ts';
 import type { RunEvent } from '../../src/supervisor/observe/model.ts';
+import { bundledEtcd, liveMember } from '../support/participants.ts';
 import { until } from '../support/until.ts';
 
 interface Mutable {
-  state: FaultProcess['state'];
+  state: ProcessHandle['state'];
   paused: boolean;
   isWanted: boolean;
   starts: number;
@@ -43,7 +44,7 @@ class FakeProcesses implements FaultProcesses {
     return found;
   }
 
-  all(): readonly FaultProcess[] {
+  all(): readonly ProcessHandle[] {
     return [...this.by].map(([name, { state, paused, isWanted, starts }]) => ({
       name,
       state,
@@ -57,7 +58,6 @@ class FakeProcesses implements FaultProcesses {
       signal: (signal) => this.calls.push(`${signal} ${name}`),
       pids: () => [],
       needs: () => this.#needs(name),
-      isEtcd: true,
       endpoint: null,
       cluster: () => ({ token: '', peers: new Set() }),
       adminSocket: null,
@@ -186,13 +186,11 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
   const faults = new FaultController({
     ...tools,
     procedures: { begin: beginSteps, end: undo, close: () => {} },
-    views: async () =>
-      processes.all().map(({ name, state, paused }) => ({
-        name,
-        state,
-        paused,
-        member: { cluster: 'c', leads: name === 'a' },
-      })),
+    participants: async () =>
+      processes.all().map(({ name, state, paused }) => {
+        const etcd = { ...bundledEtcd, isGenerated: processes.areGenerated };
+        return liveMember(name, { state, paused, etcd, role: name === 'a' ? 'leader' : 'follower' });
+      }),
     random: { below: () => 0 },
     now: () => Date.now(),
     onEvent: (event) => events.push(event),
@@ -339,9 +337,8 @@ describe('a fault', () => {
   it('on data that are not ours is refused, and does not keep the member down later', async () => {
     const { faults, processes, told } = setUp();
     processes.areGenerated = false;
-    const refusal =
-      'refused: c is not a member of a generated cluster, and faults never touch other data: use clusterctl start --members 3';
-    for (const fault of ['remove c', 'damage c --wal', 'replace c']) expect(await text(faults, fault)).toBe(refusal);
+    const refusal = /^refused: \w+ works only on the data of generated clusters, and c is not a member of one/;
+    for (const fault of ['remove c', 'damage c --wal', 'replace c']) expect(await text(faults, fault)).toMatch(refusal);
     expect([faults.faults(), told(), processes.calls]).toEqual([[], [], []]);
   });
 

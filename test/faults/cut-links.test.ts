@@ -8,14 +8,12 @@ import type { FaultFacts } from '../../src/supervisor/observe/model.ts';
 import { RunEvents } from '../../src/supervisor/observe/run-events.ts';
 import { reachOf } from '../../src/ui/view-model/roles.ts';
 import { faultOf } from '../support/fault-words.ts';
+import { liveMember } from '../support/participants.ts';
 import { calm } from '../ui/observations.ts';
 
 /** Returns a fault that is injected at 1000 into three members, of which etcd1 leads. */
 function inject(line: string): FaultFacts {
-  const member = (name: string) => ({ cluster: 'c', leads: name === 'etcd1' });
-  const views = ['etcd1', 'etcd2', 'etcd3'].map(
-    (name) => ({ name, state: 'running', paused: false, member: member(name) }) as const,
-  );
+  const views = [liveMember('etcd1', { role: 'leader' }), liveMember('etcd2'), liveMember('etcd3')];
   const command = faultOf(line);
   const plan = isInjection(command) ? planFault(command, views, { below: () => 0 }) : null;
   if (plan?.ok !== true) throw new Error(`${line} cannot be planned`);

@@ -51,8 +51,6 @@ it('supports members on the fabric, and gives them its address', async () => {
 });
 
 it.each<[Partial<LinkRule>, RegExp]>([
-  [{ messages: ['MsgApp'] }, /^only bundled members tell types of Raft messages apart: leave out --messages/],
-  [{ cut: true, mode: 'drop' }, /^no cut that drops on the link from real1 to real2: .*or lose 100%$/],
   [{ loss: 0.5 }, /^no loss on the link from real1 to real2: .*which TLS hides; delay or cut the link/],
   [{ to: 'other' }, /^the fabric knows no member other$/],
   [{ to: 'real1' }, /^there is no link from real1 to real1$/],

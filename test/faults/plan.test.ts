@@ -1,36 +1,29 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { err } from '../../src/base/result.ts';
+import type { LiveParticipant } from '../../src/faults/live-state.ts';
 import { formatFault } from '../../src/faults/parse.ts';
 import { planFault } from '../../src/faults/plan.ts';
 import { isInjection } from '../../src/faults/table.ts';
-import type { ProcessView } from '../../src/faults/view.ts';
 import { faultOf } from '../support/fault-words.ts';
+import { liveProcess, liveMember as member } from '../support/participants.ts';
 
 const lowest = { below: () => 0 };
 
-function member(
-  name: string,
-  changes: Partial<ProcessView> & { leads?: boolean; cluster?: string | null } = {},
-): ProcessView {
-  const { leads = false, cluster = 'c1', ...rest } = changes;
-  return { name, state: 'running', paused: false, member: { cluster, leads }, ...rest };
-}
-
-const web: ProcessView = { name: 'web', state: 'running', paused: false, member: null };
+const web = liveProcess('web');
 /** Three members, of which etcd2 leads, and another process. */
-const three = [member('etcd1'), member('etcd2', { leads: true }), member('etcd3'), web];
-const five = ['a', 'b', 'c', 'd', 'e'].map((name) => member(name, { leads: name === 'c' }));
+const three = [member('etcd1'), member('etcd2', { role: 'leader' }), member('etcd3'), web];
+const five = ['a', 'b', 'c', 'd', 'e'].map((name) => member(name, { role: name === 'c' ? 'leader' : 'follower' }));
 
 /** Returns the plan with its command as words, or the refusal. */
-function plan(line: string, processes: readonly ProcessView[] = three) {
+function plan(line: string, processes: readonly LiveParticipant[] = three) {
   const command = faultOf(line);
   const planned = isInjection(command) ? planFault(command, processes, lowest) : err('no plan');
   return planned.ok ? { ...planned.value, command: formatFault(planned.value.command) } : planned.error;
 }
 
 /** Returns all links that are cut, as `from>to`. */
-function cuts(line: string, processes: readonly ProcessView[] = three): readonly string[] | string {
+function cuts(line: string, processes: readonly LiveParticipant[] = three): readonly string[] | string {
   const planned = plan(line, processes);
   if (typeof planned === 'string') return planned;
   return planned.links?.map(({ from, to }) => `${from}>${to}`).sort() ?? 'no links';
@@ -59,7 +52,7 @@ describe('who is meant', () => {
     ['kill nobody', 'there is no process nobody (processes: etcd1, etcd2, etcd3, web; or leader, follower, random)'],
     [
       'partition --isolate web',
-      'web is no etcd, so faults on its links need the relay: start the run with --links, or startCluster({ links: true })',
+      'web is not an etcd member, so faults on its links need the relay: start the run with --links, or startCluster({ links: true })',
     ],
     ['move-leader etcd2', 'etcd2 leads already'],
     ['partition --link leader=etcd2', 'leader and etcd2 are both etcd2: a member has no link to itself'],
@@ -71,24 +64,30 @@ describe('who is meant', () => {
     const noLeader = three.map((one) => (one.name === 'etcd2' ? member('etcd2', { paused: true }) : one));
     expect(plan('kill leader', noLeader)).toBe('no member leads now: wait for an election, or name a member');
     expect(plan('pause etcd2', noLeader)).toBe('etcd2 is paused already');
-    const down = [member('etcd1', { state: 'stopped' }), member('etcd2', { leads: true })];
+    const down = [member('etcd1', { state: 'stopped' }), member('etcd2', { role: 'leader' })];
     expect(plan('kill etcd1', down)).toBe('etcd1 does not run');
     expect(plan('move-leader etcd1', down)).toBe('etcd1 does not run');
     expect(plan('move-leader', down)).toBe('etcd2 is the only member that runs');
-    expect(plan('kill leader', [web])).toBe('no process is an etcd');
+    expect(plan('kill leader', [web])).toMatch(/^there is no leader: no process is an etcd/);
     for (const line of ['kill random', 'rolling-restart']) {
       expect(plan(line, [{ ...web, name: 'task', state: 'stopped' }, web])).toMatchObject({ targets: ['web'] });
       expect(plan(line, [{ ...web, state: 'stopped' }])).toBe('no process runs');
     }
     // A member that is paused or starting cannot say to which cluster it belongs.
-    const silent = three.map((one) => (one.name === 'etcd3' ? member('etcd3', { paused: true, cluster: null }) : one));
+    const silent = three.map((one) =>
+      one.name === 'etcd3' ? member('etcd3', { paused: true, clusterId: undefined }) : one,
+    );
     expect(cuts('partition --isolate etcd3', silent)).toHaveLength(4);
     expect(cuts('partition --isolate etcd1', silent)).toHaveLength(4);
     expect(plan('partition --isolate etcd1', [member('etcd1')])).toBe('a cluster of one member has no links');
   });
 
   it('has to be said where there are two clusters', () => {
-    const two = [...three, member('other1', { cluster: 'c2', leads: true }), member('other2', { cluster: 'c2' })];
+    const two = [
+      ...three,
+      member('other1', { clusterId: 'c2', role: 'leader' }),
+      member('other2', { clusterId: 'c2' }),
+    ];
     expect(plan('kill leader', two)).toBe('there are 2 clusters: name the members');
     expect(plan('partition --halves', two)).toBe('there are 2 clusters: name the members');
     expect(cuts('partition --isolate other1', two)).toEqual(['other1>other2', 'other2>other1']);
@@ -99,7 +98,7 @@ describe('who is meant', () => {
   it('leaves out members that are cut off, where that matters', () => {
     const cut = [
       member('etcd1', { cutFrom: new Set(['etcd2', 'etcd3']) }),
-      member('etcd2', { leads: true, cutFrom: new Set(['etcd1']) }),
+      member('etcd2', { role: 'leader', cutFrom: new Set(['etcd1']) }),
       member('etcd3', { cutFrom: new Set(['etcd1']) }),
     ];
     expect(plan('move-leader', cut)).toMatchObject({ command: 'move-leader etcd3' });
@@ -110,7 +109,7 @@ describe('who is meant', () => {
   });
 
   it('counts a member that was never seen to the only cluster', () => {
-    const young = [member('etcd1', { leads: true }), member('etcd2', { cluster: null, state: 'stopped' })];
+    const young = [member('etcd1', { role: 'leader' }), member('etcd2', { clusterId: undefined, state: 'stopped' })];
     expect(cuts('partition --isolate leader', young)).toEqual(['etcd1>etcd2', 'etcd2>etcd1']);
   });
 });
@@ -183,7 +182,7 @@ describe('what a partition cuts', () => {
       fc.property(fc.constantFrom(...shapes), fc.constantFrom('a', 'd', 'e'), (shape, next) => {
         const first = plan(`partition ${shape}`, five);
         if (typeof first === 'string') throw new Error(first);
-        const later = five.map(({ name }) => member(name, { leads: name === next }));
+        const later = five.map(({ name }) => member(name, { role: name === next ? 'leader' : 'follower' }));
         expect(cuts(first.command.replaceAll("'", ''), later)).toEqual(cuts(`partition ${shape}`, five));
       }),
     );
@@ -226,9 +225,8 @@ describe('what a plan says', () => {
 });
 
 describe('beside a declared cluster', () => {
-  const declared = (name: string, role: 'leader' | 'follower' | null, cluster = 'db'): ProcessView => ({
-    ...member(name),
-    member: { cluster, leads: role === 'leader', declared: { role } },
+  const declared = (name: string, role: 'leader' | 'follower' | null, cluster = 'db'): LiveParticipant => ({
+    ...liveProcess(name, { cluster, role: role ?? undefined }),
     relay: { servers: ['pg1', 'pg2', 'pg3', 'etcd1'].filter((other) => other !== name), used: [] },
   });
   const both = [...three, declared('pg1', null), declared('pg2', 'leader'), declared('pg3', 'follower')];
@@ -244,7 +242,9 @@ describe('beside a declared cluster', () => {
 
   it('says which clusters there are', () => {
     expect(plan('kill leader:x', both)).toBe('there is no cluster x (clusters: db, etcd)');
-    expect(plan('defrag leader', both)).toBe('pg2 is no etcd (etcds: etcd1, etcd2, etcd3, or leader:etcd)');
+    expect(plan('defrag leader', both)).toBe(
+      'pg2 is not an etcd member (members: etcd1, etcd2, etcd3, or leader:etcd)',
+    );
     expect(plan('kill leader', [...both, declared('n1', 'leader', 'nats')])).toContain('as in leader:db');
   });
 

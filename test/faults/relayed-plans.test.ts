@@ -1,26 +1,23 @@
 /** Which links of the relay the words of a fault mean, and what the relay refuses. */
 import { expect, it } from 'vitest';
-import { onLinks } from '../../src/faults/on-links.ts';
+import type { LiveParticipant } from '../../src/faults/live-state.ts';
 import { parseFault } from '../../src/faults/parse.ts';
 import { planFault } from '../../src/faults/plan.ts';
 import { isInjection } from '../../src/faults/table.ts';
-import type { FaultTools } from '../../src/faults/tools.ts';
-import type { ProcessView } from '../../src/faults/view.ts';
+import { liveMember, liveProcess } from '../support/participants.ts';
 
 const members = ['etcd1', 'etcd2'];
-const view = (name: string, servers: string[], more: Partial<ProcessView> = {}): ProcessView => ({
-  ...{ name, state: 'running', paused: false, member: null, relay: { servers, used: [] } },
-  ...more,
-});
+const view = (name: string, servers: string[], more: Partial<LiveParticipant> = {}) =>
+  liveProcess(name, { relay: { servers, used: [] }, ...more });
+const member = (name: string) => liveMember(name, { role: name === 'etcd1' ? 'leader' : 'follower' });
+const { process: _, ...client } = view('client', members);
 const views = [
-  ...members.map((name) => view(name, [], { member: { cluster: 'c', leads: name === 'etcd1' } })),
+  ...members.map((name) => view(name, [], member(name))),
   view('web.1', [], { entry: 'web', relay: { servers: [...members, 'db'], used: ['db', 'etcd2', 'etcd1'] } }),
   view('web.2', [...members, 'db'], { entry: 'web' }),
   view('db', members),
-  view('client', members, { isClient: true }),
+  client,
 ];
-// Admission asks for nothing else.
-const tools = { links: { supports: () => ({ ok: true }) } } as unknown as FaultTools;
 
 function planned(words: string): string {
   const command = parseFault(words.split(' '));
@@ -28,9 +25,8 @@ function planned(words: string): string {
   if (!isInjection(command.value)) throw new Error(`${words} is no fault`);
   const plan = planFault(command.value, views, { below: () => 0 });
   if (!plan.ok) return plan.error;
-  const admitted = onLinks.admit(plan.value, tools);
   const { targets, links = [] } = plan.value;
-  return admitted.ok ? `${targets}: ${links.map(({ from, to }) => `${from}>${to}`).join(' ')}` : admitted.error;
+  return `${targets}: ${links.map(({ from, to }) => `${from}>${to}`).join(' ')}`;
 }
 
 it.each([
@@ -48,19 +44,19 @@ it.each([
 it.each([
   ['loss 5% --member db', /^loss needs Raft messages/],
   ['delay 1s --member db --messages MsgApp', /^--messages needs Raft messages/],
-  ['partition --isolate etcd1 --mode refuse', /use --mode reset$/],
+  ['partition --isolate etcd1 --mode refuse', /use partition --mode reset$/],
   ['partition --link client=db', /^client and db have no link/],
   ['partition --isolate etcd', /^etcd means several members/],
-  ['rate 1K', /carry whole messages/],
-  ['cut-after 0 --member etcd1', /carry whole messages/],
-  ['rate 0 --member db', /0 is no number of bytes a second/],
+  ['rate 1K', /works only on links through the relay/],
+  ['cut-after 0 --member etcd1', /works only on links through the relay/],
+  ['rate 0 --member db', /0 is not a number of bytes a second/],
   ['kill client', /^there is no process client/],
   ['pause used-by:db', /^db has no open connection to a member/],
 ])('%s is refused', (words, reason) => {
   expect(planned(words)).toMatch(reason);
 });
 
-function planOf(words: string, among: readonly ProcessView[] = views) {
+function planOf(words: string, among: readonly LiveParticipant[] = views) {
   const command = parseFault(words.split(' '));
   if (!command.ok || !isInjection(command.value)) throw new Error(`${words} is no fault`);
   return planFault(command.value, among, { below: () => 0 });
@@ -85,13 +81,13 @@ it('says so if used-by: has to choose among several members', () => {
   });
 });
 
-const tapped = (name: string, member: ProcessView['member'] = null) =>
-  view(name, [], { member, relay: { servers: ['etcd1', 'etcd2', 'web', 'db'], used: [], isTapped: true } });
-const realMembers = members.map((name) => tapped(name, { cluster: 'c', leads: name === 'etcd1' }));
+const tapped = (name: string, more: Partial<LiveParticipant> = {}) =>
+  view(name, [], { ...more, relay: { servers: ['etcd1', 'etcd2', 'web', 'db'], used: [], isTapped: true } });
+const realMembers = members.map((name) => tapped(name, member(name)));
 const bundledMembers = views.slice(0, 2);
 
 /** Shows a link of the relay as `a~b`, and any other as `a>b`. */
-function routes(words: string, among: readonly ProcessView[]): string {
+function routes(words: string, among: readonly LiveParticipant[]): string {
   const plan = planOf(words, among);
   if (!plan.ok) return plan.error;
   return (plan.value.links ?? []).map(({ from, to, isRelayed }) => `${from}${isRelayed ? '~' : '>'}${to}`).join(' ');

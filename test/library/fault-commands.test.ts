@@ -62,7 +62,7 @@ describe('the typed calls of a cluster', () => {
       "delay: expected milliseconds or a time such as '500ms' or '5s', not soon",
     );
     expect(() => clockFault('a', { jump: 'far' }, {})).toThrow('jump: expected');
-    expect(() => partitionFault({ links: ['a-b'] }, {})).toThrow('a-b is no link');
+    expect(() => partitionFault({ links: ['a-b'] }, {})).toThrow('a-b is not a link');
     const text = 'a>b' as unknown as string[]; // JavaScript lets it through
     expect(() => partitionFault({ links: text }, {})).toThrow(
       "links: expected a list such as ['etcd1>etcd2'], not a>b",

@@ -1,7 +1,7 @@
 /** The result of a scenario. Reports are made from it, and `result.json` contains it. */
 import { type Count, type Coverage, countsText } from '../check/coverage.ts';
 import type { FailureCode, WitnessEntry } from '../check/verdict.ts';
-import type { Topology } from '../topology.ts';
+import type { ReportedTopology } from '../topology.ts';
 
 export type Outcome =
   | 'passed'
@@ -39,7 +39,7 @@ export interface ScenarioResult {
   /** The words of the flags that choose the cluster, as far as they were given. */
   readonly flags?: readonly string[];
   /** Who has called whom. Only a scenario with `fair: true` has it. */
-  readonly topology?: Topology;
+  readonly topology?: ReportedTopology;
 }
 
 export interface ProcessOutput {

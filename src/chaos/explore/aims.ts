@@ -1,6 +1,9 @@
 /** Chooses the processes and links that are worth a fault, from what a run has used. Pure. */
-import type { ProcessView } from '../../faults/view.ts';
-import { calledBy, groupsOf, isInCluster, type Peer, peersIn, type Topology } from '../topology.ts';
+
+import { healthyRun } from '../../faults/dry-run.ts';
+import type { LiveParticipant } from '../../faults/live-state.ts';
+import { groupOf, isEtcd, isInCluster, type Participant } from '../../supervisor/participant.ts';
+import { calledBy, groupsOf, peersIn, type Topology } from '../topology.ts';
 
 /** A process, as a fault names it and as people do. */
 export interface Named {
@@ -30,8 +33,8 @@ export interface LinkAim {
 export function processAims(topology: Topology): readonly ProcessAim[] {
   const running = runningIn(topology);
   return groupsOf(running).flatMap((group) => {
-    const peers = running.filter((one) => one.group === group);
-    const users = running.filter((one) => one.group !== group);
+    const peers = running.filter((other) => groupOf(other) === group);
+    const users = running.filter((other) => groupOf(other) !== group);
     const isMember = peers.some(isInCluster);
     const hasRoles = isMember && peers.length > 1;
     const used = users.flatMap((user) => usedBy(user, group, topology));
@@ -48,15 +51,18 @@ export function linkAims(topology: Topology): readonly LinkAim[] {
   const aims = runningIn(topology).flatMap((peer) =>
     groupsOf(calledBy(topology, peer.name)).flatMap((group): LinkAim[] => {
       const linkOf = (caller: Named, servers: readonly string[], says: string, isMain: boolean) => ({
-        ...{ servers, says, group, isMain },
-        caller: { ...caller, group: peer.group },
+        servers,
+        says,
+        group,
+        isMain,
+        caller: { ...caller, group: groupOf(peer) },
       });
-      const [leader, follower] = rolesOf(peer.group, topology);
-      if (group === peer.group && isInCluster(peer)) return [linkOf(leader, [follower.target], follower.says, true)];
+      const [leader, follower] = rolesOf(groupOf(peer), topology);
+      if (group === groupOf(peer) && isInCluster(peer)) return [linkOf(leader, [follower.target], follower.says, true)];
       const callers =
-        isInCluster(peer) && peersIn(topology, peer.group).length > 1 ? [leader, follower] : [byName(peer)];
+        isInCluster(peer) && peersIn(topology, groupOf(peer)).length > 1 ? [leader, follower] : [byName(peer)];
       const servers = peersIn(topology, group).filter((one) => one !== peer);
-      const isNameable = group !== peer.group && servers.every(({ type }) => type !== 'member');
+      const isNameable = group !== groupOf(peer) && servers.every((server) => isEtcd(server) || !isInCluster(server));
       const all = isNameable ? [group] : servers.map(({ name }) => name);
       const single = servers.length < 2 ? [] : serversOf(peer, group, topology);
       return [
@@ -69,51 +75,43 @@ export function linkAims(topology: Topology): readonly LinkAim[] {
 }
 
 /** Returns the single servers of a group whose link to the caller is worth a fault. */
-function serversOf(caller: Peer, group: string, topology: Topology): readonly Named[] {
+function serversOf(caller: Participant, group: string, topology: Topology): readonly Named[] {
   const used = usedBy(caller, group, topology);
   if (used.length > 0) return used.map((one) => (one.target === one.says ? one : { ...one, says: 'its etcd' }));
-  const called = calledBy(topology, caller.name).filter((one) => one.group === group);
+  const called = calledBy(topology, caller.name).filter((other) => groupOf(other) === group);
   return called.some(isInCluster) ? rolesOf(group, topology) : called.map(byName);
 }
 
 /** Returns the members of a group that the caller prefers to the others. */
-function usedBy({ name }: Peer, group: string, topology: Topology): readonly Named[] {
-  const called = calledBy(topology, name).filter((one) => one.group === group);
+function usedBy({ name }: Participant, group: string, topology: Topology): readonly Named[] {
+  const called = calledBy(topology, name).filter((other) => groupOf(other) === group);
   const open = called.filter((one) =>
     topology.calls.some(({ caller, server, connections }) => caller === name && server === one.name && connections > 0),
   );
-  if (open.length === 1 && open[0]?.type === 'etcd') return [{ target: `used-by:${name}`, says: `${name}'s etcd` }];
+  if (open.length === 1 && open.every(isEtcd)) return [{ target: `used-by:${name}`, says: `${name}'s etcd` }];
   return called.length < peersIn(topology, group).length ? called.map(byName) : [];
 }
 
-function rolesOf(group: string, { processes }: Topology): readonly [leader: Named, follower: Named] {
-  const suffix = groupsOf(processes.filter(isInCluster)).length > 1 ? `:${group}` : '';
+function rolesOf(group: string, { participants }: Topology): readonly [leader: Named, follower: Named] {
+  const suffix = groupsOf(participants.filter(isInCluster)).length > 1 ? `:${group}` : '';
   return [
     { target: `leader${suffix}`, says: `${group}'s leader` },
     { target: `follower${suffix}`, says: `${group}'s follower` },
   ];
 }
 
-function byName({ name }: Peer): Named {
+function byName({ name }: Participant): Named {
   return { target: name, says: name };
 }
 
-function runningIn({ processes }: Topology): readonly Peer[] {
-  return processes.filter(({ type }) => type !== 'task');
+function runningIn({ participants, tasks }: Topology): readonly Participant[] {
+  return participants.filter(({ name }) => !tasks.includes(name));
 }
 
-/** Returns a healthy run of these processes, in which each kind of fault can say whether it fits. */
-export function viewsOf(topology: Topology): readonly ProcessView[] {
-  const running = runningIn(topology);
-  return running.map((peer) => {
-    const { name, group, type } = peer;
-    const leads = peersIn(topology, group)[0] === peer;
-    const declared = type === 'member' && ({ declared: { role: leads ? 'leader' : 'follower' } } as const);
-    const open = topology.calls.filter(({ caller, connections }) => caller === name && connections > 0);
-    return {
-      ...{ name, entry: isInCluster(peer) ? name : group, state: 'running', paused: false },
-      member: isInCluster(peer) ? { cluster: group, leads, ...declared } : null,
-      relay: { servers: running.map((one) => one.name), used: open.map(({ server }) => server) },
-    };
-  });
+/** Returns a healthy run with these calls, against which faults can be planned. */
+export function healthyRunOf(topology: Topology): readonly LiveParticipant[] {
+  const open = topology.calls.filter(({ connections }) => connections > 0);
+  return healthyRun(runningIn(topology), (name) =>
+    open.flatMap(({ caller, server }) => (caller === name ? server : [])),
+  );
 }

@@ -6,7 +6,7 @@ import { faultWords, parseFault } from '../../faults/parse.ts';
 import { faultKinds, type Injection, isInjection } from '../../faults/table.ts';
 import type { ExplorePlan } from '../scenario/scenario.ts';
 import { groupsOf, type Topology } from '../topology.ts';
-import { type LinkAim, linkAims, type ProcessAim, processAims, viewsOf } from './aims.ts';
+import { healthyRunOf, type LinkAim, linkAims, type ProcessAim, processAims } from './aims.ts';
 
 /** A fault with its aim, but without a time. */
 export interface Candidate {
@@ -51,15 +51,15 @@ const linkWord = /CALLER|SERVER/g;
 const rankMax = 3;
 
 export function candidatesOf(topology: Topology): readonly Candidate[] {
-  const [processes, links, views] = [processAims(topology), linkAims(topology), viewsOf(topology)];
+  const [processes, links, healthy] = [processAims(topology), linkAims(topology), healthyRunOf(topology)];
 
   function fitting(kind: FaultKind<Injection>, [rank, sample]: Sample, { words, says, aim }: Filled): Candidate[] {
     const parsed = parseFault([kind.type, ...words]);
     if (!parsed.ok || !isInjection(parsed.value) || (rank === rankMax && aim?.isMain === false)) return [];
-    const plans = planFaults(parsed.value, views, { below: () => 0 });
+    const plans = planFaults(parsed.value, healthy, { below: () => 0 });
     if (!plans.ok) return [];
     const harm = kind.harm?.(parsed.value) ?? 'stops';
-    const hit = topology.processes.filter(({ name }) => plans.value.some(({ targets }) => targets.includes(name)));
+    const hit = topology.participants.filter(({ name }) => plans.value.some(({ targets }) => targets.includes(name)));
     const planned = plans.value.map(({ text, process }) =>
       process && aim ? text.replace(process, aim.process) : text,
     );

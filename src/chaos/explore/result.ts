@@ -64,7 +64,7 @@ export function outcomeOf(findings: readonly Finding[], entries: readonly Entry[
 }
 
 export function learnedText(topology: Topology): string {
-  const calls = topology.processes.flatMap(({ name }) => {
+  const calls = topology.participants.flatMap(({ name }) => {
     const servers = calledBy(topology, name).map((one) => one.name);
     return servers.length === 0 ? [] : `${name} calls ${new Intl.ListFormat('en-GB').format(servers)}`;
   });

@@ -1,10 +1,10 @@
 /** Follows the faults of a run with `fair: true`, to tell until when they excuse each probe. */
 import type { Run } from '../../run/run.ts';
-import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { type FaultFacts, isEtcd } from '../../supervisor/observe/model.ts';
+import { groupOf, processParticipant } from '../../supervisor/participant.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { PolledProbe } from '../scenario/scenario.ts';
-import type { Peer, Topology } from '../topology.ts';
+import type { ReportedTopology, Topology } from '../topology.ts';
 import { Excuse, isExcused } from './fairness.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -37,7 +37,9 @@ export function excuseOf(probe: PolledProbe, context: StepContext, over: AbortSi
   }
 
   function isExcusedIn(topology: Topology): boolean {
-    const asked = topology.processes.filter(({ port }) => ports?.includes(String(port)));
+    const asked = topology.participants.filter(({ addresses }) =>
+      addresses.some(({ port }) => ports?.includes(String(port))),
+    );
     return isExcused(probe, asked, topology, [...faults.values()]);
   }
 
@@ -59,15 +61,14 @@ function isStarting({ targets, injectedMs }: FaultFacts, { observer }: Run): boo
   return unready.some((one) => one.state !== 'running' || (one.startedMs ?? 0) >= injectedMs || isEtcd(one));
 }
 
-export function topologyOf({ supervisor, observer }: Run): Topology {
-  const { processes: facts, calls = [] } = observer.observation();
-  const processes = supervisor.processes.map(({ spec, starts }): Peer => {
-    const { name, entry, port, dependsOn } = spec;
-    const peer = { name, port, dependsOn };
-    if (spec.endpoint !== null) return { ...peer, type: 'etcd', group: etcdCluster };
-    const cluster = facts.find((one) => one.name === name)?.member?.clusterId;
-    if (cluster != null) return { ...peer, type: 'member', group: cluster };
-    return { ...peer, type: spec.ready.type === 'finished' || starts === 0 ? 'task' : 'service', group: entry };
+export function topologyOf({ participants, supervisor, observer }: Run): ReportedTopology {
+  const processes = supervisor.processes.map(({ spec, starts }) => {
+    const { name, port, dependsOn } = spec;
+    const participant = processParticipant(spec);
+    const isTask = spec.ready.type === 'finished' || starts === 0;
+    const type = participant.etcd ? 'etcd' : participant.cluster ? 'member' : isTask ? 'task' : 'service';
+    return { name, port, dependsOn, type, group: groupOf(participant) } as const;
   });
-  return { processes, calls };
+  const tasks = processes.flatMap(({ name, type }) => (type === 'task' ? name : []));
+  return { processes, participants, tasks, calls: observer.observation().calls ?? [] };
 }

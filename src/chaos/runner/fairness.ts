@@ -6,8 +6,9 @@ import { parseFault } from '../../faults/parse.ts';
 import { isInjection, kindOf } from '../../faults/table.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
-import { isInstanceOf, type PolledProbe, type ProbeLimits } from '../scenario/scenario.ts';
-import { calledBy, groupsOf, isInCluster, type Peer, peersIn, type Topology } from '../topology.ts';
+import { groupOf, isInCluster, type Participant, selectorsOf } from '../../supervisor/participant.ts';
+import type { PolledProbe, ProbeLimits } from '../scenario/scenario.ts';
+import { calledBy, groupsOf, peersIn, type Topology } from '../topology.ts';
 import type { Attempt } from './probe-tally.ts';
 
 /** A probe without a limit on its outages has this long to come back after a heal. */
@@ -21,7 +22,12 @@ type Fault = Pick<FaultFacts, 'command' | 'targets' | 'links' | 'healsMs'>;
 type Probe = Pick<PolledProbe, 'question' | 'limits' | 'needs'>;
 
 /** Whether these faults excuse the probe. `asked` are the processes whose ports it names. */
-export function isExcused(probe: Probe, asked: readonly Peer[], topology: Topology, faults: readonly Fault[]): boolean {
+export function isExcused(
+  probe: Probe,
+  asked: readonly Participant[],
+  topology: Topology,
+  faults: readonly Fault[],
+): boolean {
   const rolling = faults.find((fault) => harmOf(fault) === 'stops-in-turn');
   if (rolling !== undefined) {
     const others = faults.filter((fault) => fault !== rolling);
@@ -29,22 +35,22 @@ export function isExcused(probe: Probe, asked: readonly Peer[], topology: Topolo
     return turns.some((turn) => isExcused(probe, asked, topology, [turn, ...others]));
   }
   const { question, limits, needs } = probe;
-  const allowed = topology.processes.filter(
-    ({ name, group }) => needs?.some((need) => need === group || isInstanceOf(name, need)) ?? true,
+  const allowed = topology.participants.filter(
+    (peer) => needs?.some((need) => selectorsOf(peer).includes(need)) ?? true,
   );
   // Nobody sees whom a command calls.
   const isOpaque = question.type === 'command' || asked.length === 0;
   const groups = needs !== undefined || isOpaque ? groupsOf(allowed) : [];
-  const dependencies = new Map(topology.processes.map((peer) => [peer, dependenciesOf(peer, topology, allowed)]));
+  const dependencies = new Map(topology.participants.map((peer) => [peer, dependenciesOf(peer, topology, allowed)]));
   const having = (harm: Harm) => faults.filter((fault) => harmOf(fault) === harm);
 
   const stopped = having('stops-cluster').flatMap(({ targets }) => targets);
-  const stoppedGroups = groupsOf(topology.processes.filter(({ name }) => stopped.includes(name)));
-  const running = topology.processes.filter(
-    ({ name, group }) => !stoppedGroups.includes(group) && !having('stops').some((fault) => hits(fault, name)),
+  const stoppedGroups = groupsOf(topology.participants.filter(({ name }) => stopped.includes(name)));
+  const running = topology.participants.filter(
+    (peer) => !stoppedGroups.includes(groupOf(peer)) && !having('stops').some((fault) => hits(fault, peer.name)),
   );
   const working = workingOf(running, dependencies, topology, having('stops'));
-  const isWorking = (peer: Peer) => working.has(peer);
+  const isWorking = (peer: Participant) => working.has(peer);
   if (!asked.every(isWorking) || groups.some((group) => !hasMajority(topology, group, isWorking))) return true;
 
   if (having('slows').some((fault) => asked.some(({ name }) => hits(fault, name)))) return true;
@@ -66,22 +72,24 @@ export function isExcused(probe: Probe, asked: readonly Peer[], topology: Topolo
 }
 
 /** Returns the groups that a process calls, waits for at its start, or is a member of. */
-function dependenciesOf(peer: Peer, topology: Topology, allowed: readonly Peer[]): readonly string[] {
-  const awaited = topology.processes.filter(({ name, group }) => peer.dependsOn.includes(name) && group !== peer.group);
+function dependenciesOf(peer: Participant, topology: Topology, allowed: readonly Participant[]): readonly string[] {
+  const awaited = topology.participants.filter(
+    (other) => peer.process?.dependsOn.includes(other.name) && groupOf(other) !== groupOf(peer),
+  );
   const all = [...calledBy(topology, peer.name), ...awaited, ...(isInCluster(peer) ? [peer] : [])];
-  return groupsOf(all).filter((group) => allowed.some((one) => one.group === group));
+  return groupsOf(all).filter((group) => groupsOf(allowed).includes(group));
 }
 
 /** Returns those that reach a working majority of each group that they depend on. */
 function workingOf(
-  running: readonly Peer[],
-  dependencies: ReadonlyMap<Peer, readonly string[]>,
+  running: readonly Participant[],
+  dependencies: ReadonlyMap<Participant, readonly string[]>,
   topology: Topology,
   cuts: readonly Fault[],
-): ReadonlySet<Peer> {
+): ReadonlySet<Participant> {
   const cut = new Set(cuts.flatMap(({ links }) => links.flatMap(({ from, to }) => [`${from}>${to}`, `${to}>${from}`])));
   const working = new Set(running);
-  const reaches = ({ name }: Peer, group: string) =>
+  const reaches = ({ name }: Participant, group: string) =>
     hasMajority(topology, group, (other) => working.has(other) && !cut.has(`${name}>${other.name}`));
   for (;;) {
     const stuck = [...working].filter((peer) => dependencies.get(peer)?.some((group) => !reaches(peer, group)));
@@ -90,7 +98,7 @@ function workingOf(
   }
 }
 
-function hasMajority(topology: Topology, group: string, counts: (peer: Peer) => boolean): boolean {
+function hasMajority(topology: Topology, group: string, counts: (peer: Participant) => boolean): boolean {
   const peers = peersIn(topology, group);
   return peers.filter(counts).length >= quorumOf(peers.length);
 }

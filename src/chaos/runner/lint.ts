@@ -5,23 +5,24 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { noticeText } from '../../base/notice.ts';
+import { err, type Result } from '../../base/result.ts';
 import { shellWords } from '../../base/shell-word.ts';
 import { defaultRelease, releases } from '../../etcd/releases.ts';
 import { allTarget } from '../../faults/all-target.ts';
 import { roleIn } from '../../faults/target-resolver.ts';
-import { etcdFor } from '../../run/etcd-choice.ts';
+import { Etcds } from '../../run/etcds.ts';
 import { headlessOptions } from '../../run/headless.ts';
+import { plannedParticipants } from '../../run/inventory.ts';
 import type { RunOptions } from '../../run/options.ts';
 import { planRun, type RunPlan } from '../../run/plan.ts';
-import { etcdNameOf } from '../../run/planned-specs.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { portVariables, runVariable, variablesIn } from '../../run/variables.ts';
 import { hasFlag, parseEtcdFlags } from '../../server/config/flags.ts';
-import { clustersWith } from '../../supervisor/config/clusters.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
-import { endpointsVariable, isMember } from '../../supervisor/etcd/endpoint.ts';
+import { endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
+import { isEtcd, type Participant, remoteParticipant, selectorsOf } from '../../supervisor/participant.ts';
 import { isGenerable } from '../../supervisor/plan.ts';
-import { type RunContents, referenceComplaints } from '../scenario/references.ts';
+import { referenceComplaints } from '../scenario/references.ts';
 import { remoteComplaints, targetsIn } from '../scenario/remote.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { flagWords } from './request.ts';
@@ -62,20 +63,23 @@ export async function lintScenario(
     { report: (notice) => output.push(noticeText(notice)), checkKeys: () => [] },
   );
   if (!plan.ok) return output.flatMap((message) => linesOf([{ path: ['cluster'], target: 'key', message }]));
-  const etcd = etcdProblem(plan.value);
-  const contents = contentsOf(plan.value);
+  const etcds = openEtcds(plan.value);
+  if (!etcds.ok) return ofKey('etcd', etcds.error);
+  const participants = plannedParticipants(plan.value, etcds.value);
+  etcds.value.close();
+  const contents = { participants, variables: variablesOf(plan.value, participants), variablesIn };
   const { remote } = plan.value;
-  const local = [...contents.names, ...contents.entries];
+  if (remote === undefined)
+    return linesOf([...flagComplaints(scenario, options), ...referenceComplaints(scenario, contents)]);
+  const local = participants.flatMap((participant) => (isEtcd(participant) ? [] : selectorsOf(participant)));
   const mayWrite = options.remote?.writePrefix != null;
-  const named = members ?? targetsIn(scenario).filter((target) => roleIn(target) === null && target !== allTarget);
-  const complaints =
-    remote === undefined
-      ? [...flagComplaints(scenario, options), ...referenceComplaints(scenario, contents)]
-      : [
-          ...remoteComplaints(scenario, { commands: remote.commands, mayWrite, local }),
-          ...referenceComplaints(scenario, { ...contents, etcdNames: named }),
-        ];
-  return [...(etcd === null ? [] : ofKey('etcd', etcd)), ...linesOf(complaints)];
+  const mayBeMember = (target: string) => roleIn(target) === null && ![allTarget, ...local].includes(target);
+  const named = [...new Set(members ?? targetsIn(scenario).filter(mayBeMember))];
+  const withMembers = [...participants, ...named.map((name) => remoteParticipant({ name }))];
+  return linesOf([
+    ...remoteComplaints(scenario, { commands: remote.commands, mayWrite, local }),
+    ...referenceComplaints(scenario, { ...contents, participants: withMembers }),
+  ]);
 }
 
 /** Finds the settings of a cluster here in a scenario whose cluster runs elsewhere, and the other way round. */
@@ -99,16 +103,14 @@ function about(path: YamlPath, message: string): Complaint {
   return { path, target: 'value', message: `${path.join('.')}: ${message}` };
 }
 
-/** Returns why the chosen etcd cannot be run, or null. */
-function etcdProblem({ options, environment, planned }: RunPlan): string | null {
-  if (options.etcd === null) return null;
-  const path = environment['PATH'] ?? '';
+/** The error says why the chosen etcd cannot be run. */
+function openEtcds(plan: RunPlan): Result<Etcds, string> {
+  const { options, environment, planned } = plan;
   const isNeeded = planned.specs.some(({ cluster }) => cluster !== null);
-  if (options.etcd === 'system' && isNeeded && findOnPath('etcd', path) === null) return 'there is no etcd on the PATH';
-  const chosen = etcdFor(options, path, true);
-  if (!chosen.ok) return chosen.error.replace(/^--etcd: /, '');
-  chosen.value.close();
-  return null;
+  if (options.etcd === 'system' && isNeeded && findOnPath('etcd', environment['PATH'] ?? '') === null)
+    return err('there is no etcd on the PATH');
+  const etcds = Etcds.open(plan, options.etcd !== null);
+  return etcds.ok ? etcds : err(etcds.error.replace(/^--etcd: /, ''));
 }
 
 /** Only the flags of the bundled member are known. Other releases of etcd have others. */
@@ -139,26 +141,17 @@ function* flagComplaints({ cluster }: Scenario, { etcd, etcdVersion }: RunOption
   }
 }
 
-function contentsOf({ planned, config, options }: RunPlan): RunContents {
+/** Returns the names of the variables that will have a value. */
+function variablesOf({ planned, config, options }: RunPlan, participants: readonly Participant[]): readonly string[] {
   const others = planned.specs.filter((spec) => spec !== planned.application);
   const settled = others.map((spec) => ({ spec, ...processSettings(spec, config, options) }));
-  const hasEtcd =
-    options.remote !== null || settled.some(({ spec, all }) => isMember(spec.command) || all.etcd.endpoint !== null);
   const application = planned.application === undefined ? [] : [planned.application];
   const ports = portVariables([...settled.map(({ spec, port, ports }) => ({ ...spec, port, ports })), ...application]);
-  return {
-    names: planned.specs.map(({ name }) => name),
-    entries: planned.specs.map(({ entry }) => entry),
-    etcdNames: others.flatMap(({ command }) => etcdNameOf(command) ?? []),
-    hasEtcd,
-    declared: [...new Set(others.flatMap((spec) => clustersWith(config.clusters, spec)).map(({ name }) => name))],
-    variables: [
-      ...(application.some(({ port }) => port !== null) ? ['PORT'] : []),
-      ...Object.keys(ports),
-      ...(hasEtcd ? [endpointsVariable] : []),
-      runVariable,
-      'CLUSTERCTL_STATE_DIR',
-    ],
-    variablesIn,
-  };
+  return [
+    ...(application.some(({ port }) => port !== null) ? ['PORT'] : []),
+    ...Object.keys(ports),
+    ...(participants.some(isEtcd) ? [endpointsVariable] : []),
+    runVariable,
+    'CLUSTERCTL_STATE_DIR',
+  ];
 }

@@ -28,7 +28,7 @@ import { clockMs, openRecording } from '../recording/recorder.ts';
 import { holdMs } from '../scenario/ending.ts';
 import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
-import type { Topology } from '../topology.ts';
+import type { ReportedTopology } from '../topology.ts';
 import { checkAnswers } from './answers.ts';
 import { enableAuth } from './auth.ts';
 import { Crashes } from './crashes.ts';
@@ -110,7 +110,7 @@ class ScenarioRun {
   /** How often the cluster was restored since the load began. */
   #restores = 0;
   /** Who called whom in a fair scenario, while the connections were still open. */
-  #topology: Topology | null = null;
+  #topology: ReportedTopology | null = null;
 
   constructor(run: Run, stateDir: string, logs: LogFiles, request: ScenarioRequest, startMs: number) {
     this.#run = run;

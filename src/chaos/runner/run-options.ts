@@ -2,7 +2,7 @@
 
 import { dirname, resolve } from 'node:path';
 import type { ReleaseName } from '../../etcd/releases.ts';
-import { linkEndsOf } from '../../faults/plan.ts';
+import { type Injection, isInjection } from '../../faults/table.ts';
 import type { RemoteOptions, RunOptions } from '../../run/options.ts';
 import type { Formation } from '../../supervisor/formation.ts';
 import type { RemotePlan, Scenario, Step } from '../scenario/scenario.ts';
@@ -39,7 +39,8 @@ export function runOptionsOf(scenario: Scenario, file: string, flags: ClusterFla
     etcdFlags: cluster.flags,
     tls: cluster.tls,
     fsync: cluster.fsync,
-    links: scenario.isFair || linkEndsIn([...setup, ...steps]),
+    links: scenario.isFair,
+    plannedFaults: faultsIn([...setup, ...steps]),
     application: app === null ? null : { ...app, cwd },
   };
 }
@@ -63,9 +64,9 @@ function remoteOf(plan: RemotePlan, cwd: string, flags: RemoteOptions | undefine
   };
 }
 
-function linkEndsIn(steps: readonly Step[]): readonly string[] {
+function faultsIn(steps: readonly Step[]): readonly Injection[] {
   return steps.flatMap(({ action }) => {
-    if ('steps' in action) return linkEndsIn(action.steps);
-    return action.type === 'fault' ? linkEndsOf(action.command) : [];
+    if ('steps' in action) return faultsIn(action.steps);
+    return action.type === 'fault' && isInjection(action.command) ? [action.command] : [];
   });
 }

@@ -7,7 +7,7 @@ import { runShell } from '../../base/shell.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { seenBy } from '../../run/own-addresses.ts';
 import { portVariables } from '../../run/variables.ts';
-import { etcdCluster } from '../../supervisor/config/clusters.ts';
+import { processParticipant, selectorsOf } from '../../supervisor/participant.ts';
 import { endStrays } from '../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../supervisor/process/group.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
@@ -47,9 +47,9 @@ export async function startWorkload(
   }
 }
 
-function isNode({ name, entry, membership, endpoint }: ProcessSpec, { nodes }: WorkloadPlan): boolean {
-  if (nodes === null) return membership !== undefined;
-  return nodes.some((one) => [name, entry, endpoint === null ? membership?.cluster : etcdCluster].includes(one));
+function isNode(spec: ProcessSpec, { nodes }: WorkloadPlan): boolean {
+  if (nodes === null) return spec.membership !== undefined;
+  return selectorsOf(processParticipant(spec)).some((name) => nodes.includes(name));
 }
 
 async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepContext): Promise<StoreNode> {

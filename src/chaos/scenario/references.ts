@@ -2,10 +2,8 @@
 
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
-import { allProblem, allTarget } from '../../faults/all-target.ts';
-import { isOnLinks, targetsOf } from '../../faults/plan.ts';
-import { roleIn, roleTargets, userIn } from '../../faults/target-resolver.ts';
-import { etcdCluster } from '../../supervisor/config/clusters.ts';
+import { faultProblem } from '../../faults/dry-run.ts';
+import { clusterNames, isEtcd, type Participant, selectorsOf } from '../../supervisor/participant.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import {
   type Expectations,
@@ -18,17 +16,9 @@ import {
 } from './scenario.ts';
 import { workloadReferences } from './workload-references.ts';
 
-/** What the run of a scenario will have. */
-export interface RunContents {
-  /** The names of its processes. */
-  readonly names: readonly string[];
-  /** The entries that they are instances of. */
-  readonly entries: readonly string[];
-  /** The names that its etcds have in their clusters. Faults and probes take them too. */
-  readonly etcdNames?: readonly string[];
-  readonly hasEtcd: boolean;
-  /** The names of the declared clusters that have members. */
-  readonly declared: readonly string[];
+/** What a scenario can refer to. */
+export interface Scope {
+  readonly participants: readonly Participant[];
   /** The names of the variables that have a value. */
   readonly variables: readonly string[];
   /** Returns the names of the variables that are to be replaced in a text. */
@@ -47,39 +37,41 @@ const operationsOf: Readonly<Partial<Record<PromiseName | 'writeGap', readonly (
 };
 
 /** Returns a complaint for each such place. */
-export function referenceComplaints(scenario: Scenario, run: RunContents): readonly Complaint[] {
+export function referenceComplaints(scenario: Scenario, run: Scope): readonly Complaint[] {
   const { app, setup, steps, expect } = scenario;
   return [
     ...Object.entries(app?.env ?? {}).flatMap(([name, value]) => unknownVariables(value, ['run', 'env', name], run)),
     ...unknownVariables(app?.ready ?? '', ['run', 'ready'], run),
     ...scenario.probes.flatMap((probe) => probeReferences(probe, run)),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
+    ...faultComplaints(scenario, run),
     ...needsComplaints(scenario, run),
-    ...(scenario.load.type === 'workload' ? workloadReferences(scenario.load.plan, run) : []),
+    ...(scenario.load.type === 'workload'
+      ? workloadReferences(scenario.load.plan, run.participants, run.variables)
+      : []),
     ...restoreComplaints(scenario, run),
-    ...rotationComplaints(scenario),
-    ...fsyncComplaints(scenario),
     ...expectComplaints(expect, ['expect'], run),
     ...leaderComplaints(expect, run),
-    ...(run.hasEtcd ? untestedChecks(scenario) : checksOfEtcd(scenario)),
+    ...(run.participants.some(isEtcd) ? untestedChecks(scenario) : checksOfEtcd(scenario)),
   ];
 }
 
-function probeReferences(probe: Probe, run: RunContents): readonly Complaint[] {
+function probeReferences(probe: Probe, run: Scope): readonly Complaint[] {
   const path = ['probes', probe.name];
   if (probe.type === 'polled') {
     const { question } = probe;
     return question.type === 'command' ? [] : unknownVariables(question.address, [...path, question.type], run);
   }
   const { process } = probe;
-  if (process === null || run.etcdNames?.includes(process)) return [];
-  if (run.names.some((name) => isInstanceOf(name, process))) return [];
-  const hint = `there are ${run.names.join(', ')}`;
+  if (process === null) return [];
+  const logged = run.participants.filter((participant) => participant.process !== undefined || isEtcd(participant));
+  if (logged.some(({ name, etcd }) => isInstanceOf(name, process) || etcd?.name === process)) return [];
+  const hint = `there are ${logged.map(({ name }) => name).join(', ')}`;
   return [{ path: [...path, 'in'], target: 'value', message: `there is no process ${process}`, hint }];
 }
 
-function* needsComplaints({ probes, isFair, steps }: Scenario, run: RunContents): Generator<Complaint> {
-  const known = [...new Set([...run.names, ...run.entries, ...clusterNames(run)])];
+function* needsComplaints({ probes, isFair, steps }: Scenario, run: Scope): Generator<Complaint> {
+  const known = [...new Set(run.participants.flatMap(selectorsOf))];
   for (const probe of probes) {
     if (probe.type !== 'polled' || probe.needs === undefined) continue;
     const at = { path: ['probes', probe.name, 'needs'], target: 'value' } as const;
@@ -90,41 +82,32 @@ function* needsComplaints({ probes, isFair, steps }: Scenario, run: RunContents)
   }
 }
 
-function* stepComplaints({ action, expect, path }: Step, run: RunContents): Generator<Complaint> {
+function* stepComplaints({ action, expect, path }: Step, run: Scope): Generator<Complaint> {
   if ('steps' in action) for (const step of action.steps) yield* stepComplaints(step, run);
-  if (action.type === 'fault') {
-    const known = [...new Set([...run.names, ...(run.etcdNames ?? []), ...roleTargetsOf(run)])];
-    const groups = isOnLinks(action.command) ? [...run.entries, ...(run.hasEtcd ? ['etcd'] : [])] : [];
-    const hasAll = targetsOf(action.command).includes(allTarget) && ![...known, ...groups].includes(allTarget);
-    const refusal = hasAll ? allProblem(action.command) : null;
-    if (refusal !== null) yield { path: [...path, 'fault'], target: 'value', message: refusal };
-    const unknown = targetsOf(action.command).flatMap((target) => {
-      if (target === allTarget) return [];
-      const user = userIn(target);
-      const isKnown =
-        user === null ? [...known, ...groups].includes(target) || isOfCluster(target, run) : run.names.includes(user);
-      return isKnown ? [] : [user ?? target];
-    });
-    for (const target of new Set(unknown)) {
-      const hint = `there are ${known.join(', ')}`;
-      yield { path: [...path, 'fault'], target: 'value', message: `there is no process ${target}`, hint };
-    }
-  }
-  if ('on' in action && !run.hasEtcd) yield needsEtcd([...path, 'on']);
+  if ('on' in action && !run.participants.some(isEtcd)) yield needsEtcd([...path, 'on']);
   const isLeaderWait = action.type === 'wait' && (action.until === 'leader' || action.until === 'new-leader');
-  if (isLeaderWait && clusterNames(run).length === 0) yield needsCluster([...path, 'wait']);
+  if (isLeaderWait && clusterNames(run.participants).length === 0) yield needsCluster([...path, 'wait']);
   yield* expectComplaints(expect, [...path, 'expect'], run);
 }
 
-function* restoreComplaints({ setup, steps, load }: Scenario, { hasEtcd }: RunContents): Generator<Complaint> {
+function* faultComplaints({ setup, steps }: Scenario, { participants }: Scope): Generator<Complaint> {
+  for (const { action, path } of leavesOf([...setup, ...steps])) {
+    // The inventory after such a command is unknown.
+    if (action.type === 'run' && /\bclusterctl\b.*\b(?:scale|reload)\b/i.test(action.command)) return;
+    const message = action.type === 'fault' ? faultProblem(action.command, participants) : null;
+    if (message !== null) yield { path: [...path, 'fault'], target: 'value', message };
+  }
+}
+
+function* restoreComplaints({ setup, steps, load }: Scenario, { participants }: Scope): Generator<Complaint> {
+  if (!participants.some(isEtcd)) return;
   let hasSnapshot = false;
   for (const { action, path } of leavesOf([...setup, ...steps])) {
     // A command may save the snapshot with `clusterctl fault`.
     hasSnapshot ||= action.type === 'run' && /\bfault\s+snapshot\b/.test(action.command);
     if (action.type !== 'fault' || !['snapshot', 'restore'].includes(action.command.type)) continue;
     const at = { path: [...path, 'fault'], target: 'value' } as const;
-    if (!hasEtcd) yield needsEtcd(at.path);
-    else if (action.command.type === 'snapshot') hasSnapshot = true;
+    if (action.command.type === 'snapshot') hasSnapshot = true;
     else if (!hasSnapshot)
       yield { ...at, message: 'there is no snapshot to restore', hint: 'add the step fault: snapshot before' };
     else if ((load.type === 'command' || load.type === 'workload') && path[0] === 'steps') {
@@ -134,35 +117,18 @@ function* restoreComplaints({ setup, steps, load }: Scenario, { hasEtcd }: RunCo
   }
 }
 
-function* rotationComplaints({ setup, steps, cluster }: Scenario): Generator<Complaint> {
-  for (const { action, path } of leavesOf([...setup, ...steps])) {
-    if (cluster.tls || action.type !== 'fault' || action.command.type !== 'rotate-certificates') continue;
-    const message = 'the cluster has no certificates to rotate';
-    yield { path: [...path, 'fault'], target: 'value', message, hint: 'add tls: true to cluster' };
-  }
-}
-
 /** Returns the steps that have no others within them, in the order of the file. */
 function leavesOf(steps: readonly Step[]): readonly Step[] {
   return steps.flatMap((step) => ('steps' in step.action ? leavesOf(step.action.steps) : [step]));
 }
 
-function* fsyncComplaints({ setup, steps, cluster }: Scenario): Generator<Complaint> {
-  for (const { action, path } of leavesOf([...setup, ...steps])) {
-    if (cluster.fsync || action.type !== 'fault' || action.command.type !== 'kill' || !action.command.losesUnsynced)
-      continue;
-    const message = 'the members make no syncs, so a power failure could take everything';
-    yield { path: [...path, 'fault'], target: 'value', message, hint: 'leave out --lose-unsynced, or fsync: false' };
-  }
-}
-
-function* expectComplaints(expect: StepExpectations, path: YamlPath, run: RunContents): Generator<Complaint> {
+function* expectComplaints(expect: StepExpectations, path: YamlPath, run: Scope): Generator<Complaint> {
   for (const url of expect.http.keys()) yield* unknownVariables(url, [...path, 'http', url], run);
   for (const side of ['majority', 'minority'] as const)
-    if (expect[side] !== null && !run.hasEtcd) yield needsEtcd([...path, side]);
+    if (expect[side] !== null && !run.participants.some(isEtcd)) yield needsEtcd([...path, side]);
 }
 
-function unknownVariables(text: string, path: YamlPath, { variables, variablesIn }: RunContents): Complaint[] {
+function unknownVariables(text: string, path: YamlPath, { variables, variablesIn }: Scope): Complaint[] {
   const hint = `there are ${variables.map((name) => `$${name}`).join(', ')}`;
   return variablesIn(text)
     .filter((name) => !variables.includes(name))
@@ -193,23 +159,8 @@ function* checksOfEtcd(scenario: Scenario): Generator<Complaint> {
   if (load.type === 'plan') for (const name of loadChecks(scenario)) yield needsEtcd(['expect', name]);
 }
 
-function clusterNames({ declared, hasEtcd }: RunContents): readonly string[] {
-  return hasEtcd ? [...declared, etcdCluster] : declared;
-}
-
-/** With several declared clusters, a target has to say which one it means. */
-function roleTargetsOf(run: RunContents): readonly string[] {
-  const clusters = clusterNames(run);
-  const named = clusters.length > 1 ? clusters.flatMap((name) => [`leader:${name}`, `follower:${name}`]) : [];
-  return [...(clusters.length === 0 || run.declared.length > 1 ? ['random'] : roleTargets), ...named];
-}
-
-function isOfCluster(target: string, run: RunContents): boolean {
-  return clusterNames(run).includes(roleIn(target)?.cluster ?? '');
-}
-
-function* leaderComplaints({ leaderless, oneLeader }: Expectations, run: RunContents): Generator<Complaint> {
-  const clusters = clusterNames(run);
+function* leaderComplaints({ leaderless, oneLeader }: Expectations, run: Scope): Generator<Complaint> {
+  const clusters = clusterNames(run.participants);
   if (clusters.length === 0) {
     if (leaderless.length > 0) yield needsCluster(['expect', 'leaderless']);
     if (oneLeader !== null) yield needsCluster(['expect', 'oneLeader']);

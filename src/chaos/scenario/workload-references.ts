@@ -1,18 +1,17 @@
 /** Finds where a workload refers to a node or a variable that its run will not have. Pure. */
 import { referencedVariables } from '../../base/expand.ts';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
-import { etcdCluster } from '../../supervisor/config/clusters.ts';
+import { declaredClusters, type Participant, selectorsOf } from '../../supervisor/participant.ts';
 import { type HttpTemplate, templateSyntax, type WorkloadPlan } from '../load/workloads/plan.ts';
 
-/** The part of `RunContents` that a workload can refer to. */
-interface Contents extends Readonly<Record<'names' | 'entries' | 'declared' | 'variables', readonly string[]>> {
-  readonly hasEtcd: boolean;
-}
-
-export function* workloadReferences({ nodes, client }: WorkloadPlan, run: Contents): Generator<Complaint> {
-  const known = [...new Set([...run.declared, ...(run.hasEtcd ? [etcdCluster] : []), ...run.entries, ...run.names])];
+export function* workloadReferences(
+  { nodes, client }: WorkloadPlan,
+  participants: readonly Participant[],
+  variables: readonly string[],
+): Generator<Complaint> {
+  const known = [...new Set(participants.filter(({ process }) => process !== undefined).flatMap(selectorsOf))];
   const hint = `there are ${known.join(', ')}`;
-  if (nodes === null && run.declared.length !== 1)
+  if (nodes === null && declaredClusters(participants).length !== 1)
     yield { path: ['load'], target: 'key', message: 'load: add nodes, to say which processes the clients use', hint };
   for (const name of nodes?.filter((one) => !known.includes(one)) ?? [])
     yield { path: ['load', 'nodes'], target: 'value', message: `there is no cluster or process ${name}`, hint };
@@ -22,10 +21,10 @@ export function* workloadReferences({ nodes, client }: WorkloadPlan, run: Conten
       ...(type === 'read' || type === 'dequeue' ? [] : ['VALUE']),
       ...(type === 'cas' ? ['EXPECTED'] : []),
       ...(type === 'release' ? ['TOKEN'] : []),
-      ...run.variables,
+      ...variables,
     ];
     const isNamedPort = (name: string) =>
-      name.startsWith('NODE_PORT_') && run.variables.some((one) => one.endsWith(name.slice('NODE_PORT'.length)));
+      name.startsWith('NODE_PORT_') && variables.some((one) => one.endsWith(name.slice('NODE_PORT'.length)));
     for (const name of variablesOf(template).filter((one) => !given.includes(one) && !isNamedPort(one)))
       yield {
         path: ['load', 'http', type],

@@ -4,8 +4,8 @@ import { err, ok } from '../../base/result.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { removeAlarmNote, writeAlarmNote } from '../../supervisor/etcd/fault-notes.ts';
 import { callOptions, clientOf, clusterOf, insist } from '../cluster-calls.ts';
-import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
-import type { FaultProcess } from '../processes.ts';
+import { type CommandOn, defineEtcdFault, planOn } from '../kind.ts';
+import type { ProcessHandle } from '../processes.ts';
 import { type FaultTools, processCalled, type Steps, success } from '../tools.ts';
 import { oneFlagOf, only, targetField } from '../words.ts';
 
@@ -19,7 +19,7 @@ const alarms = { nospace: 1, corrupt: 2 } as const;
 const texts = { nospace: 'has no space left by its quota (NOSPACE)', corrupt: 'counts as corrupt (CORRUPT)' } as const;
 const disarmTimeoutMs = 3_000;
 
-export const alarm: FaultKind<AlarmCommand> = {
+export const alarm = defineEtcdFault<AlarmCommand>({
   type: 'alarm',
   usage: 'alarm NAME --nospace, --corrupt',
   operands: 'targets',
@@ -50,11 +50,11 @@ export const alarm: FaultKind<AlarmCommand> = {
   subject: ({ target, alarm }) => `alarm ${alarm} of ${target}`,
   isShared: true,
   steps: ({ command }, tools) => raising(command, tools),
-};
+});
 
 function raising({ target, alarm }: AlarmCommand, tools: FaultTools): Steps {
   /** Null until it is known who raises the alarm. */
-  let raised: { readonly memberId: bigint; readonly process: FaultProcess } | null = null;
+  let raised: { readonly memberId: bigint; readonly process: ProcessHandle } | null = null;
   return {
     async begin(over) {
       const process = processCalled(target, tools);

@@ -2,7 +2,7 @@
 import { numberFrom, object, where } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import type { AdminClockRule } from '../../etcd/admin-protocol.ts';
-import { alike, type CommandOn, type FaultKind, type Plan, planOn } from '../kind.ts';
+import { alike, type CommandOn, defineEtcdFault, type Plan, planOn } from '../kind.ts';
 import type { FaultTools, Outcome } from '../tools.ts';
 import {
   flagValue,
@@ -24,7 +24,7 @@ const jumpMaxMs = 10 * 365 * 24 * 3_600_000;
 const driftMax = 0.9;
 const jumpField = numberFrom(-jumpMaxMs, jumpMaxMs);
 
-export const clock: FaultKind<ClockCommand> = {
+export const clock = defineEtcdFault<ClockCommand>({
   type: 'clock',
   usage: 'clock NAME --jump 1h, --strobe 1h, --drift 10%',
   operands: 'targets',
@@ -79,6 +79,7 @@ export const clock: FaultKind<ClockCommand> = {
     [`Clock of ${target}: 10 % too fast`, commandOn(target, { rate: 1.1 })],
   ],
   harm: () => 'none',
+  requires: ['bundled'],
   plan(command, resolver) {
     const found = resolver.member(command.target);
     if (!found.ok) return found;
@@ -99,7 +100,7 @@ export const clock: FaultKind<ClockCommand> = {
   },
   apply: setClock,
   lift: setClock,
-};
+});
 
 function commandOn(target: string, rule: Partial<AdminClockRule>): ClockCommand {
   return { type: 'clock', target, rule: { jumpMs: 0, strobeMs: 0, rate: 1, ...rule } };

@@ -1,10 +1,10 @@
 /** Makes the cluster forget all revisions but the newest one. Observed when the space has been freed. */
 import { err, ok } from '../../base/result.ts';
 import { callOptions, clientOf, explained, insist, maintenanceOptions } from '../cluster-calls.ts';
-import { type FaultKind, planOnCluster } from '../kind.ts';
+import { defineEtcdFault, planOnCluster } from '../kind.ts';
 import { type FaultTools, type Outcome, success } from '../tools.ts';
 
-export const compact: FaultKind<{ readonly type: 'compact' }> = {
+export const compact = defineEtcdFault<{ readonly type: 'compact' }>({
   type: 'compact',
   usage: 'compact',
   fields: {},
@@ -15,7 +15,7 @@ export const compact: FaultKind<{ readonly type: 'compact' }> = {
   harm: () => 'none',
   plan: (command, resolver) => planOnCluster(resolver, command, 'the cluster forgets all earlier revisions'),
   steps: (_, tools) => ({ begin: (over) => compactAll(tools, over) }),
-};
+});
 
 async function compactAll(tools: FaultTools, over: AbortSignal): Promise<Outcome> {
   const client = await clientOf(tools.processes.all(), tools);

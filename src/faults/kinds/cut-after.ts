@@ -1,14 +1,20 @@
 /** Resets each connection on links of the relay when it would carry more than some bytes, so that a request can arrive and lose its answer. */
 import { integerFrom } from '../../base/json-check.ts';
 import { err } from '../../base/result.ts';
-import type { FaultKind } from '../kind.ts';
-import { type LinkScope, retargetScope, scopeFields, scopeFlags, scopeWords, withScope } from '../link-words.ts';
+import {
+  type LinkScope,
+  messagesRequirement,
+  retargetScope,
+  scopeFields,
+  scopeFlags,
+  scopeWords,
+  withScope,
+} from '../link-words.ts';
 import { planInScope } from '../links.ts';
-import { onLinks } from '../on-links.ts';
+import { defineLinkFault } from '../on-links.ts';
 import { bytesMax, bytesOf, formatBytes, only } from '../words.ts';
 
-export const cutAfter: FaultKind<LinkScope & { readonly type: 'cut-after'; readonly bytes: number }> = {
-  ...onLinks,
+export const cutAfter = defineLinkFault<LinkScope & { readonly type: 'cut-after'; readonly bytes: number }>({
   type: 'cut-after',
   usage: 'cut-after 100 (bytes; both need start --links)',
   whyUnseen: 'no connection has carried that much since',
@@ -19,7 +25,7 @@ export const cutAfter: FaultKind<LinkScope & { readonly type: 'cut-after'; reado
     if (!text.ok) return text;
     const bytes = bytesOf(text.value);
     return bytes === null
-      ? err(`${text.value} is no number of bytes such as 0 or 4K`)
+      ? err(`${text.value} is not a number of bytes such as 0 or 4K`)
       : withScope(words, { type: 'cut-after', bytes });
   },
   format: (command) => [formatBytes(command.bytes), ...scopeWords(command)],
@@ -30,6 +36,7 @@ export const cutAfter: FaultKind<LinkScope & { readonly type: 'cut-after'; reado
     [3, '10 --link SERVER>CALLER', 'CALLER gets part of an answer from SERVER'],
   ],
   harm: () => 'resets',
+  requires: ['relayed-link', messagesRequirement],
   plan: (command, resolver) =>
     planInScope(command, resolver, { cutAfterBytes: command.bytes }, `reset after ${formatBytes(command.bytes)} bytes`),
-};
+});

@@ -7,7 +7,7 @@ import { flag, oneOf } from '../../base/json-check.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import { dropFaultNote, readFaultNote, undoDamage } from '../../supervisor/etcd/fault-notes.ts';
-import { alike, type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { alike, type CommandOn, defineEtcdFault, planOn } from '../kind.ts';
 import { type Damage, damage as damageFiles, damages } from '../member-files.ts';
 import { type FaultTools, ownMember, processCalled, type Steps, success } from '../tools.ts';
 import { flagWords, oneFlagOf, only, targetField } from '../words.ts';
@@ -28,7 +28,7 @@ const texts: Readonly<Record<Damage, string>> = {
   wipe: 'has lost all of its data',
 };
 
-export const damage: FaultKind<DamageCommand> = {
+export const damage = defineEtcdFault<DamageCommand>({
   type: 'damage',
   usage: 'damage NAME --wal, --database, --snapshot, --wipe',
   operands: 'targets',
@@ -55,6 +55,7 @@ export const damage: FaultKind<DamageCommand> = {
     [`Damage the database of ${target}`, { type: 'damage', target, what: 'database', isForced: false }],
     [`Take away all data of ${target}`, { type: 'damage', target, what: 'wipe', isForced: false }],
   ],
+  requires: ['generated'],
   plan(command, resolver) {
     const name = resolver.expendable(command.target, command.isForced);
     return name.ok ? ok(planOn(name.value, command, `${name.value} ${texts[command.what]}`)) : name;
@@ -70,7 +71,7 @@ export const damage: FaultKind<DamageCommand> = {
   lastsUntilUndone: true,
   isUndone: (_, process) => process === undefined,
   steps: ({ command }, tools) => damaging(command, tools),
-};
+});
 
 function damaging({ target, what }: DamageCommand, tools: FaultTools): Steps {
   const { processes } = tools;

@@ -1,11 +1,11 @@
 /** Makes a member defragment its database. */
 import { err, ok } from '../../base/result.ts';
 import { explained, maintenanceOptions } from '../cluster-calls.ts';
-import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { type CommandOn, defineEtcdFault, planOn } from '../kind.ts';
 import { type FaultTools, type Outcome, processCalled, success } from '../tools.ts';
 import { targetField, whichMember, withTarget } from '../words.ts';
 
-export const defrag: FaultKind<CommandOn<'defrag'>> = {
+export const defrag = defineEtcdFault<CommandOn<'defrag'>>({
   type: 'defrag',
   usage: 'defrag NAME',
   operands: 'targets',
@@ -20,7 +20,7 @@ export const defrag: FaultKind<CommandOn<'defrag'>> = {
     return ok(planOn(name.value, command, `${name.value} defragments its database, and answers nobody meanwhile`));
   },
   steps: ({ command }, tools) => ({ begin: () => defragment(command.target, tools) }),
-};
+});
 
 async function defragment(name: string, tools: FaultTools): Promise<Outcome> {
   const { endpoint } = processCalled(name, tools);

@@ -1,10 +1,17 @@
 /** Makes the messages on links arrive late. */
 import { numberFrom } from '../../base/json-check.ts';
 import { err } from '../../base/result.ts';
-import type { FaultKind } from '../kind.ts';
-import { type LinkScope, retargetScope, scopeFields, scopeFlags, scopeWords, withScope } from '../link-words.ts';
+import {
+  type LinkScope,
+  messagesRequirement,
+  retargetScope,
+  scopeFields,
+  scopeFlags,
+  scopeWords,
+  withScope,
+} from '../link-words.ts';
 import { planInScope } from '../links.ts';
-import { onLinks } from '../on-links.ts';
+import { defineLinkFault } from '../on-links.ts';
 import { success } from '../tools.ts';
 import { delayMaxMs, formatMs, milliseconds, only } from '../words.ts';
 
@@ -14,8 +21,7 @@ interface DelayCommand extends LinkScope {
   readonly jitterMs: number;
 }
 
-export const delay: FaultKind<DelayCommand> = {
-  ...onLinks,
+export const delay = defineLinkFault<DelayCommand>({
   type: 'delay',
   usage: 'delay 50ms±20ms',
   flags: scopeFlags,
@@ -30,7 +36,7 @@ export const delay: FaultKind<DelayCommand> = {
     const delayMs = milliseconds(base);
     const jitterMs = jitter === undefined ? 0 : milliseconds(jitter);
     if (delayMs === null || jitterMs === null || delayMs === 0) {
-      return err(`${time.value} is no delay such as 50ms or 50ms±20ms, of ${formatMs(delayMaxMs)} at most`);
+      return err(`${time.value} is not a delay such as 50ms or 50ms±20ms, of ${formatMs(delayMaxMs)} at most`);
     }
     if (jitterMs > delayMs) return err(`${time.value}: it cannot vary by more than the delay`);
     return withScope(words, { type: 'delay', delayMs, jitterMs });
@@ -43,11 +49,12 @@ export const delay: FaultKind<DelayCommand> = {
     [3, '200ms --member MEMBER', 'the links of MEMBER are slow'],
   ],
   harm: () => 'slows',
+  requires: [messagesRequirement],
   plan(command, resolver) {
     const { delayMs, jitterMs } = command;
     return planInScope(command, resolver, { delayMs, jitterMs }, `late by ${amountOf(command)}`);
   },
-};
+});
 
 function amountOf({ delayMs, jitterMs }: DelayCommand): string {
   return jitterMs === 0 ? formatMs(delayMs) : `${formatMs(delayMs)}±${formatMs(jitterMs)}`;

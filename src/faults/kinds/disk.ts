@@ -1,8 +1,8 @@
 /** Makes the disk of a bundled member slow, failing or full. A member ends when it cannot write or sync. */
 import { flag, numberFrom, object, oneOf, orNull, where } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
-import { alike, type CommandOn, type FaultKind, type Plan, planOn } from '../kind.ts';
-import { type DiskRule, type FaultTools, findProcess, type Outcome } from '../tools.ts';
+import { alike, type CommandOn, defineProcessFault, type Plan, planOn } from '../kind.ts';
+import { type DiskRule, findProcess, type Outcome, type ProcessTools } from '../tools.ts';
 import { delayMaxMs, flagValue, flagWords, formatMs, milliseconds, only, targetField } from '../words.ts';
 
 interface DiskCommand extends CommandOn<'disk'> {
@@ -11,7 +11,7 @@ interface DiskCommand extends CommandOn<'disk'> {
 
 const errors = ['EIO', 'ENOSPC', 'EDQUOT', 'EROFS'];
 
-export const disk: FaultKind<DiskCommand> = {
+export const disk = defineProcessFault<DiskCommand>({
   type: 'disk',
   usage: 'disk NAME --slow 200ms, --fail EIO, --full',
   operands: 'targets',
@@ -54,8 +54,10 @@ export const disk: FaultKind<DiskCommand> = {
     [3, 'MEMBER --full', 'the disk of MEMBER is full'],
   ],
   harm: (command) => (isFatal(command) ? 'stops' : 'slows'),
+  requires: ['bundled'],
+  alternative: (target) => ({ supervised: `delay 200ms --member ${target}` }),
   plan(command, resolver) {
-    const found = resolver.member(command.target);
+    const found = resolver.process(command.target);
     if (!found.ok) return found;
     const { name } = found.value;
     const { slowMs, error, isFull } = command.rule;
@@ -80,14 +82,14 @@ export const disk: FaultKind<DiskCommand> = {
   },
   apply: setDisk,
   lift: setDisk,
-};
+});
 
 function isFatal({ rule }: Pick<DiskCommand, 'rule'>): boolean {
   return rule.error !== null || rule.isFull;
 }
 
 /** Combines the active faults of the disk. Delays add up, and the first error counts. */
-function setDisk(plan: Plan<DiskCommand>, { members }: FaultTools, active: readonly Plan[]): Promise<Outcome> {
+function setDisk(plan: Plan<DiskCommand>, { members }: ProcessTools, active: readonly Plan[]): Promise<Outcome> {
   const rules = alike(plan, active).map(({ rule }) => rule);
   const together = (a: DiskRule, b: DiskRule) => ({
     slowMs: a.slowMs + b.slowMs,

@@ -4,17 +4,17 @@ import { numberFrom } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
-import { type FaultKind, planOnCluster } from '../kind.ts';
+import { defineEtcdFault, planOnCluster } from '../kind.ts';
 import { namesOf } from '../links.ts';
+import { isAwake } from '../live-state.ts';
 import { type FaultTools, type Steps, success } from '../tools.ts';
-import { isAwake } from '../view.ts';
 import { delayMaxMs, flagValue, formatMs, milliseconds } from '../words.ts';
 
 /** Leaders that change more often never get to do anything. */
 const everyMinMs = 100;
 const timeoutMs = 10_000;
 
-export const elections: FaultKind<{ readonly type: 'elections'; readonly everyMs: number }> = {
+export const elections = defineEtcdFault<{ readonly type: 'elections'; readonly everyMs: number }>({
   type: 'elections',
   usage: 'elections --every 2s',
   flags: { every: { takes: 'value', summary: 'How often leadership moves' } },
@@ -34,7 +34,7 @@ export const elections: FaultKind<{ readonly type: 'elections'; readonly everyMs
   plan: (command, resolver) =>
     planOnCluster(resolver, command, `the cluster gets another leader every ${formatMs(command.everyMs)}`),
   steps: ({ command, targets }, tools) => storming(targets, command.everyMs, tools),
-};
+});
 
 function storming(names: readonly string[], everyMs: number, tools: FaultTools): Steps {
   /** The members that could not take over when they were last asked to. */

@@ -2,10 +2,9 @@
 import { flag } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
 import { tearWal } from '../member-files.ts';
-import { notGenerated } from '../processes.ts';
-import { findProcess, success, watchEnd } from '../tools.ts';
+import { ownMember, success, watchEnd } from '../tools.ts';
 import { flagWords, targetField, whom, withTarget } from '../words.ts';
 
 interface KillCommand extends CommandOn<'kill'> {
@@ -15,7 +14,7 @@ interface KillCommand extends CommandOn<'kill'> {
   readonly tearsWal: boolean;
 }
 
-export const kill: FaultKind<KillCommand> = {
+export const kill = defineProcessFault<KillCommand>({
   type: 'kill',
   usage: 'kill NAME; with --lose-unsynced or --tear-wal as if the power had failed',
   operands: 'targets',
@@ -49,12 +48,18 @@ export const kill: FaultKind<KillCommand> = {
     [3, 'MEMBER --lose-unsynced', 'MEMBER loses power'],
     [3, 'MEMBER --tear-wal', 'MEMBER loses power during a write'],
   ],
+  requires: [
+    'process',
+    { flag: '--lose-unsynced', isSet: ({ losesUnsynced }) => losesUnsynced, requires: ['bundled', 'fsync'] },
+    { flag: '--tear-wal', isSet: ({ tearsWal }) => tearsWal, requires: ['generated'] },
+  ],
+  alternative: (target) => ({ supervised: `partition --isolate ${target} --mode refuse`, process: `stop ${target}` }),
+  worksRemotely: true,
   plan(command, resolver) {
     const { target, losesUnsynced, tearsWal } = command;
-    const found = losesUnsynced || tearsWal ? resolver.member(target) : resolver.process(target);
+    const found = resolver.running(target);
     if (!found.ok) return found;
-    const { name, state } = found.value;
-    if (state !== 'running') return err(`${name} does not run`);
+    const { name } = found.value;
     const loses = losesUnsynced ? ', loses what it had not synced' : '';
     const tears = tearsWal ? ', leaves an unfinished record in its log' : '';
     return ok(planOn(name, command, `${name} is killed (SIGKILL) and stays down${loses}${tears}`));
@@ -71,14 +76,12 @@ export const kill: FaultKind<KillCommand> = {
       void processes.kill(target);
       return success;
     }
-    const generated = findProcess(target, tools)?.generated ?? null;
-    if (tearsWal && generated === null) return err(notGenerated(target, 'leave out --tear-wal'));
     const lost = losesUnsynced ? await members.losePower(target) : ok(0);
     if (!lost.ok) return lost;
     await processes.kill(target);
     if (losesUnsynced) processes.note(target, `${lost.value} bytes were not synced, and are lost`);
-    if (!tearsWal || generated === null) return success;
-    const torn = await tearWal(generated.dataDir).catch((error) => err(messageOf(error)));
+    if (!tearsWal) return success;
+    const torn = await tearWal(ownMember(target, tools).dataDir).catch((error) => err(messageOf(error)));
     return torn.ok ? success : err(`${target} is killed, but its log is whole: ${torn.error}`);
   },
-};
+});

@@ -9,8 +9,8 @@ import { pause } from '../../base/pause.ts';
 import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { Turns } from '../../base/turns.ts';
-import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
-import { type FaultTools, firstFailure, type Outcome, processCalled, type Steps, success } from '../tools.ts';
+import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
+import { firstFailure, type Outcome, type ProcessTools, processCalled, type Steps, success } from '../tools.ts';
 import { bytesMax, flagValue, formatMemory, parseMemory, targetField } from '../words.ts';
 
 /** How much more a process may take than it has already. */
@@ -32,9 +32,9 @@ const settlingMs = 100;
 const flags = { files: '--nofile', memory: '--as' } as const;
 
 /** The soft limits of each run. */
-const limitsByRun = new WeakMap<FaultTools, SoftLimits>();
+const limitsByRun = new WeakMap<ProcessTools, SoftLimits>();
 
-export const limit: FaultKind<LimitCommand> = {
+export const limit = defineProcessFault<LimitCommand>({
   type: 'limit',
   usage: 'limit NAME --files, --memory 100M',
   operands: 'targets',
@@ -78,6 +78,8 @@ export const limit: FaultKind<LimitCommand> = {
   ],
   samples: [[3, 'PROCESS --files', 'PROCESS can open no more files']],
   harm: () => 'slows',
+  requires: ['process', 'linux'],
+  alternative: (target) => ({ supervised: `partition --isolate ${target} --mode reset` }),
   plan(command, resolver) {
     const found = resolver.running(command.target);
     if (!found.ok) return found;
@@ -103,7 +105,7 @@ export const limit: FaultKind<LimitCommand> = {
     limitsByRun.set(tools, limits);
     return limiting(command, tools, limits);
   },
-};
+});
 
 /** The soft limits that faults have changed. Several faults can limit the same process, and the lowest limit applies. */
 export class SoftLimits {
@@ -144,7 +146,7 @@ export class SoftLimits {
 }
 
 /** Returns the steps of a limit. `limits` are shared by all faults of the run. */
-export function limiting(command: LimitCommand, tools: FaultTools, limits: SoftLimits): Steps {
+export function limiting(command: LimitCommand, tools: ProcessTools, limits: SoftLimits): Steps {
   const { target, limit } = command;
   const living = () => processCalled(target, tools).pids();
   const impose = async (pid: number) => {
@@ -168,7 +170,6 @@ export function limiting(command: LimitCommand, tools: FaultTools, limits: SoftL
   let limited: readonly number[] = [];
   return {
     async begin(over) {
-      if (process.platform !== 'linux') return err('only Linux can limit a process that runs: use another fault');
       limited = living();
       for (let round = 0; round < rounds && !over.aborted; round++) {
         for (const pid of limited) {

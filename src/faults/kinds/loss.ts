@@ -1,13 +1,19 @@
 /** Loses a share of the messages on links, from 0 to 1. */
 import { err } from '../../base/result.ts';
-import type { FaultKind } from '../kind.ts';
-import { type LinkScope, retargetScope, scopeFields, scopeFlags, scopeWords, withScope } from '../link-words.ts';
+import {
+  type LinkScope,
+  messagesRequirement,
+  retargetScope,
+  scopeFields,
+  scopeFlags,
+  scopeWords,
+  withScope,
+} from '../link-words.ts';
 import { planInScope } from '../links.ts';
-import { onLinks } from '../on-links.ts';
+import { defineLinkFault } from '../on-links.ts';
 import { formatShare, only, shareField, shareOf } from '../words.ts';
 
-export const loss: FaultKind<LinkScope & { readonly type: 'loss'; readonly share: number }> = {
-  ...onLinks,
+export const loss = defineLinkFault<LinkScope & { readonly type: 'loss'; readonly share: number }>({
   type: 'loss',
   usage: 'loss 5% (both on --link, on --member NAME, or on all links)',
   flags: scopeFlags,
@@ -17,13 +23,14 @@ export const loss: FaultKind<LinkScope & { readonly type: 'loss'; readonly share
     if (!text.ok) return text;
     const share = shareOf(text.value);
     return share === null
-      ? err(`${text.value} is no share of messages such as 5%`)
+      ? err(`invalid loss rate ${text.value}: expected a percentage such as 5%`)
       : withScope(words, { type: 'loss', share });
   },
   format: (command) => [formatShare(command.share), ...scopeWords(command)],
   retarget: retargetScope,
   samples: [[3, '30% --member MEMBER', 'MEMBER loses messages']],
   harm: () => 'slows',
+  requires: ['raft-link', messagesRequirement],
   plan: (command, resolver) =>
     planInScope(command, resolver, { loss: command.share }, `losing ${formatShare(command.share)} of all messages`),
-};
+});

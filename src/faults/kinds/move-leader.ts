@@ -1,13 +1,13 @@
 /** Makes the leader hand over to another member. */
 import { orNull } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
-import type { FaultKind } from '../kind.ts';
+import { defineEtcdFault } from '../kind.ts';
+import { isAwake } from '../live-state.ts';
 import type { Target } from '../target-resolver.ts';
-import { isAwake } from '../view.ts';
 import { targetField } from '../words.ts';
 
 /** If `to` is null, any other voter takes over. */
-export const moveLeader: FaultKind<{ readonly type: 'move-leader'; readonly to: Target | null }> = {
+export const moveLeader = defineEtcdFault<{ readonly type: 'move-leader'; readonly to: Target | null }>({
   type: 'move-leader',
   usage: 'move-leader [NAME]',
   operands: 'targets',
@@ -25,7 +25,7 @@ export const moveLeader: FaultKind<{ readonly type: 'move-leader'; readonly to: 
     const cluster = wanted === null ? resolver.cluster() : ok(resolver.clusterOf(wanted.value.name));
     if (!cluster.ok) return cluster;
     const running = cluster.value.filter(isAwake);
-    const leader = running.find(({ member }) => member?.leads === true);
+    const leader = running.find(({ role }) => role === 'leader');
     if (leader === undefined) return err('no member leads now');
     const others = running.filter((one) => one !== leader);
     const successor = wanted?.value ?? others.find(({ name }) => leader.cutFrom?.has(name) !== true) ?? others[0];
@@ -36,4 +36,4 @@ export const moveLeader: FaultKind<{ readonly type: 'move-leader'; readonly to: 
     return ok({ command: { type, to: successor.name }, text, targets: [leader.name, successor.name] });
   },
   steps: ({ targets: [from = '', to = ''] }, tools) => ({ begin: () => tools.moveLeader(from, to) }),
-};
+});

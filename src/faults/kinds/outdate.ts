@@ -8,8 +8,8 @@ import { err, ok } from '../../base/result.ts';
 import { isAboutRights } from '../../etcd/client/call-failure.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { callOptions, clientWithout, explained, othersOf } from '../cluster-calls.ts';
-import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
-import type { FaultProcess } from '../processes.ts';
+import { type CommandOn, defineEtcdFault, planOn } from '../kind.ts';
+import type { ProcessHandle } from '../processes.ts';
 import { type FaultTools, type Outcome, processCalled, success } from '../tools.ts';
 import { targetField, whichMember, withTarget } from '../words.ts';
 
@@ -24,7 +24,7 @@ const keptEntries = 5_000;
 const entriesMax = 250_000;
 const snapshotCount = /^etcd_debugging_snap_save_total_duration_seconds_count (\d+)/m;
 
-export const outdate: FaultKind<CommandOn<'outdate'>> = {
+export const outdate = defineEtcdFault<CommandOn<'outdate'>>({
   type: 'outdate',
   usage: 'outdate NAME (down until it needs a snapshot to catch up)',
   operands: 'targets',
@@ -45,7 +45,7 @@ export const outdate: FaultKind<CommandOn<'outdate'>> = {
   explainsExit: ({ isMember }) => isMember,
   isUndone: (hasStarted) => hasStarted,
   steps: ({ command }, tools) => ({ begin: (over) => leaveBehind(command.target, tools, over) }),
-};
+});
 
 async function leaveBehind(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {
   const client = await clientWithout(name, tools);
@@ -94,7 +94,7 @@ async function propose(client: EtcdClient): Promise<number> {
  * Returns a function that tells whether the log of a running member begins after what the member that is down needs next. It is given the
  * number of entries added so far. `last` is the last index of the member that is down, or null if that is a real one.
  */
-function watchLog({ name, endpoint }: FaultProcess, last: number | null, tools: FaultTools) {
+function watchLog({ name, endpoint }: ProcessHandle, last: number | null, tools: FaultTools) {
   /** The number of snapshots of a real member when last asked. */
   let known: number | null = null;
   let hasMoved = false;

@@ -5,12 +5,12 @@ import { listOf, oneOf, orElse, orNull, variants } from '../../base/json-check.t
 import { quorumOf } from '../../base/quorum.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { cutModes } from '../../etcd/admin-protocol.ts';
-import type { FaultKind } from '../kind.ts';
 import type { Link, LinkRule } from '../link-backend.ts';
 import {
   formatLinks,
   type LinkSpec,
   linksField,
+  messagesRequirement,
   parseLinks,
   parseMessages,
   retargetLinks,
@@ -32,9 +32,9 @@ import {
   rulesOn,
   specifiedLinks,
 } from '../links.ts';
-import { onLinks } from '../on-links.ts';
+import type { LiveParticipant } from '../live-state.ts';
+import { defineLinkFault } from '../on-links.ts';
 import type { Target, TargetResolver } from '../target-resolver.ts';
-import type { ProcessView } from '../view.ts';
 import { type Flags, flagValue, flagWords, targetField } from '../words.ts';
 
 type Shape =
@@ -75,8 +75,7 @@ const shapeFlags: Flags = {
   minority: { summary: 'Two parts, with the leader in the smaller one' },
 };
 
-export const partition: FaultKind<PartitionCommand> = {
-  ...onLinks,
+export const partition = defineLinkFault<PartitionCommand>({
   type: 'partition',
   usage: `partition --isolate NAME, --halves [A,B], --bridge NAME, --ring, --majority,
           --minority, --leader-outbound, --leader-inbound, --link 'A>B,C=D';
@@ -131,6 +130,12 @@ export const partition: FaultKind<PartitionCommand> = {
     [3, '--ring', 'each member reaches only two others'],
     [3, '--isolate MEMBER --flap 1s', 'MEMBER is cut off every other second'],
   ],
+  requires: [
+    messagesRequirement,
+    { flag: '--mode drop', isSet: ({ mode }) => mode === 'drop', requires: ['bundled-link'] },
+    { flag: '--mode refuse', isSet: ({ mode }) => mode === 'refuse', requires: ['relayed-link'] },
+  ],
+  worksRemotely: true,
   plan(command, resolver) {
     const { mode, messages } = command;
     const cut = cutOf(command.partition, resolver);
@@ -144,7 +149,7 @@ export const partition: FaultKind<PartitionCommand> = {
       links: routed(rulesOn(links, { cut: true }, messages), resolver).map((rule) => inMode(rule, mode)),
     });
   },
-};
+});
 
 function inMode(rule: LinkRule, mode: PartitionCommand['mode']): LinkRule {
   if (mode === 'refuse') return { ...rule, mode: 'reset', refuses: true };
@@ -217,7 +222,7 @@ function cutHalves(group: readonly Target[] | null, resolver: TargetResolver): R
     const names = allPeers(resolver);
     return names.ok ? halves(names.value.slice(0, Math.ceil(names.value.length / 2)), names.value) : names;
   }
-  const chosen: ProcessView[] = [];
+  const chosen: LiveParticipant[] = [];
   for (const target of group) {
     const found = resolver.ends(target);
     if (!found.ok) return found;

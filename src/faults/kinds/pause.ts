@@ -1,10 +1,10 @@
 /** Suspends a process until it is resumed. */
 import { err, ok } from '../../base/result.ts';
-import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
 import { findProcess, success } from '../tools.ts';
 import { targetField, whom, withTarget } from '../words.ts';
 
-export const pause: FaultKind<CommandOn<'pause'>> = {
+export const pause = defineProcessFault<CommandOn<'pause'>>({
   type: 'pause',
   usage: 'pause NAME',
   operands: 'targets',
@@ -14,6 +14,12 @@ export const pause: FaultKind<CommandOn<'pause'>> = {
   parse: (words) => withTarget(words, whom, { type: 'pause' }),
   format: ({ target }) => [target],
   samples: [[1, 'PROCESS', 'PROCESS is paused']],
+  requires: ['process'],
+  alternative: (target) => ({
+    supervised: `partition --isolate ${target} --mode hold`,
+    process: `partition --isolate ${target}`,
+  }),
+  worksRemotely: true,
   plan(command, resolver) {
     const found = resolver.running(command.target);
     if (!found.ok) return found;
@@ -32,4 +38,4 @@ export const pause: FaultKind<CommandOn<'pause'>> = {
     processes.resume(command.target);
     return success;
   },
-};
+});

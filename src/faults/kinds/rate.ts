@@ -1,14 +1,20 @@
 /** Limits how many bytes each connection on links of the relay carries in a second. */
 import { integerFrom } from '../../base/json-check.ts';
 import { err } from '../../base/result.ts';
-import type { FaultKind } from '../kind.ts';
-import { type LinkScope, retargetScope, scopeFields, scopeFlags, scopeWords, withScope } from '../link-words.ts';
+import {
+  type LinkScope,
+  messagesRequirement,
+  retargetScope,
+  scopeFields,
+  scopeFlags,
+  scopeWords,
+  withScope,
+} from '../link-words.ts';
 import { planInScope } from '../links.ts';
-import { onLinks } from '../on-links.ts';
+import { defineLinkFault } from '../on-links.ts';
 import { bytesMax, bytesOf, formatBytes, only } from '../words.ts';
 
-export const rate: FaultKind<LinkScope & { readonly type: 'rate'; readonly bytesPerSecond: number }> = {
-  ...onLinks,
+export const rate = defineLinkFault<LinkScope & { readonly type: 'rate'; readonly bytesPerSecond: number }>({
   type: 'rate',
   usage: 'rate 64K (bytes a second)',
   flags: scopeFlags,
@@ -18,15 +24,16 @@ export const rate: FaultKind<LinkScope & { readonly type: 'rate'; readonly bytes
     if (!text.ok) return text;
     const bytesPerSecond = bytesOf(text.value);
     return bytesPerSecond === null || bytesPerSecond === 0
-      ? err(`${text.value} is no number of bytes a second such as 500 or 64K`)
+      ? err(`${text.value} is not a number of bytes a second such as 500 or 64K`)
       : withScope(words, { type: 'rate', bytesPerSecond });
   },
   format: (command) => [formatBytes(command.bytesPerSecond), ...scopeWords(command)],
   retarget: retargetScope,
   samples: [[3, '1K --link CALLER=SERVER', "CALLER's link to SERVER is narrow"]],
   harm: () => 'slows',
+  requires: ['relayed-link', messagesRequirement],
   plan(command, resolver) {
     const { bytesPerSecond } = command;
     return planInScope(command, resolver, { bytesPerSecond }, `at most ${formatBytes(bytesPerSecond)} bytes a second`);
   },
-};
+});

@@ -8,20 +8,12 @@ import { flag } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { hasToBeReplaced, hasToJoin, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
 import { clientWithout, requireRoot } from '../cluster-calls.ts';
-import { type CommandOn, type FaultKind, type Plan, planOn } from '../kind.ts';
-import {
-  type Closing,
-  type FaultTools,
-  mayChangeData,
-  type Outcome,
-  ownMember,
-  processCalled,
-  success,
-} from '../tools.ts';
+import { type CommandOn, defineEtcdFault, type Plan, planOn } from '../kind.ts';
+import { type Closing, type FaultTools, type Outcome, ownMember, processCalled, success } from '../tools.ts';
 import { flagWords, targetField, whichMember, withTarget } from '../words.ts';
 import { addMember, forceFlag, membershipOf, notReplaced, removeMember, startReplacement } from './replace.ts';
 
-export const remove: FaultKind<CommandOn<'remove'> & { readonly isForced: boolean }> = {
+export const remove = defineEtcdFault<CommandOn<'remove'> & { readonly isForced: boolean }>({
   type: 'remove',
   usage: 'remove NAME',
   operands: 'targets',
@@ -37,6 +29,7 @@ export const remove: FaultKind<CommandOn<'remove'> & { readonly isForced: boolea
       `Remove ${target}? A new member can take its place.`,
     ],
   ],
+  requires: ['generated'],
   plan(command, resolver) {
     const name = resolver.removable(command.target, command.isForced);
     return name.ok ? ok(planOn(name.value, command, `${name.value} is removed from its cluster`)) : name;
@@ -55,17 +48,17 @@ export const remove: FaultKind<CommandOn<'remove'> & { readonly isForced: boolea
     begin: (over) => takeOut(target, tools, over),
     end: (closing) => putBack(target, tools, closing),
   }),
-};
+});
 
-/** Admits a fault that changes the data of a member, unless these are not ours or belong to a member that is removed. */
+/** Admits a fault that changes the data of a member, unless the member is removed. */
 export function admitUnlessRemoved(
   { command: { target } }: Plan<CommandOn<string>>,
-  tools: FaultTools,
+  _: FaultTools,
   active: readonly Plan[],
 ): Outcome {
   return active.some(({ command, process }) => command.type === 'remove' && process === target)
     ? err(`${target} is removed from its cluster already: heal that fault first`)
-    : mayChangeData(target, tools);
+    : success;
 }
 
 async function takeOut(name: string, tools: FaultTools, over: AbortSignal): Promise<Outcome> {

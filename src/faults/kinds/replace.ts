@@ -12,8 +12,8 @@ import { messageOf } from '../../base/thrown.ts';
 import type { EtcdClient } from '../../etcd/client/etcd-client.ts';
 import { dropFaultNote, hasToBeReplaced, writeFaultNote } from '../../supervisor/etcd/fault-notes.ts';
 import { callOptions, clientWithout, endpointsWithout, insist, requireRoot } from '../cluster-calls.ts';
-import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
-import { type FaultTools, mayChangeData, type Outcome, ownMember, processCalled, success } from '../tools.ts';
+import { type CommandOn, defineEtcdFault, planOn } from '../kind.ts';
+import { type FaultTools, type Outcome, ownMember, processCalled, success } from '../tools.ts';
 import { type Flag, flagWords, targetField, whichMember, withTarget } from '../words.ts';
 
 interface ReplaceCommand extends CommandOn<'replace'> {
@@ -29,7 +29,7 @@ const newsTimeoutMs = 5_000;
 
 export const forceFlag: Flag = { summary: 'Even if no quorum is left' };
 
-export const replace: FaultKind<ReplaceCommand> = {
+export const replace = defineEtcdFault<ReplaceCommand>({
   type: 'replace',
   usage: 'replace NAME [--learner] [--new-address]',
   operands: 'targets',
@@ -57,6 +57,7 @@ export const replace: FaultKind<ReplaceCommand> = {
       `Delete the data of ${target} and replace it?`,
     ],
   ],
+  requires: ['generated'],
   plan(command, resolver) {
     const name = resolver.removable(command.target, command.isForced);
     if (!name.ok) return name;
@@ -64,14 +65,13 @@ export const replace: FaultKind<ReplaceCommand> = {
     const where = command.hasNewAddress ? ' at a new address' : '';
     return ok(planOn(name.value, command, `${name.value} is replaced by a new member without data${where}${learns}`));
   },
-  admit: ({ command }, tools) => mayChangeData(command.target, tools),
   causesExits: true,
   // A member may need several starts until it is back in its cluster.
   explainsExit: ({ isMember }) => isMember,
   bringsNewMember: true,
   subject: membershipOf,
   steps: ({ command }, tools) => ({ begin: (over) => replaceMember(command, tools, over) }),
-};
+});
 
 /** Returns the subject of the faults that change whether a member belongs to its cluster. */
 export function membershipOf({ target }: CommandOn<string>): string {

@@ -1,19 +1,20 @@
 /** Stops a process if it runs, and starts it again. */
 
 import { ok } from '../../base/result.ts';
-import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
 import {
   type ReleaseChange,
   releaseFields,
   releaseFlags,
   releaseIn,
+  releaseRequirement,
   releaseText,
   releaseWords,
   restartAs,
 } from '../release-change.ts';
 import { targetField, whom, withTarget } from '../words.ts';
 
-export const restart: FaultKind<CommandOn<'restart'> & ReleaseChange> = {
+export const restart = defineProcessFault<CommandOn<'restart'> & ReleaseChange>({
   type: 'restart',
   usage: 'restart NAME',
   operands: 'targets',
@@ -26,6 +27,9 @@ export const restart: FaultKind<CommandOn<'restart'> & ReleaseChange> = {
   },
   format: (command) => [command.target, ...releaseWords(command)],
   samples: [[2, 'PROCESS', 'PROCESS is restarted']],
+  requires: [releaseRequirement],
+  alternative: (target) => ({ supervised: `partition --isolate ${target} --mode refuse --for 2s` }),
+  worksRemotely: true,
   plan(command, resolver) {
     const found = resolver.process(command.target);
     return found.ok
@@ -38,4 +42,4 @@ export const restart: FaultKind<CommandOn<'restart'> & ReleaseChange> = {
     begin: (over) =>
       restartAs(command, [command.target], () => tools.processes.control('restart', command.target), tools, over),
   }),
-};
+});

@@ -18,18 +18,10 @@ import {
   writeFaultNote,
 } from '../../supervisor/etcd/fault-notes.ts';
 import { callOptions, clientOf, insist } from '../cluster-calls.ts';
-import { type FaultKind, type Plan, planOnCluster } from '../kind.ts';
+import { defineEtcdFault, type Plan, planOnCluster } from '../kind.ts';
+import { isAwake } from '../live-state.ts';
 import type { GeneratedMember } from '../processes.ts';
-import {
-  type FaultTools,
-  firstFailure,
-  mayChangeData,
-  type Outcome,
-  ownMember,
-  processCalled,
-  success,
-} from '../tools.ts';
-import { isAwake } from '../view.ts';
+import { type FaultTools, firstFailure, type Outcome, ownMember, processCalled, success } from '../tools.ts';
 import { flagValue, flagWords } from '../words.ts';
 
 interface RestoreCommand {
@@ -47,20 +39,21 @@ const bumpMax = 1e12;
 /** These faults have changed what a snapshot holds, or keep data of their own to put back. */
 const conflicts: readonly string[] = ['alarm', 'damage', 'remove'];
 
-export const snapshot: FaultKind<{ readonly type: 'snapshot' }> = {
+export const snapshot = defineEtcdFault<{ readonly type: 'snapshot' }>({
   type: 'snapshot',
   usage: 'snapshot',
   fields: {},
   parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'snapshot' }) : err('it takes no names')),
   format: () => [],
   harm: () => 'none',
+  requires: ['generated'],
   plan: (command, resolver) => planOnCluster(resolver, command, 'a snapshot of the cluster is saved'),
   admit,
   isExclusive: true,
   steps: ({ targets }, tools) => ({ begin: (over) => save(targets, tools, over) }),
-};
+});
 
-export const restore: FaultKind<RestoreCommand> = {
+export const restore = defineEtcdFault<RestoreCommand>({
   type: 'restore',
   usage: 'restore [--bump-revision N] (back to that snapshot)',
   operands: 'flags',
@@ -79,6 +72,7 @@ export const restore: FaultKind<RestoreCommand> = {
   format: ({ bump, isForced }) => flagWords({ 'bump-revision': bump > 0 && String(bump), force: isForced }),
   samples: [[1, '', 'etcd is restored from a snapshot']],
   goesBackTo: 'snapshot',
+  requires: ['generated'],
   plan(command, resolver) {
     const revisions = command.bump === 0 ? 'revisions go back' : `its revision is raised by ${command.bump}`;
     return planOnCluster(resolver, command, `the cluster is restored from the snapshot, and ${revisions}`);
@@ -90,13 +84,11 @@ export const restore: FaultKind<RestoreCommand> = {
   steps: ({ command, targets }, tools) => ({
     begin: (over) => restoreAll(command, targets, tools, over),
   }),
-};
+});
 
 function admit({ targets }: Plan, tools: FaultTools, active: readonly Plan[]): Outcome {
   const conflict = active.find(({ command }) => conflicts.includes(command.type));
   if (conflict !== undefined) return err(`${conflict.text}: heal that fault first`);
-  const own = firstFailure(targets.map((name) => mayChangeData(name, tools)));
-  if (!own.ok) return own;
   const isWhole = targets.every((name) => processCalled(name, tools).cluster().peers.size === targets.length);
   return isWhole ? success : err('the run must have exactly one cluster, with all its members');
 }

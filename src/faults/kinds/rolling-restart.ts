@@ -1,17 +1,18 @@
 /** Restarts the members one after the other, or all running processes if there is no cluster. */
 import { err, ok } from '../../base/result.ts';
-import type { FaultKind } from '../kind.ts';
+import { defineProcessFault } from '../kind.ts';
 import {
   type ReleaseChange,
   releaseFields,
   releaseFlags,
   releaseIn,
+  releaseRequirement,
   releaseText,
   releaseWords,
   restartAs,
 } from '../release-change.ts';
 
-export const rollingRestart: FaultKind<{ readonly type: 'rolling-restart' } & ReleaseChange> = {
+export const rollingRestart = defineProcessFault<{ readonly type: 'rolling-restart' } & ReleaseChange>({
   type: 'rolling-restart',
   usage: 'rolling-restart',
   flags: releaseFlags,
@@ -24,6 +25,7 @@ export const rollingRestart: FaultKind<{ readonly type: 'rolling-restart' } & Re
   format: releaseWords,
   samples: [[2, '']],
   harm: () => 'stops-in-turn',
+  requires: [releaseRequirement],
   plan(command, resolver) {
     if (resolver.hasCluster) {
       const cluster = resolver.mainCluster();
@@ -39,4 +41,4 @@ export const rollingRestart: FaultKind<{ readonly type: 'rolling-restart' } & Re
   steps: ({ command, targets }, tools) => ({
     begin: (over) => restartAs(command, targets, () => tools.processes.rollingRestart(targets), tools, over),
   }),
-};
+});

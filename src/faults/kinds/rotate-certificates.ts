@@ -7,17 +7,18 @@
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { err, ok } from '../../base/result.ts';
-import type { FaultKind } from '../kind.ts';
+import { defineEtcdFault } from '../kind.ts';
+import { isAwake } from '../live-state.ts';
 import { type FaultTools, type FileText, type Outcome, processCalled, success } from '../tools.ts';
-import { isAwake } from '../view.ts';
 
-export const rotateCertificates: FaultKind<{ readonly type: 'rotate-certificates' }> = {
+export const rotateCertificates = defineEtcdFault<{ readonly type: 'rotate-certificates' }>({
   type: 'rotate-certificates',
   usage: 'rotate-certificates',
   fields: {},
   parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'rotate-certificates' }) : err('it takes no names')),
   format: () => [],
   harm: () => 'stops-in-turn',
+  requires: ['generated', 'tls'],
   plan(command, resolver) {
     const members = resolver.members();
     if (members.length === 0) return err('no process is an etcd');
@@ -29,7 +30,7 @@ export const rotateCertificates: FaultKind<{ readonly type: 'rotate-certificates
   causesExits: true,
   isExclusive: true,
   steps: ({ targets }, tools) => ({ begin: () => rotate(targets, tools) }),
-};
+});
 
 async function rotate(names: readonly string[], tools: FaultTools): Promise<Outcome> {
   const fresh = tools.newCertificates();

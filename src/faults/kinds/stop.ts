@@ -1,10 +1,10 @@
 /** Stops a process with its stop signal. It stays down until the fault is healed. */
 import { ok } from '../../base/result.ts';
-import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
+import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
 import { success, watchEnd } from '../tools.ts';
 import { targetField, whom, withTarget } from '../words.ts';
 
-export const stop: FaultKind<CommandOn<'stop'>> = {
+export const stop = defineProcessFault<CommandOn<'stop'>>({
   type: 'stop',
   usage: 'stop NAME',
   operands: 'targets',
@@ -14,6 +14,8 @@ export const stop: FaultKind<CommandOn<'stop'>> = {
   parse: (words) => withTarget(words, whom, { type: 'stop' }),
   format: ({ target }) => [target],
   samples: [[3, 'PROCESS', 'PROCESS is stopped']],
+  alternative: (target) => ({ supervised: `partition --isolate ${target} --mode refuse` }),
+  worksRemotely: true,
   plan(command, resolver) {
     const found = resolver.running(command.target);
     return found.ok ? ok(planOn(found.value.name, command, `${found.value.name} is stopped`)) : found;
@@ -26,4 +28,4 @@ export const stop: FaultKind<CommandOn<'stop'>> = {
     void processes.control('stop', command.target);
     return success;
   },
-};
+});

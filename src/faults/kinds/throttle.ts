@@ -4,8 +4,8 @@ import { where } from '../../base/json-check.ts';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
-import { type CommandOn, type FaultKind, planOn } from '../kind.ts';
-import { type FaultTools, findProcess, processCalled, type Steps, success } from '../tools.ts';
+import { type CommandOn, defineProcessFault, planOn } from '../kind.ts';
+import { findProcess, type ProcessTools, processCalled, type Steps, success } from '../tools.ts';
 import { formatShare, shareField, shareOf, targetField } from '../words.ts';
 
 interface ThrottleCommand extends CommandOn<'throttle'> {
@@ -20,7 +20,7 @@ const searchPeriods = 10;
 /** How long a process may take to stand still. */
 const timeoutMs = 5000;
 
-export const throttle: FaultKind<ThrottleCommand> = {
+export const throttle = defineProcessFault<ThrottleCommand>({
   type: 'throttle',
   usage: 'throttle NAME 20%',
   operands: 'targets',
@@ -38,6 +38,11 @@ export const throttle: FaultKind<ThrottleCommand> = {
   memberOffers: (target) => [[`Throttle ${target} to 20 % of the time`, { type: 'throttle', target, share: 0.2 }]],
   samples: [[3, 'PROCESS 20%', 'PROCESS is short of CPU time']],
   harm: () => 'slows',
+  requires: ['process'],
+  alternative: (target) => ({
+    supervised: `delay 200ms --member ${target}`,
+    process: `delay 200ms --member ${target}`,
+  }),
   plan(command, resolver) {
     const found = resolver.running(command.target);
     if (!found.ok) return found;
@@ -49,9 +54,9 @@ export const throttle: FaultKind<ThrottleCommand> = {
   onProcess: 'hinders',
   isSuspending: true,
   steps: ({ command }, tools) => throttling(command, tools),
-};
+});
 
-function throttling({ target, share }: ThrottleCommand, tools: FaultTools): Steps {
+function throttling({ target, share }: ThrottleCommand, tools: ProcessTools): Steps {
   /**
    * Sends a signal to the process as it is now, since a restart gives it another group. One that somebody has paused stays paused. One that
    * has been told to end is not suspended again, and is resumed so that it can handle the signal.

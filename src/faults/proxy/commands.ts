@@ -1,8 +1,9 @@
 /** What the supervisor's thread and the proxy's thread can ask of each other. */
 import type { CallFacts } from '../../supervisor/observe/model.ts';
+import type { Address } from '../../supervisor/participant.ts';
 import type { Link, LinkObservation, LinkRule } from '../link-backend.ts';
 import type { LauncherFacts } from '../tap/launchers.ts';
-import type { Address, Call } from './proxy.ts';
+import type { Call } from './proxy.ts';
 import type { FabricMember } from './socks.ts';
 
 export interface ProxyCommands {

@@ -8,9 +8,10 @@ import { connect, createServer, type Server } from 'node:net';
 import { tcpSockets } from '../../base/system/proc.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { Turns } from '../../base/turns.ts';
+import type { Address } from '../../supervisor/participant.ts';
 import { claimPort, releasePort } from '../../supervisor/ports/claims.ts';
 import { isRefused } from './link-policy.ts';
-import { type Address, type Call, type LinkProxy, socketOptions } from './proxy.ts';
+import { type Call, type LinkProxy, socketOptions } from './proxy.ts';
 
 interface Listener {
   readonly call: Call;

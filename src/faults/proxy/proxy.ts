@@ -22,12 +22,6 @@ export interface Call {
   readonly isOnFabric?: true;
 }
 
-/** Where a server really listens. */
-export interface Address {
-  readonly host: string;
-  readonly port: number;
-}
-
 /** The options of every socket that the proxy carries. */
 export const socketOptions = { allowHalfOpen: true, noDelay: true } as const;
 

@@ -7,8 +7,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { fabricHostPrefix } from '../../supervisor/etcd/members.ts';
+import type { Address } from '../../supervisor/participant.ts';
 import { admissionOfPeer } from './link-policy.ts';
-import { type Address, type Call, connectionsMax, type LinkProxy, socketOptions } from './proxy.ts';
+import { type Call, connectionsMax, type LinkProxy, socketOptions } from './proxy.ts';
 import { SocksHandshake, type SocksRequest, socksAnswer, socksReply } from './socks-handshake.ts';
 
 /** A member, and the address by which its peers know it. It listens at the same port on 127.0.0.1. */

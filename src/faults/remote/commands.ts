@@ -1,8 +1,6 @@
 /** The commands that carry out faults on a cluster that runs elsewhere: what they are, and which faults they allow. Pure. */
-import type { Injection } from '../table.ts';
-
-/** The kinds whose effect shows in the answers of members. */
-const remoteKinds = ['kill', 'stop', 'pause', 'restart', 'partition'] as const;
+import { requirementsOf } from '../requirements.ts';
+import { faultKinds, type Injection, kindOf } from '../table.ts';
 
 /** Lines for the shell. A restart needs no healing. */
 export interface FaultLines {
@@ -26,7 +24,8 @@ export const noCommands: FaultCommands = { kinds: new Map(), withinMs: withinDef
 /** Returns why these commands cannot carry out a fault, or null if they can. */
 export function remoteProblem(command: Injection, { kinds, whyMissing }: FaultCommands): string | null {
   const { type } = command;
-  if (!remoteKinds.some((kind) => kind === type))
+  const remoteKinds = faultKinds.flatMap((kind) => (kind.worksRemotely ? kind.type : []));
+  if (!remoteKinds.includes(type))
     return `a cluster that runs elsewhere takes only ${remoteKinds.join(', ')}, not ${type}`;
   const flag = flagBeyondCommands(command);
   if (flag !== null) return `a command decides how ${type} is done: leave out ${flag}`;
@@ -39,14 +38,6 @@ export function remoteProblem(command: Injection, { kinds, whyMissing }: FaultCo
 
 function flagBeyondCommands(command: Injection): string | null {
   if (command.flapMs !== undefined) return '--flap';
-  switch (command.type) {
-    case 'kill':
-      return command.losesUnsynced ? '--lose-unsynced' : command.tearsWal ? '--tear-wal' : null;
-    case 'restart':
-      return command.etcdVersion === undefined ? null : '--etcd-version';
-    case 'partition':
-      return command.messages !== null ? '--messages' : (command.mode ?? 'hold') === 'hold' ? null : '--mode';
-    default:
-      return null;
-  }
+  if ('mode' in command && (command.mode ?? 'hold') !== 'hold') return '--mode';
+  return requirementsOf(kindOf(command).requires, command).find(({ flag }) => flag !== undefined)?.flag ?? null;
 }

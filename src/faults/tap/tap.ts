@@ -8,9 +8,10 @@ import { connect, createServer, isIP, type Server, type Socket } from 'node:net'
 import { networkInterfaces } from 'node:os';
 import { tcpSockets } from '../../base/system/proc.ts';
 import { messageOf } from '../../base/thrown.ts';
+import type { Address } from '../../supervisor/participant.ts';
 import type { LinkRule } from '../link-backend.ts';
 import { isRefused } from '../proxy/link-policy.ts';
-import { type Address, type Call, type LinkProxy, socketOptions } from '../proxy/proxy.ts';
+import { type Call, type LinkProxy, socketOptions } from '../proxy/proxy.ts';
 import { Launchers } from './launchers.ts';
 
 interface Request extends Address {

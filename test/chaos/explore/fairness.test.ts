@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { err, ok } from '../../../src/base/result.ts';
-import { viewsOf } from '../../../src/chaos/explore/aims.ts';
+import { healthyRunOf } from '../../../src/chaos/explore/aims.ts';
 import { Excuse, isExcused } from '../../../src/chaos/runner/fairness.ts';
 import { formatFault, parseFault } from '../../../src/faults/parse.ts';
 import { planFault } from '../../../src/faults/plan.ts';
@@ -9,7 +9,8 @@ import { scenarioOf, shop } from './shop.ts';
 
 function factsOf(words: string) {
   const parsed = parseFault(words.split(' '));
-  const plan = parsed.ok && isInjection(parsed.value) && planFault(parsed.value, viewsOf(shop), { below: () => 0 });
+  const plan =
+    parsed.ok && isInjection(parsed.value) && planFault(parsed.value, healthyRunOf(shop), { below: () => 0 });
   if (plan === false || !plan.ok) throw new Error(`${words} does not fit`);
   const { command, targets, links = [] } = plan.value;
   return { command: formatFault(command), targets, links, healsMs: command.forMs ?? null };
@@ -49,7 +50,7 @@ describe('a probe in a fair scenario', () => {
     ['command: audit', 'cut-after 0 --link redis>web --for 5s', true],
   ])('{ %s } is excused by %s: %s', (keys, faults, expected) => {
     const [probe] = scenarioOf(`probes: { a: { ${keys} } }`).probes;
-    const asked = shop.processes.filter(({ name }) => keys.includes(`//${name}/`));
+    const asked = shop.participants.filter(({ name }) => keys.includes(`//${name}/`));
     expect(probe?.type === 'polled' && isExcused(probe, asked, shop, faults.split('; ').map(factsOf))).toBe(expected);
   });
 

@@ -5,7 +5,8 @@ import { holdOf, planOf, sequenceOf } from '../../../src/chaos/explore/plan.ts';
 import { scenarioText } from '../../../src/chaos/explore/subject.ts';
 import { stepsOf, trialWords } from '../../../src/chaos/explore/trial.ts';
 import { faultKinds } from '../../../src/faults/table.ts';
-import { call, peer, scenarioOf, shop } from './shop.ts';
+import { liveMember, liveProcess } from '../../support/participants.ts';
+import { call, scenarioOf, shop } from './shop.ts';
 
 const candidates = candidatesOf(shop);
 const words = candidates.map((one) => one.words);
@@ -15,7 +16,7 @@ describe('the faults that are tried', () => {
   it('are of every kind in the table, with each of its samples', () => {
     const five = candidatesOf({
       ...shop,
-      processes: [...shop.processes, peer('etcd4', 'etcd', 'etcd'), peer('etcd5', 'etcd', 'etcd')],
+      participants: [...shop.participants, liveMember('etcd4'), liveMember('etcd5')],
     });
     expect(new Set(five.map(({ verb }) => verb))).toEqual(new Set(faultKinds.map(({ type }) => type)));
     for (const { type, samples = [] } of faultKinds)
@@ -30,8 +31,10 @@ describe('the faults that are tried', () => {
   });
 
   it("name the members of another cluster by their roles, and leave out etcd's faults", () => {
-    const processes = [peer('web'), ...['a', 'b', 'c'].map((name) => peer(name, 'member', 'db'))];
-    const found = candidatesOf({ processes, calls: [call('a', 'b'), call('web', 'a')] }).map((one) => one.words);
+    const participants = [liveProcess('web'), ...['a', 'b', 'c'].map((name) => liveProcess(name, { cluster: 'db' }))];
+    const found = candidatesOf({ participants, tasks: [], calls: [call('a', 'b'), call('web', 'a')] }).map(
+      (one) => one.words,
+    );
     expect(found).toEqual(
       expect.arrayContaining([
         'partition --isolate leader',

@@ -1,22 +1,19 @@
 /** A made-up application for the tests of `chaos explore`. */
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import type { Scenario } from '../../../src/chaos/scenario/scenario.ts';
-import type { Peer, Topology } from '../../../src/chaos/topology.ts';
-
-export function peer(name: string, type: Peer['type'] = 'service', group = name): Peer {
-  return { name, type, group, port: null, dependsOn: [] };
-}
+import type { Topology } from '../../../src/chaos/topology.ts';
+import { liveMember, liveProcess } from '../../support/participants.ts';
 
 export function call(caller: string, server: string) {
   return { caller, server, connections: 1 };
 }
 
 export const shop: Topology = {
-  processes: [
-    ...['etcd1', 'etcd2', 'etcd3'].map((name) => peer(name, 'etcd', 'etcd')),
-    ...['proxy', 'web', 'redis', 'mailer'].map((name) => peer(name)),
-    peer('migrate', 'task'),
+  participants: [
+    ...['etcd1', 'etcd2', 'etcd3'].map((name) => liveMember(name)),
+    ...['proxy', 'web', 'redis', 'mailer', 'migrate'].map((name) => liveProcess(name)),
   ],
+  tasks: ['migrate'],
   calls: [call('proxy', 'web'), call('web', 'etcd2'), call('web', 'redis'), call('migrate', 'redis')],
 };
 

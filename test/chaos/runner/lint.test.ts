@@ -9,6 +9,7 @@ import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
 writeFileSync(join(folder, 'Procfile'), 'web: serve\n');
+writeFileSync(join(folder, 'Procfile.two'), 'web: serve\ndb: serve\n');
 afterAll(() => rmSync(folder, { recursive: true }));
 
 const wait = 'steps: [{ wait: 1s }]';
@@ -32,11 +33,11 @@ it.each([
   [`cluster: { procfile: Procfile, tls: true }\n${wait}`, 'a.yaml:1:1: Procfile: tls and flags need an etcd'],
   [
     'steps:\n  - do: [{ fault: kill leeder }]',
-    'a.yaml:2:19: there is no process leeder (there are etcd1, etcd2, etcd3, leader,',
+    'a.yaml:2:19: there is no process leeder (processes: etcd1, etcd2, etcd3; or leader,',
   ],
   ['steps: [{ fault: replace all }]', 'a.yaml:1:18: replace takes one member at a time, not all'],
-  ['steps: [{ fault: delay 1s --member all }]', 'a.yaml:1:18: all is no end of a link: write etcd'],
-  ['steps: [{ fault: rotate-certificates }]', 'a.yaml:1:18: the cluster has no certificates to rotate'],
+  ['steps: [{ fault: delay 1s --member all }]', 'a.yaml:1:18: all is not an end of a link: write etcd'],
+  ['steps: [{ fault: rotate-certificates }]', 'a.yaml:1:18: rotate-certificates needs certificates'],
   [`${plain}\nsteps: [{ run: a, on: majority }]`, 'a.yaml:2:19: on: no process is an etcd'],
   [`cluster: { procfile: Procfile, auth: true }\n${wait}`, 'a.yaml:1:32: auth: no process is an etcd'],
   ['steps: [{ fault: restore }, { fault: snapshot }]', 'a.yaml:1:18: there is no snapshot to restore'],
@@ -54,7 +55,7 @@ it.each([
   [`run: { command: a, env: { A: $CLUSTERCTL_ENDPOINT } }\n${wait}`, 'a.yaml:1:27: $CLUSTERCTL_ENDPOINT has no value'],
   [`probes: { a: { tcp: localhost:$CLUSTERCTL_PORT_DB } }\n${wait}`, 'a.yaml:1:16: $CLUSTERCTL_PORT_DB has no value'],
   [`probes: { a: { never: panic, in: wbe } }\n${wait}`, 'a.yaml:1:34: there is no process wbe'],
-  [`${plain}\nsteps: [{ fault: kill leader }]`, 'a.yaml:2:18: there is no process leader (there are web, random)'],
+  [`${plain}\nsteps: [{ fault: kill leader }]`, 'a.yaml:2:18: there is no leader: no process is an etcd'],
   [`${plain}\nsteps: [{ wait: leader }]`, 'a.yaml:2:11: wait: no process is an etcd'],
   [`${plain}\nload: { puts: 1 }\n${wait}`, 'a.yaml:2:1: load: no process is an etcd'],
   [`${plain}\n${wait}\nexpect: { lostWrites: 0 }`, 'a.yaml:3:11: lostWrites: no process is an etcd'],
@@ -87,7 +88,7 @@ it.each([
   [`${watched}\nsteps: [{ wait: 1s, expect: { majority: accepts } }]`, '3:31: majority: this would write'],
   [`${elsewhere(', writePrefix: a')}\nload: { puts: 1, compactions: 1 }\n${wait}`, '2:18: load.compactions'],
   [`${watched}\nsteps: [{ random: [{ fault: pause leader }] }]`, '3:29: there is no command for pause'],
-  [`${watched}\nsteps: [{ fault: compact }]`, 'takes only kill, stop, pause, restart, partition, not compact'],
+  [`${watched}\nsteps: [{ fault: compact }]`, 'takes only kill, stop, restart, pause, partition, not compact'],
   [`${watched}\nsteps: [{ fault: kill a --tear-wal }]`, 'leave out --tear-wal'],
   [`${watched}\nsteps: [{ fault: partition --halves }]`, 'use --isolate NAME'],
   [`${elsewhere(', members: 3')}\n${wait}`, 'cluster.members: the cluster runs elsewhere'],
@@ -101,4 +102,35 @@ it.each([
 it('a process beside a cluster that runs elsewhere takes faults without commands', async () => {
   const steps = 'steps: [{ fault: throttle web 5% }, { fault: kill any-member }]';
   expect(await lint(`${elsewhere(', procfile: Procfile, faults: compose')}\nload: false\n${steps}`)).toEqual([]);
+});
+
+it.each([
+  ['procfile: Procfile.two', 'disk db --full', 'disk works only on'],
+  ['procfile: Procfile.two', 'clock web --jump 1h', 'web is not an etcd member'],
+  ['procfile: Procfile.two', 'loss 10% --link web=db', 'loss needs Raft messages'],
+  ['procfile: Procfile.two', 'damage db --wipe', 'db is not an etcd member'],
+  ['procfile: Procfile.two', 'compact', 'no process is an etcd'],
+  ['procfile: Procfile.two', 'restart web --etcd-version 3.7', '--etcd-version works only on bundled'],
+  ['members: 3', 'partition --ring', 'a ring needs four members'],
+  ['members: 3', 'rate 1K', 'rate works only on links through the relay'],
+  [`etcd: ${process.execPath}`, 'partition --halves --mode drop', '--mode drop needs a bundled member'],
+  ['members: 1', 'kill follower', 'no follower runs'],
+  ['members: 2', 'remove etcd1', 'a quorum is 2'],
+  ['fsync: false', 'kill all --lose-unsynced', 'etcd1 makes no syncs'],
+  [`etcd: ${process.execPath}`, 'clock leader --jump 1h', 'clock works only on bundled'],
+  [`etcd: ${process.execPath}`, 'delay 1s --messages MsgApp', '--messages needs a bundled member'],
+])('with { %s }, refuses %s as the run would', async (cluster, fault, reason) => {
+  expect(await lint(`cluster: { ${cluster} }\nsteps: [{ fault: ${fault} }]`)).toEqual([
+    expect.stringContaining(reason),
+  ]);
+});
+
+it.each([
+  '{ fault: move-leader etcd1 }',
+  '{ fault: partition --link leader=etcd1 }',
+  '{ fault: partition --link leader=random }',
+  '{ fault: partition --link used-by:web=leader }',
+  '{ run: clusterctl scale etcd=5 }, { fault: partition --ring }',
+])('accepts %s, which depends on the state of the run', async (steps) => {
+  expect(await lint(`cluster: { procfile: Procfile, members: 3 }\nsteps: [${steps}]`)).toEqual([]);
 });

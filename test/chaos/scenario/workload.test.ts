@@ -2,14 +2,17 @@ import { expect, it } from 'vitest';
 import { formatProblem } from '../../../src/base/files/problem.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 import { workloadReferences } from '../../../src/chaos/scenario/workload-references.ts';
+import { liveProcess } from '../../support/participants.ts';
 
-const run = { names: ['n1'], entries: ['n1'], declared: ['kv'], variables: [], hasEtcd: false };
+const nodes = [liveProcess('n1', { cluster: 'kv' })];
 
 function mistakesIn(load: string, expected = ''): readonly string[] {
   const parsed = parseScenario('a.yaml', `load: { ${load} }\nexpect: { ${expected} }\nsteps: [{ wait: 1s }]`);
   if (!parsed.ok) return parsed.error.map(formatProblem);
   const { load: choice, problemsOf } = parsed.value;
-  return choice.type === 'workload' ? problemsOf([...workloadReferences(choice.plan, run)]).map(formatProblem) : [];
+  return choice.type === 'workload'
+    ? problemsOf([...workloadReferences(choice.plan, nodes, [])]).map(formatProblem)
+    : [];
 }
 
 const set = 'workload: set, client: c';
@@ -28,7 +31,7 @@ it.for<[string, string, string?]>([
   ['a set needs the operation read', `${set}, operations: [add]`],
   ['a set is linearizable or eventual', set, 'consistency: sequential'],
   ['a workload has checks of its own', set, 'watches: true'],
-  ['there is no cluster or process db (there are kv, n1)', `${set}, nodes: db`],
+  ['there is no cluster or process db (there are n1, kv)', `${set}, nodes: db`],
   ['expected a method and an address', http('http://localhost/')],
   ['the request does not send $VALUE', http('PUT http://localhost/$KEY')],
   ['the request does not send $KEY', http('PUT http://localhost/$VALUE')],

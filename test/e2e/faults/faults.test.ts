@@ -231,7 +231,7 @@ describe('clusterctl fault', () => {
     expect(await cli('fault', 'partition', '--isolate', 'idle')).toMatchObject({
       code: 1,
       stderr:
-        'clusterctl: fault partition: idle is no etcd, so faults on its links need the relay: start the run with --links, or startCluster({ links: true })\n',
+        'clusterctl: fault partition: idle is not an etcd member, so faults on its links need the relay: start the run with --links, or startCluster({ links: true })\n',
     });
     expect(await cli('fault', 'heal', 'f99')).toMatchObject({ code: 1 });
   });

@@ -84,5 +84,5 @@ it('a scenario without syncs cannot have a power failure', async () => {
   writeFileSync(file, 'cluster: { fsync: false }\nsteps:\n  - fault: kill leader --lose-unsynced\n');
   const { exitCode, all } = await execa(clusterctl, ['chaos', 'lint', file], { reject: false, all: true });
   expect([exitCode, all]).toEqual([2, expect.stringContaining('power.yaml:3:12: ')]);
-  expect(all).toContain('the members make no syncs');
+  expect(all).toContain('makes no syncs');
 });

@@ -31,7 +31,7 @@ it('means the declared cluster by leader, and the etcd beside it by leader:etcd'
   expect(await output('fault', 'pause', 'leader:etcd')).toContain('etcd');
   await output('wait', '--for=leader', '--timeout', '20s', 'db');
   await output('fault', 'heal', '--all');
-  expect((await here.command('fault', 'defrag', 'leader'))[1]).toContain('a.1 is no etcd');
+  expect((await here.command('fault', 'defrag', 'leader'))[1]).toContain('a.1 is not an etcd member');
   expect(await output('fault', 'kill', 'leader')).toContain('a.1 is killed');
   const [, why] = await here.command('wait', '--for=new-leader', '--timeout', '200ms');
   expect(why).toContain('db has no leader (a.1: stopped; b.1: follower; c.1: follower)');

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
-import type { FaultProcess } from '../../../src/faults/processes.ts';
+import type { ProcessHandle } from '../../../src/faults/processes.ts';
 import { success } from '../../../src/faults/tools.ts';
 import { stepsOf, undo } from './steps-of.ts';
 
 /** A process that stands still only when it has been looked at a few times, as on a machine where threads wait for their turn. */
-function slowToStop(signals: string[], looks: number): FaultProcess {
+function slowToStop(signals: string[], looks: number): ProcessHandle {
   let seen = 0;
   return {
     name: 'app',
@@ -14,7 +14,6 @@ function slowToStop(signals: string[], looks: number): FaultProcess {
     isWanted: true,
     wasEndedByFault: false,
     starts: 1,
-    isEtcd: false,
     endpoint: null,
     cluster: () => ({ token: '', peers: new Set() }),
     adminSocket: null,

@@ -1,0 +1,115 @@
+/**
+ * The inventory of a run: everything that faults, probes and loads can name. It changes only with the run's files;
+ * live state is kept beside it, by name. Pure.
+ */
+import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
+import { etcdCluster } from './config/clusters.ts';
+import type { ProcessSpec } from './process/spec.ts';
+
+export interface Participant {
+  readonly name: string;
+  /** The Procfile entry that it is an instance of, or its own name. */
+  readonly entry: string;
+  /** Where it is expected to listen. Empty until the run has chosen its ports. */
+  readonly addresses: readonly Address[];
+  /** Absent unless the run starts and stops it. */
+  readonly process?: ProcessTraits;
+  /** The name of its declared cluster, or `etcd` for every etcd member. */
+  readonly cluster?: string;
+  readonly etcd?: EtcdTraits;
+}
+
+export interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface ProcessTraits {
+  /** The operating system, or `in-process` for a member that is an object of the supervisor. */
+  readonly runtime: NodeJS.Platform | 'in-process';
+  /** Names of participants. */
+  readonly dependsOn: readonly string[];
+}
+
+export interface EtcdTraits {
+  /** Its name in its cluster, such as `infra1`. */
+  readonly name: string | null;
+  readonly isBundled: boolean;
+  /** Whether clusterctl has generated its cluster, and so owns its data. */
+  readonly isGenerated: boolean;
+  readonly hasTls: boolean;
+  readonly hasFsync: boolean;
+}
+
+export function isEtcd({ etcd }: Participant): boolean {
+  return etcd !== undefined;
+}
+
+export function isInCluster({ cluster }: Participant): boolean {
+  return cluster !== undefined;
+}
+
+/** Whether it is an etcd member that runs elsewhere. */
+export function isRemoteMember({ process, etcd }: Participant): boolean {
+  return process === undefined && etcd !== undefined;
+}
+
+/** Whether it is a named client beside the run. It has links, but neither a process nor an address. */
+export function isClient({ process, etcd, addresses }: Participant): boolean {
+  return process === undefined && etcd === undefined && addresses.length === 0;
+}
+
+/** Returns its cluster, or else its entry. A majority of a group can do the work of the whole group. */
+export function groupOf({ cluster, entry }: Participant): string {
+  return cluster ?? entry;
+}
+
+/** Returns the names that select it: its own, its entry's and its cluster's. */
+export function selectorsOf({ name, entry, cluster }: Participant): readonly string[] {
+  return cluster === undefined ? [name, entry] : [name, entry, cluster];
+}
+
+/** Returns the names of the declared clusters that have members. */
+export function declaredClusters(participants: readonly Participant[]): readonly string[] {
+  return [...new Set(participants.flatMap(({ cluster, etcd }) => (etcd === undefined ? (cluster ?? []) : [])))];
+}
+
+/** Returns the names of all clusters that have members, with `etcd` last. */
+export function clusterNames(participants: readonly Participant[]): readonly string[] {
+  return [...declaredClusters(participants), ...(participants.some(isEtcd) ? [etcdCluster] : [])];
+}
+
+export function processParticipant(spec: ProcessSpec): Participant {
+  const { name, entry, port, ports = {}, endpoint, membership, dependsOn } = spec;
+  const ownPorts = [...(port === null ? [] : [port]), ...Object.values(ports)];
+  const participant: Participant = {
+    name,
+    entry,
+    addresses: [...ownPorts.map((port) => ({ host: 'localhost', port })), ...addressesOf(endpoint)],
+    process: { runtime: spec.inProcess === undefined ? process.platform : 'in-process', dependsOn },
+  };
+  if (endpoint === null) return { ...participant, ...(membership && { cluster: membership.cluster }) };
+  const etcd = {
+    name: spec.etcdName ?? null,
+    isBundled: spec.adminSocket !== null,
+    isGenerated: spec.generated !== null,
+    hasTls: endpoint.cert !== null,
+    hasFsync: spec.env['ETCD_UNSAFE_NO_FSYNC'] !== 'true',
+  };
+  return { ...participant, cluster: etcdCluster, etcd };
+}
+
+export function remoteParticipant({
+  name,
+  etcdName,
+  endpoint = null,
+}: Pick<ProcessSpec, 'name' | 'etcdName'> & Partial<Pick<ProcessSpec, 'endpoint'>>): Participant {
+  const hasTls = endpoint?.cert != null;
+  const etcd = { name: etcdName ?? null, isBundled: false, isGenerated: false, hasTls, hasFsync: true };
+  return { name, entry: name, addresses: addressesOf(endpoint), cluster: etcdCluster, etcd };
+}
+
+function addressesOf(endpoint: MemberEndpoint | null): readonly Address[] {
+  const [, host, port] = /^https?:\/\/\[?(.+?)\]?:(\d+)\/?$/.exec(endpoint?.url ?? '') ?? [];
+  return host === undefined ? [] : [{ host, port: Number(port) }];
+}
