@@ -1,15 +1,23 @@
-/** Asks a supervisor to change its run. `restart`, `scale` and `reload` share this with their forms below `run`. */
+/** Asks a supervisor to change its run. `stop`, `restart`, `scale` and `reload` share this with their forms below `run`. */
 
+import { warning } from '../base/notice.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
-import type { AnyRequest } from '../supervisor/control/protocol.ts';
+import type { AnyRequest, ControlWarning, StartingRequest } from '../supervisor/control/protocol.ts';
 import { parseFormation } from '../supervisor/formation.ts';
-import { failed, misused } from './complain.ts';
+import { complain, failed, misused, quoteOutput } from './complain.ts';
 import { findSupervisor, type TargetValues } from './control-target.ts';
+import { exitCode } from './exit-codes.ts';
 import { switchFlag, type Values } from './flags.ts';
 import { type OutputValues, printResult } from './output.ts';
 import { deadlineFlags } from './shared-flags.ts';
 
 type ChangeValues = TargetValues & OutputValues;
+
+/** The exit codes for warnings that make a command fail. */
+type FailureCodes = Partial<Record<ControlWarning['code'], number>>;
+
+/** How long a command waits by default for the processes that it has started. */
+export const defaultWatchMs = 5_000;
 
 export const restartFlags = {
   rolling: switchFlag('Restart one process after the other'),
@@ -17,7 +25,10 @@ export const restartFlags = {
   ...deadlineFlags,
 };
 
-/** Restarts the named processes. `form` is the command as the user has typed it, for errors. */
+/**
+ * Restarts the named processes, or all. `form` is the command as typed. The forms below `run` behave as in goreman:
+ * they do not wait for the new processes, and warnings do not change their exit code.
+ */
 export async function restartProcesses(
   form: string,
   names: readonly string[],
@@ -25,30 +36,63 @@ export async function restartProcesses(
 ): Promise<number> {
   const { rolling, tty, deadline } = flags;
   if (rolling && tty) return misused(`--tty is for run restart NAME, not for ${form} --rolling`);
+  const isGoreman = form !== 'restart';
+  const failures: FailureCodes = isGoreman
+    ? {}
+    : {
+        'stale-settings': exitCode.failed,
+        failed: exitCode.failed,
+        ...(deadline !== null && { 'not-ready': exitCode.timedOut }),
+      };
   if (rolling)
-    return changeRun({ command: 'rolling-restart', names, ...(deadline !== null && { timeoutMs: deadline }) }, flags);
-  if (names.length === 0) return misused(`${form} needs the names of processes`);
-  return changeRun({ command: 'restart', names, ...(tty && { tty }) }, flags);
+    return changeRun(
+      { command: 'rolling-restart', names, ...(deadline !== null && { timeoutMs: deadline }) },
+      flags,
+      failures,
+    );
+  if (names.length === 0 && (isGoreman || tty))
+    return misused(`${form}${tty ? ' --tty' : ''} needs the names of processes`);
+  const command = names.length === 0 ? 'restart-all' : 'restart';
+  const watch = isGoreman ? {} : { watchMs: deadline ?? defaultWatchMs };
+  return changeRun({ command, names, ...watch, ...(tty && { tty }) }, flags, failures);
 }
 
 /** Scales by words such as `web=3`. */
-export async function scaleEntries(form: string, words: readonly string[], flags: ChangeValues): Promise<number> {
+export async function scaleEntries(
+  form: string,
+  words: readonly string[],
+  flags: ChangeValues,
+  watch: StartingRequest = {},
+): Promise<number> {
   const example = `as in clusterctl ${form} web=3`;
   if (words.length === 0) return misused(`${form} needs entries with their counts, ${example}`);
   const formation = parseFormation(words.join(','));
   if (!formation.ok) return misused(`${form}: ${formation.error}, ${example}`);
   if (/(?:^|,)\s*all\s*=/.test(words.join(','))) return misused(`${form}: name each entry instead of all, ${example}`);
-  return changeRun({ command: 'scale', counts: Object.fromEntries(formation.value.counts) }, flags);
+  return changeRun({ command: 'scale', counts: Object.fromEntries(formation.value.counts), ...watch }, flags);
 }
 
 /** Sends the request to the run that the flags mean. Resolves to the exit code once the change is complete. */
-export async function changeRun(request: AnyRequest, flags: ChangeValues): Promise<number> {
+export async function changeRun(
+  request: AnyRequest,
+  flags: ChangeValues,
+  failures: FailureCodes = {},
+): Promise<number> {
   const target = await findSupervisor(flags);
   if (!target.ok) return failed(target.error);
   const supervisor = `the supervisor (process ${target.value.status.pid})`;
   const reply = await askSupervisor(target.value.address, request);
   if (reply === null) return failed(`${supervisor} ended without an answer`);
-  if (reply.ok) return printResult(flags, reply.status, []);
+  if (reply.ok) {
+    const { status, warnings = [] } = reply;
+    printResult(flags, status, []);
+    for (const { code, message, output = '' } of warnings) {
+      const hint = code === 'run-ended' && request.command === 'stop' ? ' (clusterctl stop NAME keeps it alive)' : '';
+      complain(code in failures ? message : warning(message + hint));
+      quoteOutput(output);
+    }
+    return warnings.flatMap(({ code }) => failures[code] ?? [])[0] ?? exitCode.ok;
+  }
   const isOld = reply.error === `unknown command ${request.command}`;
   return failed(isOld ? `${supervisor} is too old to ${request.command}: start it again` : reply.error);
 }

@@ -41,6 +41,8 @@ export interface Invocation<F extends Flags> {
   /** The words after the command that are not flags. */
   readonly words: readonly string[];
   readonly flags: Values<F>;
+  /** How each given flag was spelled, such as `-f`, keyed by its long name. */
+  readonly typed: ReadonlyMap<string, string>;
   /** The folder in which the command was given. `--basedir` has changed the working folder since. */
   readonly from: string;
   /** What `.goreman` and `.foreman` say. It is in `flags` already. */

@@ -1,4 +1,5 @@
 /** Reports errors and warnings on standard error. */
+import { stripVTControlCharacters } from 'node:util';
 import { type Notice, noticeText } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import { exitCode } from './exit-codes.ts';
@@ -9,6 +10,13 @@ export const detachedVariable = 'CLUSTERCTL_DETACHED';
 /** Prints a line in the form of all our errors. Control characters from elsewhere are shown as text. */
 export function complain(notice: Notice): void {
   process.stderr.write(`clusterctl: ${plainText(noticeText(notice))}\n`);
+}
+
+/** Prints the output of a process below an error: indented, without colours, and with control characters as text. */
+export function quoteOutput(output: string): void {
+  if (output === '') return;
+  const lines = stripVTControlCharacters(output).split(/\r?\n/);
+  process.stderr.write(plainText(lines.map((line) => `  ${line}\n`).join('')));
 }
 
 /** Says why a request cannot be carried out, and returns the exit code for that. */

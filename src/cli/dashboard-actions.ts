@@ -1,13 +1,13 @@
 /** Does what the dashboard asks for as the command line would: `run stop web`, `fault kill leader`. */
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
+import type { Run } from '../run/run.ts';
 import { type ControlRequest, controlCommands } from '../supervisor/control/protocol.ts';
-import type { Supervisor } from '../supervisor/supervisor.ts';
 import type { DashboardAction } from '../ui/source.ts';
 
 /** What the dashboard can act on. */
 export interface ActedOn {
-  readonly supervisor: Pick<Supervisor, 'execute'>;
+  readonly supervisor: Pick<Run, 'execute'>;
   readonly faults: Pick<FaultController, 'execute'>;
 }
 
@@ -20,8 +20,10 @@ export async function actOn(
     const done = await faults.execute(fault);
     return done.ok ? ok(done.value.text) : done;
   }
+  const warnings: string[] = [];
   const request = requestOf(words);
-  const done = request.ok ? await supervisor.execute(request.value, 'user') : request;
+  const done = request.ok ? await supervisor.execute(request.value, ({ message }) => warnings.push(message)) : request;
+  if (done.ok && warnings[0] !== undefined) return err(warnings[0].replaceAll('\n', '; '));
   return done.ok ? ok('done') : done;
 }
 

@@ -14,7 +14,7 @@ import { shellWord } from '../base/shell-word.ts';
 import { messageOf } from '../base/thrown.ts';
 import { madeCertificatesEnv } from '../run/certificates.ts';
 import { sourceOf } from '../run/options.ts';
-import { readyTimeoutMs } from '../run/ready.ts';
+import { describeWait, readyTimeoutMs } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
 import { controlFolder, socketPath, sourceText } from '../supervisor/control/path.ts';
 import { endpointsValue } from '../supervisor/etcd/endpoint.ts';
@@ -39,6 +39,14 @@ interface Ready {
   readonly certificates: Readonly<Record<string, string>>;
 }
 
+/** The message of the other process while it waits: what each process that is not ready waits for. */
+interface Progress {
+  readonly waits: readonly string[];
+}
+
+/** A start that takes less than this prints no progress. */
+const progressIntervalMs = 2_000;
+
 /** Starts the other process and waits for it. `from` is the folder in which the command was given. */
 export async function startDetached(flags: StartValues, from: string): Promise<number> {
   if (!flags['rpc-server'] && flags['control-tcp'] === null)
@@ -61,8 +69,21 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
     stdio: [flags.procfile === '-' ? 'inherit' : 'ignore', output, output, 'ipc'],
   });
   closeSync(output);
-  const outcome = await outcomeOf(child);
-  process.stderr.write(readIfThere(file));
+  let forwarded = 0;
+  const forwardOutput = () => {
+    const text = readIfThere(file).slice(forwarded);
+    forwarded += text.length;
+    process.stderr.write(text);
+  };
+  const shown = new Set<string>();
+  const outcome = await outcomeOf(child, ({ waits }) => {
+    forwardOutput();
+    for (const wait of waits) {
+      if (!shown.has(wait)) complain(wait);
+      shown.add(wait);
+    }
+  });
+  forwardOutput();
   if (typeof outcome === 'number') {
     removeIfThere(file);
     if (outcome !== exitCode.ok) return outcome;
@@ -87,7 +108,7 @@ function choiceOf({ basedir, procfile, 'state-dir': stateDir, members, 'rpc-port
 }
 
 /** Resolves when the other process is ready, or to its exit code if it has ended instead. */
-function outcomeOf(child: ChildProcess): Promise<Ready | number> {
+function outcomeOf(child: ChildProcess, onProgress: (progress: Progress) => void): Promise<Ready | number> {
   return new Promise((resolve) => {
     let interrupted: NodeJS.Signals | null = null;
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const) {
@@ -97,7 +118,7 @@ function outcomeOf(child: ChildProcess): Promise<Ready | number> {
         child.kill('SIGTERM');
       });
     }
-    child.once('message', (message) => resolve(message as Ready)); // it comes from this program
+    child.on('message', (message: Ready | Progress) => ('waits' in message ? onProgress(message) : resolve(message)));
     child.once('error', (error) => {
       complain(`cannot start the supervisor: ${messageOf(error)}`);
       resolve(exitCode.failed);
@@ -119,6 +140,13 @@ export function detachedTask(timeoutMs: number | null): RunTask | null {
   return new DetachedTask(timeoutMs ?? readyTimeoutMs);
 }
 
+function sendProgress({ supervisor: { processes } }: Run): void {
+  const pending = processes.filter(({ ready, state }) => !ready && ['running', 'waiting'].includes(state.type));
+  const progress: Progress = { waits: pending.map((waiting) => describeWait(waiting, processes)) };
+  // Without a callback, a closed channel would be an uncaught error.
+  process.send?.(progress, undefined, undefined, () => {});
+}
+
 class DetachedTask implements RunTask {
   readonly #timeoutMs: number;
 
@@ -130,8 +158,10 @@ class DetachedTask implements RunTask {
     // If the other process has gone, there is nobody to report to.
     const left = () => run.stop();
     process.once('disconnect', left);
+    const progress = setInterval(() => sendProgress(run), progressIntervalMs);
     // If there is no control, the reason has been reported already.
     const became = run.hasControl ? await becomeReady(run, this.#timeoutMs) : err(exitCode.failed);
+    clearInterval(progress);
     process.off('disconnect', left);
     const specs = run.supervisor.processes.filter((one) => !one.dormant).map(({ spec }) => spec);
     const endpoints = run.remote?.address.endpoints ?? specs.flatMap(({ endpoint }) => endpoint?.url ?? []);

@@ -6,10 +6,9 @@ import { envFilesOf } from '../run/read-env.ts';
 import { projectFolder } from './project-folder.ts';
 
 /** Changes to the folder of the project if that is the user's own, unless the options name paths or the working folder has files itself. */
-export function enterProject(options: RunOptions): void {
+export function enterProject(options: RunOptions, project = projectFolder()): void {
   const { procfile, config, envFiles, stateDir, etcd } = options;
   if ([procfile, config, envFiles, stateDir, etcd].some((path) => path !== null)) return;
   if ([configFile(options), ...envFilesOf(options)].some((file) => existsSync(file))) return;
-  const project = projectFolder();
   if (statSync(project).uid === process.getuid?.()) process.chdir(project);
 }

@@ -51,7 +51,7 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   const { given, fileDefaults, settings } = settled.value;
   const flags = valuesOf(command.flags, given, fileDefaults);
   if (process.env[detachedVariable] === undefined) for (const warning of flagWarnings(line, flags)) complain(warning);
-  const code = await command.run({ words, flags, from, settings, commands });
+  const code = await command.run({ words, flags, typed: line.typed, from, settings, commands });
   // A finished run must not stay alive because a terminal takes no output, or because some stray process holds a pipe.
   return command.supervises === true ? process.exit(code) : code;
 }

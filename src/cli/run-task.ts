@@ -1,10 +1,9 @@
 /** The purpose of a run that is started for another program: one that waits until the run is ready, or a command that needs it. */
-import { plainText } from '../base/plain-text.ts';
 import { err, type Result } from '../base/result.ts';
 import { untilReady } from '../run/ready.ts';
 import type { Run } from '../run/run.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
-import { complain } from './complain.ts';
+import { complain, quoteOutput } from './complain.ts';
 import { exitCode } from './exit-codes.ts';
 
 export interface RunTask {
@@ -22,6 +21,6 @@ export async function becomeReady(run: Run, timeoutMs: number): Promise<Result<v
   if (ready.ok) return ready;
   const { type, reason, words } = ready.error;
   complain(reason);
-  if (words !== '') process.stderr.write(plainText(`${words.replace(/^/gm, '  ')}\n`));
+  quoteOutput(words);
   return err(type === 'late' ? exitCode.timedOut : exitCode.failed);
 }

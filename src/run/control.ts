@@ -9,6 +9,7 @@ import { Turns } from '../base/turns.ts';
 import { checkFaultCommand } from '../faults/check-command.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { parseFault } from '../faults/parse.ts';
+import type { Warn } from '../supervisor/commands.ts';
 import type { Groups } from '../supervisor/config/settings.ts';
 import { askSupervisor } from '../supervisor/control/client.ts';
 import type { Handler } from '../supervisor/control/connection.ts';
@@ -16,9 +17,11 @@ import { controlFolder, type Source, socketPath, sourceText } from '../superviso
 import type {
   ControlReply,
   ControlRequest,
+  ControlWarning,
   DashboardSetup,
   FaultRequest,
   RunStatus,
+  StartingRequest,
 } from '../supervisor/control/protocol.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { readOrMakeToken, renewToken, tokenFileOf } from '../supervisor/control/token.ts';
@@ -28,18 +31,20 @@ import type { LogMux } from '../supervisor/output/log-mux.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { terminalsOf } from '../supervisor/process/terminals.ts';
-import type { Supervisor } from '../supervisor/supervisor.ts';
 import { ControlSocket } from './control-socket.ts';
+import { runEnvironment } from './environment.ts';
 import { needsProcess } from './in-process.ts';
-import type { ControlOptions } from './options.ts';
+import type { ControlOptions, RunOptions } from './options.ts';
+import type { WatchedRun } from './ready.ts';
 import type { Report } from './report.ts';
+import { watchStarts } from './watch-starts.ts';
 
 const role = /^(?:leader|follower|random)$|^(?:leader|follower|used-by):/;
 
 /** What the remote control reaches. */
-export interface ControlledRun {
+export interface ControlledRun extends WatchedRun {
   readonly source: Source;
-  readonly supervisor: Supervisor;
+  readonly options: RunOptions;
   readonly observer: Observer;
   readonly faults: FaultController;
   readonly requests: Activity;
@@ -49,7 +54,7 @@ export interface ControlledRun {
   readonly history: string | null;
   /** The members that run elsewhere, and the processes. */
   readonly everybody: readonly (RemoteMember | SupervisedProcess)[];
-  execute(request: ControlRequest): Promise<Result<null, string>>;
+  execute(request: ControlRequest, warn: Warn): Promise<Result<null, string>>;
   chooseEtcd(name: string, etcd: string): Promise<Result<null, string>>;
   scale(counts: Readonly<Record<string, number>>): Promise<Result<null, string>>;
   endpointsOf(name: string): Promise<Result<readonly string[], string>>;
@@ -125,13 +130,29 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       : err(`${name} has no terminal: clusterctl run restart --tty ${name} gives it one`);
   };
   const replyTo = (done: Result<unknown, string>): ControlReply => (done.ok ? { ok: true, status: status() } : done);
+  /** Carries out a change, and replies with its warnings. */
+  const change = async (
+    { watchMs }: StartingRequest,
+    execute: (warn: Warn) => Promise<Result<null, string>>,
+  ): Promise<ControlReply> => {
+    const warnings: ControlWarning[] = [];
+    const warn: Warn = (added) => {
+      if (!warnings.some(({ message }) => message === added.message)) warnings.push(added);
+    };
+    const done = await (watchMs === undefined ? execute(warn) : watchStarts(run, watchMs, () => execute(warn)));
+    if (!done.ok) return done;
+    done.value?.forEach(warn);
+    if (supervisor.isOver && !supervisor.stopping)
+      warn({ code: 'run-ended', message: 'the run has ended, because no process is left' });
+    return { ok: true, status: status(), ...(warnings.length > 0 && { warnings }) };
+  };
   const control = async (request: ControlRequest): Promise<ControlReply> => {
     const specs = run.everybody.map(({ spec }) => spec);
     if (request.tty === true && supervisor.processes.some(({ spec }) => spec.inProcess !== undefined))
       return { ok: false, error: needsProcess('a terminal') };
     const names = await ownNames(request, specs, run.groups, faults);
     if (!names.ok) return names;
-    const reply = replyTo(await run.execute({ ...request, names: names.value }));
+    const reply = await change(request, (warn) => run.execute({ ...request, names: names.value }, warn));
     return reply.ok && names.value.length > 0 ? { ...reply, names: names.value } : reply;
   };
   return {
@@ -144,8 +165,10 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
         const observation = { ...(await observer.poll()), messages: [] };
         return { ok: true, status: status(), observation };
       }
+      if (request.command === 'environment')
+        return { ok: true, status: status(), environment: runEnvironment(run.options) };
       if (request.command === 'fault') return executeFault(request);
-      if (request.command === 'scale') return replyTo(await requests.track(() => run.scale(request.counts)));
+      if (request.command === 'scale') return requests.track(() => change(request, () => run.scale(request.counts)));
       if (request.command === 'reset') {
         const { resetOnce } = await import('./reset.ts');
         const wanted = { rootPassword: request.rootPassword, withinMs: request.timeoutMs, spentMs: 0 };
@@ -208,7 +231,11 @@ async function onPort(
   const isKept = tokenFile !== null || (await otherRun(source)) !== null;
   const token = file.ok ? (isKept ? readOrMakeToken : renewToken)(file.value) : file;
   if (!token.ok) throw new Error(token.error);
-  const server = await ControlServer.listenTcp(host, port, token.value, handler);
+  const answer: Handler['answer'] = async (request) =>
+    request.command === 'environment'
+      ? err('environment is available only on the control socket')
+      : handler.answer(request);
+  const server = await ControlServer.listenTcp(host, port, token.value, { ...handler, answer });
   const shown = host.includes(':') ? `[${host}]` : host;
   report(`control at --control-tcp ${shown}:${server.port} --control-token-file ${file.ok ? file.value : ''}`);
   return server;

@@ -3,15 +3,13 @@ import { type Notice, noticeText } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { RunFiles } from '../supervisor/commands.ts';
-import { type Config, dependenciesOf, type Groups } from '../supervisor/config/settings.ts';
-import { withDependencies } from '../supervisor/dependency-order.ts';
-import { countOf } from '../supervisor/formation.ts';
+import type { Config, Groups } from '../supervisor/config/settings.ts';
 import { planProcesses, type Scaled, type Spec } from '../supervisor/plan.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { isSameProgram, planReload, type ReloadPlan } from '../supervisor/reload-plan.ts';
 import { procfileOf, type RunOptions } from './options.ts';
 import { planRun, type RunPlan } from './plan.ts';
-import { alsoRunning } from './planned-specs.ts';
+import { alsoRunning, neededBy, withAll } from './planned-specs.ts';
 import { type Prepared, prepare, type RunResources, warningsOf } from './process-specs.ts';
 import type { Reader } from './read-config.ts';
 import { readProcfile } from './read-procfile.ts';
@@ -66,12 +64,7 @@ export class SourceFiles implements RunFiles {
       const { entries, all } = whole.value.planned;
       const known = [...entries, ...all.map((one) => one.name)];
       if (!names.every((name) => known.includes(name))) return ok([]);
-      const { formation } = this.#options;
-      // An entry without instances has none that could be named.
-      const needed = neededBy(names, whole.value).map(({ name, entry }) =>
-        countOf(formation, entry) === 0 ? entry : name,
-      );
-      wanted = [...names, ...needed];
+      wanted = [...names, ...neededBy(names, all, whole.value.config, this.#options)];
       options = alsoRunning(this.#options, wanted, entries);
     }
     const scaled = new Map([...this.#scaled].filter(([entry, count]) => count > 0 || !wanted.includes(entry)));
@@ -195,22 +188,6 @@ function withoutMissing(options: RunOptions, { processes: settings }: Config): R
   if (!all.ok) return there;
   const left = names.filter((name) => all.value.some((spec) => spec.name === name || spec.entry === name));
   return left.length === 0 ? there : { ...there, names: left };
-}
-
-/** Returns the options of a run that leaves out no entry. */
-function withAll(options: RunOptions): RunOptions {
-  const { formation } = options;
-  if (formation === null) return { ...options, names: [] };
-  const counts = new Map([...formation.counts].map(([name, count]) => [name, Math.max(1, count)] as const));
-  return { ...options, names: [], formation: { counts, others: Math.max(1, formation.others) } };
-}
-
-/** Returns the instances that these entries or instances wait for, directly or indirectly. */
-function neededBy(names: readonly string[], { config, planned: { all } }: RunPlan): readonly Spec[] {
-  const dependencies = new Map(all.map((spec) => [spec.name, dependenciesOf(config, spec, all)]));
-  const chosen = all.filter(({ name, entry }) => names.includes(name) || names.includes(entry)).map(({ name }) => name);
-  const needed = withDependencies(dependencies, chosen);
-  return all.filter(({ name }) => needed.has(name) && !chosen.includes(name));
 }
 
 function silently(): void {}

@@ -18,6 +18,8 @@ import type { Signal } from '../supervisor/process/machine.ts';
 export interface RunOptions {
   /** The entries or instances to run. Empty means all. */
   readonly names: readonly string[];
+  /** Also runs what the chosen entries depend on, directly or indirectly. The default is false. */
+  readonly withDependencies?: boolean;
   /** The Procfile to run. `-` is standard input. */
   readonly procfile: string | null;
   /** Runs a generated cluster with this many members instead of a Procfile. */

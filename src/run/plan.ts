@@ -10,7 +10,7 @@ import type { Scaled } from '../supervisor/plan.ts';
 import { releaseEnvOf } from './etcd-choice.ts';
 import { missingEtcdWarnings } from './missing-etcd.ts';
 import type { RunOptions } from './options.ts';
-import { type Planned, planAll } from './planned-specs.ts';
+import { alsoRunning, neededBy, type Planned, planAll, withAll } from './planned-specs.ts';
 import { processSettings } from './process-settings.ts';
 import { configFile, type Reader, readConfig, withSharedTemplates } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
@@ -56,7 +56,8 @@ export async function planWithConfig(
   const read = await readConfig(wanted, reader);
   if (!read.ok) return read;
   const config = withSharedTemplates(read.value.config, shared);
-  const options = { ...wanted, names: withoutGroups(wanted.names, config.groups) };
+  const named = { ...wanted, names: withoutGroups(wanted.names, config.groups) };
+  const options = wanted.withDependencies === true ? addDependencies(named, config, scaled) : named;
   const added = effective(shared);
   const planned = planAll(options, added, reader.report, config, scaled);
   if (!planned.ok) return planned;
@@ -77,6 +78,15 @@ export async function planWithConfig(
     reader.report,
   );
   return problems.length > 0 ? err('usage') : ok({ options, planned: planned.value, config });
+}
+
+/** Returns options that also run the dependencies of the chosen entries. The caller reports errors in the files. */
+function addDependencies(options: RunOptions, config: Config, scaled?: Scaled): RunOptions {
+  const chosen = planAll(options, {}, () => {}, config, scaled);
+  const whole = planAll(withAll(options), {}, () => {}, config, scaled);
+  if (!chosen.ok || !whole.ok) return options;
+  const names = chosen.value.specs.map(({ name }) => name);
+  return alsoRunning(options, neededBy(names, whole.value.all, config, options), whole.value.entries);
 }
 
 async function withRemote(plan: RunPlan): Promise<Result<RunPlan, string>> {

@@ -3,7 +3,8 @@
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
+import { type Config, dependenciesOf, emptyConfig } from '../supervisor/config/settings.ts';
+import { withDependencies } from '../supervisor/dependency-order.ts';
 import { loadOrCreateCluster, type PortOptions, renewCluster } from '../supervisor/etcd/cluster-state.ts';
 import { commandOption, isMember } from '../supervisor/etcd/endpoint.ts';
 import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
@@ -43,6 +44,29 @@ function alsoCounted(
   const without = more.filter((name) => entries.includes(name) && countOf(formation, name) === 0);
   const counts = new Map([...formation.counts, ...without.map((name) => [name, 1] as const)]);
   return { ...options, formation: { ...formation, counts } };
+}
+
+/** Returns the options of a run that leaves out no entry. */
+export function withAll(options: RunOptions): RunOptions {
+  const { formation } = options;
+  if (formation === null) return { ...options, names: [] };
+  const counts = new Map([...formation.counts].map(([name, count]) => [name, Math.max(1, count)] as const));
+  return { ...options, names: [], formation: { counts, others: Math.max(1, formation.others) } };
+}
+
+/** Returns the names to add to a run so that it has all direct and indirect dependencies of `names`. */
+export function neededBy(
+  names: readonly string[],
+  all: readonly Spec[],
+  config: Config,
+  { formation }: RunOptions,
+): readonly string[] {
+  const dependencies = new Map(all.map((spec) => [spec.name, dependenciesOf(config, spec, all)]));
+  const chosen = all.filter(({ name, entry }) => names.includes(name) || names.includes(entry)).map(({ name }) => name);
+  const needed = withDependencies(dependencies, chosen);
+  const added = all.filter(({ name }) => needed.has(name) && !chosen.includes(name));
+  // An entry without instances has none that could be named.
+  return added.map(({ name, entry }) => (countOf(formation, entry) === 0 ? entry : name));
 }
 
 /** Everything that could run, whether it is to run now or not. */

@@ -1,11 +1,21 @@
 /** Waits until all processes of a run are ready, and says why if they cannot be. */
+
 import { setMaxListeners } from 'node:events';
 import { pollUntil } from '../base/poll-until.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { lastLines } from '../supervisor/output/last-lines.ts';
+import { OutputExcerpt } from '../supervisor/output/excerpt.ts';
+import { describeExit } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
+import { describeCheck } from '../supervisor/ready/check.ts';
 import { type RunReadiness, readinessOf } from '../supervisor/ready/run-readiness.ts';
-import type { Run } from './run.ts';
+import type { Supervisor } from '../supervisor/supervisor.ts';
+
+/** The part of a `Run` that waiting for its processes needs. */
+export interface WatchedRun {
+  readonly supervisor: Supervisor;
+  listen(onOutput: (name: string, block: Buffer) => void, signal: AbortSignal): void;
+  changed(timeoutMs: number): Promise<void>;
+}
 
 export interface NotReady {
   /** `late`: the processes may still become ready. `failed`: they will not. */
@@ -19,28 +29,19 @@ export interface NotReady {
 export const readyTimeoutMs = 5 * 60_000;
 /** The longest delay between two polls. A process without a ready check becomes ready without any event. */
 const pollMs = 20;
-/** How many of the last lines of a failed process are shown. */
-const lastWordsLines = 10;
-const lastWordsBytesMax = 16 * 1024;
 
 /** Resolves when the processes are ready, by default all, or with the reason why they are not. */
 export async function untilReady(
-  run: Run,
+  run: WatchedRun,
   timeoutMs: number,
   only?: readonly SupervisedProcess[],
 ): Promise<Result<void, NotReady>> {
-  const outputs = new Map<string, Excerpt>();
+  const outputs = new Map<string, OutputExcerpt>();
   const listening = new AbortController();
   setMaxListeners(0, listening.signal); // one for each process
   const onOutput = (name: string, block: Buffer) => {
-    const before = outputs.get(name);
-    const recent = Buffer.concat([before?.last ?? Buffer.alloc(0), block]).subarray(-lastWordsBytesMax);
-    const last = lastLines(recent, lastWordsLines);
-    outputs.set(name, {
-      first: before?.first ?? Buffer.from(block.subarray(0, block.indexOf('\n') + 1)),
-      last,
-      isCut: before?.isCut === true || last.length < recent.length,
-    });
+    if (!outputs.has(name)) outputs.set(name, new OutputExcerpt());
+    outputs.get(name)?.add(block);
   };
   run.listen(onOutput, listening.signal);
   /** Succeeds with the outcome once there is one. */
@@ -51,7 +52,7 @@ export async function untilReady(
     if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
     if (readiness.type !== 'failed') return err(readiness.reason);
     const reason = `${readiness.reason}, so not everything can be ready`;
-    return ok(err({ type: 'failed', reason, words: textOf(outputs.get(readiness.name)) }));
+    return ok(err({ type: 'failed', reason, words: outputs.get(readiness.name)?.text ?? '' }));
   };
   try {
     const polled = await pollUntil(poll, { timeoutMs, pause: () => run.changed(pollMs) });
@@ -70,16 +71,12 @@ export function readinessNow(processes: readonly SupervisedProcess[]): RunReadin
   );
 }
 
-/**
- * The beginning and the end of what a process has printed. Programs that do not like a flag often say so first and then print their manual.
- */
-interface Excerpt {
-  readonly first: Buffer;
-  readonly last: Buffer;
-  /** True if there was more between the two. */
-  readonly isCut: boolean;
-}
-
-function textOf(words: Excerpt | undefined): string {
-  return words === undefined ? '' : `${words.isCut ? `${words.first}…\n` : ''}${words.last}`.trimEnd();
+/** Describes what a process that is not ready waits for: its dependencies, its restart delay, or its ready check. */
+export function describeWait(process: SupervisedProcess, all: readonly SupervisedProcess[]): string {
+  const { spec, state, exit } = process;
+  if (state.type !== 'waiting' && spec.ready.type === 'finished') return `${spec.name} has not finished yet`;
+  if (state.type !== 'waiting') return `${spec.name} is waiting for ${describeCheck(spec.ready)}`;
+  if (state.for === 'delay' && exit !== null) return `${spec.name} ${describeExit(exit)}, and is waiting to restart`;
+  const pending = spec.dependsOn.filter((name) => !all.some((other) => other.spec.name === name && other.ready));
+  return `${spec.name} is waiting for ${pending.join(', ') || 'its dependencies'}`;
 }

@@ -13,6 +13,7 @@ import { plainText } from '../base/plain-text.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
 import { healBeforeEnd, newRunFaults } from '../faults/run-faults.ts';
+import type { Warn } from '../supervisor/commands.ts';
 import type { Groups } from '../supervisor/config/settings.ts';
 import type { Source } from '../supervisor/control/path.ts';
 import type { ControlRequest, DashboardSetup } from '../supervisor/control/protocol.ts';
@@ -39,7 +40,7 @@ import { openHistory, type RunHistory } from './history.ts';
 import { needsProcess } from './in-process.ts';
 import { takenFixedPorts } from './isolated.ts';
 import { giveNewAddress } from './move-member.ts';
-import { sourceOf, stateDirOf } from './options.ts';
+import { type RunOptions, sourceOf, stateDirOf } from './options.ts';
 import { clientEndpoints } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
 import { beginAnew, portOptions } from './planned-specs.ts';
@@ -232,6 +233,10 @@ export class Run {
     ];
   }
 
+  get options(): RunOptions {
+    return this.#plan.options;
+  }
+
   get groups(): Groups {
     return this.#files.groups;
   }
@@ -293,7 +298,7 @@ export class Run {
   }
 
   /** Carries out a request about processes. It cannot start or stop members that run elsewhere. */
-  async execute(request: ControlRequest): Promise<Result<null, string>> {
+  async execute(request: ControlRequest, warn?: Warn): Promise<Result<null, string>> {
     const { command, names } = request;
     const elsewhere = this.#remoteSpecs().map(({ name }) => name);
     if (command === 'status')
@@ -306,7 +311,7 @@ export class Run {
     const isOnAll = names.length === 0 && command.includes('restart') && this.supervisor.processes.length === 0;
     const meant = elsewhere.find((name) => isOnAll || names.includes(name));
     return meant === undefined
-      ? this.supervisor.execute(request, 'user')
+      ? this.supervisor.execute(request, 'user', warn)
       : err(`${meant} runs elsewhere, where only the commands of faults reach it: see clusterctl help fault`);
   }
 

@@ -2,7 +2,7 @@
 import { unreachable } from '../base/assert.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { Turns } from '../base/turns.ts';
-import type { ControlRequest } from './control/protocol.ts';
+import type { ControlRequest, ControlWarning } from './control/protocol.ts';
 import { type EtcdProcess, waitForHealth } from './etcd/cluster-health.ts';
 import { clusterHintOf, mayBeOneCluster } from './etcd/members.ts';
 import { portConflicts } from './ports/preflight.ts';
@@ -53,6 +53,8 @@ export type Change = (
  */
 export type Asker = 'user' | 'run';
 
+export type Warn = (warning: ControlWarning) => void;
+
 type Restart = (processes: readonly SupervisedProcess[]) => Promise<Result<null, string>>;
 
 /** How long a rolling restart waits for one process or its cluster to be ready again, unless the request says otherwise. */
@@ -66,13 +68,20 @@ export class Commands {
   readonly #turns = new Turns();
   /** So do those that take members down one at a time. Two at once could cost a cluster its quorum. */
   readonly rollings = new Turns();
+  /** The processes stopped with `keepRun`, with their `startRequests` at that time. */
+  readonly #keepingRun = new WeakMap<SupervisedProcess, number>();
 
   constructor(run: RunToChange) {
     this.#run = run;
   }
 
+  /** Whether the process was stopped with `keepRun`, and has not been started since. */
+  keepsRunAlive(process: SupervisedProcess): boolean {
+    return this.#keepingRun.get(process) === process.startRequests;
+  }
+
   /** Carries out a request of the remote control. Resolves when that is done. */
-  async execute(request: ControlRequest, asker: Asker): Promise<Result<null, string>> {
+  async execute(request: ControlRequest, asker: Asker, warn?: Warn): Promise<Result<null, string>> {
     const { processes } = this.#run;
     if (request.command === 'start') {
       const taken = await this.#takeIn(request.names.filter((name) => processes.called(name).length === 0));
@@ -90,14 +99,16 @@ export class Commands {
     if (leaving !== undefined && request.command.endsWith('start') && !named.some((one) => processes.keeps(one)))
       return err(`${leaving.spec.name} is being removed from the run`);
     const restart: Restart = (some) =>
-      asker === 'user' ? this.#restart(some) : this.#untilRestarted(some, () => processes.restartAlone(some));
+      asker === 'user' ? this.#restart(some, warn) : this.#untilRestarted(some, () => processes.restartAlone(some));
     switch (request.command) {
       case 'status':
         break;
       case 'start':
-        if (asker === 'user') await this.#refresh(() => processes.withNeeded(named).filter((one) => !isRunning(one)));
+        if (asker === 'user')
+          await this.#refresh(() => processes.withNeeded(named).filter((one) => !isRunning(one)), warn);
         return this.#start(named);
       case 'stop':
+        if (request.keepRun === true) for (const process of named) this.#keepingRun.set(process, process.startRequests);
         await this.#stop(named);
         break;
       case 'restart':
@@ -160,10 +171,10 @@ export class Commands {
   }
 
   /** Restarts processes with current settings. For one that is down, this is the same as a start. */
-  async #restart(named: readonly SupervisedProcess[]): Promise<Result<null, string>> {
+  async #restart(named: readonly SupervisedProcess[], warn?: Warn): Promise<Result<null, string>> {
     const { processes } = this.#run;
     const starting = () => processes.withNeeded(named.filter((one) => one.over));
-    await this.#refresh(() => [...named, ...starting()]);
+    await this.#refresh(() => [...named, ...starting()], warn);
     return this.#untilRestarted(named, () => processes.restart(named, starting()));
   }
 
@@ -180,13 +191,17 @@ export class Commands {
   }
 
   /** Gives the `chosen` processes, and all that wait to start, the settings that the files have now. Broken files change nothing. */
-  async #refresh(chosen: () => readonly SupervisedProcess[]): Promise<void> {
+  async #refresh(chosen: () => readonly SupervisedProcess[], warn?: Warn): Promise<void> {
     const { processes, files } = this.#run;
     const before = processes.all.map(({ spec }) => spec);
     const read = await files.current(before);
     // Another command may have brought newer settings meanwhile.
-    if (processes.all.some(({ spec }) => !before.includes(spec))) return this.#refresh(chosen);
-    if (!read.ok) return chosen()[0]?.note(`keeping the old settings: ${read.error.replaceAll('\n', '; ')}`);
+    if (processes.all.some(({ spec }) => !before.includes(spec))) return this.#refresh(chosen, warn);
+    if (!read.ok) {
+      const message = `keeping the old settings: ${read.error}`;
+      warn?.({ code: 'stale-settings', message });
+      return chosen()[0]?.note(message.replaceAll('\n', '; '));
+    }
     const fresh = new Map(read.value.map((spec) => [spec.name, spec]));
     // New settings may name further dependencies, which are then chosen too.
     for (let left = -1; left !== fresh.size; ) {

@@ -78,6 +78,7 @@ export class ProcessSet {
     this.#change(() => {
       const starting = others.filter(({ state }) => state.type !== 'running');
       const coming = namesOf([...processes, ...starting]);
+      for (const process of [...processes, ...starting]) process.startRequests++;
       const missing = this.#all.filter(
         (one) => !coming.has(one.spec.name) && (one.ailing || asDependency(one) === 'over'),
       );
@@ -127,7 +128,11 @@ export class ProcessSet {
         for (const reason of refused.get(spec.name) ?? []) present[at]?.note(`not started: ${reason}`);
       }
       const restarted = present.filter((one) => plan.restart.includes(one.spec.name) && !isKeptDown(one));
-      const started = unasked.filter((one) => !one.dormant);
+      // Even with `autostart: false`, a new instance starts if its entry is running.
+      const active = new Set(staying.filter((process) => !process.over).map(({ spec }) => spec.entry));
+      const started = unasked.filter(
+        ({ dormant, spec }) => !dormant || (!known.has(spec.name) && active.has(spec.entry)),
+      );
       const waiting = present.filter(({ wish }) => wish?.type === 'run');
       const needed = this.withNeeded([...started, ...restarted, ...waiting]).filter((one) => one.dormant);
       this.stop(gone);

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Result } from '../base/result.ts';
-import { type Asker, type Change, Commands, type RunFiles } from './commands.ts';
+import { type Asker, type Change, Commands, type RunFiles, type Warn } from './commands.ts';
 import type { ControlRequest } from './control/protocol.ts';
 import type { LogChannel } from './output/log-mux.ts';
 import { portConflicts } from './ports/preflight.ts';
@@ -207,6 +207,11 @@ export class Supervisor {
     return this.#result;
   }
 
+  /** True once the run has ended, a moment before `ended` resolves. */
+  get isOver(): boolean {
+    return this.#isOver;
+  }
+
   get stopping(): boolean {
     return this.#stopping;
   }
@@ -243,8 +248,8 @@ export class Supervisor {
   }
 
   /** Carries out a request of the remote control. Resolves when that is done. */
-  execute(request: ControlRequest, asker: Asker = 'run'): Promise<Result<null, string>> {
-    return this.#commands.execute(request, asker);
+  execute(request: ControlRequest, asker: Asker = 'run', warn?: Warn): Promise<Result<null, string>> {
+    return this.#commands.execute(request, asker, warn);
   }
 
   /** Reads the files again and changes what runs. Unless the error says that it reloaded, everything is left as it was. */
@@ -308,9 +313,10 @@ export class Supervisor {
     });
   }
 
-  /** Whether the run is meant to stay although nothing runs: a changed file will start a process, or nothing has been asked for yet. */
+  /** Whether the run stays although nothing runs, because the user or a changed file is going to start a process. */
   #awaitsUser(): boolean {
     const { processes } = this;
+    if (processes.some((process) => this.#commands.keepsRunAlive(process))) return true;
     return processes.some(awaitsChange) || (processes.length > 0 && processes.every((one) => one.dormant));
   }
 }

@@ -22,11 +22,11 @@ const lines = `${target} ${json} lines since grep timestamps prefix color`;
 /** The flags that have an effect on each form of a command. The flag to try stands in place of `%`, or else at the end. */
 const effective: Readonly<Record<string, string>> = {
   init: `${json} basedir`,
-  start: `${run} ${remote} ${json} rpc-port exit-on-stop exit-code tui color timestamps prefix detach`,
-  'start --detach': `${run} ${remote} ${json} rpc-port exit-on-stop exit-code deadline detach`,
+  start: `${run} ${remote} ${json} rpc-port exit-on-stop exit-code tui color timestamps prefix detach with-deps`,
+  'start --detach': `${run} ${remote} ${json} rpc-port exit-on-stop exit-code deadline detach with-deps`,
   stop: `${target} ${json}`,
   'test % true': `${run} deadline keep fsync`,
-  'restart web': `${target} ${json} rolling tty`,
+  'restart web': `${target} ${json} rolling tty deadline`,
   'restart --rolling': `${target} ${json} rolling tty deadline`,
   'scale web=2': `${target} ${json}`,
   reload: `${target} ${json}`,

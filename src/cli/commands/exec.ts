@@ -1,10 +1,13 @@
 /** `clusterctl exec CMD…` runs one command in the foreground, in the environment of the Procfile's processes. It is foreman's `run`. */
+
 import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { warning } from '../../base/notice.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { suggest } from '../../base/suggest.ts';
 import { madeCertificatesEnv } from '../../run/certificates.ts';
+import { withRunDefaults } from '../../run/environment.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
 import { procfileOf, stateDirOf } from '../../run/options.ts';
 import { processSettings, settingsEnv } from '../../run/process-settings.ts';
@@ -14,6 +17,7 @@ import { readProcfile } from '../../run/read-procfile.ts';
 import { unsetVariables } from '../../run/unset-variables.ts';
 import { portVariables, unlessSet } from '../../run/variables.ts';
 import { emptyConfig } from '../../supervisor/config/settings.ts';
+import { askSupervisor } from '../../supervisor/control/client.ts';
 import { effective } from '../../supervisor/env-file/merge.ts';
 import { filledIn, mentionedIn } from '../../supervisor/env-file/template.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
@@ -59,14 +63,26 @@ export async function exec(
 ): Promise<number> {
   const [program, ...args] = words;
   if (program === undefined) return misused('exec needs a command');
-  const wanted = runOptions(flags);
   const here = process.cwd();
-  enterProject(wanted);
-  const variables = readEnvFiles(wanted, complain);
+  const run = await findRunHere(flags);
+  const reply = run === null ? null : await askSupervisor(run.address, { command: 'environment' });
+  const ofRun = reply?.ok === true ? reply.environment : undefined;
+  const given = runOptions(flags);
+  enterProject(given, ofRun?.cwd);
+  const wanted = ofRun === undefined ? given : withRunDefaults(given, ofRun);
+  // Inherited variables can override env files, and those of the run must not override `exec --env .env.test`.
+  const hasOtherFiles =
+    given.envFiles !== null &&
+    !isDeepStrictEqual(
+      given.envFiles.map((file) => resolve(file)),
+      ofRun?.envFiles,
+    );
+  const inherited = { ...(!hasOtherFiles && ofRun?.variables), ...process.env };
+  const variables = readEnvFiles(wanted, complain, inherited);
   if (!variables.ok) return exitCode[variables.error];
   const read = await readConfig(wanted, { report: complain, checkKeys: () => [] });
   // A broken file is an error only if the user has named it, because the command may need nothing of it.
-  if (!read.ok && wanted.config !== null) return exitCode[read.error];
+  if (!read.ok && given.config !== null) return exitCode[read.error];
   if (!read.ok) complain(`${program} runs without the variables of ${configFile(wanted)}`);
   const config = withSharedTemplates(read.ok ? read.value.config : emptyConfig, variables.value);
 
@@ -74,10 +90,9 @@ export async function exec(
   const ofEntry = args.length === 0 ? entryCommand(program, procfileOf(wanted)) : null;
   const instance = { name: program, entry: program, instance: 1, port: null };
   const settings = ofEntry === null ? config.defaults : processSettings(instance, config, wanted).all;
-  const environment: NodeJS.ProcessEnv = { ...process.env, ...effective(variables.value) };
+  const environment: NodeJS.ProcessEnv = { ...inherited, ...effective(variables.value) };
   const etcd = etcdFor(wanted, environment['PATH'] ?? '', false);
   if (!etcd.ok) return failed(etcd.error);
-  const run = await findRunHere(flags);
   const etcds = run?.status.processes.map(({ endpoint }) => ({ endpoint })) ?? [];
   // What the user sets for this command wins, as in `DATABASE_URL=test clusterctl exec …`, unless the file extends it. Every shell has a
   // PATH, so the one in the file would never count if the user's won.

@@ -1,5 +1,5 @@
 /** `clusterctl reload` makes a run follow its files. */
-import { changeRun } from '../change-run.ts';
+import { changeRun, defaultWatchMs } from '../change-run.ts';
 import { defineCommand } from '../command.ts';
 import { misused } from '../complain.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
@@ -11,5 +11,5 @@ export const command = defineCommand({
   run: ({ words, flags }) =>
     words.length > 0
       ? misused(`reload is for the whole run: clusterctl restart ${words.join(' ')} restarts what you name`)
-      : changeRun({ command: 'reload', names: [] }, flags),
+      : changeRun({ command: 'reload', names: [], watchMs: defaultWatchMs }, flags),
 });

@@ -4,11 +4,10 @@ import { defineCommand } from '../command.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 
 export const command = defineCommand({
-  summary: 'Restart processes, at once or one after the other',
-  usage: 'NAME…',
+  summary: 'Restart all processes, or only these',
+  usage: '[NAME…]',
   example: 'clusterctl restart web',
   operands: [{ type: 'processes' }],
   flags: { ...targetFlags, ...restartFlags, ...outputFlags },
-  ignores: (_, { rolling }) => (rolling ? null : { form: 'restart without --rolling', flags: ['deadline'] }),
   run: ({ words, flags }) => restartProcesses('restart', words, flags),
 });

@@ -1,5 +1,5 @@
 /** `clusterctl scale` changes the number of an entry's instances, or of a generated cluster's members. */
-import { scaleEntries } from '../change-run.ts';
+import { defaultWatchMs, scaleEntries } from '../change-run.ts';
 import { defineCommand } from '../command.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 
@@ -9,5 +9,5 @@ export const command = defineCommand({
   example: 'clusterctl scale web=3 worker=0',
   operands: [{ type: 'counts' }],
   flags: { ...targetFlags, ...outputFlags },
-  run: ({ words, flags }) => scaleEntries('scale', words, flags),
+  run: ({ words, flags }) => scaleEntries('scale', words, flags, { watchMs: defaultWatchMs }),
 });

@@ -1,10 +1,11 @@
 /** `clusterctl start` runs the Procfile or a generated cluster in this terminal, with the dashboard or with lines. */
 
+import { warning } from '../../base/notice.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { sourceOf } from '../../run/options.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { defineCommand } from '../command.ts';
-import { misused } from '../complain.ts';
+import { complain, misused } from '../complain.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
 import { detachedTask, startDetached } from '../detached-start.ts';
 import { durationFlag, switchFlag, type Values } from '../flags.ts';
@@ -16,7 +17,7 @@ import { dashboardScreen, lineScreen, noScreen, type RunScreen } from '../run-sc
 import { runFlags, screenFlags } from '../shared-flags.ts';
 import { wantsDashboard } from '../terminal-use.ts';
 
-const help = `Usage: clusterctl start [NAME…] [flags]
+const help = `Usage: clusterctl start [NAME… [--with-deps]] [flags]
 Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
   -f, --procfile FILE    The Procfile (default Procfile; - reads stdin)
       --config FILE      Settings of the processes (default clusterctl.yaml)
@@ -30,7 +31,7 @@ Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
       --state-dir DIR    Cluster data (default .clusterctl); --fresh deletes it
       --endpoints URLS   Watch a cluster elsewhere; --faults, --write-prefix
       --links            Link faults on any process; real members: --fabric F
-      --detach           Return when all is ready; clusterctl stop ends it
+      --detach           Return when all is ready, or fail at --deadline TIME
   -t, --grace TIME       From the stop signal to SIGKILL (default 10s)
       --stop-signal SIG  TERM, INT, HUP or QUIT (default: the one received)
       --exit-on-error    Stop all when one fails; --exit-on-any: when one ends
@@ -46,6 +47,7 @@ const ownFlags = {
   ...runFlags,
   ...remoteFlags,
   ...screenFlags,
+  'with-deps': switchFlag('Also start what the named entries depend on'),
   detach: switchFlag('Return when everything is ready, and keep it running'),
   deadline: durationFlag('For --detach: give up after this time (default 5m)'),
 };
@@ -62,7 +64,7 @@ export const command = defineCommand({
     detach
       ? { form: 'start --detach', flags: ['tui', 'color', 'timestamps', 'prefix'] }
       : { form: 'start without --detach', flags: ['deadline'] },
-  async run({ words, flags, from, settings }) {
+  async run({ words, flags, typed, from, settings }) {
     const { members, tls, snapshot, fresh, etcd } = flags;
     const ofMembers = {
       'etcd-flags': flags['etcd-flags'],
@@ -76,8 +78,15 @@ export const command = defineCommand({
     if (flags.endpoints !== null && flags.procfile === null && choosesEntries)
       return misused('--endpoints runs no Procfile by itself: name it with -f');
     const task = detachedTask(flags.deadline);
-    if (flags.detach && task === null) return startDetached(flags, from);
-    const options = runOptions(flags, words);
+    if (flags.detach && task === null) {
+      const spelling = typed.get('grace');
+      if (spelling !== undefined && !spelling.endsWith('grace') && flags.deadline === null)
+        complain(
+          warning(`${spelling} sets the grace period for stopping: use --deadline to limit how long --detach waits`),
+        );
+      return startDetached(flags, from);
+    }
+    const options = { ...runOptions(flags, words), withDependencies: flags['with-deps'] };
     const isSameRun = flags.endpoints === null && (words.length > 0 || !choosesEntries);
     if (task === null && isSameRun && wantsDashboard(flags)) {
       const code = await offerToJoin(sourceOf(options), words, flags.color);

@@ -73,7 +73,7 @@ function statusTable(processes: readonly ProcessStatus[]): string[] {
     ['NAME', 'STATE', 'READY', 'PID', 'PORT', 'UPTIME', 'RESTARTS', 'LAST EXIT'],
     ...processes.map((one) => [
       one.name,
-      one.paused ? 'paused' : one.state,
+      one.paused ? 'paused' : one.outcome === 'done' ? 'done' : one.state,
       one.ready ? 'yes' : 'no',
       String(one.pid ?? '-'),
       String(one.port ?? '-'),

@@ -1,7 +1,9 @@
-/** `clusterctl stop` ends the run of this folder, or the one that flags name. It returns when nothing of the run is left. */
+/** `clusterctl stop` ends a run, and returns when nothing of it is left. With names, it stops only those processes. */
+
 import { askSupervisor } from '../../supervisor/control/client.ts';
+import { changeRun } from '../change-run.ts';
 import { defineCommand } from '../command.ts';
-import { failed, misused } from '../complain.ts';
+import { failed } from '../complain.ts';
 import { findSupervisor, hasEnded } from '../control-target.ts';
 import { printResult } from '../output.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
@@ -10,12 +12,13 @@ import { outputFlags, targetFlags } from '../shared-flags.ts';
 const exitTimeoutMs = 5_000;
 
 export const command = defineCommand({
-  summary: 'Stop what runs in this folder',
+  summary: 'Stop the run of this folder, or only these processes',
+  usage: '[NAME…]',
+  operands: [{ type: 'processes' }],
   example: 'clusterctl stop',
   flags: { ...targetFlags, ...outputFlags },
   async run({ words, flags }) {
-    if (words.length > 0)
-      return misused(`stop ends everything: clusterctl run stop ${words.join(' ')} ends what you name`);
+    if (words.length > 0) return changeRun({ command: 'stop', names: words, keepRun: true }, flags);
     const target = await findSupervisor(flags);
     if (!target.ok) return failed(target.error);
     const { pid, source } = target.value.status;

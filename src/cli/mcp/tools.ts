@@ -68,21 +68,23 @@ export const tools: Readonly<Record<string, Tool>> = {
     words: (input) => ['wait', `--for=${input.for}`, `--timeout=${input.timeoutSeconds}s`, '--', ...input.names],
   }),
   restart: tool({
-    description: 'Restarts processes, or starts those that have stopped. Call wait to learn when they are ready.',
+    description:
+      'Restarts processes, or starts those that have stopped; without names, all. Reports an invalid settings file, ' +
+      'and a process that exits at once, with its output. Call wait if a process is not ready yet.',
     input: z.strictObject({
-      names: names.min(1),
+      names: names.min(1).optional(),
       rolling: z.boolean().default(false).describe('One process at a time, each once the one before is ready'),
     }),
     changes: 'the run',
-    words: ({ names, rolling }) => ['restart', `--rolling=${rolling}`, '--', ...names],
+    words: ({ names = [], rolling }) => ['restart', `--rolling=${rolling}`, '--', ...names],
   }),
   stop: tool({
     description:
-      'Stops the named processes, which restart starts again. Without names, ends the whole run, which no tool can start again. ' +
-      'A run also ends with its last process.',
+      'Stops the named processes and keeps the run alive, so that restart can start them again. ' +
+      'Without names, ends the whole run, which no tool can start again.',
     input: z.strictObject({ names: names.min(1).optional() }),
     changes: 'the run',
-    words: ({ names }) => (names === undefined ? ['stop'] : ['run', '--', 'stop', ...names]),
+    words: ({ names = [] }) => ['stop', '--', ...names],
   }),
   scale: tool({
     description: 'Changes how many instances of Procfile entries run, or how many members a generated cluster has.',

@@ -7,6 +7,7 @@
  * A reply comes when the request has been carried out: after `stop`, nothing of the process is alive.
  */
 
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import {
   anyListOf,
   anyText,
@@ -20,6 +21,7 @@ import {
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { DashboardConfig } from '../config/settings.ts';
+import type { EnvRules } from '../env-file/parse.ts';
 import { instancesMax } from '../formation.ts';
 import type { ObservationDelta } from '../observe/delta.ts';
 import type { FaultFacts, Observation, RunEvent } from '../observe/model.ts';
@@ -39,7 +41,13 @@ export const controlCommands = [
 ] as const;
 export type ControlCommand = (typeof controlCommands)[number];
 
-export interface ControlRequest {
+/** A request that may start processes. */
+export interface StartingRequest {
+  /** Delays the reply by up to this many milliseconds, until the started processes are ready or have failed. */
+  readonly watchMs?: number;
+}
+
+export interface ControlRequest extends StartingRequest {
   readonly command: ControlCommand;
   /** The names of entries or instances, for start, stop, restart and rolling-restart. A rolling-restart without names restarts all. */
   readonly names: readonly string[];
@@ -47,6 +55,30 @@ export interface ControlRequest {
   readonly timeoutMs?: number;
   /** For restart: gives the processes a pseudo-terminal from then on. */
   readonly tty?: boolean;
+  /** For stop: the run does not end with its last process while one of these processes stays stopped. */
+  readonly keepRun?: boolean;
+}
+
+/** An unexpected result of a request that was carried out. */
+export interface ControlWarning {
+  /** `exited`: a process without a ready check exited with code 0, so it may be a task. */
+  readonly code: 'stale-settings' | 'failed' | 'exited' | 'not-ready' | 'run-ended';
+  readonly message: string;
+  /** An excerpt of what the process printed before it exited. */
+  readonly output?: string;
+}
+
+/** The sources of the variables of a run. Paths are absolute, and null means the default. */
+export interface RunEnvironment {
+  readonly cwd: string;
+  /** What the supervisor inherited from the shell that started it. */
+  readonly variables: EnvironmentVariables;
+  readonly procfile: string | null;
+  /** False if the run reads no settings file. */
+  readonly config: string | false | null;
+  readonly envFiles: readonly string[] | null;
+  readonly envRules: EnvRules;
+  readonly stateDir: string;
 }
 
 /** Injects, heals or lists faults. */
@@ -72,6 +104,8 @@ export interface FaultReply {
 /** Asks about the run without changing anything. */
 export type ObserveRequest =
   | { readonly command: 'observation' }
+  /** Refused over TCP, because the reply may contain secrets. */
+  | { readonly command: 'environment' }
   /**
    * The reply is followed by an `EventLine` for each event, until either side closes the connection. If `sinceMs` (Unix time) is not null,
    * the events since then come first. The connection takes no more requests.
@@ -139,7 +173,7 @@ export interface EndpointsRequest {
 }
 
 /** Changes how many instances run. `counts` is keyed by the names of entries. */
-export interface ScaleRequest {
+export interface ScaleRequest extends StartingRequest {
   readonly command: 'scale';
   readonly counts: Readonly<Record<string, number>>;
 }
@@ -168,7 +202,7 @@ export interface EventLine {
 }
 
 export type ControlReply =
-  /** `observation`, `fault`, `dashboard` and `endpoints` are set if they were asked for. */
+  /** `observation`, `fault`, `dashboard`, `endpoints` and `environment` are set if they were asked for. */
   | {
       readonly ok: true;
       readonly status: RunStatus;
@@ -176,6 +210,9 @@ export type ControlReply =
       readonly fault?: FaultReply;
       readonly dashboard?: DashboardSetup;
       readonly endpoints?: readonly string[];
+      readonly environment?: RunEnvironment;
+      /** Absent if there are none. */
+      readonly warnings?: readonly ControlWarning[];
       /** The names of the request, with the process in place of each `leader` or `infra1`. */
       readonly names?: readonly string[];
     }
@@ -254,6 +291,7 @@ export function parseRequest(line: string): Result<AnyRequest, string> {
       return err('a request has a command');
     case 'observation':
     case 'dashboard':
+    case 'environment':
       return ok({ command });
     case 'events':
       return ok({ command, sinceMs: typeof sinceMs === 'number' ? sinceMs : null });
@@ -278,14 +316,20 @@ export function parseRequest(line: string): Result<AnyRequest, string> {
       return reset.ok ? ok({ command, ...reset.value }) : reset;
     }
     case 'scale':
-      return scaleRequest(value['counts']);
+      return withWatch(scaleRequest(value['counts']), value);
     case 'choose-etcd': {
       const choice = atLeast({ name: anyText, etcd: anyText })(value, command);
       return choice.ok ? ok({ command, ...choice.value }) : err('choose-etcd needs the name of a process, and an etcd');
     }
     default:
-      return requestWithNames(value);
+      return withWatch(requestWithNames(value), value);
   }
+}
+
+function withWatch(request: Result<AnyRequest, string>, { watchMs }: JsonObject): Result<AnyRequest, string> {
+  if (!request.ok || watchMs === undefined) return request;
+  const duration = timeout(watchMs, 'watchMs');
+  return duration.ok ? ok({ ...request.value, watchMs: duration.value }) : duration;
 }
 
 function scaleRequest(given: unknown): Result<ScaleRequest, string> {
@@ -304,6 +348,7 @@ function requestWithNames({
   command: asked,
   names: given = [],
   tty,
+  keepRun,
   timeoutMs,
 }: JsonObject): Result<AnyRequest, string> {
   const command = [...controlCommands, 'lines' as const].find((one) => one === asked);
@@ -311,7 +356,7 @@ function requestWithNames({
   const names = texts(given, 'names');
   if (!names.ok) return err('names are strings');
   if (command === 'lines') return ok({ command, names: names.value });
-  const request = { command, names: names.value, ...(tty === true && { tty }) };
+  const request = { command, names: names.value, ...(tty === true && { tty }), ...(keepRun === true && { keepRun }) };
   if (timeoutMs === undefined) return ok(request);
   const time = timeout(timeoutMs, 'timeoutMs');
   return time.ok

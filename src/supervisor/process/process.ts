@@ -46,6 +46,8 @@ const lastMs = 1_000;
 export class SupervisedProcess {
   /** What is still to be done with it. `start` and `stop` fulfil a wish, and `kill` cancels it. */
   wish: Wish | null = null;
+  /** How often a start or restart has been requested. Restarts by the restart policy do not count. */
+  startRequests = 0;
   #spec: ProcessSpec;
   readonly #tag: string;
   readonly #log: LogChannel;

@@ -21,7 +21,7 @@ it('returns when all is ready, and stop ends it', async () => {
 
   const again = await clusterctl('start', '--detach');
   expect([again.run.stderr, again.code]).toEqual([expect.stringMatching(/Procfile is run by process \d+ already/), 1]);
-  expect((await clusterctl('stop', 'web')).run.stderr).toContain('clusterctl run stop web');
+  expect((await clusterctl('stop', 'nosuch')).run.stderr).toContain('unknown proc: nosuch');
 
   // While the fault lasts, no process runs and no client is connected.
   const fault = await clusterctl('fault', 'kill', 'web', '--for', '1s');

@@ -108,6 +108,9 @@ it('reloads, scales and stops', async () => {
   await call('stop', { names: ['one'] });
   expect(await call('stop', { names: [] })).toMatch(/^error/);
   expect(await call('status', {})).toMatch(/^one +stopped.*^two\.2 +running/ms);
+  await call('stop', { names: ['two'] });
+  writeFileSync(join(cwd, 'Procfile.other'), 'one: echo broken; exit 3\ntwo: sleep 1000\n');
+  expect(await call('restart', { names: ['one'] })).toMatch(/^error.*one exited with code 3\n {2}broken/s);
   await call('stop', {});
   expect((await run).exitCode).toBe(0);
 });

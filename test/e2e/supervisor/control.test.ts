@@ -112,7 +112,7 @@ describe('clusterctl run, from another terminal', () => {
 
   it('ends the run when it stops the last process', async () => {
     const supervisor = await started();
-    expect(await command(['run', 'stop', 'web', 'db'])).toEqual(['', '', 0]);
+    expect(await command(['run', 'stop', 'web', 'db'])).toEqual(['', expect.stringContaining('the run has ended'), 0]);
     expect((await supervisor.ended).code).toBe(0);
   });
 
