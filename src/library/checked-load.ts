@@ -4,20 +4,20 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../base/thrown.ts';
 import { timeAxis } from '../chaos/check/time-axis.ts';
-import type { LoadTarget, RunningLoad } from '../chaos/load/etcd/api.ts';
+import type { LoadedCluster, LoadTarget } from '../chaos/load/etcd/api.ts';
+import { LoadThread } from '../chaos/load/etcd/load-thread.ts';
 import { defaultLoad, loadPlan, operations } from '../chaos/load/etcd/plan.ts';
-import { startLoad } from '../chaos/load/etcd/start-load.ts';
 import { judge } from '../chaos/runner/judge.ts';
 import { ClusterError, type Load, type LoadOptions, type PassedCheck } from './api.ts';
 import { milliseconds } from './time.ts';
 
 export class CheckedLoad implements Load {
-  readonly #load: RunningLoad;
+  readonly thread: LoadThread;
   readonly #history: string;
   readonly #isKept: boolean;
 
-  private constructor(load: RunningLoad, history: string, isKept: boolean) {
-    this.#load = load;
+  private constructor(load: LoadThread, history: string, isKept: boolean) {
+    this.thread = load;
     this.#history = history;
     this.#isKept = isKept;
   }
@@ -25,6 +25,7 @@ export class CheckedLoad implements Load {
   /** Starts the load. `folder` is where its history goes, unless the options name a file. */
   static async start(
     target: LoadTarget,
+    cluster: LoadedCluster,
     folder: string,
     { timeout, seed = 1, history, ...rates }: LoadOptions,
   ): Promise<CheckedLoad> {
@@ -32,13 +33,16 @@ export class CheckedLoad implements Load {
     const isDefault = operations.every((operation) => rates[operation] === undefined);
     const file = history ?? join(folder, 'history.jsonl');
     try {
-      const load = await startLoad({
-        program: join(__dirname, 'load.js'),
-        target,
-        plan: loadPlan({ ...rates, ...(isDefault && defaultLoad), timeoutMs }),
-        seed,
-        history: file,
-      });
+      const load = await LoadThread.start(
+        {
+          program: join(__dirname, 'load.js'),
+          target,
+          plan: loadPlan({ ...rates, ...(isDefault && defaultLoad), timeoutMs }),
+          seed,
+          history: file,
+        },
+        cluster,
+      );
       return new CheckedLoad(load, file, history !== undefined);
     } catch (error) {
       throw new ClusterError('refused', messageOf(error));
@@ -46,23 +50,14 @@ export class CheckedLoad implements Load {
   }
 
   get tally(): Load['tally'] {
-    const { ok, failed, unknown } = this.#load.tally;
+    const { ok, failed, unknown } = this.thread.tally;
     return { ok, failed, unknown };
-  }
-
-  setEndpoints(endpoints: readonly string[]): void {
-    this.#load.setEndpoints(endpoints);
-  }
-
-  /** Keeps the clients away while the cluster is restored. */
-  restoring<T>(cluster: 'whole' | 'broken', restore: () => Promise<T>): Promise<T> {
-    return this.#load.restoring(cluster, restore);
   }
 
   /** Ends the load and judges it. The cluster must be healed before. Without a limit, `writeGapMs` is null. */
   async check(writeGapMs: number | null): Promise<readonly PassedCheck[]> {
     try {
-      await this.#load.finish();
+      await this.thread.finish();
     } catch (error) {
       throw new ClusterError('inconclusive', messageOf(error));
     }
@@ -86,6 +81,6 @@ export class CheckedLoad implements Load {
   }
 
   close(): Promise<void> {
-    return this.#load.close();
+    return this.thread.close();
   }
 }

@@ -242,7 +242,11 @@ export class RunningCluster implements Cluster {
     const running = this.#execute({ type: 'list' });
     const { load, stateDir } = this.#supervisor.ready;
     const target = { ...load, endpoints: this.#endpointsOfLoad() };
-    this.#load = this.#changes.track(() => running.then(() => CheckedLoad.start(target, stateDir, options)));
+    const cluster = {
+      members: () => this.#members,
+      hasFaults: async () => (await this.#execute({ type: 'list' })).faults.length > 0,
+    };
+    this.#load = this.#changes.track(() => running.then(() => CheckedLoad.start(target, cluster, stateDir, options)));
     try {
       return await this.#load;
     } catch (error) {
@@ -343,8 +347,7 @@ export class RunningCluster implements Cluster {
     const load = await this.#load;
     if (load === null) return this.#execute(command);
     if (this.#isChecking) throw stillChecking();
-    const { faults } = await this.#execute({ type: 'list' });
-    return load.restoring(faults.length === 0 ? 'whole' : 'broken', () => this.#execute(command));
+    return load.thread.aroundRestore(() => this.#execute(command));
   }
 
   /** Takes over the new address of a member, also if its replacement has failed halfway. */
@@ -354,7 +357,7 @@ export class RunningCluster implements Cluster {
       const endpoint = observation?.processes.find(({ name }) => name === member.name)?.member?.clientUrl;
       return { ...member, endpoint: endpoint || member.endpoint };
     });
-    (await this.#load?.catch(() => null))?.setEndpoints(this.#endpointsOfLoad());
+    (await this.#load?.catch(() => null))?.thread.updateEndpoints();
   }
 
   #endpointsOfLoad(): readonly string[] {

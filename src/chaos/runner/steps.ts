@@ -29,6 +29,7 @@ import type { PlannedStep, Task } from '../scenario/schedule.ts';
 import { sidesOf } from '../scenario/sides.ts';
 import { checkAnswers, expectWithinMs } from './answers.ts';
 import { judge } from './judge.ts';
+import type { AroundFault } from './loads/load.ts';
 import { lastWords } from './program.ts';
 import { Rechecks } from './rechecks.ts';
 import { recoveredCheck } from './recovered.ts';
@@ -54,13 +55,10 @@ interface Done extends Verdict {
 
 type Single = Exclude<Task, { type: 'sequence' | 'parallel' }>;
 
-/** Carries out a restore, and keeps a load from judging across it. */
-export type AroundRestore = <T>(restore: () => Promise<T>) => Promise<T>;
-
 export class StepRunner {
   readonly #context: StepContext;
   readonly #progress: ProgressListener;
-  readonly #aroundRestore: AroundRestore;
+  readonly #aroundFault: AroundFault;
   readonly #rechecks: Rechecks;
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
@@ -69,8 +67,12 @@ export class StepRunner {
   readonly #chosen = new Set<string>();
   #hasStopped = false;
 
-  constructor(context: StepContext, progress: ProgressListener, aroundRestore: AroundRestore = (restore) => restore()) {
-    this.#aroundRestore = aroundRestore;
+  constructor(
+    context: StepContext,
+    progress: ProgressListener,
+    aroundFault: AroundFault = (_command, execute) => execute(),
+  ) {
+    this.#aroundFault = aroundFault;
     this.#context = context;
     this.#progress = progress;
     this.#rechecks = new Rechecks(context);
@@ -225,8 +227,7 @@ export class StepRunner {
     for (const name of chosen) this.#chosen.add(name);
     // If too few members run, `random` stays, and the fault says what is wrong.
     const aimed = retarget(command, (target) => (target === 'random' ? (names.shift() ?? target) : target));
-    const execute = () => run.faults.execute(aimed);
-    const done = await (command.type === 'restore' ? this.#aroundRestore(execute) : execute());
+    const done = await this.#aroundFault(aimed, () => run.faults.execute(aimed));
     for (const name of chosen) this.#chosen.delete(name);
     if (!done.ok) return { outcome: 'inconclusive', detail: done.error };
     const { faults, text, hint, doubt } = done.value;

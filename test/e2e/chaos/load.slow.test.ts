@@ -6,8 +6,8 @@ import { join, resolve } from 'node:path';
 import type { Worker } from 'node:worker_threads';
 import { startCluster } from 'clusterctl';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
+import { LoadThread } from '../../../src/chaos/load/etcd/load-thread.ts';
 import { loadPlan } from '../../../src/chaos/load/etcd/plan.ts';
-import { startLoad } from '../../../src/chaos/load/etcd/start-load.ts';
 import { createAuthority } from '../../support/certificates.ts';
 import { answerWith, grpcServer } from '../../support/grpc-answers.ts';
 import { freePorts } from '../../support/ports.ts';
@@ -63,13 +63,16 @@ it('ends at once when it is closed during its last reads, and does not pass for 
   const threads: Worker[] = [];
   const keep = (thread: Worker) => threads.push(thread);
   process.on('worker', keep);
-  const load = await startLoad({
-    program: resolve('dist/load.js'),
-    target: { endpoints: [server.url], tls: null, electionTimeoutMs: null },
-    plan: loadPlan({ clients: 1 }),
-    seed: 1,
-    history: join(folder, 'closed.jsonl'),
-  });
+  const load = await LoadThread.start(
+    {
+      program: resolve('dist/load.js'),
+      target: { endpoints: [server.url], tls: null, electionTimeoutMs: null },
+      plan: loadPlan({ clients: 1 }),
+      seed: 1,
+      history: join(folder, 'closed.jsonl'),
+    },
+    { members: () => [], hasFaults: async () => false },
+  );
   process.off('worker', keep);
   const ends = threads.map((thread) => once(thread, 'exit', { signal: AbortSignal.timeout(5_000) }));
   expect(ends).toHaveLength(1);

@@ -1,6 +1,9 @@
 /** Runs all checkers on a history. */
 
+import { sortedPlaces } from '../sort-numbers.ts';
 import { type CheckLimits, type Finding, findingsOf, type Verdict, type Verdicts } from '../verdict.ts';
+import { checkWriteGap } from '../write-gap.ts';
+import { witnessOf } from './describe.ts';
 import { checkHashes } from './hashes.ts';
 import type { History } from './history.ts';
 import { checkLeases } from './leases.ts';
@@ -13,12 +16,11 @@ import { RevisionOrder } from './revision-order.ts';
 import { checkSerializability } from './serializability.ts';
 import { operationFlag, stepType } from './tables.ts';
 import { checkWatches } from './watches.ts';
-import { checkWriteGap } from './write-gap.ts';
 
 /** Returns the findings of all checkers that have something to check. A history that shows nothing gets an undecided finding of its own. */
 export function checkHistory(history: History, { writeGapMs }: CheckLimits): readonly Finding[] {
   const { parts } = history;
-  const findings = findingsOf({ ...joined(parts.map(checkPart)), 'write gap': checkWriteGap(parts, writeGapMs) });
+  const findings = findingsOf({ ...joined(parts.map(checkPart)), 'write gap': writeGapOf(parts, writeGapMs) });
   const hasAnswers = history.allOutcomes.ok > 0;
   // Events and hashes can be checked without any answer to an operation.
   const hasOthers = parts.some(({ events }) => events.count > 0) || findings.some(({ check }) => check === 'hashes');
@@ -82,4 +84,33 @@ function countKeyOperations({ operations, steps }: History): { readonly count: n
     if (operations.revisionOf(operation) === 0) unordered++;
   }
   return { count, unordered };
+}
+
+/** The write gap is the only check that spans restores. */
+function writeGapOf(parts: readonly History[], maxMs: number | null): Verdict | null {
+  if (parts.every(({ firstWriteMs, lastWriteMs }) => firstWriteMs > lastWriteMs))
+    return maxMs === null ? null : { type: 'undecided', text: 'no client asked for a write' };
+  const fromMs = Math.min(...parts.map(({ firstWriteMs }) => firstWriteMs));
+  // No write is possible during a restore, whether or not a client tries.
+  const toMs = Math.max(...parts.map(({ lastWriteMs, restoredMs }) => Math.max(lastWriteMs, restoredMs ?? -Infinity)));
+  const acknowledged = acknowledgedWrites(parts);
+  return checkWriteGap(
+    { fromMs, toMs, acknowledged, witnessOf: ({ part, operation }) => witnessOf(part, [operation]) },
+    maxMs,
+  );
+}
+
+function* acknowledgedWrites(parts: readonly History[]) {
+  for (const part of parts) {
+    const { operations } = part;
+    // Other operations sort behind the last write.
+    const returns = new Float64Array(operations.count).fill(Infinity);
+    for (let operation = 0; operation < operations.count; operation++)
+      if (operations.has(operation, operationFlag.writeRequest)) returns[operation] = operations.returnOf(operation);
+    for (const operation of sortedPlaces(returns)) {
+      const returnMs = returns[operation] ?? Infinity;
+      if (returnMs === Infinity) break;
+      yield { part, operation, returnMs };
+    }
+  }
 }

@@ -1,11 +1,12 @@
 /** Runs the checkers of a workload on each key of its history. */
-import { Duration } from '../../../base/duration.ts';
+
 import { counted } from '../../../base/english.ts';
 import { groupBy } from '../../../base/group-by.ts';
 import type { Verdict } from '../verdict.ts';
 import { type CheckLimits, type Finding, findingsOf, type Verdicts } from '../verdict.ts';
+import { checkWriteGap } from '../write-gap.ts';
 import { checkCounter } from './counter.ts';
-import { andMore, failed, passed, undecided } from './describe.ts';
+import { andMore, entryOf, passed, undecided } from './describe.ts';
 import { finalState } from './final-state.ts';
 import {
   hasChanged,
@@ -36,7 +37,7 @@ export function checkWorkload(history: WorkloadHistory, { writeGapMs }: CheckLim
     client: mistakes.length === 0 ? null : undecided(`${mistakes[0]}${andMore(mistakes.length)}`),
     history: emptiness(history),
     ...checkKeys(history),
-    'write gap': checkWriteGap(history, writeGapMs),
+    'write gap': writeGapOf(history, writeGapMs),
   });
 }
 
@@ -73,16 +74,11 @@ function emptiness({ workload, operations }: WorkloadHistory): Verdict | null {
   return counting.some(showsSomething) ? null : nothing('no answer shows anything that can be checked');
 }
 
-function checkWriteGap({ operations, hasClock }: WorkloadHistory, maxMs: number | null): Verdict | null {
+function writeGapOf({ operations, hasClock }: WorkloadHistory, maxMs: number | null): Verdict | null {
   const writes = operations.filter(({ type, phase }) => isWrite(type) && phase === 'steps');
   const acknowledged = sortedBy(writes.filter(hasChanged), ({ returnMs }) => returnMs);
   if (!hasClock || acknowledged.length === 0)
     return maxMs === null ? null : undecided(hasClock ? 'no write was acknowledged' : 'the history has no times');
-  const times = [writes[0]?.callMs ?? 0, ...acknowledged.map(({ returnMs }) => returnMs), writes.at(-1)?.callMs ?? 0];
-  const gaps = times.slice(1).map((ms, at) => ms - (times[at] ?? 0));
-  const longestMs = gaps.reduce((a, b) => Math.max(a, b));
-  const text = `at most ${Duration.fromMs(Math.round(longestMs * 10) / 10)} without an acknowledged write`;
-  if (maxMs === null || longestMs <= maxMs) return passed(text);
-  const at = gaps.indexOf(longestMs);
-  return failed('write-gap', text, [acknowledged[at - 1], acknowledged[at]]);
+  const [fromMs, toMs] = [writes[0]?.callMs ?? 0, writes.at(-1)?.callMs ?? 0];
+  return checkWriteGap({ fromMs, toMs, acknowledged, witnessOf: (write) => [entryOf(write)] }, maxMs);
 }

@@ -42,7 +42,7 @@ export function andMore(count: number): string {
   return count > 1 ? ` (and ${count - 1} more)` : '';
 }
 
-function entryOf(operation: Operation, element: string | undefined): WitnessEntry {
+export function entryOf(operation: Operation, element?: string): WitnessEntry {
   const { line, client, node, callMs, returnMs, outcome } = operation;
   return {
     line,

@@ -57,24 +57,8 @@ export interface LoadTally {
   readonly missed: number;
 }
 
-/** A running load. */
-export interface RunningLoad {
-  readonly tally: LoadTally;
-  /**
-   * Starts no more operations, waits for those that run, reads every key once more and asks each member for its hash. Resolves when the
-   * history is complete on disk. The cluster must be healed before. Rejects if the cluster does not answer, or if the load has
-   * failed or is closed.
-   */
-  finish(): Promise<void>;
-  /** Tells the clients where the members are, after one has got a new address. */
-  setEndpoints(endpoints: readonly string[]): void;
-  /** How often `restoring` was called. */
-  readonly restores: number;
-  /**
-   * Keeps the clients away while `restore` runs, and begins a new part of the history afterwards. If the cluster is `whole`, the part
-   * before ends with last reads and hashes. A failure of the load shows in `finish`.
-   */
-  restoring<T>(cluster: 'whole' | 'broken', restore: () => Promise<T>): Promise<T>;
-  /** Ends everything at once. The history then has no last reads. */
-  close(): Promise<void>;
+/** The current state of the cluster under load. */
+export interface LoadedCluster {
+  members(): readonly { readonly name: string; readonly endpoint: string }[];
+  hasFaults(): Promise<boolean>;
 }

@@ -2,9 +2,9 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { commandLoad } from '../../../src/chaos/runner/loads/command-load.ts';
 import { Program } from '../../../src/chaos/runner/program.ts';
 import type { StepContext } from '../../../src/chaos/runner/step-context.ts';
-import { startUserLoad } from '../../../src/chaos/runner/user-load.ts';
 
 let folder = '';
 beforeEach(() => {
@@ -20,15 +20,21 @@ function contextIn(cwd: string): StepContext {
   } as unknown as StepContext;
 }
 
+async function startLoad(command: string, history: string, context: StepContext, graceMs?: number) {
+  const load = commandLoad(command, { context, history, seed: 1 }, graceMs);
+  await load.start();
+  return load;
+}
+
 it('does not take the history of a load that had to be killed for a whole one', async () => {
   const command = `trap '' TERM; echo {} > "$CLUSTERCTL_HISTORY"; exec sleep 60`;
-  const load = startUserLoad(command, join(folder, 'h'), contextIn(folder), 100);
+  const load = await startLoad(command, join(folder, 'h'), contextIn(folder), 100);
   await expect.poll(() => existsSync(join(folder, 'h'))).toBe(true);
   await expect(load.finish()).rejects.toThrow('its history may be cut short');
 });
 
 it('notices a load that crashes in its last reads', async () => {
-  const load = startUserLoad(
+  const load = await startLoad(
     `sh -c 'trap "echo no answer; exit 1" TERM; echo {} > "$CLUSTERCTL_HISTORY"; sleep 60 & wait'; true`,
     join(folder, 'h'),
     contextIn(folder),
@@ -40,7 +46,7 @@ it('notices a load that crashes in its last reads', async () => {
 it('finds the place for its history, although it runs in the folder of the scenario', async () => {
   const cwd = join(folder, 'project/chaos/own');
   mkdirSync(cwd, { recursive: true });
-  const load = startUserLoad(
+  const load = await startLoad(
     'echo {} > "$CLUSTERCTL_HISTORY"; exec sleep 60',
     relative('', join(folder, 'h')),
     contextIn(cwd),

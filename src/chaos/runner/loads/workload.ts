@@ -1,50 +1,50 @@
 /** Joins a workload to a run: finds its nodes, and gives clients their way to each, from outside or inside its partition. */
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { invariant } from '../../base/assert.ts';
-import { err, ok, type Result } from '../../base/result.ts';
-import { runShell } from '../../base/shell.ts';
-import { messageOf } from '../../base/thrown.ts';
-import { seenBy } from '../../run/own-addresses.ts';
-import { portVariables } from '../../run/variables.ts';
-import { processParticipant, selectorsOf } from '../../supervisor/participant.ts';
-import { endStrays } from '../../supervisor/process/end-strays.ts';
-import { taggedEnvironment } from '../../supervisor/process/group.ts';
-import { describeExit } from '../../supervisor/process/machine.ts';
-import type { ProcessSpec } from '../../supervisor/process/spec.ts';
-import type { RunningLoad } from '../load/etcd/api.ts';
-import { HttpConnection } from '../load/workloads/http-connection.ts';
-import { type ClientProgram, LineConnection } from '../load/workloads/line-connection.ts';
-import type { StoreNode, WorkloadPlan } from '../load/workloads/plan.ts';
-import { WorkloadRun, type WorkloadSpec } from '../load/workloads/workload-run.ts';
-import { lastWords } from './program.ts';
-import type { StepContext } from './step-context.ts';
+import { invariant } from '../../../base/assert.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
+import { runShell } from '../../../base/shell.ts';
+import { seenBy } from '../../../run/own-addresses.ts';
+import { portVariables } from '../../../run/variables.ts';
+import { processParticipant, selectorsOf } from '../../../supervisor/participant.ts';
+import { endStrays } from '../../../supervisor/process/end-strays.ts';
+import { taggedEnvironment } from '../../../supervisor/process/group.ts';
+import { describeExit } from '../../../supervisor/process/machine.ts';
+import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
+import { HttpConnection } from '../../load/workloads/http-connection.ts';
+import { type ClientProgram, LineConnection } from '../../load/workloads/line-connection.ts';
+import type { StoreNode, WorkloadPlan } from '../../load/workloads/plan.ts';
+import { WorkloadRun } from '../../load/workloads/workload-run.ts';
+import { historyChecks } from '../history-checks.ts';
+import { lastWords } from '../program.ts';
+import type { StepContext } from '../step-context.ts';
+import type { Load, LoadOptions } from './load.ts';
 
 type Variables = Readonly<Record<string, string>>;
 
-/** Resolves when the first pass is over. The error says what that has found, or why the workload cannot start. */
-export async function startWorkload(
-  spec: Omit<WorkloadSpec, 'nodes'>,
-  context: StepContext,
-): Promise<Result<Pick<RunningLoad, 'finish' | 'close'>, string>> {
-  const { plan } = spec;
-  const { interrupted, run } = context;
+export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: LoadOptions): Load {
+  let workload: WorkloadRun | undefined;
+  return {
+    async start() {
+      workload = new WorkloadRun({ plan, seed, history, nodes: await storeNodes(plan, context) });
+      if (context.interrupted.aborted) workload.cancel();
+      context.interrupted.addEventListener('abort', () => workload?.cancel());
+      await workload.start();
+    },
+    finish: async () => workload?.finish(),
+    // `linearizable` and `lostWrites` are part of the plan's guarantees.
+    check: ({ writeGapMs }) => historyChecks(history, { promises: new Map(), writeGapMs }),
+    close: async () => workload?.close(),
+  };
+}
+
+function storeNodes(plan: WorkloadPlan, context: StepContext): Promise<readonly StoreNode[]> {
+  const { run } = context;
   const chosen = run.supervisor.processes.map((one) => one.spec).filter((one) => isNode(one, plan));
-  if (chosen.length === 0) return err('load.nodes names no process that runs here');
+  if (chosen.length === 0) throw new Error('load.nodes names no process that runs here');
   if (plan.from !== 'outside' && chosen.some(({ endpoint }) => endpoint !== null))
-    return err('a client cannot share the links of an etcd: leave out load.from');
-  let load: WorkloadRun | undefined;
-  try {
-    const nodes = await Promise.all(chosen.map((node) => storeNode(node, plan, context)));
-    load = new WorkloadRun({ ...spec, nodes });
-    if (interrupted.aborted) load.cancel();
-    interrupted.addEventListener('abort', () => load?.cancel());
-    await load.start();
-    return ok(load);
-  } catch (error) {
-    await load?.close();
-    return err(messageOf(error));
-  }
+    throw new Error('a client cannot share the links of an etcd: leave out load.from');
+  return Promise.all(chosen.map((node) => storeNode(node, plan, context)));
 }
 
 function isNode(spec: ProcessSpec, { nodes }: WorkloadPlan): boolean {

@@ -1,10 +1,11 @@
 /** A load that is a program of the user. It writes a history of its own. */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { describeExit } from '../../supervisor/process/machine.ts';
-import type { RunningLoad } from '../load/etcd/api.ts';
-import { lastWords } from './program.ts';
-import type { StepContext } from './step-context.ts';
+import { invariant } from '../../../base/assert.ts';
+import { describeExit } from '../../../supervisor/process/machine.ts';
+import { historyChecks } from '../history-checks.ts';
+import { lastWords, type Program } from '../program.ts';
+import type { Load, LoadOptions } from './load.ts';
 
 /** Names the file that gets the history. */
 const historyVariable = 'CLUSTERCTL_HISTORY';
@@ -13,20 +14,16 @@ const lastReadsMs = 30_000;
 /** A shell reports this for a command that SIGTERM has ended. */
 const terminatedCode = 143;
 
-/**
- * Starts the program. It may end by itself when it has done enough, or else is told to with SIGTERM. It runs in another folder than this
- * process, so it gets the absolute path of the history.
- */
-export function startUserLoad(
-  command: string,
-  history: string,
-  context: StepContext,
-  graceMs = lastReadsMs,
-): Pick<RunningLoad, 'finish' | 'close'> {
-  // With this trap, the shell waits for its command after SIGTERM, and passes on the exit code.
-  const program = context.start(`trap exit TERM; ${command}`, 'load', { [historyVariable]: resolve(history) });
+/** The program may exit when it has done enough. Otherwise `finish` sends it SIGTERM. */
+export function commandLoad(command: string, { context, history }: LoadOptions, graceMs = lastReadsMs): Load {
+  let program: Program | undefined;
   return {
+    async start() {
+      // With this trap, the shell waits for its command after SIGTERM, and passes on the exit code.
+      program = context.start(`trap exit TERM; ${command}`, 'load', { [historyVariable]: resolve(history) });
+    },
     async finish() {
+      invariant(program !== undefined, 'a load is started before it is finished');
       const wasRunning = program.exit === null;
       const isInTime = await program.end(graceMs);
       const exit = await program.ended;
@@ -38,6 +35,7 @@ export function startUserLoad(
       if (exit.code !== 0 && !isTerminated) throw new Error(`${command} ${describeExit(exit)}: ${lastWords(program)}`);
       if (!existsSync(history)) throw new Error(`${command} has not written the file in ${historyVariable}`);
     },
-    close: () => context.end(program),
+    check: (expect) => historyChecks(history, expect),
+    close: async () => program && context.end(program),
   };
 }

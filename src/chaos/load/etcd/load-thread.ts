@@ -1,39 +1,43 @@
-/** Starts a load in a thread of its own. */
+/** Runs the etcd load in a thread, and keeps it in step with restores and moved members. */
 import type { Worker } from 'node:worker_threads';
 import { startThread } from '../../../base/own-files.ts';
 import { Turns } from '../../../base/turns.ts';
 import { hrtimeOriginMs } from '../../clock.ts';
-import type { LoadSpec, LoadTally, RunningLoad } from './api.ts';
+import type { LoadedCluster, LoadSpec, LoadTally } from './api.ts';
 import { Tally } from './tally.ts';
 import type { LoadCommand, LoadNews, LoadThreadData, NewEndpoints } from './thread-protocol.ts';
 
-/**
- * Resolves when the first operations start. From then on, the load does not keep a program alive that has nothing else to do.
- * Rejects if no member answers, or if the history cannot be written.
- */
-export async function startLoad(options: LoadSpec): Promise<RunningLoad> {
-  const load = new LoadThread(options);
-  await load.started;
-  load.hold(false);
-  return load;
-}
-
-class LoadThread implements RunningLoad {
+export class LoadThread {
   readonly tally: LoadTally;
-  readonly started: Promise<void>;
+  readonly #cluster: LoadedCluster;
+  /** The members that the clients use. A run may have several clusters. */
+  readonly #memberNames: readonly string[];
   readonly #worker: Worker;
   readonly #done: Promise<void>;
   readonly #turns = new Turns();
-  #restores = 0;
   #isDone = false;
   #isClosed = false;
 
-  constructor(options: LoadSpec) {
+  /**
+   * Resolves when the first operations start. From then on, the load does not keep an idle program alive.
+   * Rejects if no member responds, or if the history cannot be written.
+   */
+  static async start(options: LoadSpec, cluster: LoadedCluster): Promise<LoadThread> {
+    const load = new LoadThread(options, cluster);
+    await load.#news('started');
+    load.#worker.unref();
+    return load;
+  }
+
+  private constructor(options: LoadSpec, cluster: LoadedCluster) {
+    this.#cluster = cluster;
+    this.#memberNames = cluster
+      .members()
+      .flatMap(({ name, endpoint }) => (options.target.endpoints.includes(endpoint) ? name : []));
     const tally = new Tally();
     this.tally = tally;
     const data: LoadThreadData = { options, hrtimeOriginMs: hrtimeOriginMs(), tally: tally.memory };
     this.#worker = startThread(options.program, { workerData: data, name: 'load' });
-    this.started = this.#news('started');
     this.#done = this.#news('done');
     // A failure is reported only to the caller that waits for the end.
     this.#done.then(
@@ -46,36 +50,37 @@ class LoadThread implements RunningLoad {
     );
   }
 
-  /** Sets whether the load keeps this process alive. */
-  hold(isHeld: boolean): void {
-    if (isHeld) this.#worker.ref();
-    else this.#worker.unref();
+  /** Call this when a member may have moved to a new address. */
+  updateEndpoints(): void {
+    const members = this.#cluster.members().filter(({ name }) => this.#memberNames.includes(name));
+    if (members.length > 0)
+      this.#worker.postMessage({ endpoints: members.map(({ endpoint }) => endpoint) } satisfies NewEndpoints);
   }
 
-  setEndpoints(endpoints: readonly string[]): void {
-    this.#worker.postMessage({ endpoints } satisfies NewEndpoints);
-  }
-
-  get restores(): number {
-    return this.#restores;
-  }
-
-  restoring<T>(cluster: 'whole' | 'broken', restore: () => Promise<T>): Promise<T> {
-    this.#restores++;
+  /**
+   * Suspends the clients while `restore` runs, and then begins a new part of the history. Unless a fault is active, the
+   * previous part ends with final reads and hashes. `finish` reports any error of the load.
+   */
+  aroundRestore<T>(restore: () => Promise<T>): Promise<T> {
     return this.#turns.take(async () => {
+      const hasFaults = await this.#cluster.hasFaults();
       // The thread tells nothing else at this time, except that it is over.
       const told = new Promise((resolve) => this.#worker.once('message', resolve));
-      this.#send(cluster === 'whole' ? 'finish-part' : 'close-part');
+      this.#send(hasFaults ? 'close-part' : 'finish-part');
       await Promise.race([told, this.#done.catch(() => {})]);
       try {
         return await restore();
       } finally {
         this.#send('resume');
-        if (!this.#isClosed) this.hold(false);
+        if (!this.#isClosed) this.#worker.unref();
       }
     });
   }
 
+  /**
+   * Stops the clients, reads every key and each member's hash, and resolves when the history is complete. The cluster
+   * must be healed. Rejects if the cluster does not respond, or if the load has failed or is closed.
+   */
   async finish(): Promise<void> {
     await this.#turns.done;
     if (!this.#isClosed) this.#send('finish');
@@ -83,6 +88,7 @@ class LoadThread implements RunningLoad {
     if (this.#isClosed) throw new Error('the load was closed before its last reads');
   }
 
+  /** Stops everything at once, without final reads. */
   async close(): Promise<void> {
     if (this.#isDone) return;
     this.#isClosed = true;
@@ -92,7 +98,7 @@ class LoadThread implements RunningLoad {
 
   #send(command: LoadCommand): void {
     if (this.#isDone) return;
-    this.hold(true);
+    this.#worker.ref();
     this.#worker.postMessage(command);
   }
 

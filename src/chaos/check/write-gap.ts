@@ -1,0 +1,41 @@
+/** Finds the longest time in which no write was acknowledged. */
+import { Duration } from '../../base/duration.ts';
+import type { Verdict, WitnessEntry } from './verdict.ts';
+
+export interface Writes<Write> {
+  /** The period in which clients tried to write. */
+  readonly fromMs: number;
+  readonly toMs: number;
+  /** In the order of their responses. */
+  readonly acknowledged: Iterable<Write>;
+  witnessOf(write: Write): readonly WitnessEntry[];
+}
+
+/** Fails if a gap is longer than `maxMs`. Null allows any gap. */
+export function checkWriteGap<Write extends { readonly returnMs: number }>(
+  { fromMs, toMs, acknowledged, witnessOf }: Writes<Write>,
+  maxMs: number | null,
+): Verdict {
+  let longestMs = -Infinity;
+  let ends: Write[] = [];
+  let previous: Write | null = null;
+  const measureUntil = (next: Write | null) => {
+    const gapMs = (next?.returnMs ?? toMs) - (previous?.returnMs ?? fromMs);
+    if (gapMs > longestMs) {
+      longestMs = gapMs;
+      ends = [previous, next].filter((write) => write !== null);
+    }
+    previous = next;
+  };
+  for (const write of acknowledged) measureUntil(write);
+  measureUntil(null);
+  const text = `at most ${Duration.fromMs(Math.round(longestMs * 10) / 10)} without an acknowledged write`;
+  if (maxMs !== null && longestMs > maxMs)
+    return {
+      type: 'failed',
+      code: 'write-gap',
+      text,
+      witness: ends.flatMap(witnessOf).sort((a, b) => a.callMs - b.callMs),
+    };
+  return ends.length > 0 ? { type: 'passed', text } : { type: 'undecided', text: 'no write was acknowledged' };
+}

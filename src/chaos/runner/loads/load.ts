@@ -1,0 +1,27 @@
+/** What the runner needs of any kind of load. */
+import type { FaultCommand } from '../../../faults/table.ts';
+import type { CheckReport } from '../../evidence/result.ts';
+import type { Expectations } from '../../scenario/scenario.ts';
+import type { StepContext } from '../step-context.ts';
+
+export interface Load {
+  /** Resolves when the first fault may be injected. Rejects with a message for the user. */
+  start(): Promise<void>;
+  /** Wraps the execution of each fault step, for a load that has to prepare for it. */
+  aroundFault?: AroundFault;
+  /** Resolves when the history is complete. All faults must be healed. Rejects with a message for the user. */
+  finish(): Promise<void>;
+  /** Checks the history of a finished load. */
+  check(expect: Expectations): readonly CheckReport[];
+  /** Stops all clients. May be called at any time. */
+  close(): Promise<void>;
+}
+
+export type AroundFault = <T>(command: FaultCommand, execute: () => Promise<T>) => Promise<T>;
+
+export interface LoadOptions {
+  readonly context: StepContext;
+  readonly seed: number;
+  /** The path of the history file. */
+  readonly history: string;
+}

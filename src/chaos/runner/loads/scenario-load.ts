@@ -1,0 +1,86 @@
+/** Runs the load of a scenario, of whichever kind, and turns its errors into check reports. */
+import { join } from 'node:path';
+import { messageOf } from '../../../base/thrown.ts';
+import { isRestore } from '../../../supervisor/observe/cluster-progress.ts';
+import { runClock } from '../../clock.ts';
+import { type CheckReport, onClock } from '../../evidence/result.ts';
+import { clockMs } from '../../recording/recorder.ts';
+import type { LoadChoice } from '../../scenario/scenario.ts';
+import { inconclusive } from '../judge.ts';
+import type { ScenarioRequest } from '../request.ts';
+import { excuseWriteGap } from '../stalls.ts';
+import type { StepContext } from '../step-context.ts';
+import { commandLoad } from './command-load.ts';
+import { etcdLoad } from './etcd-load.ts';
+import type { AroundFault, Load, LoadOptions } from './load.ts';
+import { workloadLoad } from './workload.ts';
+
+type Choices = { [Choice in LoadChoice as Choice['type']]: Choice };
+
+const loadKinds: { [Type in keyof Choices]: (choice: Choices[Type], options: LoadOptions) => Load | null } = {
+  none: () => null,
+  plan: ({ plan }, options) => (options.context.members.size === 0 ? null : etcdLoad(plan, options)),
+  workload: ({ plan }, options) => workloadLoad(plan, options),
+  command: ({ command }, options) => commandLoad(command, options),
+};
+
+function createLoad<Type extends keyof Choices>(choice: Choices[Type] & { type: Type }, options: LoadOptions) {
+  return loadKinds[choice.type](choice, options);
+}
+
+export class ScenarioLoad {
+  readonly #request: ScenarioRequest;
+  readonly #context: StepContext;
+  readonly #unsubscribe: () => void;
+  #load: Load | null = null;
+  /** The restores that did not come from a fault step. A history cannot be checked across them. */
+  #foreignRestores = 0;
+
+  constructor(request: ScenarioRequest, context: StepContext) {
+    this.#request = request;
+    this.#context = context;
+    this.#unsubscribe = context.run.observer.follow((event) => {
+      if (this.#load !== null && isRestore(event)) this.#foreignRestores++;
+    });
+  }
+
+  /** Resolves to null, or to the reason why the load cannot start. */
+  async start(): Promise<CheckReport | null> {
+    const { scenario, seed, folder, progress } = this.#request;
+    this.#load = createLoad(scenario.load, { context: this.#context, seed, history: join(folder, 'history.jsonl') });
+    if (this.#load === null) return null;
+    progress.begin('start the load, without faults', 0);
+    return this.#load.start().then(() => null, reportError);
+  }
+
+  readonly aroundFault: AroundFault = (command, execute) => {
+    if (this.#load !== null && command.type === 'restore') this.#foreignRestores--;
+    return this.#load?.aroundFault?.(command, execute) ?? execute();
+  };
+
+  /** Finishes the load, and checks its history. All faults must be healed. */
+  async check(): Promise<readonly CheckReport[]> {
+    const { scenario, progress } = this.#request;
+    if (this.#load === null) return [];
+    if (this.#foreignRestores > 0)
+      return [
+        inconclusive('load', 'the cluster was restored behind the back of the load: use the step fault: restore'),
+      ];
+    progress.begin('read all keys once more, and check the history', 0);
+    const error = await this.#load.finish().then(() => null, reportError);
+    if (error !== null) return [error];
+    const toRunClock = runClock(clockMs());
+    return this.#load
+      .check(scenario.expect)
+      .map((report) => excuseWriteGap(onClock(report, toRunClock), scenario.expect.writeGapMs, this.#context.stalls));
+  }
+
+  async close(): Promise<void> {
+    this.#unsubscribe();
+    await this.#load?.close();
+  }
+}
+
+function reportError(error: unknown): CheckReport {
+  return inconclusive('load', messageOf(error));
+}
