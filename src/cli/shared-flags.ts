@@ -4,7 +4,7 @@ import { uintFlag } from '../base/go/flags.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { tryOr } from '../base/try-or.ts';
 import { parseReleaseName, releaseNames } from '../etcd/releases.ts';
-import { parseFormation } from '../supervisor/formation.ts';
+import { membersMax, parseFormation } from '../supervisor/formation.ts';
 import { files, folders, oneOf } from './completion/wanted.ts';
 import {
   choiceFlag,
@@ -26,8 +26,6 @@ const historyFilesMax = 100;
 /** The smallest file that makes sense, so that not every chunk of output starts a new one. The largest is less than a reader can hold. */
 const historySizeMin = 64 * 1024;
 const historySizeMax = 1024 * 1024 * 1024;
-/** The most members of a cluster, as etcd's documentation advises. More make writes slower, not safer. */
-const membersMax = 9;
 
 /** Every command takes these. */
 export const commonFlags = {

@@ -10,6 +10,7 @@ import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import { hasDaemon } from '../supervisor/process/spec.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import { type Outcome, success } from './tools.ts';
 
@@ -39,7 +40,7 @@ export class StandIns {
     const look = async (spec: ProcessSpec) => {
       if (spec.endpoint !== null && (await this.#answers(spec.endpoint))) this.#known.add(spec);
     };
-    const suspects = this.#suspects().filter(({ spec }) => spec.daemon === undefined);
+    const suspects = this.#suspects().filter(({ spec }) => !hasDaemon(spec));
     await Promise.all(suspects.map(({ spec }) => look(spec)));
   }
 

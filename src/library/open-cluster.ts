@@ -1,5 +1,7 @@
 /** Checks the options of a cluster and starts it, for `startCluster()` and for `clusterctl session`. */
+
 import { shellWord } from '../base/shell-word.ts';
+import { membersMax } from '../supervisor/formation.ts';
 import type { ClusterOptions } from './api.ts';
 import { etcdProgram, etcdPrograms, releaseName } from './etcd-program.ts';
 import { RunningCluster } from './running-cluster.ts';
@@ -8,8 +10,6 @@ import { milliseconds } from './time.ts';
 import { warn, warnOfUnknown } from './warnings.ts';
 
 const readyMs = 60_000;
-/** As many as `clusterctl start --members` takes. */
-const membersMax = 9;
 const knownOptions: Record<keyof ClusterOptions, true> = {
   members: true,
   procfile: true,

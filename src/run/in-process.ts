@@ -2,13 +2,13 @@
 import type { StartInProcess } from '../base/in-process.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { inProcessRefusal } from '../faults/requirements.ts';
-import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import { hasDaemon, type ProcessSpec } from '../supervisor/process/spec.ts';
 
 /** Returns the same member as an object. The error names the setting that needs a process. `folder` is that of this process. */
 export function asObject(spec: ProcessSpec, start: StartInProcess, folder: string): Result<ProcessSpec, string> {
   if (spec.cwd !== folder) return err(needsProcess('cwd'));
   if (spec.tty) return err(needsProcess('tty'));
-  if (spec.daemon !== undefined) return err(needsProcess(spec.daemon.stop === null ? 'pidFile' : 'stop'));
+  if (hasDaemon(spec)) return err(needsProcess(spec.stop === undefined ? 'pidFile' : 'stop'));
   return ok({ ...spec, inProcess: start });
 }
 

@@ -2,16 +2,19 @@
 
 import { dirname, resolve } from 'node:path';
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { expand } from '../base/expand.ts';
 import { declaredPorts, type Instance, type Ports, portsOf } from '../supervisor/config/ports.ts';
+import { type CopiedSettings, mergeSettings, type Settings, settingRows } from '../supervisor/config/setting-table.ts';
+import { type Config, ownSettings } from '../supervisor/config/settings.ts';
 import {
-  type Config,
   extended,
-  over,
-  ownSettings,
-  type Settings,
-  variableMention,
-} from '../supervisor/config/settings.ts';
-import { filledIn, isOurs, mentionedIn, protect, type Templates, withValues } from '../supervisor/env-file/template.ts';
+  filledIn,
+  isOurs,
+  mentionedIn,
+  protect,
+  type Templates,
+  withValues,
+} from '../supervisor/env-file/template.ts';
 import type { Spec } from '../supervisor/plan.ts';
 import type { Signal } from '../supervisor/process/machine.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
@@ -34,7 +37,7 @@ export interface ProcessSettings extends Ports {
 /** Returns the settings of one process. Its own settings win over an option, and an option wins over the settings for all processes. */
 export function processSettings(spec: Instance, config: Config, options: RunOptions): ProcessSettings {
   const own = ownSettings(config, spec);
-  const all = over(config.defaults, own);
+  const all = mergeSettings(config.defaults, own);
   return {
     own,
     all: { ...all, env: { ...all.env, ...declaredPorts(config, spec) } },
@@ -63,22 +66,32 @@ export function leftAsText({ defaults, processes }: Config, environment: Environ
   );
 }
 
-/** Returns what decides when a process starts and how it ends, beside its dependencies and signals. */
+/** Returns the settings that the table copies into a spec, and those that decide when the process starts. */
 export function lifeOf(
   spec: Spec,
   { all, port }: ProcessSettings,
   options: RunOptions,
-): Pick<ProcessSpec, 'daemon' | 'watch' | 'isManual'> {
-  const { stop, watch, autostart } = all;
+): CopiedSettings & Pick<ProcessSpec, 'watch' | 'isManual'> {
+  const { watch, autostart } = all;
   const folder = resolve(dirname(configFile(options)));
-  const own: EnvironmentVariables = { PS: spec.env['PS'], PORT: port?.toString() };
-  const written = all.pidFile?.replace(variableMention, (whole, bare, braced) => own[bare ?? braced] ?? whole);
-  const pidFile = written === undefined ? null : resolve(folder, written);
+  const own: EnvironmentVariables = {
+    PS: spec.env['PS'],
+    PORT: port?.toString(),
+    CLUSTERCTL_STATE_DIR: stateDirOf(options),
+  };
+  const toPath = (text: string) =>
+    resolve(
+      folder,
+      expand(text, (name) => own[name]),
+    );
+  const copied = settingRows
+    .filter(([name, { reload }]) => reload !== 'derived' && all[name] !== null)
+    .map(([name, { isPath }]) => [name, isPath ? toPath(String(all[name])) : all[name]] as const);
   const isNamed = options.names.includes(spec.name) || options.names.includes(spec.entry);
   // What the run writes itself would restart the process for ever.
   const ofRun = escapeGlob(stateDirOf(options));
   return {
-    ...((stop !== null || pidFile !== null) && { daemon: { stop, pidFile } }),
+    ...Object.fromEntries(copied),
     // A restart in the middle of a test or a scenario would change its result.
     ...(watch && !options.isIsolated && { watch: { ...watch, folder, ignore: [...watch.ignore, '*.pid', ofRun] } }),
     ...(autostart === false && !isNamed && { isManual: true }),

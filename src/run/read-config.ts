@@ -1,4 +1,5 @@
 /** Reads the `clusterctl.yaml` that the user means, and says what is wrong with it. */
+
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
 import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
@@ -7,9 +8,10 @@ import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
 import { tryOr } from '../base/try-or.ts';
 import type { CheckKeys, KnownProcesses } from '../supervisor/config/parse.ts';
-import { type Config, emptyConfig, overEnv, type Settings } from '../supervisor/config/settings.ts';
+import type { Settings } from '../supervisor/config/setting-table.ts';
+import { type Config, emptyConfig } from '../supervisor/config/settings.ts';
 import { effectiveTemplates, type Variable } from '../supervisor/env-file/merge.ts';
-import { isOurs } from '../supervisor/env-file/template.ts';
+import { isOurs, mergeTemplates } from '../supervisor/env-file/template.ts';
 import { parseProcfile } from '../supervisor/procfile/parse.ts';
 import { checkTrust } from './file-trust.ts';
 import { procfileOf, type RunOptions } from './options.ts';
@@ -101,7 +103,7 @@ export function withSharedTemplates(config: Config, shared: readonly Variable[])
 function withFileVariables(settings: Settings, variables: readonly Variable[]): Settings {
   const added = effectiveTemplates(variables);
   const fromEnvFiles = [...(settings.fromEnvFiles ?? []), ...Object.keys(added)];
-  return { ...settings, env: overEnv(added, settings.env), fromEnvFiles };
+  return { ...settings, env: mergeTemplates(added, settings.env), fromEnvFiles };
 }
 
 /** Adds the variables of the env files that the settings name to their `env`, which wins. */

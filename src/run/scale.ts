@@ -1,7 +1,9 @@
 /** Changes how many instances of entries run, while the others keep running. The instances with the highest numbers come and go. */
+
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
 import type { Change } from '../supervisor/commands.ts';
+import { membersMax } from '../supervisor/formation.ts';
 import type { Scaled } from '../supervisor/plan.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 import type { SourceFiles } from './files.ts';
@@ -18,9 +20,6 @@ export interface ScaledRun {
   readonly options: RunOptions;
   readonly report: Report;
 }
-
-/** The most members of a cluster, as for `--members`. Certificates have no addresses for more. */
-const membersMax = 9;
 
 /** Resolves when the new instances have been started, and nothing of those that go is alive. */
 export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun): Promise<Result<null, string>> {

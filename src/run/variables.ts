@@ -1,5 +1,7 @@
 /** The environment variables that tell programs beside a run about it. */
+
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { expand, referencedVariables } from '../base/expand.ts';
 import { releaseVariable } from '../etcd/releases.ts';
 import { variablePart } from '../supervisor/config/ports.ts';
 import { endpointsValue, endpointsVariable } from '../supervisor/etcd/endpoint.ts';
@@ -16,8 +18,7 @@ export type Addressed = Pick<ProcessSpec, 'name' | 'entry' | 'endpoint'> &
 /** Holds the state folder of the run that a program belongs to. Commands mean that run unless flags name another. */
 export const runVariable = 'CLUSTERCTL_RUN';
 
-/** Matches `$PORT` and `$CLUSTERCTL_…`, with or without braces. */
-const mention = /\$(?:(PORT|CLUSTERCTL_\w+)\b|\{(PORT|CLUSTERCTL_\w+)\})/g;
+const isRunVariable = (name: string) => /^(?:PORT$|CLUSTERCTL_.)/.test(name);
 
 /** Returns CLUSTERCTL_ENDPOINTS, the ports of the processes, and the folder by which commands find the run. */
 export function runVariables(processes: readonly SupervisedProcess[], stateDir: string): Variables {
@@ -71,12 +72,12 @@ export function unlessSet(ports: Variables, env: EnvironmentVariables): Variable
 
 /** Returns the names of the variables that `withVariables` looks for in a text. */
 export function variablesIn(text: string): readonly string[] {
-  return [...text.matchAll(mention)].map(([, bare, braced]) => bare ?? braced ?? '');
+  return referencedVariables(text).filter(isRunVariable);
 }
 
 /** Replaces `$PORT` and `$CLUSTERCTL_…` in a text. Those without a value stay, as does everything else that begins with `$`. */
 export function withVariables(text: string, variables: EnvironmentVariables): string {
-  return text.replace(mention, (whole, bare, braced) => variables[bare ?? braced] ?? whole);
+  return expand(text, (name) => (isRunVariable(name) ? variables[name] : undefined));
 }
 
 /** Changes the environment of this process. Undefined removes a variable. Returns what takes the changes back. */

@@ -3,6 +3,8 @@ import { err, ok, type Result } from '../base/result.ts';
 
 /** One entry can have no more instances than this, because the ports of the next entry are 100 higher. */
 export const instancesMax = 100;
+/** The maximum size of a generated cluster. More members make writes slower, and the certificates cover only these. */
+export const membersMax = 9;
 
 export interface Formation {
   /** The count for entries that are not named: foreman's `all`, or 0 without it. */

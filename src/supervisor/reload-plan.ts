@@ -1,5 +1,6 @@
 /** Decides what happens to each process when a running supervisor reads its files again. Pure. */
-import { variablesMentioned } from './config/settings.ts';
+import { referencedVariables } from '../base/expand.ts';
+import { settingRows } from './config/setting-table.ts';
 import { endpointsVariable } from './etcd/endpoint.ts';
 import { joiningEnv } from './etcd/members.ts';
 import type { Spec } from './plan.ts';
@@ -36,7 +37,7 @@ export function isSameProgram(before: ProcessSpec, after: ProcessSpec): boolean 
     const [old, now] = [before.env[name], after.env[name]];
     return name.startsWith('CLUSTERCTL_PORT_') && old !== undefined && now !== undefined && old !== now;
   };
-  return programText(before) === programText(after) && !variablesMentioned(after.command).some(hasMoved);
+  return programText(before) === programText(after) && !referencedVariables(after.command).some(hasMoved);
 }
 
 /**
@@ -44,18 +45,25 @@ export function isSameProgram(before: ProcessSpec, after: ProcessSpec): boolean 
  * another came or went beside it. It gets the new addresses at its next start. Whether a generated member founds its cluster or joins it, and
  * with whom, matters only until it has data.
  */
-function programText({ command, cwd, env, tty, generated }: ProcessSpec): string {
+function programText(spec: ProcessSpec): string {
+  const { command, cwd, env, tty, generated } = spec;
   const isLeftOut = (name: string) =>
     name === endpointsVariable ||
     name.startsWith('CLUSTERCTL_PORT_') ||
     (generated !== null && (name === 'ETCD_INITIAL_CLUSTER' || Object.hasOwn(joiningEnv, name)));
   const variables = Object.entries(env).filter(([name, value]) => value !== undefined && !isLeftOut(name));
-  return JSON.stringify([command, cwd, tty, variables.sort(([a], [b]) => (a < b ? -1 : 1))]);
+  return JSON.stringify([command, cwd, tty, restartingSettings(spec), variables.sort(([a], [b]) => (a < b ? -1 : 1))]);
 }
 
+function restartingSettings(spec: ProcessSpec): readonly unknown[] {
+  const fields = new Map<string, unknown>(Object.entries(spec));
+  return settingRows.filter(([, { reload }]) => reload === 'restart').map(([name]) => fields.get(name));
+}
+
+/** Covers every field that is not listed here, so that a reload cannot overlook a new one. */
 function treatmentText(spec: ProcessSpec): string {
-  const { daemon, watch, graceMs, stopSignal, restart, ready, dependsOn, endpoint, membership } = spec;
-  return JSON.stringify([daemon, watch, graceMs, stopSignal, restart, ready, dependsOn, endpoint, membership]);
+  const { env, readyEnv, greeting, isManual, generated, ...compared } = spec;
+  return JSON.stringify(Object.entries(compared).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 /** The distance between the ports of two entries. */

@@ -323,8 +323,8 @@ export class Supervisor {
 
 async function nameIfSlow(process: SupervisedProcess, signal: Signal): Promise<void> {
   await process.until(() => !process.queued);
-  const { graceMs, daemon } = process.spec;
+  const { graceMs, stop } = process.spec;
   if (graceMs <= slowAfterMs || (await process.until(() => process.over, slowAfterMs))) return;
-  const after = `${slowAfterMs / 1000} s after ${daemon?.stop ? 'its stop command' : signal}`;
+  const after = `${slowAfterMs / 1000} s after ${stop ? 'its stop command' : signal}`;
   process.note(`still running ${after}: killed in ${(graceMs - slowAfterMs) / 1000} s, or by Ctrl-C`);
 }

@@ -4,14 +4,13 @@ import * as z from 'zod';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandsSchema } from '../../faults/remote/read-commands.ts';
 import { isPattern } from '../../supervisor/config/clusters.ts';
+import { membersMax } from '../../supervisor/formation.ts';
 import { guaranteeKeys, loadSchema, requestSchema } from './load-schema.ts';
 import { addressees, milestones } from './scenario.ts';
 import { commandError, text, time, timeMaxMs, timeMs, timePattern, whole, words } from './value-schemas.ts';
 
 const repeatMax = 10_000;
 const portMax = 65_535;
-/** As many as `clusterctl start --members` takes. */
-const membersMax = 9;
 
 const spanError = 'expected a time such as 3s, or a range such as 1s..5s';
 /** Matches a time, or two with dots between them. */

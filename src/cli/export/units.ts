@@ -1,5 +1,7 @@
 /** Works out what an export runs: first what holds on any machine, then what an init system on this one needs as well. */
+
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
+import { referencedVariables } from '../../base/expand.ts';
 import { isPacked } from '../../base/own-files.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
@@ -12,7 +14,7 @@ import { endpointOf } from '../../run/process-endpoint.ts';
 import { processSettings, settingsEnv } from '../../run/process-settings.ts';
 import { portVariables } from '../../run/variables.ts';
 import { portsOf } from '../../supervisor/config/ports.ts';
-import { type Config, dependenciesOf, restartPolicy, variablesMentioned } from '../../supervisor/config/settings.ts';
+import { type Config, dependenciesOf, restartPolicy } from '../../supervisor/config/settings.ts';
 import { filledIn, isOurs, mentionedIn, withValues } from '../../supervisor/env-file/template.ts';
 import { neighbourEnv } from '../../supervisor/etcd/endpoint.ts';
 import type { GeneratedCluster } from '../../supervisor/etcd/members.ts';
@@ -56,7 +58,7 @@ function portableUnit(
   const finishes = (one: Spec) => processSettings(one, config, options).all.ready?.type === 'finished';
   const needed = dependenciesOf(config, spec, specs);
   // It gets only the ports that its command mentions. Otherwise every new entry would change the files of all others.
-  const used = Object.entries(ports).filter(([name]) => variablesMentioned(spec.command).includes(name));
+  const used = Object.entries(ports).filter(([name]) => referencedVariables(spec.command).includes(name));
   const templates = withValues(settingsEnv(all, { ...added, PATH: path, ...spec.env }), ports);
   const own = { ...Object.fromEntries(used), ...spec.env, ...filledIn(templates, {}) };
   const keepsValue = (key: string) => !Object.hasOwn(own, key) || mentionedIn(all.env[key] ?? '').includes(key);
@@ -117,7 +119,7 @@ export async function localUnits(exported: Exported): Promise<Result<readonly Un
     const path = pathFor(spec);
     const unit = portableUnit(spec, exported, ports, path ?? systemPath);
     const env = {
-      ...(variablesMentioned(spec.command).includes('CLUSTERCTL_STATE_DIR') && { CLUSTERCTL_STATE_DIR: stateDir }),
+      ...(referencedVariables(spec.command).includes('CLUSTERCTL_STATE_DIR') && { CLUSTERCTL_STATE_DIR: stateDir }),
       ...unit.env,
       ...(path !== null && all.env['PATH'] === undefined && { PATH: path }),
       ...(spec.cluster !== null && memberOf(clusters.value, spec.name, stateDir)),

@@ -1,11 +1,13 @@
 /** Reads the YAML file of another supervisor by a schema of what can be carried over, and lists everything else in it. Pure. */
+
 import * as z from 'zod';
 import { readYaml } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import type { ReadScalar } from '../../base/files/yaml-values.ts';
 import { ok, type Result } from '../../base/result.ts';
-import { configSchema, type RawSettings } from '../../supervisor/config/schema.ts';
+import { configSchema } from '../../supervisor/config/schema.ts';
+import type { RawSettings } from '../../supervisor/config/setting-table.ts';
 
 /** Records that the value at a path is not carried over as it is. */
 export type Note = (path: YamlPath, reason?: string) => void;

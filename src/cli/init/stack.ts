@@ -1,6 +1,6 @@
 /** What `init` has learnt about a project, whichever file it comes from. Pure. */
 
-import type { RawSettings } from '../../supervisor/config/schema.ts';
+import type { RawSettings } from '../../supervisor/config/setting-table.ts';
 import { isOurs, protect } from '../../supervisor/env-file/template.ts';
 
 export interface Stack {

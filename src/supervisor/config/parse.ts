@@ -6,25 +6,11 @@ import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import type { ReadScalar } from '../../base/files/yaml-values.ts';
 import { findCycles } from '../dependency-order.ts';
-import { isOurs, templateOf } from '../env-file/template.ts';
 import type { Spec } from '../plan.ts';
-import type { Signal } from '../process/machine.ts';
-import type { RestartPolicy } from '../process/restart-policy.ts';
 import { toChecks, toTiming } from '../ready/check-schema.ts';
-import { toReady } from '../ready/setting-schema.ts';
-import { defaultDebounceMs } from '../watch/settings.ts';
 import { clustersWith, type DeclaredCluster } from './clusters.ts';
-import { configSchema, knownKeys, type RawCluster, type RawConfig, type RawSettings, userSchema } from './schema.ts';
-import {
-  type Config,
-  type DashboardConfig,
-  dependenciesOf,
-  type EtcdSettings,
-  emptyConfig,
-  type KeyProblem,
-  type Settings,
-} from './settings.ts';
-import { durationMs } from './value-schemas.ts';
+import { configSchema, knownKeys, type RawCluster, type RawConfig, userSchema } from './schema.ts';
+import { type Config, type DashboardConfig, dependenciesOf, emptyConfig, type KeyProblem } from './settings.ts';
 
 export interface ParsedConfig {
   /** Empty if there are problems. */
@@ -166,10 +152,9 @@ function* wrongKeys({ keys }: DashboardConfig, checkKeys: CheckKeys): Generator<
 }
 
 function toConfig(raw: RawConfig): Config {
-  const processes = Object.entries(raw.processes ?? {});
   return {
-    defaults: toSettings(raw.defaults ?? {}),
-    processes: new Map(processes.map(([name, settings]) => [name, toSettings(settings)])),
+    defaults: raw.defaults ?? emptyConfig.defaults,
+    processes: new Map(Object.entries(raw.processes ?? {})),
     groups: new Map(Object.entries(raw.groups ?? {})),
     clusters: Object.entries(raw.clusters ?? {}).map(([name, cluster]) => toCluster(name, cluster)),
     dashboard: toDashboardConfig(raw),
@@ -189,72 +174,4 @@ function toCluster(name: string, raw: RawCluster): DeclaredCluster {
 
 function toDashboardConfig({ tui, theme, keys }: Pick<RawConfig, 'tui' | 'theme' | 'keys'>): DashboardConfig {
   return { tui: tui ?? null, theme: theme ?? null, keys: keys ?? {} };
-}
-
-function toSettings(raw: RawSettings): Settings {
-  const env = Object.entries(raw.env ?? {});
-  return {
-    ready: raw.ready === undefined ? null : toReady(raw.ready),
-    replicas: raw.replicas ?? null,
-    port: raw.port ?? null,
-    ports: toPorts(raw.ports ?? []),
-    dependsOn: raw.dependsOn ?? [],
-    restart: raw.restart === undefined ? null : toRestart(raw.restart),
-    stopSignal: raw.stopSignal === undefined ? null : toSignal(raw.stopSignal),
-    graceMs: raw.grace === undefined ? null : durationMs(raw.grace),
-    env: Object.fromEntries(
-      env.map(([key, value]) => [key, templateOf(String(value), (name) => name === key || isOurs(name))]),
-    ),
-    envFiles: [raw.envFile ?? []]
-      .flat()
-      .map((file) =>
-        typeof file === 'string'
-          ? { path: file, isOptional: false }
-          : { path: file.path, isOptional: file.optional === true },
-      ),
-    stop: raw.stop ?? null,
-    pidFile: raw.pidFile ?? null,
-    autostart: raw.autostart ?? null,
-    watch: raw.watch === undefined ? null : toWatch(raw.watch),
-    cwd: raw.cwd ?? null,
-    tty: raw.tty ?? null,
-    etcd: toEtcd(raw.etcd ?? {}),
-  };
-}
-
-function toPorts(raw: NonNullable<RawSettings['ports']>): Settings['ports'] {
-  if (Array.isArray(raw)) return Object.fromEntries(raw.map((name) => [name, null]));
-  return Object.fromEntries(Object.entries(raw).map(([name, port]) => [name, port === 'auto' ? null : port]));
-}
-
-function toWatch(raw: NonNullable<RawSettings['watch']>): Settings['watch'] {
-  if (raw === false) return raw;
-  const { paths, ignore = [], debounce } = typeof raw === 'string' || Array.isArray(raw) ? { paths: raw } : raw;
-  const all = [paths].flat();
-  return {
-    paths: all.filter((one) => !one.startsWith('!')),
-    ignore: [...all.filter((one) => one.startsWith('!')), ...[ignore].flat()].map((one) => one.replace(/^!/, '')),
-    debounceMs: debounce === undefined ? defaultDebounceMs : durationMs(debounce),
-  };
-}
-
-function toEtcd({ endpoint, cacert, cert, key }: NonNullable<RawSettings['etcd']>): EtcdSettings {
-  return { endpoint: endpoint ?? null, cacert: cacert ?? null, cert: cert ?? null, key: key ?? null };
-}
-
-function toRestart(raw: NonNullable<RawSettings['restart']>): Partial<RestartPolicy> {
-  if (typeof raw === 'string') return { when: raw };
-  return {
-    ...(raw.when !== undefined && { when: raw.when }),
-    ...(raw.initial !== undefined && { initialMs: durationMs(raw.initial) }),
-    ...(raw.max !== undefined && { maxMs: durationMs(raw.max) }),
-    ...(raw.factor !== undefined && { factor: raw.factor }),
-    ...(raw.maxRestarts !== undefined && { maxRestarts: raw.maxRestarts }),
-    ...(raw.window !== undefined && { windowMs: durationMs(raw.window) }),
-  };
-}
-
-function toSignal(name: NonNullable<RawSettings['stopSignal']>): Signal {
-  const bare = name.startsWith('SIG') ? name.slice('SIG'.length) : name;
-  return `SIG${bare}` as Signal; // every name of the schema is one
 }

@@ -1,11 +1,12 @@
 /** Works out the ports that `clusterctl.yaml` gives an instance. Pure. */
+
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { Spec } from '../plan.ts';
-import { type Config, over, ownSettings } from './settings.ts';
+import { mergeSettings } from './setting-table.ts';
+import { type Config, ownSettings } from './settings.ts';
 
 /** The distance between the named ports of an instance. With the most names, they still end below the PORT of the next entry. */
 const namedPortStep = 10;
-export const namedPortsMax = 9;
 const portMax = 65_535;
 
 export interface Ports {
@@ -19,7 +20,7 @@ export type Instance = Pick<Spec, 'name' | 'entry' | 'instance' | 'port'>;
 
 /** A number under an entry is that of its first instance, and each further one adds 1. A number under an instance is its own. */
 export function portsOf(config: Config, spec: Instance): Ports {
-  const all = over(config.defaults, ownSettings(config, spec));
+  const all = mergeSettings(config.defaults, ownSettings(config, spec));
   const own = config.processes.get(spec.name);
   const offset = spec.instance - 1;
   const port = own?.port ?? (all.port === null ? (portIn(all.env) ?? spec.port) : all.port + offset);

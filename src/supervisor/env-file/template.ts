@@ -2,12 +2,14 @@
  * Templates: values of `env` and of env files that still mention variables which only a run knows, such as `$PORT`. In a template, `\$` is a
  * dollar sign that is never filled in. Pure.
  */
+
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
+import { expand, referencedVariables } from '../../base/expand.ts';
 
 /** Templates, keyed by the names of their variables. */
 export type Templates = Readonly<Record<string, string>>;
 
-const token = /\\\$|\$(?:([A-Za-z_]\w*)|\{([A-Za-z_]\w*)\})/g;
+const syntax = { escape: 'backslash' } as const;
 
 /** Whether this is a name that clusterctl gives a value: PORT, a named port, or `CLUSTERCTL_…`. */
 export function isOurs(name: string): boolean {
@@ -31,16 +33,24 @@ export function textOf(template: string): string {
 
 /** Returns the names of the variables that a template mentions. */
 export function mentionedIn(template: string): readonly string[] {
-  return [...template.matchAll(token)].flatMap(([, bare, braced]) => bare ?? braced ?? []);
+  return referencedVariables(template, syntax);
 }
 
 /** Replaces each mention for which `find` returns a template. `owner` is the variable in whose value the mention is. */
-export function substitute(templates: Templates, find: (name: string, owner: string) => string | undefined): Templates {
-  const replaced = (owner: string, template: string) =>
-    template.replace(token, (whole, bare, braced) =>
-      whole === '\\$' ? whole : (find(bare ?? braced, owner) ?? whole),
-    );
+function substitute(templates: Templates, find: (name: string, owner: string) => string | undefined): Templates {
+  const replaced = (owner: string, template: string) => expand(template, (name) => find(name, owner), syntax);
   return Object.fromEntries(Object.entries(templates).map(([owner, template]) => [owner, replaced(owner, template)]));
+}
+
+/** Merges two sets of variables. A variable that refers to itself extends the inherited value, if there is one. */
+export function mergeTemplates(inherited: Templates, specific: Templates): Templates {
+  const before = (name: string) => (Object.hasOwn(inherited, name) ? inherited[name] : `\${${name}}`);
+  return { ...inherited, ...extended(specific, before) };
+}
+
+/** Replaces each variable's references to itself with the template that `before` returns, or with an empty string. */
+export function extended(env: Templates, before: (name: string) => string | undefined): Templates {
+  return substitute(env, (name, owner) => (name === owner ? (before(name) ?? '') : undefined));
 }
 
 /** Returns the templates with those of our variables filled in that have `values`. */

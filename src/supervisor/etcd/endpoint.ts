@@ -8,7 +8,7 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { valueAt } from '../../base/json-value.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
-import type { EtcdSettings } from '../config/settings.ts';
+import type { EtcdSettings } from '../config/setting-schemas.ts';
 import { programOf } from '../plan.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 

@@ -1,6 +1,8 @@
 /** Says which settings an export leaves out. The tables are keyed by the schema, so a new setting compiles only once it has a row. Pure. */
-import type { RawConfig, RawSettings } from '../config/schema.ts';
-import type { Config, Settings } from '../config/settings.ts';
+
+import type { RawConfig } from '../config/schema.ts';
+import type { RawSettings, Settings } from '../config/setting-table.ts';
+import type { Config } from '../config/settings.ts';
 import { isMember } from '../etcd/endpoint.ts';
 import { restartsWhen, type Unit } from './application.ts';
 import { type Engine, type ExportFormat, isEngine } from './generate.ts';

@@ -11,7 +11,7 @@ import { readIfThere } from '../small-files.ts';
 import { isAlive } from './alive.ts';
 import { type ProcessGroup, startGroup } from './group.ts';
 import { describeExit, type Exit, type Signal } from './machine.ts';
-import type { DaemonSettings, ProcessSpec } from './spec.ts';
+import type { ProcessSpec } from './spec.ts';
 
 /** The time between two looks at a daemon that runs, and at one that is expected to come or go. */
 const pollMs = { steady: 200, changing: 20 };
@@ -40,7 +40,6 @@ export interface DaemonEvents {
 }
 
 export class Daemon {
-  readonly #settings: DaemonSettings;
   readonly #instance: DaemonInstance;
   readonly #events: DaemonEvents;
   /** Runs the stop command if the supervisor is killed. It has no tag, or the guard would kill it together with the run. */
@@ -58,20 +57,20 @@ export class Daemon {
   closed: Promise<unknown> = Promise.resolve();
 
   /** Returns a text that changes whenever the pid file is written. An old file may name a process that has nothing to do with us. */
-  static stampOf({ daemon }: ProcessSpec): string {
+  static stampOf({ pidFile }: ProcessSpec): string {
     try {
-      const stat = daemon?.pidFile ? statSync(daemon.pidFile, { bigint: true }) : null;
+      const stat = pidFile ? statSync(pidFile, { bigint: true }) : null;
       return stat === null ? '' : `${stat.ino} ${stat.ctimeNs}`;
     } catch {
       return '';
     }
   }
 
-  constructor(settings: DaemonSettings, instance: DaemonInstance, events: DaemonEvents) {
-    this.#settings = settings;
+  constructor(instance: DaemonInstance, events: DaemonEvents) {
+    const { stop } = instance.spec;
     this.#instance = instance;
     this.#events = events;
-    this.#standby = settings.stop === null ? null : standBy(settings.stop, 'clusterctl-stop', instance.spec);
+    this.#standby = stop === undefined ? null : standBy(stop, 'clusterctl-stop', instance.spec);
     instance.group.leader.once('exit', (code, signal) => {
       this.#launcher = { exit: { code, signal }, atMs: performance.now() };
       this.#look();
@@ -82,7 +81,7 @@ export class Daemon {
 
   /** True while there is to be a pid file, but it names no living process yet. */
   get lacksPid(): boolean {
-    return this.#settings.pidFile !== null && this.#pid === null;
+    return this.#instance.spec.pidFile !== undefined && this.#pid === null;
   }
 
   get hasLaunched(): boolean {
@@ -91,7 +90,7 @@ export class Daemon {
 
   /** Ends the instance with its stop command, or with the signal if there is none, if that fails, or if the signal is SIGKILL. */
   end(signal: Signal): void {
-    const { stop } = this.#settings;
+    const { stop = null } = this.#instance.spec;
     this.#told = signal;
     if (stop === null || signal === 'SIGKILL') this.#instance.group.signal(signal);
     else this.#runStop(stop, signal);
@@ -152,7 +151,7 @@ export class Daemon {
     const { spec, group, stalePidFile } = this.#instance;
     if (Daemon.stampOf(spec) === stalePidFile) return;
     // PostgreSQL writes more lines after the first.
-    const pid = Number(/^\s*(\d{1,9})(?:\s|$)/.exec(readIfThere(this.#settings.pidFile ?? ''))?.[1] ?? 0);
+    const pid = Number(/^\s*(\d{1,9})(?:\s|$)/.exec(readIfThere(this.#instance.spec.pidFile ?? ''))?.[1] ?? 0);
     if (pid <= 1 || pid === process.pid || !isAlive(pid)) return;
     this.#pid = pid;
     if (pid !== group.id) {
@@ -177,7 +176,9 @@ export class Daemon {
     if (this.#pid !== null) log.note(`its daemon (process ${this.#pid}) has ended, which counts as a failure`);
     else if (this.lacksPid && performance.now() - atMs > pidFileMs) {
       this.#isLost = true;
-      log.note(`no daemon has written its id to ${this.#settings.pidFile} within ${pidFileMs / 1000} s: check pidFile`);
+      log.note(
+        `no daemon has written its id to ${this.#instance.spec.pidFile} within ${pidFileMs / 1000} s: check pidFile`,
+      );
     } else return this.#stop === 'done' ? exit : null;
     return { code: 1, signal: null };
   }

@@ -14,7 +14,7 @@ import { statusOf } from './process-status.ts';
 import { ProcessTerminal } from './process-terminal.ts';
 import { Restarts } from './restarts.ts';
 import type { ProcessScan } from './scan.ts';
-import type { ProcessSpec } from './spec.ts';
+import { hasDaemon, type ProcessSpec } from './spec.ts';
 import { Waiters } from './waiters.ts';
 import type { Wish } from './wish.ts';
 
@@ -396,10 +396,10 @@ export class SupervisedProcess {
       this.#leaderOver(exit);
       this.#feed({ type: 'exited', exit });
     };
-    if (this.#spec.daemon === undefined) group.leader.once('exit', (code, signal) => onOver({ code, signal }));
+    if (!hasDaemon(this.#spec)) group.leader.once('exit', (code, signal) => onOver({ code, signal }));
     else {
       const instance = { spec: this.#spec, env, group, log: this.#log, stalePidFile };
-      this.#daemon = new Daemon(this.#spec.daemon, instance, {
+      this.#daemon = new Daemon(instance, {
         ...this.#events,
         onOver,
         onChanged: () => this.#changed(),

@@ -4,13 +4,14 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { StartInProcess } from '../../base/in-process.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Membership } from '../config/clusters.ts';
+import type { CopiedSettings } from '../config/setting-table.ts';
 import type { ReadyCheck } from '../ready/check.ts';
 import type { WatchSettings } from '../watch/settings.ts';
 import type { Signal } from './machine.ts';
 import type { RestartPolicy } from './restart-policy.ts';
 
 /** Everything that is needed to run and supervise a process. */
-export interface ProcessSpec {
+export interface ProcessSpec extends CopiedSettings {
   readonly name: string;
   /** The command line for `/bin/sh -c`. */
   readonly command: string;
@@ -50,18 +51,13 @@ export interface ProcessSpec {
   readonly tty: boolean;
   /** The signal that asks this process to end. Null means the same one as for all others. */
   readonly stopSignal: Signal | null;
-  /** Absent unless it has a pid file or a stop command. */
-  readonly daemon?: DaemonSettings;
   /** The files whose changes restart it, if any. */
   readonly watch?: WatchSettings;
   /** It starts only when somebody asks for it, or for a process that depends on it. */
   readonly isManual?: boolean;
 }
 
-/** How to find and end what a command leaves running. At least one of the two is set. */
-export interface DaemonSettings {
-  /** An absolute path. */
-  readonly pidFile: string | null;
-  /** A line for the shell that takes the place of the stop signal. */
-  readonly stop: string | null;
+/** Whether the command may leave a daemon running, which its pid file or its stop command ends. */
+export function hasDaemon({ pidFile, stop }: ProcessSpec): boolean {
+  return pidFile !== undefined || stop !== undefined;
 }

@@ -2,9 +2,9 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { formatProblem } from '../../../src/base/files/problem.ts';
 import { configJsonSchema, type KnownProcesses, parseConfig } from '../../../src/supervisor/config/parse.ts';
+import { mergeSettings } from '../../../src/supervisor/config/setting-table.ts';
 import {
   dependenciesOf,
-  over,
   ownSettings,
   resolveEndpoint,
   restartPolicy,
@@ -86,7 +86,7 @@ processes:
     const text = `defaults: { restart: ${defaults} }\nprocesses: { web: { ${own} } }\n`;
     const { config, problems } = parseConfig('clusterctl.yaml', text, known);
     expect(problems).toEqual([]);
-    const all = over(config.defaults, ownSettings(config, { name: 'web', entry: 'web' }));
+    const all = mergeSettings(config.defaults, ownSettings(config, { name: 'web', entry: 'web' }));
     expect(restartPolicy(all)).toMatchObject(expected);
   });
 
@@ -111,7 +111,7 @@ processes:
 `;
     const { config, problems } = parseConfig('clusterctl.yaml', text, known);
     expect(problems).toEqual([]);
-    const etcd = over(config.defaults, ownSettings(config, { name: 'etcd1', entry: 'etcd' })).etcd;
+    const etcd = mergeSettings(config.defaults, ownSettings(config, { name: 'etcd1', entry: 'etcd' })).etcd;
     expect(etcd).toEqual({ endpoint: null, cacert: 'ca.crt', cert: 'b.crt', key: 'b.key' });
     const web = ownSettings(config, { name: 'web', entry: 'web' }).etcd;
     expect(resolveEndpoint(web, 5_000)).toEqual({ ok: true, value: 'http://127.0.0.1:5000' });

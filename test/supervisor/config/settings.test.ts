@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
 import { parseConfig } from '../../../src/supervisor/config/parse.ts';
-import { extended, overEnv } from '../../../src/supervisor/config/settings.ts';
+import { extended, mergeTemplates } from '../../../src/supervisor/env-file/template.ts';
 
 it('extends a variable through all levels, and leaves other dollars alone', () => {
-  const env = overEnv({ PATH: 'a:$PATH' }, { PATH: `b:\${PATH}:$PATHS`, NEW: '$NEW.x', KEY: 'pa$SWORD$&' });
+  const env = mergeTemplates({ PATH: 'a:$PATH' }, { PATH: `b:\${PATH}:$PATHS`, NEW: '$NEW.x', KEY: 'pa$SWORD$&' });
   expect(extended(env, (name) => (name === 'PATH' ? '/$&/bin' : undefined))).toEqual({
     PATH: 'b:a:/$&/bin:$PATHS',
     NEW: '.x',

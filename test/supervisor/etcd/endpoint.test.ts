@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { EtcdSettings } from '../../../src/supervisor/config/settings.ts';
+import type { EtcdSettings } from '../../../src/supervisor/config/setting-schemas.ts';
 import {
   commandOption,
   type EtcdOption,

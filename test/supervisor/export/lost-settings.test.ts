@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { emptyConfig, restartPolicy, type Settings } from '../../../src/supervisor/config/settings.ts';
+import type { Settings } from '../../../src/supervisor/config/setting-table.ts';
+import { emptyConfig, restartPolicy } from '../../../src/supervisor/config/settings.ts';
 import { engineNames, exportFormats } from '../../../src/supervisor/export/generate.ts';
 import { lostSettings } from '../../../src/supervisor/export/lost-settings.ts';
 import { unit } from './unit.ts';
