@@ -167,6 +167,15 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       }
       if (request.command === 'environment')
         return { ok: true, status: status(), environment: runEnvironment(run.options) };
+      if (request.command === 'ports') {
+        await observer.ports.scan();
+        const current = status();
+        const processes = current.processes.map((process) => ({
+          ...process,
+          listening: observer.ports.of(process.pid),
+        }));
+        return { ok: true, status: { ...current, processes } };
+      }
       if (request.command === 'fault') return executeFault(request);
       if (request.command === 'scale') return requests.track(() => change(request, () => run.scale(request.counts)));
       if (request.command === 'reset') {

@@ -50,7 +50,10 @@ export async function untilReady(
     const readiness = readinessNow(only ?? processes);
     if (readiness.type === 'ready') return ok(ok(undefined));
     if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
-    if (readiness.type !== 'failed') return err(readiness.reason);
+    if (readiness.type !== 'failed') {
+      const blocked = (only ?? processes).find(({ portConflict }) => portConflict !== null);
+      return err(blocked === undefined ? readiness.reason : describeWait(blocked, processes));
+    }
     const reason = `${readiness.reason}, so not everything can be ready`;
     return ok(err({ type: 'failed', reason, words: outputs.get(readiness.name)?.text ?? '' }));
   };
@@ -73,7 +76,8 @@ export function readinessNow(processes: readonly SupervisedProcess[]): RunReadin
 
 /** Describes what a process that is not ready waits for: its dependencies, its restart delay, or its ready check. */
 export function describeWait(process: SupervisedProcess, all: readonly SupervisedProcess[]): string {
-  const { spec, state, exit } = process;
+  const { spec, state, exit, portConflict } = process;
+  if (portConflict !== null) return `${spec.name}: ${portConflict}`;
   if (state.type !== 'waiting' && spec.ready.type === 'finished') return `${spec.name} has not finished yet`;
   if (state.type !== 'waiting') return `${spec.name} is waiting for ${describeCheck(spec.ready)}`;
   if (state.for === 'delay' && exit !== null) return `${spec.name} ${describeExit(exit)}, and is waiting to restart`;

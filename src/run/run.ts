@@ -161,6 +161,7 @@ export class Run {
     this.#mux = new LogMux(output, style === 'ndjson' ? style : { ...style, nameWidth }, report);
     this.#history = openHistory(this.source, options.history, report);
     this.observer = new Observer({
+      watchesPorts: !options.isIsolated,
       colourIndexOf: (name) => this.#colourIndexOf(name),
       calls: () => (resources.relay === null ? undefined : resources.proxy.calls),
       openProbe: async () => remote?.probe ?? new (await import('../etcd/client/member-probe.ts')).MemberProbe(),

@@ -38,6 +38,11 @@ export interface System {
   listenError(host: string, port: number): Promise<string | null>;
   /** Resolves to those of the ports on which somebody listens. */
   listening(ports: readonly number[]): Promise<readonly number[]>;
+  /**
+   * Resolves to the listening TCP sockets, or to null if the system does not tell. On macOS these are only the sockets
+   * of this user. It costs tens of milliseconds of CPU time, outside the event loop.
+   */
+  listeners(): Promise<ListenerTable | null>;
   /** Returns who listens on a port, or null if nobody is found. It looks through all processes, so call it only for ports that are in use. */
   portHolder(port: number): PortHolder | null;
   /** Returns the established TCP connections of these processes. */
@@ -88,6 +93,21 @@ export type LockMode = 'shared' | 'exclusive';
 
 /** Gives up a lock or a claim, and resolves when others can have it. Call it once. */
 export type Release = () => Promise<void>;
+
+/** A listening TCP socket. */
+export interface Listener {
+  /** Distinguishes the socket from a later one at the same address. */
+  readonly id: string;
+  /** An IP address without brackets, or `*` for all addresses. */
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface ListenerTable {
+  readonly all: readonly Listener[];
+  /** Returns the sockets that a process has open. */
+  of(pid: number): readonly Listener[];
+}
 
 export interface PortHolder {
   /** Null if the process belongs to another user. */

@@ -1,6 +1,9 @@
-/** Asks the kernel whether an address can be bound. Only the kernel knows which addresses exclude each other. */
-import { createServer } from 'node:net';
+/** Asks the kernel whether an address is in use. Only the kernel knows which addresses exclude each other. */
+import { connect, createServer } from 'node:net';
 import { errnoCode } from '../go/errno.ts';
+
+/** A connection to this machine that is neither accepted nor refused for this long waits at a server whose queue is full. */
+const connectMs = 1_000;
 
 /** Listens for a moment. Resolves to the code of the error, or to null if there is none. */
 export function bindError(host: string, port: number): Promise<string | null> {
@@ -8,5 +11,20 @@ export function bindError(host: string, port: number): Promise<string | null> {
     const server = createServer((socket) => socket.destroy());
     server.once('error', (error) => resolve(errnoCode(error) ?? error.message));
     server.listen({ host, port, exclusive: true }, () => server.close(() => resolve(null)));
+  });
+}
+
+/** Whether a server listens at an address of this machine. It gets a connection that is closed at once. */
+export function answers(host: string, port: number): Promise<boolean> {
+  if (!(port > 0 && port <= 65_535)) return Promise.resolve(false);
+  return new Promise((resolve) => {
+    const socket = connect({ host, port, timeout: connectMs });
+    const end = (isThere: boolean) => {
+      socket.destroy();
+      resolve(isThere);
+    };
+    socket.on('connect', () => end(true)).on('error', () => end(false));
+    // After a stall of this process, the timer comes before the answer that has long been there.
+    socket.on('timeout', () => setImmediate(end, true));
   });
 }

@@ -2,7 +2,7 @@
 import type { Connection, EnvironmentTable, PortHolder, ProcessTable, System } from './api.ts';
 import { bindError } from './bind.ts';
 import { claimName, lock } from './linux-locks.ts';
-import { filesOf, numbersIn, openFile, readProc, readStatus, tcpSockets, udpSockets } from './proc.ts';
+import { filesOf, numbersIn, openFile, readProc, readStatus, tcpListeners, tcpSockets, udpSockets } from './proc.ts';
 
 /** Each call reads the kernel's present state, so one object serves every poll. */
 const table: ProcessTable & EnvironmentTable = {
@@ -38,6 +38,11 @@ export const linux: System = {
   async listening(ports) {
     const taken = new Set(tcpSockets('listening').map(({ localPort }) => localPort));
     return ports.filter((port) => taken.has(port));
+  },
+  async listeners() {
+    const all = await tcpListeners();
+    const byFile = new Map(all?.map((listener) => [listener.id, listener]));
+    return all && { all, of: (pid) => filesOf(pid).flatMap((file) => byFile.get(file) ?? []) };
   },
   portHolder,
   connections,

@@ -1,5 +1,5 @@
 /** Parses what ps(1) and lsof(8) print on macOS. Pure. */
-import type { Connection, ProcessStatus } from './api.ts';
+import type { Connection, Listener, ListenerTable, ProcessStatus } from './api.ts';
 
 export interface ListedProcess extends ProcessStatus {
   readonly residentBytes: number;
@@ -44,4 +44,23 @@ export function parseLsof(text: string): Connection[] {
     const [, local, remote] = /^n.*:(\d+)->.*:(\d+)$/.exec(line) ?? [];
     return local === undefined ? [] : { pid, localPort: Number(local), remotePort: Number(remote) };
   });
+}
+
+/** Parses the output of `lsof -Fpdn`. The field `d` is the kernel's id of the socket, and `n` is as in `n[::1]:80`. */
+export function parseLsofListeners(text: string): ListenerTable {
+  const byPid = new Map<number, Listener[]>();
+  let ofProcess: Listener[] = [];
+  let device = '';
+  for (const line of text.split('\n')) {
+    if (line.startsWith('p')) {
+      ofProcess = [];
+      byPid.set(Number(line.slice(1)), ofProcess);
+    }
+    if (line.startsWith('d')) device = line;
+    const [, host, port] = /^n\[?(.+?)\]?:(\d+)$/.exec(line) ?? [];
+    if (host === undefined) continue;
+    // Java binds IPv4 addresses on IPv6 sockets.
+    ofProcess.push({ id: `${device} ${line}`, host: host.replace(/^::(?:ffff:)?(?=\d+\.)/, ''), port: Number(port) });
+  }
+  return { all: [...byPid.values()].flat(), of: (pid) => byPid.get(pid) ?? [] };
 }

@@ -4,12 +4,20 @@ import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { connect } from 'node:net';
 import { isatty } from 'node:tty';
 import { errnoCode } from '../go/errno.ts';
-import type { Connection, EnvironmentTable, LockMode, PortHolder, ProcessTable, Release, System } from './api.ts';
-import { bindError } from './bind.ts';
-import { type ListedProcess, parseLsof, parsePs, psColumns } from './listings.ts';
+import type {
+  Connection,
+  EnvironmentTable,
+  ListenerTable,
+  LockMode,
+  PortHolder,
+  ProcessTable,
+  Release,
+  System,
+} from './api.ts';
+import { answers, bindError } from './bind.ts';
+import { type ListedProcess, parseLsof, parseLsofListeners, parsePs, psColumns } from './listings.ts';
 
 const ps = '/bin/ps';
 const lsof = '/usr/sbin/lsof';
@@ -26,8 +34,6 @@ const listing = {
 
 /** With O_SHLOCK or O_EXLOCK, open(2) takes a flock(2) lock. Node has no names for them. */
 const lockFlags: Readonly<Record<LockMode, number>> = { shared: 0x10, exclusive: 0x20 };
-/** A connection to this machine that is neither accepted nor refused for this long waits at a server whose queue is full. */
-const connectMs = 1_000;
 
 export const macos: System = {
   name: 'macOS',
@@ -46,6 +52,7 @@ export const macos: System = {
   listenError: async (host, port) =>
     (await bindError(host, port)) ?? ((await answers(host, port)) ? 'EADDRINUSE' : null),
   listening,
+  listeners,
   portHolder,
   connections,
   udpUsers,
@@ -130,19 +137,14 @@ async function listening(ports: readonly number[]): Promise<readonly number[]> {
   return ports.filter((_, at) => taken[at]);
 }
 
-/** Whether a server listens at an address of this machine. It gets a connection that is closed at once. */
-function answers(host: string, port: number): Promise<boolean> {
-  if (!(port > 0 && port <= 65_535)) return Promise.resolve(false);
-  return new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: connectMs });
-    const end = (isThere: boolean) => {
-      socket.destroy();
-      resolve(isThere);
-    };
-    socket.on('connect', () => end(true)).on('error', () => end(false));
-    // After a stall of this process, the timer comes before the answer that has long been there.
-    socket.on('timeout', () => setImmediate(end, true));
-  });
+function listeners(): Promise<ListenerTable | null> {
+  return new Promise<ListenerTable | null>((resolve) => {
+    execFile(lsof, ['-nPw', '-iTCP', '-sTCP:LISTEN', '-Fpdn'], listing, (error, stdout, stderr) => {
+      // lsof also exits with 1 if it finds nothing.
+      const hasFailed = error !== null && (error.code !== 1 || stderr !== '');
+      resolve(hasFailed ? null : parseLsofListeners(stdout));
+    });
+  }).catch(() => null);
 }
 
 /** lsof shows only the processes of this user. */

@@ -1,8 +1,11 @@
 /** Reads Linux's /proc (proc(5)). Processes may end at any moment or belong to other users, so what cannot be read counts as empty. */
+
 import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { SocketAddress } from 'node:net';
 import { errnoCode } from '../go/errno.ts';
 import { tryOr } from '../try-or.ts';
-import type { ProcessStatus } from './api.ts';
+import type { Listener, ProcessStatus } from './api.ts';
 
 /** Linux reports CPU time in hundredths of a second, whatever its clock. */
 const ticksPerSecond = 100;
@@ -90,10 +93,35 @@ export function udpSockets(): InetSocket[] {
   return inetSockets('udp');
 }
 
+/** Resolves to null if /proc has no socket tables. */
+export async function tcpListeners(): Promise<Listener[] | null> {
+  const read = (name: string) => readFile(`/proc/net/${name}`, 'latin1').catch(() => '');
+  const tables = await Promise.all(['tcp', 'tcp6'].map(read));
+  if (tables.every((table) => table === '')) return null;
+  return tables
+    .flatMap((table) => parseSockets(table, socketStates.listening))
+    .map(({ file, local, localPort }) => ({ id: file, host: parseHost(local), port: localPort }));
+}
+
+/** The kernel prints an address as 32-bit words in the machine's byte order, such as `0100007F:1F90`. */
+function parseHost(local: string): string {
+  const words = Uint32Array.from(local.match(/\w{8}/g) ?? [], (word) => Number.parseInt(word, 16));
+  const mappedIpv4Prefix = /^0{20}ffff/;
+  const hex = Buffer.from(words.buffer).toString('hex').replace(mappedIpv4Prefix, '');
+  if (/^0+$/.test(hex)) return '*';
+  if (hex.length === 8) return Buffer.from(hex, 'hex').join('.');
+  return new SocketAddress({ family: 'ipv6', address: hex.replace(/.{4}(?!$)/g, '$&:') }).address;
+}
+
 function inetSockets(protocol: string, state?: string): InetSocket[] {
+  return [`net/${protocol}`, `net/${protocol}6`].flatMap((table) => parseSockets(readProc(table) ?? '', state));
+}
+
+function parseSockets(table: string, state?: string): InetSocket[] {
   const portOf = (address: string) => Number.parseInt(address.slice(-4), 16);
-  return [`net/${protocol}`, `net/${protocol}6`]
-    .flatMap((table) => readProc(table)?.split('\n').slice(1, -1) ?? [])
+  return table
+    .split('\n')
+    .slice(1, -1)
     .flatMap((line) => {
       const [, local = '', remote = '', found, , , , , , inode] = line.trim().split(/\s+/);
       if (state !== undefined && found !== state) return [];

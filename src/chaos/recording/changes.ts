@@ -39,6 +39,7 @@ export function changesBetween(before: Observation | null, now: Observation, at:
 function processFields({
   name: _,
   member: __,
+  listening: ___,
   cpu,
   rssBytes,
   ...facts

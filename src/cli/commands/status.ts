@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { plainText } from '../../base/plain-text.ts';
+import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { ProcessStatus, RunStatus } from '../../supervisor/control/protocol.ts';
 import { rivalsText } from '../../supervisor/observe/event-text.ts';
 import { bytesText, countText, latencyText } from '../../supervisor/observe/format.ts';
@@ -27,6 +28,7 @@ import { tableLines } from '../table.ts';
 
 /** Rates and lag need two answers of each member, this far apart. */
 const watchedMs = 600;
+const portsShownMax = 4;
 
 const ownFlags = {
   ...targetFlags,
@@ -48,7 +50,9 @@ async function showProcesses(flags: OwnValues): Promise<number> {
   if (problem !== null) return misused(problem);
   const target = await findSupervisorToShow(flags);
   if (!target.ok) return failed(target.error);
-  const { status } = target.value;
+  // An older supervisor does not know this request.
+  const reply = await askSupervisor(target.value.address, { command: 'ports' });
+  const { status } = reply?.ok === true ? reply : target.value;
   return printResult(flags, status, [...statusTable(status.processes), ...faultLines(status)]);
 }
 
@@ -76,12 +80,21 @@ function statusTable(processes: readonly ProcessStatus[]): string[] {
       one.paused ? 'paused' : one.outcome === 'done' ? 'done' : one.state,
       one.ready ? 'yes' : 'no',
       String(one.pid ?? '-'),
-      String(one.port ?? '-'),
+      portsText(one),
       one.uptimeMs === null ? '-' : uptimeText(one.uptimeMs),
       String(one.restarts),
       one.exit === null ? '-' : describeExit(one.exit),
     ]),
   ]);
+}
+
+/** Shows where the process listens, or its PORT if the system does not tell. */
+function portsText({ pid, port, listening }: ProcessStatus): string {
+  if (listening === undefined) return String((pid === null ? null : port) ?? '-');
+  const shown = listening
+    .slice(0, portsShownMax)
+    .map(({ host, port }) => (host === 'localhost' ? port : `${host}:${port}`));
+  return [...shown, ...(listening.length > portsShownMax ? ['…'] : [])].join() || '-';
 }
 
 /** Formats a duration, as in `4s`, `3m4s`, `2h3m` or `5d2h`. */

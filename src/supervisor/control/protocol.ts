@@ -25,6 +25,7 @@ import type { EnvRules } from '../env-file/parse.ts';
 import { instancesMax } from '../formation.ts';
 import type { ObservationDelta } from '../observe/delta.ts';
 import type { FaultFacts, Observation, RunEvent } from '../observe/model.ts';
+import type { Address } from '../participant.ts';
 import type { ScreenSnapshot, TerminalSize } from '../process/leader.ts';
 import type { Exit } from '../process/machine.ts';
 import type { Source } from './path.ts';
@@ -104,6 +105,8 @@ export interface FaultReply {
 /** Asks about the run without changing anything. */
 export type ObserveRequest =
   | { readonly command: 'observation' }
+  /** Asks for a status with `listening`, which is too expensive for every status. */
+  | { readonly command: 'ports' }
   /** Refused over TCP, because the reply may contain secrets. */
   | { readonly command: 'environment' }
   /**
@@ -250,6 +253,8 @@ export interface ProcessStatus {
   readonly tty: boolean;
   readonly pid: number | null;
   readonly port: number | null;
+  /** As in `ProcessFacts`. Only the reply to `ports` has it. */
+  readonly listening?: readonly Address[] | undefined;
   /** Its named ports. Absent if it has none. */
   readonly ports?: Readonly<Record<string, number>>;
   /** Where clients reach it, if it is an etcd. */
@@ -290,6 +295,7 @@ export function parseRequest(line: string): Result<AnyRequest, string> {
     case undefined:
       return err('a request has a command');
     case 'observation':
+    case 'ports':
     case 'dashboard':
     case 'environment':
       return ok({ command });

@@ -6,6 +6,7 @@
  */
 
 import type { AdminMessage } from '../../etcd/admin-protocol.ts';
+import type { Address } from '../participant.ts';
 import type { Exit } from '../process/machine.ts';
 
 export type Role = 'leader' | 'follower' | 'candidate' | 'pre-candidate' | 'learner';
@@ -88,6 +89,8 @@ export interface ProcessFacts {
   readonly tty: boolean;
   readonly pid: number | null;
   readonly port: number | null;
+  /** Where it listens, main address first. Hosts are as in a URL. Absent if unknown, or if it does not run. */
+  readonly listening?: readonly Address[] | undefined;
   /** When this instance started, in Unix milliseconds. */
   readonly startedMs: number | null;
   readonly restarts: number;

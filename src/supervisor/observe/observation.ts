@@ -1,4 +1,5 @@
 /** Puts together what is known about a run. Whatever has not changed is the same object as before. */
+
 import type { ProcessStatus } from '../control/protocol.ts';
 import { proxyAddress } from '../etcd/endpoint.ts';
 import { describeExit } from '../process/machine.ts';
@@ -15,6 +16,7 @@ import type {
   ProcessFacts,
   RunEvent,
 } from './model.ts';
+import type { PortObserver } from './port-observer.ts';
 import type { UsageMeter } from './process-usage.ts';
 import type { RemoteMember } from './remote-member.ts';
 
@@ -28,6 +30,7 @@ export interface Observed {
   readonly members: ReadonlyMap<string, MemberSource>;
   readonly clusters: readonly ClusterFacts[];
   readonly usage: UsageMeter;
+  readonly ports: PortObserver;
   /** Absent if the run has no relay. */
   readonly calls?: readonly CallFacts[] | undefined;
   readonly faults: readonly FaultFacts[];
@@ -82,6 +85,7 @@ function factsOf(status: ProcessStatus, observed: Observed): ProcessFacts {
     tty,
     pid,
     port,
+    listening: observed.ports.of(pid),
     startedMs: startedAt === null ? null : Date.parse(startedAt),
     restarts,
     cpu: usage?.cpu ?? null,

@@ -17,12 +17,15 @@ import type { MemberSource } from './member-source.ts';
 import type { MessageFacts, Observation, RunEvent } from './model.ts';
 import { type ObservedProcess, observationOf } from './observation.ts';
 import { type EtcdSpec, ObservedMember, type Probe } from './observed-member.ts';
+import { PortObserver, type RunningProcess } from './port-observer.ts';
 import { UsageMeter } from './process-usage.ts';
 import { withMessages } from './recent-messages.ts';
 import type { RemoteMember } from './remote-member.ts';
 import { RunEvents } from './run-events.ts';
 
 export interface ObserverOptions {
+  /** Whether ports are scanned periodically while there are subscribers. The default is false. */
+  readonly watchesPorts?: boolean;
   /** Returns who has connected to whom through the relay, if there is one. */
   calls?(): Observation['calls'];
   /** Returns the colour of a process by its name. */
@@ -53,6 +56,10 @@ const pollTimeoutMs = 1_200;
 const leaseMs = 10_000;
 
 export class Observer {
+  readonly ports = new PortObserver(
+    () => this.#runningProcesses(),
+    () => this.changed(),
+  );
   readonly #options: ObserverOptions;
   #processes: () => readonly ObservedProcess[] = () => [];
   #remote: readonly RemoteMember[] = [];
@@ -102,6 +109,7 @@ export class Observer {
         members: this.#members,
         clusters: this.#events.clusters,
         usage: this.#usage,
+        ports: this.ports,
         calls: this.#options.calls?.(),
         faults: this.#events.faults,
         events: this.#events.all,
@@ -406,6 +414,7 @@ export class Observer {
     if (asked.length > 0) void this.#ask(asked, isWatched, tick);
     if (this.#roleListeners.size > 0) for (const member of running) void member.requestStatusIfConnected();
     if (!isWatched) return;
+    if (this.#options.watchesPorts === true && this.#listeners.size > 0) this.ports.scanIfDue();
     if (tick % usageEvery === 0) {
       this.#measure();
       this.#sampleLag();
@@ -426,6 +435,13 @@ export class Observer {
     for (const { spec } of this.#processes()) this.#etcd(spec.name)?.reachedAt(spec.endpoint);
     this.#probe ??= this.#options.openProbe();
     return this.#probe;
+  }
+
+  #runningProcesses(): readonly RunningProcess[] {
+    return this.#processes().flatMap((process) => {
+      const { pid, ready } = process.status(new Date());
+      return pid === null || process.spec.inProcess !== undefined ? [] : { spec: process.spec, pid, ready };
+    });
   }
 
   #measure(): void {

@@ -4,6 +4,8 @@ import { unreachable } from '../../base/assert.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import type { ProcessStatus } from '../control/protocol.ts';
 import type { LogChannel } from '../output/log-mux.ts';
+import { checkedAddresses } from '../ready/checked-addresses.ts';
+import { findPriorListeners, type PriorListener } from '../ready/prior-listeners.ts';
 import { Readiness } from '../ready/readiness.ts';
 import { Daemon } from './daemon.ts';
 import { type ProcessGroup, type Streams, startGroup, taggedEnvironment } from './group.ts';
@@ -72,6 +74,9 @@ export class SupervisedProcess {
   #leftBehind = false;
   /** The next instance starts once all output of the last one has been read, and there are pipes for it. */
   #spawnWaits = false;
+  /** The servers that had the checked ports before the newest instance. It does not start until they are known. */
+  #priorListeners: readonly PriorListener[] = [];
+  #priorLookup: Promise<unknown> | null = null;
   #starts = 0;
   /** The number of the last instance that has been ready. */
   #lastReady = 0;
@@ -110,7 +115,9 @@ export class SupervisedProcess {
     const isCheckNew = JSON.stringify(spec.ready) !== JSON.stringify(this.#spec.ready);
     this.#spec = spec;
     if (!isCheckNew) return;
-    this.#readiness.replace(spec.ready, spec.cwd);
+    const ports = checkedAddresses(spec).map(({ port }) => port);
+    const priors = this.#priorListeners.filter(({ port }) => this.portConflict !== null && ports.includes(port));
+    this.#readiness.replace(spec.ready, spec.cwd, priors);
     this.#changed();
   }
 
@@ -124,6 +131,11 @@ export class SupervisedProcess {
     if (type === 'finished' && this.#daemon !== null) return isRunning && this.#daemon.hasLaunched;
     if (type === 'finished') return this.over && this.#exit?.code === 0;
     return isRunning && this.#readiness.isReady && (type !== 'started' || this.#daemon?.lacksPid !== true);
+  }
+
+  /** Names the server that had the port of its ready check first, and still has it. Otherwise null. */
+  get portConflict(): string | null {
+    return this.#readiness.conflict;
   }
 
   /** True if it runs and has been ready, but its check fails now. */
@@ -297,6 +309,7 @@ export class SupervisedProcess {
       case 'spawn':
         this.#group = null;
         this.#spawnWaits = true;
+        this.#findPriorListeners();
         this.#trySpawn();
         return;
       case 'signal':
@@ -350,9 +363,24 @@ export class SupervisedProcess {
     return this.#spec.inProcess === undefined ? lastMs : Math.max(lastMs, this.#spec.graceMs);
   }
 
+  #findPriorListeners(): void {
+    const addresses = checkedAddresses(this.#spec);
+    this.#priorListeners = [];
+    this.#priorLookup = null;
+    if (addresses.length === 0) return;
+    const lookup = findPriorListeners(addresses).then((found) => {
+      if (this.#priorLookup !== lookup) return;
+      this.#priorListeners = found;
+      this.#priorLookup = null;
+      this.#trySpawn();
+      this.#changed();
+    });
+    this.#priorLookup = lookup;
+  }
+
   /** Starts the next instance if one is to start and nothing is missing for it. */
   #trySpawn(): void {
-    if (!this.#spawnWaits || this.#draining > 0) return;
+    if (!this.#spawnWaits || this.#draining > 0 || this.#priorLookup !== null) return;
     const streams = this.#streams();
     if (streams === 'later') return;
     this.#spawnWaits = false;
@@ -405,7 +433,7 @@ export class SupervisedProcess {
         onChanged: () => this.#changed(),
       });
     }
-    this.#readiness.begin(ready, { cwd, env: { ...env, ...this.#spec.readyEnv } });
+    this.#readiness.begin(ready, { cwd, env: { ...env, ...this.#spec.readyEnv } }, this.#priorListeners);
   }
 
   #leaderOver(exit: Exit): void {

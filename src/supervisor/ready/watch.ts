@@ -2,20 +2,26 @@
 
 import type { ShellPlace } from '../../base/shell.ts';
 import { LinePattern } from '../output/line-pattern.ts';
+import { holderText } from '../ports/holder.ts';
 import { attempt, stillListens } from './attempt.ts';
 import { describeCheck, type PolledCheck, type ReadyCheck } from './check.ts';
 import { shellRunner } from './command.ts';
+import { type PriorListener, remainingListeners } from './prior-listeners.ts';
 
 /** If a process is not ready after this time, the log says what is missing. */
 const slowAfterMs = 10_000;
 /** The shortest interval between two polls of a process that is ready. It is long enough to cost nothing. */
 const livenessIntervalMs = 1_000;
+/** The interval at which a port in use is examined again. That costs more than a check. */
+const conflictIntervalMs = 500;
 /** An etcd prints this when it begins to serve clients. The check is then repeated at once. */
 const servesClients = 'ready to serve client requests';
 /** A process counts as lost after this many failed attempts in a row. A single one may be a coincidence. */
 const failuresUntilLost = 2;
 
 export interface Watched extends ShellPlace {
+  /** The check is not attempted while one of these servers would answer it. */
+  readonly priorListeners?: readonly PriorListener[];
   /** Passes its output to `onOutput`, in blocks of lines, until `signal` aborts. */
   listen(onOutput: (block: Buffer) => void, signal: AbortSignal): void;
 }
@@ -37,13 +43,19 @@ export class ReadyWatch {
   readonly #slowTimer: NodeJS.Timeout;
   /** Why the last attempt failed. */
   #reason: string;
+  #conflict: string | null = null;
 
   constructor(check: Exclude<ReadyCheck, { type: 'started' | 'finished' }>, watched: Watched, events: ReadyEvents) {
     this.#events = events;
     this.#reason = `waiting for ${describeCheck(check)}`;
-    this.#slowTimer = setTimeout(() => events.onSlow(this.#reason), slowAfterMs).unref();
+    this.#slowTimer = setTimeout(() => events.onSlow(this.#conflict ?? this.#reason), slowAfterMs).unref();
     if (check.type === 'log') this.#listen(check.pattern, watched);
     else void this.#poll(check, watched);
+  }
+
+  /** Names the server that has the port of the check, while there is one. */
+  get conflict(): string | null {
+    return this.#conflict;
   }
 
   /** Ends the watch together with any attempt that is under way. */
@@ -62,6 +74,7 @@ export class ReadyWatch {
     const { signal } = this.#abort;
     /** Null if no such line is expected, or if the attempt that follows it has been taken. */
     let served = check.type === 'etcd' ? this.#untilServed(watched) : null;
+    await this.#untilReleased(watched.priorListeners ?? []);
     while (!signal.aborted) {
       const result = await attempt(check, { timeoutMs: check.timeoutMs, signal, run: shellRunner(watched) });
       if (result.type === 'passed') {
@@ -74,6 +87,18 @@ export class ReadyWatch {
     }
     // A command is not run again once it has succeeded: that would be a new process every second.
     if (check.type !== 'exec') await this.#keepPolling(check, watched);
+  }
+
+  async #untilReleased(priorListeners: readonly PriorListener[]): Promise<void> {
+    const port = priorListeners[0]?.port;
+    if (port === undefined) return;
+    this.#conflict = `port ${port} was already in use${holderText(port)}, so its ready check cannot pass`;
+    this.#events.onSlow(this.#conflict);
+    for (let priors = priorListeners; priors.length > 0; priors = await remainingListeners(priors)) {
+      await pause(conflictIntervalMs);
+      if (this.#abort.signal.aborted) return;
+    }
+    this.#conflict = null;
   }
 
   async #keepPolling(check: PolledCheck, environment: ShellPlace): Promise<void> {
