@@ -84,9 +84,9 @@ const stringStarts: readonly number[] = [0x90, 0x98, 0x9d, 0x9e, 0x9f];
 const csiRest = /[0-?]*[ -/]*[@-~]?/y;
 const escapeRest = /[ -/]*[0-~]?/y;
 const styling = /^[\d;:]*m$/;
-/** Line editors and spinners use this sequence in place of a return, before or after they erase the line. */
+/** Line editors and spinners use this sequence in place of a return, when they erase or overwrite the line. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences begin with a control character.
-const toFirstColumn = /\x1b\[2K\x1b\[[01]?G|\x1b\[[01]?G\x1b\[[02]?[JK]/g;
+const toFirstColumn = /\x1b\[2K\x1b\[[01]?G|\x1b\[[01]?G(?=\x1b\[[02]?[JK]|(?:\x1b\[[\d;]*m){0,8}[^\0-\x1f])/g;
 
 /**
  * Returns a line without its end as text for a screen that places it itself. Of the escape sequences only those of style remain. Tabs stay,

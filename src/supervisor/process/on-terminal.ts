@@ -8,6 +8,7 @@ import { Readable } from 'node:stream';
 import type { IPty } from '@lydell/node-pty';
 import { err, ok, type Result } from '../../base/result.ts';
 import { system } from '../../base/system/system.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { isAlive } from './alive.ts';
 import { inShell } from './direct-command.ts';
 import { type Program, underLauncher } from './launcher.ts';
@@ -134,7 +135,8 @@ export class TerminalLeader implements GroupLeader {
   /** Changes the size of the terminal, and tells the process with SIGWINCH if that makes a difference. */
   resize({ columns, rows }: TerminalSize): void {
     if (this.#hasEnded || (this.#pty.cols === columns && this.#pty.rows === rows)) return;
-    this.#pty.resize(columns, rows);
+    // The library closes the descriptor shortly before it reports the exit.
+    tryOr(() => this.#pty.resize(columns, rows), undefined);
     this.#screen.resize({ columns, rows });
   }
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
 import { DashboardTerminal, environmentIn } from '../ui/dashboard-terminal.ts';
 
@@ -71,6 +71,27 @@ it('get what is typed in the dashboard', async () => {
   await terminal.shows(/q quit/);
   terminal.type('\x03');
   expect(await terminal.ended).toBe(0);
+});
+
+it.each(['--history=true', '--history=false'])('show a redrawn line as a terminal does, with %s', async (flag) => {
+  const redraw = String.raw`printf '> draft'; read line; printf '\033[A\033[G\033[J> final'; exec sleep 600`;
+  writeFileSync(join(cwd, 'Procfile'), `console: ${redraw}\n`);
+  const env = environmentIn(cwd);
+  const terminal = new DashboardTerminal({ file: bin, args: ['start', flag], cwd, env, columns: 80, rows: 24 });
+  onTestFinished(() => terminal.kill('SIGTERM'));
+  await terminal.shows(/● running/);
+  terminal.type('a');
+  await terminal.shows(/^> draft$/m);
+  terminal.type('\r');
+  await terminal.shows(/^> final$/m);
+  expect(terminal.screen).not.toContain('draft');
+  terminal.type('\x1d\x03');
+  expect(await terminal.ended).toBe(0);
+});
+
+it('get a response when they query the cursor position', async () => {
+  const query = String.raw`stty -icanon -echo; printf 'at \033[6n'; head -c 6 | tr -d '\033'; echo`;
+  expect((await start(`job: ${query}\n`)).stdout).toContain('[1;4R');
 });
 
 it('have the size of the pane that shows them, also after the window has changed', async () => {

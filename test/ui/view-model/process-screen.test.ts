@@ -23,5 +23,6 @@ it('encodes input in the modes of the process', () => {
 
 it('leaves erased text out of a log line', () => {
   expect(shownText('> old\x1b[1G\x1b[0J> new')).toBe('> new');
+  expect(shownText('> a\x1b[1G\x1b[0m> ab\x1b[K\x1b[1G')).toBe('> ab');
   expect(shownText('10%\x1b[2K\x1b[G20%')).toBe('20%');
 });
