@@ -4,10 +4,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { errnoCode } from '../base/go/errno.ts';
-import { type Notice, noticeText, warning } from '../base/notice.ts';
+import { atPlace, isWarning, type Notice, noticeText, warning } from '../base/notice.ts';
 import { messageOf } from '../base/thrown.ts';
 import { takeFolder } from '../chaos/evidence/folder.ts';
 import type { ScenarioResult } from '../chaos/evidence/result.ts';
+import { withoutPasswords } from '../chaos/evidence/scenario-copy.ts';
 import { writeEvidence } from '../chaos/evidence/write.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
 import { inconclusive, judge } from '../chaos/runner/judge.ts';
@@ -42,7 +43,9 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
   let folder = '';
   let isKept = keptIn !== null;
   const reasons: string[] = [];
+  const warnings: string[] = [];
   const report = (notice: Notice) => {
+    if (isWarning(notice)) warnings.push(atPlace(notice.place, notice.text));
     reasons.push(noticeText(notice));
     screen.report(notice);
   };
@@ -54,13 +57,15 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
       report(`${folder} has files that are not from an earlier run: ${others.join(', ')}: choose another --report`);
       return { type: 'usage', result: withoutVerdict(file, options, startMs, reasons) };
     }
-    writeFileSync(join(folder, 'scenario.yaml'), file.text);
+    writeFileSync(join(folder, 'scenario.yaml'), withoutPasswords(file.text));
     screen.open(file.file, options.seed);
     const { seed, flags, failsFast } = options;
     const request = { scenario: file.scenario, file: file.file, seed, flags, folder, isTemporary: keptIn === null };
     const run = await runScenario({ ...request, failsFast, program, interrupted, progress: screen, report });
     if (!run.ok && run.error === 'interrupted') reasons.push('interrupted');
-    const result = run.ok ? run.value : withoutVerdict(file, options, startMs, reasons);
+    const result = run.ok
+      ? { ...run.value, ...(warnings.length > 0 && { warnings }) }
+      : withoutVerdict(file, options, startMs, reasons);
     if (run.ok || keptIn !== null) await writeEvidence(result, folder).catch(evidenceIsMissing);
     if (!run.ok) return { type: run.error, result };
     isKept ||= result.outcome !== 'passed';

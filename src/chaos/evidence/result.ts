@@ -1,6 +1,9 @@
 /** The result of a scenario. Reports are made from it, and `result.json` contains it. */
+
+import type { AttemptFailure } from '../../supervisor/ready/check.ts';
 import { type Count, type Coverage, countsText } from '../check/coverage.ts';
 import type { FailureCode, WitnessEntry } from '../check/verdict.ts';
+import type { Milestone } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
 
 export type Outcome =
@@ -38,6 +41,8 @@ export interface ScenarioResult {
   readonly output?: readonly ProcessOutput[];
   /** The words of the flags that choose the cluster, as far as they were given. */
   readonly flags?: readonly string[];
+  /** The warnings of the run. Absent if there were none. */
+  readonly warnings?: readonly string[];
   /** Who has called whom. Only a scenario with `fair: true` has it. */
   readonly topology?: ReportedTopology;
 }
@@ -78,6 +83,10 @@ export interface StepResult {
   readonly name: string;
   /** The line of the scenario that it comes from. */
   readonly line: number;
+  /** `pause` is a wait for a time. Absent for a group of steps. */
+  readonly action?: 'fault' | 'pause' | 'wait' | 'run' | 'etcdctl';
+  /** What a `wait` waited for. */
+  readonly until?: Milestone;
   /** On the clock of the history. */
   readonly startMs: number;
   /** When the step was done and, if it was a fault, healed. */
@@ -108,6 +117,7 @@ export type CheckKind =
   | 'history'
   // The keys of `expect`.
   | 'http'
+  | 'port'
   | 'command'
   | 'majority'
   | 'minority'
@@ -138,6 +148,10 @@ interface CheckDetails {
   readonly detail: string;
   /** The few operations that contradict each other, in their order. */
   readonly witness?: readonly WitnessEntry[];
+  /** The attempt that has made a probe or an expectation fail. */
+  readonly failure?: AttemptFailure | undefined;
+  /** The first line of output that a `never` probe has matched. */
+  readonly line?: string;
   /** The time that decided the outcome. Absent if that is the whole run. */
   readonly when?: Span | undefined;
 }

@@ -99,7 +99,7 @@ export class ProcessLab implements Lab {
     if (result === null || (interrupted.aborted && result.outcome === 'inconclusive')) return null;
     const isKept = keepsAll || result.outcome !== 'passed';
     if (!isKept) rmSync(folder, { recursive: true });
-    return { result, symptoms: symptomsOf(result, subject.scenario.probes), evidence: isKept ? folder : null };
+    return { result, symptoms: symptomsOf(result), evidence: isKept ? folder : null };
   }
 
   async #play(words: readonly string[]): Promise<ScenarioResult | null> {
@@ -120,11 +120,11 @@ export class ProcessLab implements Lab {
       this.#running--;
       interrupted.removeEventListener('abort', stop);
     });
-    for (const [, text = ''] of errors.matchAll(/^clusterctl: warning: (.*)$/gm)) {
+    const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this very program has printed it
+    for (const text of result?.warnings ?? []) {
       if (!this.#warnings.has(text)) warn(text);
       this.#warnings.add(text);
     }
-    const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this very program has printed it
     if (result !== undefined || interrupted.aborted) return result ?? null;
     throw new Error(
       `a trial has ended with ${child.signalCode ?? `code ${child.exitCode}`} and no result: ${errors.trim()}`,

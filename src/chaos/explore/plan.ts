@@ -76,10 +76,8 @@ function judgesInTheEnd({ probes, load, expect }: Scenario): boolean {
       probe.type === 'polled' && (probe.limits.goodPercent !== null || (probe.limits.latency?.percentile ?? 100) < 100),
   );
   const hasOwnLoad = load.type === 'plan' ? !load.isDefault : load.type !== 'none';
-  const { commands, http, leaderless, oneLeader, writeGapMs } = expect;
-  return (
-    hasShare || hasOwnLoad || commands.length + http.size + leaderless.length > 0 || (oneLeader ?? writeGapMs) !== null
-  );
+  const { checks, leaderless, oneLeader, writeGapMs } = expect;
+  return hasShare || hasOwnLoad || checks.length + leaderless.length > 0 || (oneLeader ?? writeGapMs) !== null;
 }
 
 /** Whether a fault changes something that the victim of `outer` cannot see. Behind a cut, `used-by` may stand for nobody. */

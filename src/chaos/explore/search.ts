@@ -135,7 +135,7 @@ export class Search {
       .slice(0, 1)
       .map((cause) => `${cause.name}: ${cause.detail}`)
       .join();
-    const miss = result.steps.find(({ text, outcome }) => text.startsWith('fault ') && outcome === 'inconclusive');
+    const miss = result.steps.find(({ action, outcome }) => action === 'fault' && outcome === 'inconclusive');
     for (const [at, entry] of begun.entries()) {
       entry.evidence = evidence;
       if (entry === last && symptom !== undefined) this.#settle(entry, 'failed', `${symptom.check}: ${symptom.detail}`);
@@ -209,7 +209,7 @@ export function newEntry(trial: Trial, phase: Entry['phase'], detail = notReache
 
 /** Returns from how many trials of the batch the run has recovered. */
 function completedIn({ result }: Ran, batch: readonly Entry[]): number {
-  let waits = result.steps.filter(({ text, outcome }) => text === 'wait recovered' && outcome === 'passed').length;
+  let waits = result.steps.filter(({ until, outcome }) => until === 'recovered' && outcome === 'passed').length;
   for (const [at, { trial }] of batch.entries()) {
     waits -= stepsOf(trial).filter((step) => step === recovered).length;
     if (waits < 0) return at;

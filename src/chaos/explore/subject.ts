@@ -1,17 +1,16 @@
 /** What is explored: the user's file, completed by the command line. Each trial is this file with steps. */
+
 import { relative, resolve } from 'node:path';
 import { type Document, isMap, parseDocument } from 'yaml';
 import { invariant } from '../../base/assert.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { plainText } from '../../base/plain-text.ts';
 import { err, ok, type Result } from '../../base/result.ts';
-import { shellWord } from '../../base/shell-word.ts';
 import { formatMs } from '../../faults/words.ts';
 import { headlessOptions } from '../../run/headless.ts';
 import { planRun } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
-import { portVariables } from '../../run/variables.ts';
-import type { ReadySetting } from '../../supervisor/ready/setting.ts';
+import { polledProcesses } from '../runner/ready-probes.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from '../runner/run-options.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import { recoveredWithinMs } from '../scenario/parse-steps.ts';
@@ -57,6 +56,7 @@ export async function completed(given: Subject): Promise<Result<Subject, readonl
   return parsed.ok ? ok({ ...given, text, scenario: parsed.value }) : err(parsed.error.map(formatProblem));
 }
 
+/** These probes only refer to the ready checks, so that no value of a process's environment gets into a scenario. */
 async function readyProbes({ scenario, file, flags }: Subject): Promise<ReadonlyMap<string, object>> {
   const options = { ...headlessOptions(runOptionsOf(scenario, file, flags)), stateDir: '' };
   // The subject has passed `lint`, which reports the same problems.
@@ -64,27 +64,12 @@ async function readyProbes({ scenario, file, flags }: Subject): Promise<Readonly
   const probes = new Map<string, object>();
   if (!plan.ok) return probes;
   const { planned, config } = plan.value;
-  for (const spec of planned.specs.filter((one) => one !== planned.application && one.cluster === null)) {
-    const { all, port, cwd } = processSettings(spec, config, options);
-    const [variable = 'PORT'] = Object.keys(portVariables([{ ...spec, port }]));
-    const variables = Object.entries({ ...all.env, PS: spec.name }).map(([name, value]) =>
-      shellWord(`${name}=${value}`),
-    );
-    const setting = `cd ${shellWord(relative(folderOf(scenario, file), cwd) || '.')}; export ${variables.join(' ')} PORT=$PORT; `;
-    const question = all.ready === null || all.autostart === false ? null : questionOf(all.ready, variable, setting);
-    if (question !== null) probes.set(spec.name.replace(/^[\W_]+|[^\w.-]/g, ''), { ...question, outage: readyOutage });
+  for (const spec of polledProcesses(scenario, plan.value)) {
+    const isStarted = spec === planned.application || processSettings(spec, config, options).all.autostart !== false;
+    if (isStarted && spec.cluster === null)
+      probes.set(spec.name.replace(/^[\W_]+|[^\w.-]/g, ''), { ready: spec.name, outage: readyOutage });
   }
-  if (scenario.app?.ready != null) probes.set('app', { http: scenario.app.ready, outage: readyOutage });
   return probes;
-}
-
-/** Returns null for a check that cannot be asked again. `variable` has the PORT of its process, and `setting` goes before a command. */
-function questionOf(ready: ReadySetting, variable: string, setting: string): object | null {
-  const withPort = (text: string) => text.replace(/(?<=\$\{?)PORT(?=\b|_)/g, variable);
-  if (ready.type === 'port') return { tcp: withPort(`localhost:${ready.port}`) };
-  if (ready.type === 'exec') return { command: withPort(setting + ready.command) };
-  if (ready.type !== 'http') return null;
-  return { http: withPort(ready.url.replace(/^(?=\/)/, 'http://localhost:$$PORT')), status: String(ready.status) };
 }
 
 /** Returns an ordinary scenario. */

@@ -1,7 +1,5 @@
 /** Says in which ways a run has failed, so that the failures of two runs can be compared. Pure. */
 import type { CheckResult, ScenarioResult } from '../evidence/result.ts';
-import { notBack } from '../runner/fairness.ts';
-import type { Probe } from '../scenario/scenario.ts';
 import { type Trial, takesBackData, trialSentence } from './trial.ts';
 
 /** In the order in which one tends to cause the next. */
@@ -25,20 +23,21 @@ export interface Symptom {
 }
 
 /** Returns the symptoms, the likeliest cause of the others first. */
-export function symptomsOf({ checks, steps, topology }: ScenarioResult, probes: readonly Probe[]): readonly Symptom[] {
-  const waits = steps.filter(({ text }) => text === 'wait recovered').map((step) => ({ ...step, name: 'recovery' }));
+export function symptomsOf({ checks, steps, topology }: ScenarioResult): readonly Symptom[] {
+  const recovery = { name: 'recovery', kind: 'recovery', subject: null, code: 'not-recovered' } as const;
+  const waits = steps
+    .filter(({ until }) => until === 'recovered')
+    .map(({ outcome, detail }) => ({ ...recovery, outcome, detail }));
   const names = new Set(topology?.processes.map(({ name }) => name));
   return [...checks, ...waits]
     .filter(({ outcome }) => outcome === 'failed')
-    .map((check) => symptomOf(check, probes, names))
+    .map((check) => symptomOf(check, names))
     .sort((a, b) => types.indexOf(a.type) - types.indexOf(b.type));
 }
 
-function symptomOf(
-  { name: check, detail }: Pick<CheckResult, 'name' | 'detail'>,
-  probes: readonly Probe[],
-  processes: ReadonlySet<string>,
-): Symptom {
+function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes: ReadonlySet<string>): Symptom {
+  const { name: check, kind, code, detail, failure, line = '' } = result;
+  const name = result.subject ?? 'app';
   const symptom = (type: Symptom['type'], subject: string, says: string, key = says) => ({
     type,
     check,
@@ -48,23 +47,21 @@ function symptomOf(
     detail,
     manner: '',
   });
-  // Instances of an entry have the same bugs, and which member has a role changes from run to run.
-  const crashed = check === 'application' ? 'app' : /^process (.+?)(?:\.\d+)?$/.exec(check)?.[1];
-  if (crashed !== undefined) return symptom('crash', crashed, `${crashed} crashes when`, crashed.replace(/\d+$/, ''));
-  if (check === 'recovery') return symptom('recovery', check, 'the processes do not recover after');
-  const probe = probes.find(({ name }) => check === `probe ${name}`);
-  if (probe === undefined) return symptom('promise', check, `the check "${check}" fails when`);
-  const { name } = probe;
-  if (probe.type === 'log') {
+  if (kind === 'process' || kind === 'application') {
+    // Instances of an entry have the same bugs, and which member has a role changes from run to run.
+    const entry = name.replace(/\.\d+$/, '');
+    return symptom('crash', entry, `${entry} crashes when`, entry.replace(/\d+$/, ''));
+  }
+  if (kind === 'recovery') return symptom('recovery', check, 'the processes do not recover after');
+  if (kind !== 'probe') return symptom('promise', check, `the check "${check}" fails when`);
+  if (code === 'forbidden-line') {
     // One pattern, such as `panic`, can match the lines of different bugs.
-    const line = detail.slice(detail.indexOf(': '));
     const words = (line.match(/[\w.-]+/g) ?? []).filter((word) => !/\d/.test(word) && !processes.has(word));
     return { ...symptom('promise', name, `${name} is violated when`), manner: words.slice(0, lineWords).join(' ') };
   }
-  const manner = /no answer within|not done within|answered only after|slowest answer/.test(detail) ? 'waits' : 'error';
-  if (detail.includes(notBack)) return { ...symptom('outage', name, `${name} stays down after`), manner };
-  const isSlow = /^(?:the slowest|within)/.test(detail);
-  return { ...symptom('outage', name, `${name} ${isSlow ? 'is too slow' : 'fails'} when`, check), manner };
+  const manner = code === 'too-slow' || failure?.code === 'timeout' ? 'waits' : 'error';
+  if (code === 'not-recovered') return { ...symptom('outage', name, `${name} stays down after`), manner };
+  return { ...symptom('outage', name, `${name} ${code === 'too-slow' ? 'is too slow' : 'fails'} when`, check), manner };
 }
 
 /**

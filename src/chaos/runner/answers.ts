@@ -1,23 +1,20 @@
 /** Finds out whether the cluster and the application answer as expected, by asking them. */
 
 import { invariant } from '../../base/assert.ts';
-import { withDeadline } from '../../base/deadline.ts';
 import { pause } from '../../base/pause.ts';
-import { err, ok, type Result } from '../../base/result.ts';
 import { environmentUser } from '../../etcd/client/environment-user.ts';
 import { EtcdClient } from '../../etcd/client/etcd-client.ts';
-import { targetOf } from '../../etcd/client/member-socket.ts';
+import { targetOf as socketTargetOf } from '../../etcd/client/member-socket.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
-import { describeExit } from '../../supervisor/process/machine.ts';
+import { type AttemptFailure, type AttemptResult, type Check, targetOf } from '../../supervisor/ready/check.ts';
 import type { CheckReport } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { StepExpectations, WriteAnswer } from '../scenario/scenario.ts';
 import { sidesOf } from '../scenario/sides.ts';
 import { inconclusive } from './judge.ts';
-import { getPage } from './page.ts';
-import { lastWords } from './program.ts';
 import type { Stalls } from './stalls.ts';
 import type { StepContext } from './step-context.ts';
+import { timedAttempt } from './timed-attempt.ts';
 
 /** How long expectations may take to come true after a step without a time of its own. */
 export const expectWithinMs = 10_000;
@@ -28,7 +25,7 @@ const writeMs = 1_500;
 const writeMsMin = 300;
 /** A write that is to be refused ends this long before the fault does, or it could be accepted after the heal. */
 const marginMs = 100;
-const httpMs = 2_000;
+const requestTimeoutMs = 2_000;
 const againMs = 50;
 /** An answer this close to the end may only say that its try was cut short. Timers can be a few milliseconds early. */
 const cutShortMs = 20;
@@ -45,7 +42,7 @@ type Asked = Pick<StepContext, 'interrupted' | 'members' | 'prefix' | 'expand' |
  * until `commandEndMs`.
  */
 export async function checkAnswers(
-  { majority, minority, http, commands }: StepExpectations,
+  { majority, minority, checks }: StepExpectations,
   context: Asked,
   endMs: number,
   commandEndMs = endMs,
@@ -58,8 +55,7 @@ export async function checkAnswers(
     if (majority !== null) results.push(checkSide('majority', majority, sides.majority, context, endMs, enough));
     if (minority !== null) results.push(checkSide('minority', minority, sides.minority, context, endMs));
   }
-  for (const [url, status] of http) results.push(checkHttp(url, status, context, endMs));
-  for (const command of commands) results.push(checkCommand(command, context, endMs, commandEndMs));
+  for (const check of checks) results.push(untilPassed(check, context, endMs, commandEndMs));
   return Promise.all(results);
 }
 
@@ -107,7 +103,11 @@ async function checkSide(
   return failures.resultOf(title, null, `${listed} ${verb} writes`, agreeing.size, enough);
 }
 
-type Problem = { readonly outcome: 'failed' | 'inconclusive'; readonly text: string } | null;
+type Problem = {
+  readonly outcome: 'failed' | 'inconclusive';
+  readonly text: string;
+  readonly failure?: AttemptFailure;
+} | null;
 
 /** Counts the attempts that fail before an expectation is met. */
 class Failures {
@@ -131,8 +131,15 @@ class Failures {
   ): CheckReport {
     const when = { fromMs: problem === null ? this.#lastMs : this.#startMs, toMs: clockMs() };
     if (problem !== null) {
-      const { outcome, text: detail } = problem;
-      return { ...title, outcome, code: outcome === 'failed' ? 'expectation-unmet' : 'undecided', detail, when };
+      const { outcome, text: detail, failure } = problem;
+      return {
+        ...title,
+        outcome,
+        code: outcome === 'failed' ? 'expectation-unmet' : 'undecided',
+        detail,
+        when,
+        failure,
+      };
     }
     const coverage = [
       { what: 'good answers', phase: 'run', required, seen, advice: 'give the step more time' },
@@ -188,17 +195,17 @@ interface Attempts {
  * says less than the answer before it, which then stays.
  */
 async function untilMet(
-  ask: (leftMs: number) => Promise<Result<unknown, string>>,
+  ask: (leftMs: number) => Promise<Problem>,
   { endMs, lastMs = endMs, pauseMs = againMs, signal, failures }: Attempts,
 ): Promise<Problem> {
   let problem: Problem = { outcome: 'inconclusive', text: tooSoon };
   for (;;) {
     if (clockMs() >= endMs || signal.aborted) return problem;
     const answer = await ask(lastMs - clockMs());
-    if (answer.ok && clockMs() < lastMs) return null;
+    if (answer === null && clockMs() < lastMs) return null;
     const isCutShort = signal.aborted || lastMs - clockMs() < cutShortMs;
     if (problem.outcome === 'failed' && isCutShort) return problem;
-    problem = { outcome: 'failed', text: answer.ok ? 'not in time' : answer.error };
+    problem = answer ?? { outcome: 'failed', text: 'not in time' };
     if (!isCutShort) failures.add(problem.text);
     await pause(pauseMs, signal);
   }
@@ -207,52 +214,52 @@ async function untilMet(
 async function untilRefused(member: Written, { endMs, signal }: Attempts): Promise<Problem> {
   const leftMs = endMs - clockMs() - marginMs;
   if (leftMs < writeMsMin) return { outcome: 'inconclusive', text: tooSoon };
-  const written = await write(member, Math.min(writeMs, leftMs), signal);
-  return written.ok ? { outcome: 'failed', text: `${member.name} has acknowledged a write` } : null;
+  const refusal = await write(member, Math.min(writeMs, leftMs), signal);
+  return refusal === null ? { outcome: 'failed', text: `${member.name} has acknowledged a write` } : null;
 }
 
-/** Succeeds if the member acknowledges a write. */
-async function write(
-  { endpoint, key }: Written,
-  timeoutMs: number,
-  signal: AbortSignal,
-): Promise<Result<unknown, string>> {
-  const client = new EtcdClient({ endpoints: [endpoint.url], tls: targetOf(endpoint).tls, user: environmentUser() });
+/** Resolves to null if the member acknowledges a write. */
+async function write({ endpoint, key }: Written, timeoutMs: number, signal: AbortSignal): Promise<Problem> {
+  const client = new EtcdClient({
+    endpoints: [endpoint.url],
+    tls: socketTargetOf(endpoint).tls,
+    user: environmentUser(),
+  });
   const request = { key: Buffer.from(key), value: Buffer.from(String(clockMs())) };
   const answer = await client.call('/etcdserverpb.KV/Put', request, { timeoutMs, signal });
   client.close();
-  return answer.ok ? answer : err(answer.error.message);
+  return answer.ok ? null : { outcome: 'failed', text: answer.error.message };
 }
 
-async function checkHttp(url: string, expected: number, context: Asked, endMs: number): Promise<CheckReport> {
+async function untilPassed(
+  check: Check<string>,
+  context: Asked,
+  endMs: number,
+  commandEndMs: number,
+): Promise<CheckReport> {
   const signal = context.interrupted;
-  const ask = async (leftMs: number) => {
-    const answer = await withDeadline(Math.min(httpMs, leftMs), signal, async (limit) =>
-      ok(await getPage(context.expand(url), expected, { signal: limit })),
-    );
-    if (answer.ok && answer.value.status === expected) return answer;
-    const seen = answer.ok ? `answers with ${answer.value.status}` : `does not answer: ${answer.error}`;
-    return err(`${seen}, expected ${expected}`);
+  const start = (command: string) => context.start(command, 'commands');
+  let text = '';
+  const ask = async (leftMs: number): Promise<Problem> => {
+    const timeoutMs = check.type === 'exec' ? leftMs : Math.min(requestTimeoutMs, leftMs);
+    const { result } = await timedAttempt(check, context, { timeoutMs, signal, start });
+    text = resultText(check, result);
+    return result.type === 'passed' ? null : { outcome: 'failed', text, failure: result };
   };
   const failures = new Failures();
-  const problem = await untilMet(ask, { endMs, signal, failures });
-  return failures.excuse(
-    failures.resultOf({ kind: 'http', subject: url }, problem, `answers with ${expected}`),
-    context.stalls,
-  );
+  const ofCommand = check.type === 'exec' && { lastMs: commandEndMs, pauseMs: commandAgainMs };
+  const problem = await untilMet(ask, { endMs, signal, failures, ...ofCommand });
+  const title = { kind: check.type === 'exec' ? 'command' : check.type, subject: targetOf(check) } as const;
+  return failures.excuse(failures.resultOf(title, problem, text), context.stalls);
 }
 
-async function checkCommand(command: string, context: Asked, endMs: number, lastMs: number): Promise<CheckReport> {
-  const signal = context.interrupted;
-  let output = '';
-  const ask = async (leftMs: number) => {
-    const program = context.start(command, 'commands');
-    const exit = await program.endedWithin(leftMs, signal);
-    await context.end(program);
-    output = `${exit === null ? 'not done in time' : describeExit(exit)}: ${lastWords(program)}`;
-    return exit?.code === 0 ? ok(output) : err(output);
-  };
-  const failures = new Failures();
-  const problem = await untilMet(ask, { endMs, lastMs, pauseMs: commandAgainMs, signal, failures });
-  return failures.excuse(failures.resultOf({ kind: 'command', subject: command }, problem, output), context.stalls);
+/** The name of the check is printed before this. */
+function resultText(check: Check<string>, result: AttemptResult): string {
+  if (result.type === 'passed') {
+    if (check.type === 'exec') return `exited with code 0${result.body && `: ${result.body}`}`;
+    return check.type === 'http' ? `answers with ${check.status}` : 'accepts connections';
+  }
+  if (check.type !== 'http' || result.code === 'content') return result.message;
+  const seen = result.code === 'status' ? `answers with ${result.status}` : `does not answer: ${result.message}`;
+  return `${seen}, expected ${check.status}`;
 }

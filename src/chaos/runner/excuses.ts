@@ -1,10 +1,11 @@
 /** Follows the faults of a run with `fair: true`, to tell until when they excuse each probe. */
+
 import type { Run } from '../../run/run.ts';
 import { type FaultFacts, isEtcd } from '../../supervisor/observe/model.ts';
 import { groupOf, processParticipant } from '../../supervisor/participant.ts';
 import { clockMs } from '../recording/recorder.ts';
-import type { PolledProbe } from '../scenario/scenario.ts';
 import type { ReportedTopology, Topology } from '../topology.ts';
+import type { BoundProbe } from './bound-probe.ts';
 import { Excuse, isExcused } from './fairness.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -12,10 +13,8 @@ import type { StepContext } from './step-context.ts';
 const restartMaxMs = 30_000;
 
 /** Follows the faults until `over` aborts. */
-export function excuseOf(probe: PolledProbe, context: StepContext, over: AbortSignal): Excuse {
+export function excuseOf(probe: BoundProbe, context: StepContext, over: AbortSignal): Excuse {
   const { run } = context;
-  const { question } = probe;
-  const ports = context.expand(question.type === 'command' ? question.command : question.address).match(/\d+/g);
   const faults = new Map<string, FaultFacts>();
   const healedMs = new Map<string, number>();
   let wasExcused = false;
@@ -37,8 +36,8 @@ export function excuseOf(probe: PolledProbe, context: StepContext, over: AbortSi
   }
 
   function isExcusedIn(topology: Topology): boolean {
-    const asked = topology.participants.filter(({ addresses }) =>
-      addresses.some(({ port }) => ports?.includes(String(port))),
+    const asked = topology.participants.filter(
+      ({ name, addresses }) => name === probe.process || addresses.some(({ port }) => probe.ports.includes(port)),
     );
     return isExcused(probe, asked, topology, [...faults.values()]);
   }

@@ -1,4 +1,5 @@
 /** Decides when no application could keep the limits of a probe, for scenarios with `fair: true`. Pure. */
+
 import { quorumOf } from '../../base/quorum.ts';
 import { shellWords } from '../../base/shell-word.ts';
 import type { Harm } from '../../faults/kind.ts';
@@ -9,17 +10,16 @@ import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { groupOf, isInCluster, type Participant, selectorsOf } from '../../supervisor/participant.ts';
 import type { PolledProbe, ProbeLimits } from '../scenario/scenario.ts';
 import { calledBy, groupsOf, peersIn, type Topology } from '../topology.ts';
-import type { Attempt } from './probe-tally.ts';
+import type { BoundProbe } from './bound-probe.ts';
+import { type Attempt, lateAnswer } from './probe-tally.ts';
 
 /** A probe without a limit on its outages has this long to come back after a heal. */
 const comebackMs = 10_000;
-/** The verdict on a probe that has not come back has these words. */
-export const notBack = 'after the heal';
 /** A good answer sooner than this after a heal does not end the comeback, because other connections may still be broken. */
 const steadyMs = 1_000;
 
 type Fault = Pick<FaultFacts, 'command' | 'targets' | 'links' | 'healsMs'>;
-type Probe = Pick<PolledProbe, 'question' | 'limits' | 'needs'>;
+type Probe = Pick<PolledProbe | BoundProbe, 'check' | 'limits' | 'needs'>;
 
 /** Whether these faults excuse the probe. `asked` are the processes whose ports it names. */
 export function isExcused(
@@ -34,12 +34,12 @@ export function isExcused(
     const turns = rolling.targets.map((name) => ({ ...rolling, command: `stop ${name}`, targets: [name] }));
     return turns.some((turn) => isExcused(probe, asked, topology, [turn, ...others]));
   }
-  const { question, limits, needs } = probe;
+  const { check, limits, needs } = probe;
   const allowed = topology.participants.filter(
     (peer) => needs?.some((need) => selectorsOf(peer).includes(need)) ?? true,
   );
   // Nobody sees whom a command calls.
-  const isOpaque = question.type === 'command' || asked.length === 0;
+  const isOpaque = check.type === 'exec' || asked.length === 0;
   const groups = needs !== undefined || isOpaque ? groupsOf(allowed) : [];
   const dependencies = new Map(topology.participants.map((peer) => [peer, dependenciesOf(peer, topology, allowed)]));
   const having = (harm: Harm) => faults.filter((fault) => harmOf(fault) === harm);
@@ -58,7 +58,7 @@ export function isExcused(
     // A limit on latency is a promise about slow dependencies, except for those that the probe says it needs.
     ...(limits.latency === null || needs !== undefined ? having('slows') : []),
     // A command checks results, and one lost answer is no reason for a wrong one.
-    ...having('resets').filter(({ healsMs }) => question.type !== 'command' || healsMs !== null),
+    ...having('resets').filter(({ healsMs }) => check.type !== 'exec' || healsMs !== null),
   ];
   const used = new Set([...asked, ...groups.flatMap((group) => peersIn(topology, group))]);
   for (const peer of used)
@@ -128,20 +128,20 @@ export class Excuse {
 
   /** Returns the attempt as it counts, or null if it is excused. */
   weigh(attempt: Attempt): Attempt | null {
-    const { askedMs, answeredMs, answer } = attempt;
+    const { askedMs, answeredMs, result } = attempt;
     const { outageMs, latency } = this.#limits;
     const healMs = this.#excusedUntilMs();
     if (healMs <= this.#settledMs) return attempt;
     const tookMs = answeredMs - askedMs;
-    if (answer.ok && tookMs <= Math.min(latency?.ms ?? tookMs, outageMs ?? tookMs)) {
+    if (result.type === 'passed' && tookMs <= Math.min(latency?.ms ?? tookMs, outageMs ?? tookMs)) {
       if (askedMs >= healMs + steadyMs) this.#settledMs = healMs;
       return attempt;
     }
     const limitMs = outageMs ?? comebackMs;
     if (answeredMs - healMs <= limitMs) return null;
     this.#settledMs = healMs;
-    const reason = answer.ok ? `answered only after ${durationText(tookMs)}` : answer.error;
-    const error = `not back ${durationText(limitMs)} ${notBack}: ${reason}`;
-    return { askedMs: healMs, answeredMs, answer: { ok: false, error } };
+    const failure = result.type === 'passed' ? lateAnswer(tookMs) : result;
+    const message = `not back ${durationText(limitMs)} after the heal: ${failure.message}`;
+    return { askedMs: healMs, answeredMs, result: { ...failure, message }, isOverdue: true };
   }
 }

@@ -1,11 +1,17 @@
 /** Turns the report of a check into its result. Every check of a run passes through here. Pure. */
+import { maskUrlPasswords } from '../../base/shown-url.ts';
 import { shortfallText, totalCounts } from '../check/coverage.ts';
 import type { CheckKind, CheckReport, CheckResult } from '../evidence/result.ts';
 
 /** A check that has found no violation passes only if it has observed all that it requires. */
 export function judge(report: CheckReport): CheckResult {
-  const { subject = null, witness = [] } = report;
-  const result = { name: nameOf(report), ...report, subject, witness };
+  const result = {
+    name: maskUrlPasswords(nameOf(report)),
+    ...report,
+    subject: report.subject === undefined ? null : maskUrlPasswords(report.subject),
+    detail: maskUrlPasswords(report.detail),
+    witness: report.witness ?? [],
+  };
   if (report.outcome !== 'passed') return { ...result, code: report.code, coverage: [] };
   const coverage = totalCounts(report.coverage);
   const [unmet, ...others] = report.coverage.filter(({ seen, required }) => seen < required);

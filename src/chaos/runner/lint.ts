@@ -25,6 +25,7 @@ import { isGenerable } from '../../supervisor/plan.ts';
 import { referenceComplaints } from '../scenario/references.ts';
 import { remoteComplaints, targetsIn } from '../scenario/remote.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import { readyProbeComplaints } from './ready-probes.ts';
 import { flagWords } from './request.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from './run-options.ts';
 
@@ -69,14 +70,16 @@ export async function lintScenario(
   etcds.value.close();
   const contents = { participants, variables: variablesOf(plan.value, participants), variablesIn };
   const { remote } = plan.value;
+  const ofProbes = readyProbeComplaints(scenario, plan.value);
   if (remote === undefined)
-    return linesOf([...flagComplaints(scenario, options), ...referenceComplaints(scenario, contents)]);
+    return linesOf([...ofProbes, ...flagComplaints(scenario, options), ...referenceComplaints(scenario, contents)]);
   const local = participants.flatMap((participant) => (isEtcd(participant) ? [] : selectorsOf(participant)));
   const mayWrite = options.remote?.writePrefix != null;
   const mayBeMember = (target: string) => roleIn(target) === null && ![allTarget, ...local].includes(target);
   const named = [...new Set(members ?? targetsIn(scenario).filter(mayBeMember))];
   const withMembers = [...participants, ...named.map((name) => remoteParticipant({ name }))];
   return linesOf([
+    ...ofProbes,
     ...remoteComplaints(scenario, { commands: remote.commands, mayWrite, local }),
     ...referenceComplaints(scenario, { ...contents, participants: withMembers }),
   ]);

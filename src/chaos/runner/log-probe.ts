@@ -81,10 +81,11 @@ export class LogWatch {
         verdict: {
           outcome: 'failed',
           code: 'forbidden-line',
+          line,
           detail: `${process} printed as it was stopped in the end${more}: ${line}`,
         },
       };
     const detail = `${process} printed at ${clockText(atMs - this.#startMs)}${more}: ${line}`;
-    return { result, verdict: { outcome: 'failed', code: 'forbidden-line', detail, when: moment(atMs) } };
+    return { result, verdict: { outcome: 'failed', code: 'forbidden-line', line, detail, when: moment(atMs) } };
   }
 }

@@ -1,33 +1,21 @@
 /** Asks one probe again and again while a scenario runs. */
 
-import { withDeadline } from '../../base/deadline.ts';
 import { pause } from '../../base/pause.ts';
-import { err, ok } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
-import { durationText } from '../../supervisor/observe/event-text.ts';
-import { describeExit } from '../../supervisor/process/machine.ts';
-import { attempt } from '../../supervisor/ready/attempt.ts';
-import { shellRunner } from '../../supervisor/ready/command.ts';
 import type { Conclusion, ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
-import type { PolledProbe, ProbeRequest } from '../scenario/scenario.ts';
+import type { PolledProbe } from '../scenario/scenario.ts';
+import type { BoundProbe } from './bound-probe.ts';
 import type { Excuse } from './fairness.ts';
-import { checkPage } from './page.ts';
 import { type Attempt, ProbeTally } from './probe-tally.ts';
-import { lastWords } from './program.ts';
 import { blameMachine, type Stalls } from './stalls.ts';
-import type { StepContext } from './step-context.ts';
 
 /** How long an outage may last beyond the end of the run if `good` is the only limit on it. */
 const lastOutageMs = 10_000;
 /** The verdict waits for such an outage, so a rare probe is then asked at least this often. */
 const lastEveryMaxMs = 1_000;
-/** Timers can fire this much too early. */
-const earlyMs = 5;
 /** A fault that cannot be healed would excuse a probe for ever. */
 const excusedMaxMs = 60_000;
-
-export type ProbeContext = Pick<StepContext, 'expand' | 'startAppending' | 'end' | 'stalls'>;
 
 export interface PollOptions {
   /** The start of the run. */
@@ -53,13 +41,12 @@ export interface ProbeReport {
  * Never rejects.
  */
 export async function pollProbe(
-  probe: PolledProbe,
-  context: ProbeContext,
+  probe: BoundProbe,
+  stalls: Stalls,
   { startMs, ending, interrupted, isSettling = () => false, excuse, onAttempt }: PollOptions,
 ): Promise<ProbeReport> {
   const { name, everyMs, limits } = probe;
   const tally = new ProbeTally(probe, startMs);
-  const { stalls } = context;
   // A failure counts only if it remains when the times in which the machine stood still are left out.
   const unstalled = new ProbeTally(probe, startMs);
   const fromMs = clockMs();
@@ -68,7 +55,7 @@ export async function pollProbe(
   try {
     while (!interrupted.aborted) {
       if (ending.aborted) endMs ??= clockMs();
-      const attempt = { isSettling: isSettling(), ...(await ask(probe, context, interrupted)) };
+      const attempt = { isSettling: isSettling(), ...(await probe.attempt(interrupted)) };
       if (interrupted.aborted) break;
       const counted = excuse === undefined ? attempt : excuse.weigh(attempt);
       if (counted === null) for (const one of [tally, unstalled]) one.excuse(attempt);
@@ -77,7 +64,7 @@ export async function pollProbe(
         // Under a limit on outages, the part of a time-out in which the machine ran still counts.
         if (limits.outageMs !== null || !isSpoiled(counted, stalls)) unstalled.add(withoutStalls(counted, stalls));
       }
-      onAttempt?.(counted?.answer.ok ? counted.askedMs : null, unstalled.isViolated);
+      onAttempt?.(counted?.result.type === 'passed' ? counted.askedMs : null, unstalled.isViolated);
       const isAwaited = counted === null && clockMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);
       if (endMs !== null && !isAwaited && isDecided(limits, tally.downSinceMs, endMs, stalls)) {
         cutShort = null;
@@ -104,8 +91,9 @@ export async function pollProbe(
 }
 
 /** Whether a stall may have made the attempt run out of time. */
-function isSpoiled({ askedMs, answeredMs, hasRunOut = false }: Attempt, stalls: Stalls): boolean {
-  return hasRunOut && stalls.explain({ fromMs: askedMs, toMs: answeredMs });
+function isSpoiled({ askedMs, answeredMs, result, isOverdue }: Attempt, stalls: Stalls): boolean {
+  const hasTimedOut = result.type !== 'passed' && result.code === 'timeout' && !isOverdue;
+  return hasTimedOut && stalls.explain({ fromMs: askedMs, toMs: answeredMs });
 }
 
 function withoutStalls(attempt: Attempt, stalls: Stalls): Attempt {
@@ -123,38 +111,4 @@ function isDecided(
   if (downSinceMs === null) return true;
   if (outageMs !== null) return since(downSinceMs) >= outageMs;
   return goodPercent === null || since(endMs) >= lastOutageMs;
-}
-
-async function ask(probe: PolledProbe, context: ProbeContext, signal: AbortSignal): Promise<Attempt> {
-  const { name, question, timeoutMs } = probe;
-  if (question.type !== 'command') {
-    const address = context.expand(question.address);
-    const askedMs = clockMs();
-    const answer = await askAddress(question, address, timeoutMs, signal);
-    const answeredMs = clockMs();
-    return { askedMs, answeredMs, answer, hasRunOut: !answer.ok && answeredMs - askedMs >= timeoutMs - earlyMs };
-  }
-  const askedMs = clockMs();
-  const program = context.startAppending(question.command, `probe-${name}`);
-  const exit = await program.endedWithin(timeoutMs, signal);
-  const answeredMs = clockMs();
-  await context.end(program);
-  if (exit?.code === 0) return { askedMs, answeredMs, answer: ok(undefined) };
-  const ended = exit === null ? `not done within ${durationText(timeoutMs)}` : describeExit(exit);
-  const words = lastWords(program);
-  return { askedMs, answeredMs, answer: err(words === '' ? ended : `${ended}: ${words}`), hasRunOut: exit === null };
-}
-
-/** `address` has its variables replaced. */
-function askAddress(
-  question: Exclude<ProbeRequest, { type: 'command' }>,
-  address: string,
-  timeoutMs: number,
-  signal: AbortSignal,
-): Promise<Attempt['answer']> {
-  if (question.type === 'http') return withDeadline(timeoutMs, signal, (limit) => checkPage(address, question, limit));
-  const port = Number(address.split(':').at(-1));
-  return attempt({ type: 'port', port }, { timeoutMs, signal, run: shellRunner({ cwd: '/', env: {} }) }).then(
-    (result) => (result.type === 'passed' ? ok(undefined) : err(result.message)),
-  );
 }

@@ -1,21 +1,18 @@
 /** Adds up the attempts of a probe, and judges them by its limits. Its memory does not grow with the length of a run. Pure. */
-import type { Result } from '../../base/result.ts';
+
 import { durationText } from '../../supervisor/observe/event-text.ts';
-import type { Conclusion, Span } from '../evidence/result.ts';
+import type { AttemptFailure } from '../../supervisor/ready/check.ts';
+import type { CheckCode, Conclusion, Span } from '../evidence/result.ts';
 import { clockText } from '../evidence/time-scale.ts';
 import type { PolledProbe } from '../scenario/scenario.ts';
+import type { TimedAttempt } from './timed-attempt.ts';
 
 /** With more spans than this, the two that are closest become one. Verdicts do not depend on them. */
 export const spansMax = 200;
 
-/** One question and its answer. Times are on the clock of the history. */
-export interface Attempt {
-  readonly askedMs: number;
-  /** When the answer came, or the probe gave up. */
-  readonly answeredMs: number;
-  readonly answer: Result<void, string>;
-  /** The probe has waited in vain, as opposed to getting a wrong answer. */
-  readonly hasRunOut?: boolean;
+export interface Attempt extends TimedAttempt {
+  /** The probe has not come back in time after a heal. */
+  readonly isOverdue?: boolean;
   /** The run only waits for late harm. A good answer then must not improve the shares of the time under faults. */
   readonly isSettling?: boolean;
 }
@@ -23,7 +20,8 @@ export interface Attempt {
 /** Lasts from the first question that gets a bad answer until a good answer arrives. */
 interface Outage extends Span {
   /** The first bad answer. */
-  readonly reason: string;
+  readonly failure: AttemptFailure;
+  readonly isOverdue: boolean;
 }
 
 export class ProbeTally {
@@ -72,23 +70,23 @@ export class ProbeTally {
     addSpan(this.#bad, { fromMs: askedMs, toMs: answeredMs });
   }
 
-  add({ askedMs, answeredMs, answer, isSettling = false }: Attempt): void {
+  add({ askedMs, answeredMs, result, isSettling = false, isOverdue = false }: Attempt): void {
     const { everyMs, limits } = this.#probe;
     const tookMs = answeredMs - askedMs;
     const isSlow = limits.latency !== null && tookMs > limits.latency.ms;
-    const weight = isSettling && answer.ok && !isSlow ? 0 : Math.max(everyMs, tookMs);
+    const weight = isSettling && result.type === 'passed' && !isSlow ? 0 : Math.max(everyMs, tookMs);
     const span = { fromMs: askedMs, toMs: answeredMs };
     this.#attempts++;
     this.#weights.all += weight;
-    if (!answer.ok) {
+    if (result.type !== 'passed') {
       this.#failures++;
       this.#failedAtOnce ||= this.#attempts === 1;
-      this.#extend({ ...span, reason: answer.error });
+      this.#extend({ ...span, failure: result, isOverdue });
       return;
     }
     // An answer that takes longer than an outage may last is an outage, even if it comes before the timeout.
     if (this.#open !== null || tookMs > (limits.outageMs ?? Number.POSITIVE_INFINITY))
-      this.#extend({ ...span, reason: `answered only after ${durationText(tookMs)}` });
+      this.#extend({ ...span, failure: lateAnswer(tookMs), isOverdue });
     this.#open = null;
     this.#weights.good += weight;
     if (tookMs > lengthOf(this.#slowest)) this.#slowest = span;
@@ -109,13 +107,13 @@ export class ProbeTally {
   verdict(): Conclusion {
     if (this.#attempts === 0) return { outcome: 'inconclusive', code: 'undecided', detail: 'was never asked' };
     const problems = [this.#outageProblem(), this.#shareProblem(), this.#latencyProblem()].filter(
-      (one) => one !== null,
+      (problem) => problem !== null,
     );
     if (problems.length > 0) {
       const hint = this.#failedAtOnce
         ? ['even the first attempt failed, before any step: does the process have a ready check?']
         : [];
-      return { outcome: 'failed', code: 'outage', detail: [...problems, ...hint].join('; '), when: this.#blamed() };
+      return { outcome: 'failed', detail: [...problems, ...hint].join('; '), ...this.#cause() };
     }
     const facts = [
       `${this.#attempts - this.#failures} of ${this.#attempts} answers were good`,
@@ -138,13 +136,15 @@ export class ProbeTally {
     };
   }
 
-  /** Returns the time that the first problem is about. That of an outage ends when it has become too long. */
-  #blamed(): Span {
+  /** Returns what the first problem is about. The time of an outage ends when it has become too long. */
+  #cause(): { readonly code: CheckCode; readonly when: Span; readonly failure?: AttemptFailure } {
     const { outageMs, goodPercent } = this.#probe.limits;
-    if (this.#first === null || (this.#outageProblem() ?? this.#shareProblem()) === null) return this.#slowest;
+    if (this.#first === null || (this.#outageProblem() ?? this.#shareProblem()) === null)
+      return { code: 'too-slow', when: this.#slowest };
     const isTooLong = (outageMs ?? goodPercent) !== null && this.#outageProblem() !== null;
-    const { fromMs, toMs } = (isTooLong ? (this.#open ?? this.#longest) : null) ?? this.#first;
-    return { fromMs, toMs: Math.min(toMs, fromMs + (outageMs ?? Number.POSITIVE_INFINITY)) };
+    const { fromMs, toMs, failure, isOverdue } = (isTooLong ? (this.#open ?? this.#longest) : null) ?? this.#first;
+    const when = { fromMs, toMs: Math.min(toMs, fromMs + (outageMs ?? Number.POSITIVE_INFINITY)) };
+    return { code: isOverdue ? 'not-recovered' : 'outage', when, failure };
   }
 
   #outageProblem(): string | null {
@@ -178,9 +178,14 @@ export class ProbeTally {
       : `within ${durationText(latency.ms)} ${percentText(percent)} of the time, less than ${latency.percentile}%: ${slowest}, ${when}`;
   }
 
-  #begin({ fromMs, reason }: Outage): string {
-    return `${clockText(fromMs - this.#startMs)}: ${reason}`;
+  #begin({ fromMs, failure }: Outage): string {
+    return `${clockText(fromMs - this.#startMs)}: ${failure.message}`;
   }
+}
+
+/** Returns the failure that a good answer counts as if it comes too late. */
+export function lateAnswer(tookMs: number): AttemptFailure {
+  return { type: 'unavailable', code: 'timeout', message: `answered only after ${durationText(tookMs)}` };
 }
 
 function lengthOf({ fromMs, toMs }: Span): number {

@@ -4,18 +4,17 @@ import { setMaxListeners } from 'node:events';
 import { pause } from '../../base/pause.ts';
 import type { CheckReport, ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
-import { isInstanceOf, type PolledProbe, type Probe } from '../scenario/scenario.ts';
+import { isInstanceOf, type Probe } from '../scenario/scenario.ts';
+import { type BoundProbe, bindProbe } from './bound-probe.ts';
 import { excuseOf } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
 import type { StepContext } from './step-context.ts';
 
-const portInAddress = /:(\d+)(?:$|[/?#])/;
-
 export class Probes {
   readonly #context: StepContext;
   readonly #startMs: number;
-  readonly #polled: readonly PolledProbe[];
+  readonly #polled: readonly BoundProbe[];
   readonly #watches: readonly LogWatch[];
   readonly #ending = new AbortController();
   readonly #interrupted = new AbortController();
@@ -23,7 +22,7 @@ export class Probes {
   readonly #listening = new AbortController();
   readonly #results: ProbeResult[] = [];
   readonly #polls: Promise<ProbeReport>[] = [];
-  #failed: readonly PolledProbe[] = [];
+  #failed: readonly BoundProbe[] = [];
   #hasStarted = false;
   #isSettling = false;
 
@@ -31,8 +30,8 @@ export class Probes {
   constructor(probes: readonly Probe[], context: StepContext, startMs: number) {
     this.#context = context;
     this.#startMs = startMs;
-    this.#polled = probes.filter((probe) => probe.type === 'polled');
     const specs = context.run.supervisor.processes.map(({ spec }) => spec);
+    this.#polled = probes.flatMap((probe) => (probe.type === 'polled' ? bindProbe(probe, context, specs) : []));
     const ownName = (given: string | null) =>
       given === null || specs.some(({ name }) => isInstanceOf(name, given))
         ? given
@@ -52,10 +51,9 @@ export class Probes {
 
   /** The processes at whose PORT a probe has failed, and those that have printed a forbidden line. */
   get culprits(): readonly string[] {
-    const ports = this.#failed.flatMap(({ question }) =>
-      question.type === 'command' ? [] : Number(portInAddress.exec(this.#context.expand(question.address))?.[1]),
+    const asked = this.#context.run.supervisor.processes.filter(({ spec: { name, port } }) =>
+      this.#failed.some(({ process, ports }) => process === name || (port !== null && ports.includes(port))),
     );
-    const asked = this.#context.run.supervisor.processes.filter(({ spec }) => ports.some((port) => port === spec.port));
     return [...asked.map(({ spec }) => spec.name), ...this.#watches.flatMap(({ culprit }) => culprit ?? [])];
   }
 
@@ -76,7 +74,7 @@ export class Probes {
       interrupted: this.#interrupted.signal,
       isSettling: () => this.#isSettling,
     };
-    const askOnce = (probe: PolledProbe) =>
+    const askOnce = (probe: BoundProbe) =>
       new Promise<void>((asked) => {
         const context = this.#context;
         const excuse = context.isFair ? excuseOf(probe, context, this.#listening.signal) : undefined;
@@ -85,7 +83,7 @@ export class Probes {
           if (isViolated) context.noteViolation();
           asked();
         };
-        this.#polls.push(pollProbe(probe, context, { ...options, excuse, onAttempt }).finally(asked));
+        this.#polls.push(pollProbe(probe, context.stalls, { ...options, excuse, onAttempt }).finally(asked));
       });
     await Promise.all(this.#polled.map(askOnce));
   }

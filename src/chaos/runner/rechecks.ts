@@ -1,7 +1,9 @@
 /** Asks the expectations of a fault again before it is healed. The first good answer may come before the application has noticed anything. */
 
 import { setMaxListeners } from 'node:events';
+import { isDeepStrictEqual } from 'node:util';
 import { pause } from '../../base/pause.ts';
+import { targetOf } from '../../supervisor/ready/check.ts';
 import type { CheckReport } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { nothingExpected, type StepExpectations } from '../scenario/scenario.ts';
@@ -31,7 +33,7 @@ export interface MetStep {
 }
 
 interface SingleExpectation {
-  /** `majority`, `minority`, `command`, or a URL. */
+  /** `majority`, `minority`, `exec`, `port`, or a URL. */
   readonly subject: string;
   readonly wanted: string | number;
   readonly expect: StepExpectations;
@@ -75,7 +77,8 @@ export class Rechecks {
     const later = questionsOf(expect);
     for (const pending of this.#pending) {
       const rivals = later.filter(({ subject }) => subject === pending.subject);
-      if (rivals.length > 0 && rivals.every(({ wanted }) => wanted !== pending.wanted)) this.#pending.delete(pending);
+      if (rivals.length > 0 && !rivals.some((rival) => isDeepStrictEqual(rival.expect, pending.expect)))
+        this.#pending.delete(pending);
     }
   }
 
@@ -137,7 +140,7 @@ export class Rechecks {
 }
 
 /** Splits expectations, in the order of their answers. */
-function questionsOf({ majority, minority, http, commands }: StepExpectations): readonly SingleExpectation[] {
+function questionsOf({ majority, minority, checks }: StepExpectations): readonly SingleExpectation[] {
   const question = (subject: string, wanted: string | number, part: Partial<StepExpectations>) => ({
     subject,
     wanted,
@@ -146,7 +149,10 @@ function questionsOf({ majority, minority, http, commands }: StepExpectations): 
   return [
     ...(majority === null ? [] : [question('majority', majority, { majority })]),
     ...(minority === null ? [] : [question('minority', minority, { minority })]),
-    ...[...http].map(([url, status]) => question(url, status, { http: new Map([[url, status]]) })),
-    ...commands.map((command) => question('command', command, { commands: [command] })),
+    ...checks.map((check) =>
+      check.type === 'http'
+        ? question(check.url, check.status, { checks: [check] })
+        : question(check.type, targetOf(check), { checks: [check] }),
+    ),
   ];
 }

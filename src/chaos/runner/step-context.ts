@@ -5,6 +5,7 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import type { ShellPlace } from '../../base/shell.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 import type { Run } from '../../run/run.ts';
 import { besideRunEnv, withVariables } from '../../run/variables.ts';
@@ -157,14 +158,14 @@ export class StepContext {
     return this.startAppending(command, `${name}${number === 1 ? '' : `-${number}`}`, env);
   }
 
-  /** Starts a program of the user that appends its output to the log file of this name. */
-  startAppending(command: string, name: string, env: EnvironmentVariables = {}): Program {
+  /** Starts a program that appends its output to the log file of this name. `place` replaces the scenario's. */
+  startAppending(command: string, name: string, env: EnvironmentVariables = {}, place?: ShellPlace): Program {
     const { run, cwd, logs } = this.#options;
     const tag = run.supervisor.newTag();
     const program = new Program({
       command,
-      cwd,
-      env: { ...run.sharedEnvironment(this.#variables()), ...this.assertions.open(name, tag), ...env },
+      cwd: place?.cwd ?? cwd,
+      env: { ...(place?.env ?? run.sharedEnvironment(this.#variables())), ...this.assertions.open(name, tag), ...env },
       log: join(logs, `${name}.log`),
       tag,
     });

@@ -7,6 +7,7 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { maskUrlPasswords } from '../../base/shown-url.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../faults/plan.ts';
 import { isInjection, verbOf } from '../../faults/table.ts';
 import { bundledFolders } from '../../run/bundled-folders.ts';
@@ -92,7 +93,8 @@ export class StepRunner {
   async carryOut(steps: readonly PlannedStep[]): Promise<void> {
     const { interrupted } = this.#context;
     const startMs = clockMs();
-    for (const step of steps) {
+    for (const planned of steps) {
+      const step = { ...planned, text: maskUrlPasswords(planned.text), name: maskUrlPasswords(planned.name) };
       if (step.atMs !== null) await pause(startMs + step.atMs - clockMs(), interrupted);
       if (this.#hasStopped || interrupted.aborted) return;
       const { task } = step;
@@ -148,7 +150,8 @@ export class StepRunner {
     const answers = done.outcome === 'passed' ? await checkAnswers(expect, this.#context, endMs) : [];
     if (this.#context.interrupted.aborted) return;
     const at = this.#results.length;
-    this.#note({ text, name, line, startMs, endMs: clockMs(), ...withAnswers(done, answers) });
+    const action = { action: task.type, ...(task.type === 'wait' && { until: task.until }) };
+    this.#note({ text, name, line, ...action, startMs, endMs: clockMs(), ...withAnswers(done, answers) });
     const { faults = [], healsMs = Number.POSITIVE_INFINITY } = done;
     for (const id of faults) this.#follow(at, id);
     if (task.type === 'fault' && verbOf(task.command).lasts && !this.#hasStopped)
@@ -165,8 +168,8 @@ export class StepRunner {
 
   /** Checks what is expected after a group of steps. */
   async #expectAfter(step: PlannedStep): Promise<void> {
-    const { majority, minority, http, commands } = step.expect;
-    if (majority === null && minority === null && http.size === 0 && commands.length === 0) return;
+    const { majority, minority, checks } = step.expect;
+    if (majority === null && minority === null && checks.length === 0) return;
     if (this.#hasStopped) return;
     const startMs = clockMs();
     const answers = await checkAnswers(step.expect, this.#context, startMs + expectWithinMs);

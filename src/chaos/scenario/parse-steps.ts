@@ -5,6 +5,7 @@ import type { YamlPath } from '../../base/files/yaml.ts';
 import { shellWord, shellWords } from '../../base/shell-word.ts';
 import { parseFault } from '../../faults/parse.ts';
 import { verbOf } from '../../faults/table.ts';
+import { scenarioChecks } from './parse-probes.ts';
 import {
   type Action,
   type Milestone,
@@ -163,16 +164,12 @@ function spanOf(text: string): TimeSpan {
 }
 
 /** Converts what a step or the scenario expects of members and of the application. */
-export function stepExpectationsOf({
-  majority,
-  minority,
-  http,
-  command,
-}: NonNullable<RawStep['expect']>): StepExpectations {
-  return {
-    majority: majority ?? null,
-    minority: minority ?? null,
-    http: new Map(Object.entries(http ?? {})),
-    commands: typeof command === 'string' ? [command] : (command ?? []),
-  };
+export function stepExpectationsOf(raw: NonNullable<RawStep['expect']>): StepExpectations {
+  const { majority = null, minority = null, http = {}, status, contains, json, port = raw.tcp } = raw;
+  const requests =
+    typeof http === 'string'
+      ? [{ http, status, contains, json }]
+      : Object.entries(http).map(([http, status]) => ({ http, status }));
+  const commands = [raw.command ?? raw.exec ?? []].flat().map((command) => ({ command }));
+  return { majority, minority, checks: [...requests, { port }, ...commands].flatMap(scenarioChecks) };
 }

@@ -68,7 +68,9 @@ function nameOfFile(file: string): string {
 
 /** Reads variables, passwords and required texts as they are in the file: VERSION: 1.10 must not become 1.1. */
 const readScalar: ReadScalar = ({ value, source }, path) =>
-  path.length === 3 && /^(?:run\.env\.|cluster\.auth\.|probes\..*\.contains$)/.test(path.join('.')) && value !== null
+  /^(?:run\.env\.|cluster\.auth\.|probes\..*\.contains$)|\bexpect\.contains$/.test(path.join('.')) &&
+  (path[0] !== 'probes' || path.length === 3) &&
+  value !== null
     ? (source ?? value)
     : value;
 

@@ -4,6 +4,7 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { faultProblem } from '../../faults/dry-run.ts';
 import { clusterNames, isEtcd, type Participant, selectorsOf } from '../../supervisor/participant.ts';
+import { targetOf } from '../../supervisor/ready/check.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import {
   type Expectations,
@@ -59,8 +60,9 @@ export function referenceComplaints(scenario: Scenario, run: Scope): readonly Co
 function probeReferences(probe: Probe, run: Scope): readonly Complaint[] {
   const path = ['probes', probe.name];
   if (probe.type === 'polled') {
-    const { question } = probe;
-    return question.type === 'command' ? [] : unknownVariables(question.address, [...path, question.type], run);
+    const { check } = probe;
+    if (check.type === 'exec' || check.type === 'ready') return [];
+    return unknownVariables(targetOf(check), [...path, check.type === 'port' ? 'tcp' : 'http'], run);
   }
   const { process } = probe;
   if (process === null) return [];
@@ -123,7 +125,8 @@ function leavesOf(steps: readonly Step[]): readonly Step[] {
 }
 
 function* expectComplaints(expect: StepExpectations, path: YamlPath, run: Scope): Generator<Complaint> {
-  for (const url of expect.http.keys()) yield* unknownVariables(url, [...path, 'http', url], run);
+  for (const check of expect.checks)
+    if (check.type !== 'exec') yield* unknownVariables(targetOf(check), [...path, check.type, targetOf(check)], run);
   for (const side of ['majority', 'minority'] as const)
     if (expect[side] !== null && !run.participants.some(isEtcd)) yield needsEtcd([...path, side]);
 }

@@ -6,6 +6,7 @@ import type { YamlPath } from '../../base/files/yaml.ts';
 import type { ReleaseName } from '../../etcd/releases.ts';
 import type { WrittenCommands } from '../../faults/remote/read-commands.ts';
 import type { FaultCommand } from '../../faults/table.ts';
+import type { Check, Timing } from '../../supervisor/ready/check.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import type { WorkloadPlan } from '../load/workloads/plan.ts';
 
@@ -99,8 +100,8 @@ export type Probe = PolledProbe | LogProbe;
 export interface PolledProbe {
   readonly type: 'polled';
   readonly name: string;
-  readonly question: ProbeRequest;
-  /** The time from one question to the next. A question never begins before the last one is answered. */
+  readonly check: Check<string> | ReadyReference;
+  /** The time from the start of one attempt to the next. Attempts never overlap. */
   readonly everyMs: number;
   readonly timeoutMs: number;
   readonly limits: ProbeLimits;
@@ -108,19 +109,12 @@ export interface PolledProbe {
   readonly needs?: readonly string[];
 }
 
-/** Addresses still contain their variables. */
-export type ProbeRequest =
-  | ({ readonly type: 'http'; readonly address: string } & WantedPage)
-  /** `address` is `localhost:PORT`. */
-  | { readonly type: 'tcp'; readonly address: string }
-  | { readonly type: 'command'; readonly command: string };
-
-/** What makes an HTTP answer a good one. */
-export interface WantedPage {
-  readonly status: number;
-  readonly contains?: string | undefined;
-  /** Values by their paths, such as `members.0.state`. */
-  readonly json?: Readonly<Record<string, string | number | boolean | null>> | undefined;
+/** The ready check of a process, which runs in that process's folder and environment. */
+export interface ReadyReference {
+  readonly type: 'ready';
+  readonly process: string;
+  /** What the probe sets itself. The defaults depend on the type of the ready check. */
+  readonly timing: Partial<Timing>;
 }
 
 /** If `outageMs` and `goodPercent` are both null, every answer must be good. */
@@ -195,13 +189,10 @@ export interface StepExpectations {
   readonly majority: WriteAnswer | null;
   /** The running members that are cut off from a majority. */
   readonly minority: WriteAnswer | null;
-  /** The expected status by URL. */
-  readonly http: ReadonlyMap<string, number>;
-  /** Lines for the shell that have to exit with 0. */
-  readonly commands: readonly string[];
+  readonly checks: readonly Check<string>[];
 }
 
-export const nothingExpected: StepExpectations = { majority: null, minority: null, http: new Map(), commands: [] };
+export const nothingExpected: StepExpectations = { majority: null, minority: null, checks: [] };
 
 /** What can be asked of the history. All of it must hold unless the scenario says otherwise. */
 export const promises = ['lostWrites', 'linearizable', 'watches', 'leases', 'locks', 'hashes'] as const;

@@ -5,12 +5,19 @@ import { releaseNames } from '../../etcd/releases.ts';
 import { commandsSchema } from '../../faults/remote/read-commands.ts';
 import { isPattern } from '../../supervisor/config/clusters.ts';
 import { membersMax } from '../../supervisor/formation.ts';
+import {
+  checkKeys,
+  commandSchema,
+  refineCheck,
+  statusSchema,
+  timingKeys,
+  urlSchema,
+} from '../../supervisor/ready/check-schema.ts';
 import { guaranteeKeys, loadSchema, requestSchema } from './load-schema.ts';
 import { addressees, milestones } from './scenario.ts';
 import { commandError, text, time, timeMaxMs, timeMs, timePattern, whole, words } from './value-schemas.ts';
 
 const repeatMax = 10_000;
-const portMax = 65_535;
 
 const spanError = 'expected a time such as 3s, or a range such as 1s..5s';
 /** Matches a time, or two with dots between them. */
@@ -43,17 +50,19 @@ const answerError = 'expected accepts or refuses';
 const answer = z.enum(['accepts', 'refuses'], { error: answerError });
 const httpError = 'expected addresses with their status, as in { http://localhost:3000/health: 200 }';
 
+const check = checkKeys(String.raw`PORT|CLUSTERCTL_PORT_\w+`);
+const commands = z.union([commandSchema, z.array(commandSchema)], { error: commandError }).optional();
+
 const stepExpectations = {
   majority: answer.optional().describe('Whether writes to the members that have a majority are acknowledged'),
   minority: answer.optional().describe('Whether writes to the members that are cut off from it are acknowledged'),
+  ...check,
   http: z
-    .record(z.string().regex(/^https?:\/\/[^/\s]+\S*$/, { error: httpError }), whole(100, 599), { error: httpError })
+    .union([z.record(urlSchema, statusSchema), urlSchema], { error: httpError })
     .optional()
-    .describe('Addresses that have to answer with this status. $PORT and $CLUSTERCTL_… are replaced'),
-  command: z
-    .union([text(commandError), z.array(text(commandError))], { error: commandError })
-    .optional()
-    .describe('Commands that have to exit with 0'),
+    .describe('A URL that must respond, or URLs with their statuses. $PORT and $CLUSTERCTL_… are replaced'),
+  exec: commands.describe('Commands that must exit with 0'),
+  command: commands.describe('The same as exec'),
 };
 
 const promise = (description: string) => z.boolean({ error: flagError }).optional().describe(description);
@@ -110,6 +119,7 @@ const stepKeys = {
   repeat: whole(1, repeatMax).optional().describe('How often to carry out the steps below `do`'),
   expect: z
     .strictObject(stepExpectations, { error: expectError })
+    .superRefine(refineCheck)
     .optional()
     .describe('What must hold while the fault lasts, or after any other step'),
 };
@@ -241,10 +251,6 @@ const appSchema = z.union(
   { error: 'expected a command, or { command: …, ready: http://localhost:3000/health }' },
 );
 
-const urlError = 'expected an address such as http://localhost:$PORT/health';
-const containsError = 'expected a text that the answer must contain';
-const jsonError = 'expected paths with plain values, as in { status: ok, db.connected: true }';
-const tcpError = 'expected a port of this machine, as in localhost:$PORT';
 const needsError = 'expected processes or clusters, as in [web, db]';
 const shareError = 'expected a share above 0% and up to 100%, such as 99%';
 const latencyError = 'expected a limit such as < 200ms, or p99 < 200ms';
@@ -253,35 +259,15 @@ const patternError = 'expected a regular expression, such as "panic|FATAL"';
 const probeSchema = z
   .strictObject(
     {
-      http: z
-        .string({ error: urlError })
-        .regex(/^https?:\/\/[^/\s]+\S*$/, { error: urlError })
-        .describe('An address that has to answer. $PORT and $CLUSTERCTL_… are replaced'),
-      status: whole(100, 599).describe('With http: the status of a good answer (default 200)'),
-      contains: z
-        .string({ error: containsError })
-        .min(1, { error: containsError })
-        .describe('With http: a text that a good answer contains'),
-      json: z
-        .record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()], { error: jsonError }), {
-          error: jsonError,
-        })
-        .refine((values) => Object.keys(values).length > 0, { error: jsonError })
-        .describe('With http: values that a good answer has, by their paths, as in { db.connected: true }'),
-      tcp: z
-        .string({ error: tcpError })
-        .regex(/^localhost:(?:[1-9]\d{0,4}|\$\{?(?:PORT|CLUSTERCTL_PORT_\w+)\}?)$/, { error: tcpError })
-        .refine((value) => !(Number(value.slice('localhost:'.length)) > portMax), { error: tcpError })
-        .describe('A port that has to accept connections, as in localhost:$PORT'),
-      command: words('A command that has to exit with 0', commandError),
+      ...check,
+      ready: words('A process whose ready check must pass, in its environment', 'expected the name of a process'),
       never: z
         .string({ error: patternError })
         .min(1, { error: patternError })
         .refine(isPattern, { error: patternError })
         .describe('A regular expression that no line of output may match'),
       in: words('With never: the process whose output is read (default: all)', 'expected the name of a process'),
-      every: time('How often to ask (default 100ms, or 500ms for a command)'),
-      timeout: time('When an attempt has failed (default 2s, or 10s for a command)'),
+      ...timingKeys('100ms, or 500ms for a command', '2s, or 10s for a command'),
       needs: z
         .array(text(needsError), { error: needsError })
         .describe('With fair, and for chaos explore: only the loss of these processes and clusters excuses the probe'),
@@ -297,7 +283,8 @@ const probeSchema = z
     },
     { error: 'expected a probe, as in { http: http://localhost:$PORT/health, outage: < 3s }' },
   )
-  .partial();
+  .partial()
+  .superRefine(refineCheck);
 
 const probeName = z
   .string()
@@ -350,6 +337,7 @@ export const scenarioSchema = z
       ).optional(),
       expect: z
         .strictObject(finalExpectations, { error: expectError })
+        .superRefine(refineCheck)
         .optional()
         .describe('What must hold in the end. All promises of etcd are checked anyway'),
     },

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { err, ok } from '../../../src/base/result.ts';
 import { healthyRunOf } from '../../../src/chaos/explore/aims.ts';
 import { Excuse, isExcused } from '../../../src/chaos/runner/fairness.ts';
 import { formatFault, parseFault } from '../../../src/faults/parse.ts';
 import { planFault } from '../../../src/faults/plan.ts';
 import { isInjection } from '../../../src/faults/table.ts';
+import { good, refused } from '../runner/attempts.ts';
 import { scenarioOf, shop } from './shop.ts';
 
 function factsOf(words: string) {
@@ -54,7 +54,7 @@ describe('a probe in a fair scenario', () => {
     expect(probe?.type === 'polled' && isExcused(probe, asked, shop, faults.split('; ').map(factsOf))).toBe(expected);
   });
 
-  const bad = (ms: number) => ({ askedMs: ms, answeredMs: ms, answer: err('refused') });
+  const bad = (ms: number) => ({ askedMs: ms, answeredMs: ms, result: refused });
   const healedAt = (ms: number) => new Excuse({ outageMs: 5_000, goodPercent: null, latency: null }, () => ms);
 
   it('counts an outage from the heal', () => {
@@ -62,14 +62,14 @@ describe('a probe in a fair scenario', () => {
     expect([excuse.weigh(bad(1_000)), excuse.weigh(bad(25_000))]).toEqual([null, null]);
     expect(excuse.weigh(bad(25_001))).toMatchObject({
       askedMs: 20_000,
-      answer: err('not back 5 s after the heal: refused'),
+      result: { message: 'not back 5 s after the heal: refused' },
     });
   });
 
   it('has no excuse before the first fault, or once it has come back', () => {
     expect(healedAt(Number.NEGATIVE_INFINITY).weigh(bad(0))).toEqual(bad(0));
     const excuse = healedAt(0);
-    excuse.weigh({ ...bad(1_000), answer: ok(undefined) });
+    excuse.weigh({ ...bad(1_000), result: good });
     expect(excuse.weigh(bad(1_100))).toEqual(bad(1_100));
   });
 });

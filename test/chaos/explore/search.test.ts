@@ -39,6 +39,8 @@ function resultOf(written: readonly WrittenStep[], application: Application): Sc
       steps.push({
         text,
         name: text,
+        action: 'fault' in step ? 'fault' : 'wait',
+        ...(step['wait'] === 'recovered' && { until: 'recovered' }),
         line: 1,
         startMs: 0,
         endMs: 0,
@@ -62,7 +64,7 @@ async function searched(application: Application, runsMax = 150, isInterrupted =
     async run(steps) {
       if (++runs > runsMax && isInterrupted) return null;
       const result = resultOf(steps, application);
-      return { result, symptoms: symptomsOf(result, scenario.probes), evidence: null };
+      return { result, symptoms: symptomsOf(result), evidence: null };
     },
   };
   const findings: Finding[] = [];
@@ -110,7 +112,7 @@ describe('a search', () => {
 
   it('finds the earlier trial that has damaged a shared cluster', async () => {
     const { findings } = await searched(
-      (steps) => /fault clock.*fault (?!heal)/.test(steps) && { ...down, name: 'hashes' },
+      (steps) => /fault clock.*fault (?!heal)/.test(steps) && { ...down, name: 'hashes', kind: 'history' },
     );
     expect(findings).toMatchObject([{ faults: expect.stringMatching(/^clock [^,]*, then [^,]*$/), failures: 3 }]);
   });

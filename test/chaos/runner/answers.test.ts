@@ -21,7 +21,7 @@ import { cutLinks } from '../../support/fault-links.ts';
 import { answerWith, fail, grpcServer } from '../../support/grpc-answers.ts';
 import { calm, facts } from '../../ui/observations.ts';
 
-const nothing: StepExpectations = { majority: null, minority: null, http: new Map(), commands: [] };
+const nothing: StepExpectations = { majority: null, minority: null, checks: [] };
 const never = new AbortController().signal;
 /** How long the fault lasts. */
 const faultMs = 500;
@@ -111,7 +111,11 @@ describe('what is expected during a fault', () => {
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
-    const [result] = await checkAnswers({ ...nothing, http: new Map([[url, 200]]) }, stageWith(url), endMs);
+    const [result] = await checkAnswers(
+      { ...nothing, checks: [{ type: 'http' as const, url, status: 200 }] },
+      stageWith(url),
+      endMs,
+    );
     server.closeAllConnections();
     server.close();
     expect(result).toMatchObject({ outcome: 'failed' });
@@ -125,7 +129,7 @@ describe('what is expected during a fault', () => {
     });
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
-    const expected = { ...nothing, http: new Map([[url, 200]]) };
+    const expected = { ...nothing, checks: [{ type: 'http' as const, url, status: 200 }] };
     const [result] = await checkAnswers(expected, stageWith(url), clockMs() + faultMs);
     server.closeAllConnections();
     server.close();
@@ -141,7 +145,13 @@ describe('what is expected during a fault', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
     const check = async (status: number) =>
-      (await checkAnswers({ ...nothing, http: new Map([[url, status]]) }, stageWith(url), clockMs() + faultMs))[0];
+      (
+        await checkAnswers(
+          { ...nothing, checks: [{ type: 'http' as const, url, status }] },
+          stageWith(url),
+          clockMs() + faultMs,
+        )
+      )[0];
     const [moved, found] = [await check(302), await check(200)];
     server.closeAllConnections();
     server.close();
@@ -151,17 +161,21 @@ describe('what is expected during a fault', () => {
 
   it('is tried again with a command that has failed, and says how often it failed', async () => {
     const command = 'test -e second || { touch second; echo two leaders; exit 1; }';
-    const results = await checkAnswers({ ...nothing, commands: [command] }, stageWith(''), clockMs() + 10_000);
+    const results = await checkAnswers(
+      { ...nothing, checks: [{ type: 'exec', command }] },
+      stageWith(''),
+      clockMs() + 10_000,
+    );
     const detail = expect.stringContaining('(after 1 failed attempt: exited with code 1: two leaders)');
     expect(results).toMatchObject([{ outcome: 'passed', detail }]);
   });
 
   it('is not met by a command that hangs, which ends with the fault or the run', async () => {
-    const commands = ['exec sleep 60'];
-    const inTime = await checkAnswers({ ...nothing, commands }, stageWith(''), clockMs() + faultMs);
-    expect(inTime).toMatchObject([{ outcome: 'failed', detail: 'not done in time: ' }]);
+    const checks = [{ type: 'exec', command: 'exec sleep 60' }] as const;
+    const inTime = await checkAnswers({ ...nothing, checks }, stageWith(''), clockMs() + faultMs);
+    expect(inTime).toMatchObject([{ outcome: 'failed', failure: { code: 'timeout' } }]);
     const interrupted = new AbortController();
-    const checking = checkAnswers({ ...nothing, commands }, stageWith('', interrupted.signal), clockMs() + 60_000);
+    const checking = checkAnswers({ ...nothing, checks }, stageWith('', interrupted.signal), clockMs() + 60_000);
     interrupted.abort();
     expect(await checking).toMatchObject([{ outcome: 'failed' }]);
   });
@@ -175,7 +189,11 @@ it('gives up an address that does not answer, even if garbage is collected meanw
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   try {
     const stage = stageWith(url, AbortSignal.any([never]));
-    const results = await checkAnswers({ ...nothing, http: new Map([[url, 200]]) }, stage, clockMs() + faultMs);
+    const results = await checkAnswers(
+      { ...nothing, checks: [{ type: 'http' as const, url, status: 200 }] },
+      stage,
+      clockMs() + faultMs,
+    );
     expect(results).toMatchObject([{ detail: expect.stringContaining('does not answer: no answer within') }]);
   } finally {
     clearInterval(collecting);

@@ -4,14 +4,15 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { err, ok } from '../../../src/base/result.ts';
+import { bindProbe, type ProbeContext } from '../../../src/chaos/runner/bound-probe.ts';
 import { LogWatch } from '../../../src/chaos/runner/log-probe.ts';
-import { type ProbeContext, pollProbe } from '../../../src/chaos/runner/polled-probe.ts';
+import { pollProbe } from '../../../src/chaos/runner/polled-probe.ts';
 import { ProbeTally, spansMax } from '../../../src/chaos/runner/probe-tally.ts';
 import { Program } from '../../../src/chaos/runner/program.ts';
 import { Stalls } from '../../../src/chaos/runner/stalls.ts';
 import type { ProbeLimits } from '../../../src/chaos/scenario/scenario.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
+import { good, refused, timedOut } from './attempts.ts';
 
 const none: ProbeLimits = { outageMs: null, goodPercent: null, latency: null };
 
@@ -21,8 +22,8 @@ function tallyOf(attempts: string, limits: Partial<ProbeLimits>): ProbeTally {
   let askedMs = 0;
   for (const kind of attempts) {
     const tookMs = { s: 1_500, h: 2_000 }[kind] ?? 10;
-    const answer = kind === 'x' ? err('refused') : kind === 'h' ? err('no answer') : ok(undefined);
-    tally.add({ askedMs, answeredMs: askedMs + tookMs, answer });
+    const result = kind === 'x' ? refused : kind === 'h' ? timedOut : good;
+    tally.add({ askedMs, answeredMs: askedMs + tookMs, result });
     askedMs += Math.max(100, tookMs);
   }
   return tally;
@@ -55,7 +56,7 @@ describe('the verdict on a probe', () => {
 
   it('is not improved by the good answers while the application settles', () => {
     const tally = tallyOf('.x', { goodPercent: 60 });
-    tally.add({ askedMs: 200, answeredMs: 210, answer: ok(undefined), isSettling: true });
+    tally.add({ askedMs: 200, answeredMs: 210, result: good, isSettling: true });
     expect(tally.verdict().detail).toMatch(/^good 50% of the time/);
   });
 
@@ -70,7 +71,6 @@ describe('a probe that runs a command', () => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   afterAll(() => rmSync(folder, { recursive: true }));
   const context: ProbeContext = {
-    stalls: new Stalls(),
     expand: (address) => address,
     startAppending: (command, name) =>
       new Program({ command, cwd: folder, env: process.env, log: join(folder, name), tag: `probes-${process.pid}` }),
@@ -84,9 +84,11 @@ describe('a probe that runs a command', () => {
     timeoutMs = 20_000,
     interrupted = new AbortController().signal,
   ) {
-    const question = { type: 'command', command } as const;
-    const probe = { type: 'polled', name: 'a', question, everyMs: 10, timeoutMs, limits } as const;
-    return (await pollProbe(probe, context, { startMs: 0, ending: AbortSignal.abort(), interrupted })).verdict;
+    const check = { type: 'exec', command } as const;
+    const probe = { type: 'polled', name: 'a', check, everyMs: 10, timeoutMs, limits } as const;
+    return (
+      await pollProbe(bindProbe(probe, context), new Stalls(), { startMs: 0, ending: AbortSignal.abort(), interrupted })
+    ).verdict;
   }
 
   it('is asked beyond the end until its last outage is over', async () => {

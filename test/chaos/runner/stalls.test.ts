@@ -1,6 +1,8 @@
 /** Which missed time limits are blamed on a machine that stood still. */
+
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { type ProbeContext, pollProbe } from '../../../src/chaos/runner/polled-probe.ts';
+import { bindProbe, type ProbeContext } from '../../../src/chaos/runner/bound-probe.ts';
+import { pollProbe } from '../../../src/chaos/runner/polled-probe.ts';
 import type { Program } from '../../../src/chaos/runner/program.ts';
 import { excuseWriteGap, Stalls } from '../../../src/chaos/runner/stalls.ts';
 import type { ProbeLimits } from '../../../src/chaos/scenario/scenario.ts';
@@ -83,10 +85,10 @@ it.each<[string, Partial<ProbeLimits>, readonly Scripted[], string]>([
   };
   // A probe uses no more of a program than this.
   const program = { endedWithin, log: '/dev/null', logStart: 0 } as unknown as Program;
-  const context: ProbeContext = { stalls, expand: String, startAppending: () => program, end: async () => {} };
+  const context: ProbeContext = { expand: String, startAppending: () => program, end: async () => {} };
   const limits = { outageMs: null, goodPercent: null, latency: null, ...given };
-  const question = { type: 'command', command: '' } as const;
-  const probe = { type: 'polled', name: 'a', question, everyMs: 10, timeoutMs: 2_000, limits } as const;
+  const check = { type: 'exec', command: '' } as const;
+  const probe = { type: 'polled', name: 'a', check, everyMs: 10, timeoutMs: 2_000, limits } as const;
   const options = { startMs: 0, ending: ending.signal, interrupted: new AbortController().signal };
-  expect((await pollProbe(probe, context, options)).verdict.outcome).toBe(outcome);
+  expect((await pollProbe(bindProbe(probe, context), stalls, options)).verdict.outcome).toBe(outcome);
 });

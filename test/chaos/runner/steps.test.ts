@@ -22,7 +22,7 @@ const alarm: PlannedStep = {
   line: 1,
   atMs: null,
   task: { type: 'fault', command: faultOf('alarm etcd1 --nospace --for 1ms'), order: [] },
-  expect: { majority: null, minority: null, http: new Map(), commands: [] },
+  expect: { majority: null, minority: null, checks: [] },
 };
 const fault: FaultFacts = {
   id: 'f1',

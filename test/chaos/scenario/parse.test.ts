@@ -20,6 +20,16 @@ function problems(text: string): readonly string[] {
 describe('a probe', () => {
   const withProbe = (probe: string) => `probes:\n  a: { ${probe} }\nsteps: [{ wait: 1s }]`;
 
+  it.each([
+    ['port: $PORT', { type: 'port', port: '$PORT' }],
+    ['tcp: localhost:80', { type: 'port', port: '80' }],
+    ['exec: ./audit', { type: 'exec', command: './audit' }],
+    ['http: /a, contains: 1.10', { type: 'http', url: 'http://localhost:$PORT/a', status: 200, contains: '1.10' }],
+  ])('reads { %s } as expect does', (keys, check) => {
+    const scenario = parsed(`${withProbe(`${keys}, interval: 1s`)}\nexpect: { ${keys} }`);
+    expect(scenario).toMatchObject({ probes: [{ check, everyMs: 1_000 }], expect: { checks: [check] } });
+  });
+
   it('has its limits, and a timeout that leaves room for its latency', () => {
     const { probes } = parsed(withProbe('tcp: localhost:1, outage: < 3s, good: 99.5%, latency: p99 < 4s'));
     const limits = { outageMs: 3_000, goodPercent: 99.5, latency: { ms: 4_000, percentile: 99 } };
@@ -27,9 +37,9 @@ describe('a probe', () => {
   });
 
   it.each([
-    ['outage: < 3s', '2:3: probes.a: a probe needs one of http, tcp, command, never'],
+    ['outage: < 3s', '2:3: probes.a: a probe needs one of http, tcp, command, ready, never'],
     ['tcp: localhost:1, command: b', '2:26: probes.a: tcp and command are two probes'],
-    ['never: b, outage: 1s', '2:18: probes.a: outage belongs to http, tcp, command, not to never'],
+    ['never: b, outage: 1s', '2:18: probes.a: outage does not apply to never'],
     ['never: "("', '2:15: probes.a.never: expected a regular expression'],
     ['command: b, outgae: 1s', '2:20: probes.a: unknown key outgae (known are http,'],
     ['command: b, good: 0%', '2:26: probes.a.good: expected a share'],
@@ -64,7 +74,7 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
       expect: {
         leaderless: [{ cluster: null, limitMs: 3000 }],
         writeGapMs: null,
-        http: new Map([['http://localhost:3000/health', 200]]),
+        checks: [{ type: 'http', url: 'http://localhost:3000/health', status: 200 }],
       },
     });
     expect(scenario.expect.promises).toEqual(

@@ -2,8 +2,7 @@
 import { createServer, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
-import { withDeadline } from '../../../src/base/deadline.ts';
-import { checkPage } from '../../../src/chaos/runner/page.ts';
+import { bindProbe, type ProbeContext } from '../../../src/chaos/runner/bound-probe.ts';
 import { parseScenario } from '../../../src/chaos/scenario/parse.ts';
 
 /** Resolves to `good`, or to what is wrong with the answer or with these keys of the probe. */
@@ -11,14 +10,14 @@ async function verdictOn(answer: (response: ServerResponse) => void, keys = '', 
   const parsed = parseScenario('a.yaml', `probes: { a: { http: "http://a/", ${keys} } }\nsteps: [{ wait: 1s }]`);
   if (!parsed.ok) return parsed.error.map(({ message }) => message).join();
   const [probe] = parsed.value.probes;
-  const question = probe?.type === 'polled' ? probe.question : null;
-  if (question?.type !== 'http') return expect.unreachable();
+  if (probe?.type !== 'polled') return expect.unreachable();
   const server = createServer((_, response) => answer(response));
   onTestFinished(() => server.close().closeAllConnections());
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
-  const checked = await withDeadline(timeoutMs, null, (limit) => checkPage(url, question, limit));
-  return checked.ok ? 'good' : checked.error;
+  const context: ProbeContext = { expand: () => url, startAppending: () => expect.unreachable(), end: async () => {} };
+  const { result } = await bindProbe({ ...probe, timeoutMs }, context).attempt(new AbortController().signal);
+  return result.type === 'passed' ? 'good' : result.message;
 }
 
 it.each([

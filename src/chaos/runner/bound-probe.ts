@@ -1,0 +1,55 @@
+/** Binds a probe to a run: resolves `ready: NAME`, and finds the ports that the probe asks. */
+import { invariant } from '../../base/assert.ts';
+import type { ProcessSpec } from '../../supervisor/process/spec.ts';
+import { type Check, isEventCheck, targetOf } from '../../supervisor/ready/check.ts';
+import { commandTiming } from '../scenario/parse-probes.ts';
+import type { PolledProbe, ReadyReference } from '../scenario/scenario.ts';
+import type { StepContext } from './step-context.ts';
+import { type TimedAttempt, timedAttempt } from './timed-attempt.ts';
+
+export type ProbeContext = Pick<StepContext, 'expand' | 'startAppending' | 'end'>;
+
+export interface BoundProbe extends Omit<PolledProbe, 'check'> {
+  readonly check: Check<string | number>;
+  /** The process whose ready check this is, if any. */
+  readonly process?: string;
+  /** The port of its address, or all numbers in its command. */
+  readonly ports: readonly number[];
+  attempt(signal: AbortSignal): Promise<TimedAttempt>;
+}
+
+export function bindProbe(probe: PolledProbe, context: ProbeContext, specs: readonly ProcessSpec[] = []): BoundProbe {
+  const { name, check, timeoutMs } = probe;
+  if (check.type === 'ready') return bindReadyProbe(probe, check, context, specs);
+  const start = (command: string) => context.startAppending(command, `probe-${name}`);
+  const attempt = (signal: AbortSignal) => timedAttempt(check, context, { timeoutMs, signal, start });
+  return { ...probe, check, ports: portsOf(check, context), attempt };
+}
+
+function bindReadyProbe(
+  probe: PolledProbe,
+  { process, timing }: ReadyReference,
+  context: ProbeContext,
+  specs: readonly ProcessSpec[],
+): BoundProbe {
+  const spec = specs.find(({ name }) => name === process);
+  invariant(spec !== undefined, 'lint has checked the name');
+  const { ready: check, cwd, env, readyEnv } = spec;
+  invariant(!isEventCheck(check) && check.type !== 'etcd', 'lint has checked the type of the ready check');
+  const defaults = check.type === 'exec' ? commandTiming : probe;
+  const everyMs = timing.intervalMs ?? defaults.everyMs;
+  const timeoutMs = timing.timeoutMs ?? Math.max(probe.timeoutMs, defaults.timeoutMs, check.timeoutMs);
+  const place = { cwd, env: { ...env, ...readyEnv } };
+  const start = (command: string) => context.startAppending(command, `probe-${probe.name}`, {}, place);
+  const attempt = async (signal: AbortSignal): Promise<TimedAttempt> => {
+    const { result, ...times } = await timedAttempt(check, context, { timeoutMs, signal, start });
+    // However a ready check fails, it says that the process is not available.
+    return { ...times, result: result.type === 'wrong' ? { ...result, type: 'unavailable' } : result };
+  };
+  return { ...probe, check, process, ports: portsOf(check, context), everyMs, timeoutMs, attempt };
+}
+
+function portsOf(check: BoundProbe['check'], context: ProbeContext): readonly number[] {
+  const pattern = check.type === 'http' ? /(?<=:)\d+(?=$|[/?#])/ : /\d+/g;
+  return context.expand(targetOf(check)).match(pattern)?.map(Number) ?? [];
+}

@@ -1,0 +1,49 @@
+/** Makes one attempt at a check within a scenario: responses are read to their end, and commands have a log file. */
+import { invariant } from '../../base/assert.ts';
+import { attempt, defaultBodyBytesMax } from '../../supervisor/ready/attempt.ts';
+import type { AttemptResult, Check } from '../../supervisor/ready/check.ts';
+import type { CommandRunner } from '../../supervisor/ready/command.ts';
+import { clockMs } from '../recording/recorder.ts';
+import { lastWords, type Program } from './program.ts';
+import type { StepContext } from './step-context.ts';
+
+/** Times are on the clock of the history. */
+export interface TimedAttempt {
+  readonly askedMs: number;
+  /** When the answer arrived, or the attempt timed out. */
+  readonly answeredMs: number;
+  readonly result: AttemptResult;
+}
+
+interface AttemptOptions {
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+  start(command: string): Program;
+}
+
+/** Resolves when nothing of a command is alive any more. That cleanup is not part of the measured time. */
+export async function timedAttempt(
+  written: Check<string | number>,
+  context: Pick<StepContext, 'expand' | 'end'>,
+  { timeoutMs, signal, start }: AttemptOptions,
+): Promise<TimedAttempt> {
+  const check = expandCheck(written, context);
+  const askedMs = clockMs();
+  // This is outside of the attempt, so that a log file that cannot be opened is not blamed on the application.
+  const program = check.type === 'exec' ? start(check.command) : null;
+  let exitedMs: number | undefined;
+  const run: CommandRunner = async () => {
+    invariant(program !== null, 'only an exec check runs a command');
+    const exit = await program.endedWithin(timeoutMs, signal);
+    exitedMs = clockMs();
+    await context.end(program);
+    return { exit, output: lastWords(program) };
+  };
+  const result = await attempt(check, { timeoutMs, signal, run, bodyBytesMax: defaultBodyBytesMax });
+  return { askedMs, answeredMs: exitedMs ?? clockMs(), result };
+}
+
+function expandCheck(check: Check<string | number>, context: Pick<StepContext, 'expand'>): Check {
+  if (check.type === 'port') return { ...check, port: Number(context.expand(String(check.port))) };
+  return check.type === 'http' ? { ...check, url: context.expand(check.url) } : check;
+}

@@ -1,0 +1,29 @@
+/** A project in a temporary folder, for the tests of `clusterctl chaos`. */
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, type TestContext } from 'vitest';
+import { Run } from '../supervisor-harness.ts';
+
+const bin = join(import.meta.dirname, '../../../bin/clusterctl');
+
+export function chaosProject({ onTestFinished }: TestContext, files: Readonly<Record<string, string>>) {
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+  const remove = () => rmSync(folder, { recursive: true, force: true });
+  onTestFinished(remove);
+  mkdirSync(join(folder, 'run'));
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  return {
+    folder,
+    read: (file: string) => readFileSync(join(folder, file), 'utf8'),
+    /** Asserts the exit code, and resolves to all output. */
+    async chaos(words: string, expectedCode: number): Promise<string> {
+      const args = ['chaos', ...words.split(' ')];
+      const run = new Run({ folder, bin, remove }, { cwd: folder, args, env: { TMPDIR: folder } });
+      const { code } = await run.ended;
+      const output = `${run.stdout}${run.stderr}`;
+      expect(code, output).toBe(expectedCode);
+      return output;
+    },
+  };
+}
