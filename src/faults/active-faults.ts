@@ -88,6 +88,7 @@ export class ActiveFaults {
       id: `f${++this.#lastId}`,
       type,
       command: formatFault(command),
+      injection: command,
       delayMs: links[0]?.delayMs || null,
       text,
       targets,

@@ -1,8 +1,10 @@
 /** Checks faults that other programs send as JSON. docs/reference/control-protocol.md describes their fields. Pure. */
+
 import { numberFrom, object, oneOf } from '../base/json-check.ts';
 import { err, type Result } from '../base/result.ts';
+import type { FaultFacts } from '../supervisor/observe/model.ts';
 import { timeMaxMs, times } from './parse.ts';
-import { type FaultCommand, faultVerbs, verbCalled } from './table.ts';
+import { type FaultCommand, faultVerbs, type Injection, isInjection, verbCalled } from './table.ts';
 
 /** Returns the command, or says which of its fields is wrong. */
 export function checkFaultCommand(value: object): Result<FaultCommand, string> {
@@ -17,4 +19,10 @@ export function checkFaultCommand(value: object): Result<FaultCommand, string> {
   >;
   const together = checked.ok ? verb.checkTogether?.(checked.value) : undefined;
   return together?.ok === false ? together : checked;
+}
+
+/** Returns the typed command of a fault. Null if another release has reported it without one that this release knows. */
+export function injectionOf({ injection = {} }: Pick<FaultFacts, 'injection'>): Injection | null {
+  const checked = checkFaultCommand(injection);
+  return checked.ok && isInjection(checked.value) ? checked.value : null;
 }

@@ -30,6 +30,7 @@ const fault = z
     id: text,
     // Earlier recordings lack what is optional, here and in the links.
     type: text.optional(),
+    injection: z.custom<object>((value) => typeof value === 'object' && value !== null).optional(),
     delayMs: number.nullable().optional(),
     command: text,
     text,

@@ -1,8 +1,7 @@
 /** Notices the processes that end although no step or fault has asked for it, and judges them. */
 
-import { shellWords } from '../../base/shell-word.ts';
-import { parseFault } from '../../faults/parse.ts';
-import { isInjection, kindOf } from '../../faults/table.ts';
+import { injectionOf } from '../../faults/check-command.ts';
+import { kindOf } from '../../faults/table.ts';
 
 import type { Run } from '../../run/run.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
@@ -100,13 +99,11 @@ export function isCausedByFault({ name, isMember, atMs }: Crash, events: readonl
   );
   return events.some((event) => {
     if (event.type !== 'fault-injected') return false;
-    const { id, command, targets, injectedMs } = event.fault;
+    const { id, targets, injectedMs } = event.fault;
     if (!targets.includes(name) || injectedMs > atMs) return false;
-    const parsed = parseFault(shellWords(command) ?? []);
-    if (!parsed.ok || !isInjection(parsed.value)) return false;
-    return (
-      kindOf(parsed.value).explainsExit?.({ isMember, isHealed: healedBefore.includes(id) }, parsed.value) === true
-    );
+    const injection = injectionOf(event.fault);
+    if (injection === null) return false;
+    return kindOf(injection).explainsExit?.({ isMember, isHealed: healedBefore.includes(id) }, injection) === true;
   });
 }
 

@@ -6,7 +6,7 @@ import { groupOf, processParticipant } from '../../supervisor/participant.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { ReportedTopology, Topology } from '../topology.ts';
 import type { BoundProbe } from './bound-probe.ts';
-import { Excuse, isExcused } from './fairness.ts';
+import { Excuse, isExcused, withHarm } from './fairness.ts';
 import type { StepContext } from './step-context.ts';
 
 /** A healed fault counts until its processes are ready again, but no longer than this. */
@@ -39,7 +39,7 @@ export function excuseOf(probe: BoundProbe, context: StepContext, over: AbortSig
     const asked = topology.participants.filter(
       ({ name, addresses }) => name === probe.process || addresses.some(({ port }) => probe.ports.includes(port)),
     );
-    return isExcused(probe, asked, topology, [...faults.values()]);
+    return isExcused(probe, asked, topology, [...faults.values()].map(withHarm));
   }
 
   const leaveEvents = run.observer.follow((event) => {

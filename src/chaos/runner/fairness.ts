@@ -1,10 +1,9 @@
 /** Decides when no application could keep the limits of a probe, for scenarios with `fair: true`. Pure. */
 
 import { quorumOf } from '../../base/quorum.ts';
-import { shellWords } from '../../base/shell-word.ts';
+import { injectionOf } from '../../faults/check-command.ts';
 import type { Harm } from '../../faults/kind.ts';
-import { parseFault } from '../../faults/parse.ts';
-import { isInjection, kindOf } from '../../faults/table.ts';
+import { kindOf } from '../../faults/table.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { groupOf, isInCluster, type Participant, selectorsOf } from '../../supervisor/participant.ts';
@@ -18,7 +17,7 @@ const comebackMs = 10_000;
 /** A good answer sooner than this after a heal does not end the comeback, because other connections may still be broken. */
 const steadyMs = 1_000;
 
-type Fault = Pick<FaultFacts, 'command' | 'targets' | 'links' | 'healsMs'>;
+export type Fault = Pick<FaultFacts, 'targets' | 'links' | 'healsMs'> & { readonly harm: Harm };
 type Probe = Pick<PolledProbe | BoundProbe, 'check' | 'limits' | 'needs'>;
 
 /** Whether these faults excuse the probe. `asked` are the processes whose ports it names. */
@@ -28,10 +27,10 @@ export function isExcused(
   topology: Topology,
   faults: readonly Fault[],
 ): boolean {
-  const rolling = faults.find((fault) => harmOf(fault) === 'stops-in-turn');
+  const rolling = faults.find((fault) => fault.harm === 'stops-in-turn');
   if (rolling !== undefined) {
     const others = faults.filter((fault) => fault !== rolling);
-    const turns = rolling.targets.map((name) => ({ ...rolling, command: `stop ${name}`, targets: [name] }));
+    const turns = rolling.targets.map((name) => ({ ...rolling, harm: 'stops' as const, targets: [name] }));
     return turns.some((turn) => isExcused(probe, asked, topology, [turn, ...others]));
   }
   const { check, limits, needs } = probe;
@@ -42,7 +41,7 @@ export function isExcused(
   const isOpaque = check.type === 'exec' || asked.length === 0;
   const groups = needs !== undefined || isOpaque ? groupsOf(allowed) : [];
   const dependencies = new Map(topology.participants.map((peer) => [peer, dependenciesOf(peer, topology, allowed)]));
-  const having = (harm: Harm) => faults.filter((fault) => harmOf(fault) === harm);
+  const having = (harm: Harm) => faults.filter((fault) => fault.harm === harm);
 
   const stopped = having('stops-cluster').flatMap(({ targets }) => targets);
   const stoppedGroups = groupsOf(topology.participants.filter(({ name }) => stopped.includes(name)));
@@ -108,9 +107,9 @@ function hits({ links, targets }: Fault, name: string): boolean {
   return links.length === 0 && targets.includes(name);
 }
 
-function harmOf({ command }: Fault): Harm {
-  const parsed = parseFault(shellWords(command) ?? []);
-  return parsed.ok && isInjection(parsed.value) ? (kindOf(parsed.value).harm?.(parsed.value) ?? 'stops') : 'none';
+export function withHarm<Facts extends Pick<FaultFacts, 'injection'>>(fault: Facts): Facts & Pick<Fault, 'harm'> {
+  const injection = injectionOf(fault);
+  return { ...fault, harm: injection === null ? 'none' : (kindOf(injection).harm?.(injection) ?? 'stops') };
 }
 
 /** Takes out the attempts of one probe that faults excuse, and counts an outage that outlasts them from the heal. */

@@ -148,6 +148,8 @@ export interface FaultFacts {
   readonly type: string;
   /** The command that injects the same fault, such as "partition --isolate etcd1". */
   readonly command: string;
+  /** The same command as data; `injectionOf` in src/faults gives it its type. Releases up to 0.2.0 omit it. */
+  readonly injection?: object | undefined;
   /** How much later messages arrive because of it. Null if it delays none. */
   readonly delayMs: number | null;
   /** What the fault does, for people: "etcd1 is cut off from etcd2, etcd3". */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { healthyRunOf } from '../../../src/chaos/explore/aims.ts';
-import { Excuse, isExcused } from '../../../src/chaos/runner/fairness.ts';
-import { formatFault, parseFault } from '../../../src/faults/parse.ts';
+import { Excuse, isExcused, withHarm } from '../../../src/chaos/runner/fairness.ts';
+import { parseFault } from '../../../src/faults/parse.ts';
 import { planFault } from '../../../src/faults/plan.ts';
 import { isInjection } from '../../../src/faults/table.ts';
 import { good, refused } from '../runner/attempts.ts';
@@ -13,7 +13,7 @@ function factsOf(words: string) {
     parsed.ok && isInjection(parsed.value) && planFault(parsed.value, healthyRunOf(shop), { below: () => 0 });
   if (plan === false || !plan.ok) throw new Error(`${words} does not fit`);
   const { command, targets, links = [] } = plan.value;
-  return { command: formatFault(command), targets, links, healsMs: command.forMs ?? null };
+  return withHarm({ injection: command, targets, links, healsMs: command.forMs ?? null });
 }
 
 const page = 'http: "http://proxy/"';

@@ -1,6 +1,8 @@
 /** Which exits fail a scenario, and what its report says about them. */
+
 import { describe, expect, it } from 'vitest';
 import { type Crash, crashChecks, isCausedByFault } from '../../../src/chaos/runner/crashes.ts';
+import { parseFault } from '../../../src/faults/parse.ts';
 import type { RunEvent } from '../../../src/supervisor/observe/model.ts';
 
 const exit = { code: 1, signal: null };
@@ -10,7 +12,9 @@ const restarted = { ...crash, restarts: true };
 function fault(words: string, target: string, injectedMs: number, healedMs: number): readonly RunEvent[] {
   const [type = '', ...flags] = words.split(' ');
   const command = [type, target, ...flags].join(' ');
-  const facts = { id: 'f1', type, command, text: '', delayMs: null, targets: [target], links: [] };
+  const parsed = parseFault(command.split(' '));
+  const injection = parsed.ok ? parsed.value : expect.unreachable();
+  const facts = { id: 'f1', injection, type, command, text: '', delayMs: null, targets: [target], links: [] };
   return [
     { type: 'fault-injected', atMs: injectedMs, fault: { ...facts, injectedMs, effectiveMs: null, healsMs: null } },
     { type: 'fault-healed', atMs: healedMs, id: 'f1', command },
