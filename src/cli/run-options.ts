@@ -43,6 +43,7 @@ export function runOptions(
     variables: {},
     fabric: flags.fabric,
     links: flags.links,
+    disks: flags.disks,
     plannedFaults: [],
     stateDir: flags['state-dir'],
     tls: flags.tls,

@@ -94,6 +94,7 @@ export const runFlags = {
   tls: switchFlag('Give generated clusters certificates'),
   snapshot: textFlag('Snapshot with which generated clusters begin', files),
   fabric: choiceFlag('Proxy between real members, for faults of their links', 'auto', 'off', 'socks'),
+  disks: switchFlag('Trace data folders, for disk faults on any process'),
   links: switchFlag('Relay between all processes, for faults of their links'),
   'exit-on-any': switchFlag('Stop everything when one process ends, even with 0'),
   'exit-on-error': switchFlag('Stop everything when a process fails'),

@@ -100,8 +100,10 @@ export class ActiveFaults {
       healsMs: forMs === undefined ? null : injectedMs + forMs,
     };
     const process = findProcess(plan.process, this.#options);
+    const isRestarting = process?.state === 'changing' && process.isWanted;
     const wasRunning =
-      process !== undefined && (process.state === 'running' || this.all.some((one) => bringsBack(one, process)));
+      process !== undefined &&
+      (process.state === 'running' || isRestarting || this.all.some((one) => bringsBack(one, process)));
     const timer = forMs === undefined ? null : this.#timerOf(facts, forMs);
     const flapping = flapMs === undefined ? null : new Flapping(flapMs, () => this.#options.flap());
     const over = new AbortController();

@@ -1,8 +1,9 @@
 /** The target `all`, which makes one command a fault on each member. Pure. */
 import type { Random } from '../base/ports.ts';
 import { err, ok, type Result } from '../base/result.ts';
+import { hasDataFolder } from '../supervisor/participant.ts';
 import type { LiveParticipant } from './live-state.ts';
-import { type FaultPlan, isOnLinks, planFault, retarget, targetsOf } from './plan.ts';
+import { type FaultPlan, isOnDisk, isOnLinks, planFault, retarget, targetsOf, unmetRequirement } from './plan.ts';
 import { type FaultCommand, type Injection, verbOf } from './table.ts';
 import { TargetResolver } from './target-resolver.ts';
 
@@ -26,17 +27,28 @@ export function planFaults(
 ): Result<readonly FaultPlan[], string> {
   const isAll =
     targetsOf(command).includes(allTarget) && !processes.some(({ name, entry }) => [name, entry].includes(allTarget));
-  const commands = isAll ? onEach(command, new TargetResolver(processes, random)) : ok([command]);
+  const commands = isAll ? onEach(command, processes, random) : ok([command]);
   if (!commands.ok) return commands;
   const plans = commands.value.map((one) => planFault(one, processes, random));
   const possible = plans.flatMap((plan) => (plan.ok ? [plan.value] : []));
   return possible.length > 0 ? ok(possible) : (plans.find((plan) => !plan.ok) ?? err('no process runs'));
 }
 
-function onEach(command: Injection, resolver: TargetResolver): Result<readonly Injection[], string> {
+function onEach(
+  command: Injection,
+  processes: readonly LiveParticipant[],
+  random: Random,
+): Result<readonly Injection[], string> {
   const problem = allProblem(command);
   if (problem !== null) return err(problem);
-  const meant = resolver.hasCluster ? resolver.mainCluster() : ok(resolver.awake());
+  const resolver = new TargetResolver(processes, random);
+  const withDisks = isOnDisk(command) ? processes.filter(hasDataFolder) : [];
+  const meant = resolver.hasCluster ? resolver.mainCluster() : ok(withDisks.length > 0 ? withDisks : resolver.awake());
+  if (!meant.ok) return meant;
+  const targets = meant.value.map(({ name }) => name);
+  // A power failure that spares one disk would prove nothing.
+  const refusal = isOnDisk(command) ? unmetRequirement({ command, targets, text: '' }, processes) : null;
+  if (refusal !== null) return err(refusal);
   // A command keeps its type when its targets are replaced.
-  return meant.ok ? ok(meant.value.map(({ name }) => retarget(command, () => name) as Injection)) : meant;
+  return ok(targets.map((name) => retarget(command, () => name) as Injection));
 }

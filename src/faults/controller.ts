@@ -23,7 +23,7 @@ import type { Procedures } from './procedures.ts';
 import type { StandIns } from './stand-ins.ts';
 import { carrierOf, type FaultCommand, type Injection } from './table.ts';
 import { TargetResolver } from './target-resolver.ts';
-import { type FaultTools, findProcess, firstFailure, type Outcome, success } from './tools.ts';
+import { type FaultReport, type FaultTools, findProcess, firstFailure, type Outcome, success } from './tools.ts';
 
 export interface FaultOptions extends FaultTools {
   readonly procedures: Pick<Procedures, 'begin' | 'end' | 'close'>;
@@ -46,7 +46,7 @@ export interface FaultOutcome {
   readonly faults: readonly FaultFacts[];
   /** Why the injected fault has shown no effect, if that is known. */
   readonly hint?: string;
-  /** See `Plan.doubt`. */
+  /** See `Plan.doubt` and `FaultReport.doubt`. */
   readonly doubt?: string;
 }
 
@@ -62,6 +62,7 @@ interface Lifted {
 interface Begun {
   readonly active: ActiveFault;
   readonly done: Promise<Outcome>;
+  readonly doubt?: string | undefined;
 }
 
 /** If a fault shows no effect within this time, its command is answered anyway, and the supervisor keeps watching. */
@@ -210,7 +211,7 @@ export class FaultController {
     const described = all.map((active) => this.#describe(active));
     const hint = described.find((one) => one.hint !== null)?.hint ?? null;
     const text = described.map(({ line }) => line).join('\n');
-    const doubt = all[0]?.plan.doubt;
+    const doubt = all[0]?.plan.doubt ?? begun.value.flatMap((fault) => (fault.ok ? (fault.value.doubt ?? []) : []))[0];
     return ok({
       text,
       faults: all.map(({ facts }) => facts),
@@ -264,11 +265,13 @@ export class FaultController {
       await lift([plan], this.#active.plans, this.#options);
       return applied;
     }
-    this.#active.injected(active, kind.gaps && (await kind.gaps(plan, this.#options)));
+    const { summary, doubt }: FaultReport = applied.value ?? {};
+    const gaps = kind.gaps ? await kind.gaps(plan, this.#options) : [];
+    this.#active.injected(active, [summary ?? [], doubt ?? [], gaps].flat());
     const polled = new AbortController();
     const observed = this.#observe(active, () => this.#poll(active, isEffective).finally(() => polled.abort()));
     const late = pause(kind.effectTimeoutMs ?? effectTimeoutMs, polled.signal);
-    return ok({ active, done: late.then(() => (polled.signal.aborted ? observed : success)) });
+    return ok({ active, doubt, done: late.then(() => (polled.signal.aborted ? observed : success)) });
   }
 
   /** Reports a fault as effective when `poll` has seen its effect. One that has hit only a stand-in is healed instead. */

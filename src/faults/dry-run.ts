@@ -1,10 +1,10 @@
 /** Plans faults against an inventory before anything runs: for lint, the search, and the start of a run. Pure. */
 import { ok, type Result } from '../base/result.ts';
-import { isEtcd, isInCluster, isRemoteMember, type Participant } from '../supervisor/participant.ts';
+import { hasDataFolder, isEtcd, isInCluster, isRemoteMember, type Participant } from '../supervisor/participant.ts';
 import { allTarget, planFaults } from './all-target.ts';
 import { namesOf, othersThan } from './links.ts';
 import type { LiveParticipant } from './live-state.ts';
-import { type FaultPlan, isOnLinks, targetsOf } from './plan.ts';
+import { type FaultPlan, isOnDisk, isOnLinks, targetsOf } from './plan.ts';
 import { type FaultCommand, type Injection, isInjection } from './table.ts';
 import { TargetResolver, userIn } from './target-resolver.ts';
 
@@ -75,6 +75,15 @@ export function faultProblem(command: FaultCommand, participants: readonly Parti
   if (!isInjection(command) || (participants.some(isRemoteMember) && !isLocal)) return null;
   const plans = possiblePlans(command, participants);
   return plans.ok ? null : plans.error;
+}
+
+/** Returns the processes whose disks a run has to trace from its start for this command. */
+export function tracedBy(command: Injection, participants: readonly Participant[]): readonly Participant[] {
+  if (!isOnDisk(command)) return [];
+  const plans = possiblePlans(command, participants);
+  // A command without a plan may fit later, when the run has been scaled.
+  const mayBeHit = ({ name }: Participant) => !plans.ok || plans.value.some(({ targets }) => targets.includes(name));
+  return participants.filter(hasDataFolder).filter(mayBeHit);
 }
 
 /** Whether a run has to start with the relay for this command. */

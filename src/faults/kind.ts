@@ -8,7 +8,7 @@ import type { LinkRule } from './link-backend.ts';
 import type { ProcessHandle } from './processes.ts';
 import type { Requirement, Requires } from './requirements.ts';
 import type { Target, TargetResolver } from './target-resolver.ts';
-import type { FaultTools, Outcome, ProcessTools, Steps } from './tools.ts';
+import type { Applied, FaultTools, Outcome, ProcessTools, Steps } from './tools.ts';
 import type { Flags, Words } from './words.ts';
 
 export interface Timed {
@@ -104,8 +104,9 @@ export type Harm = 'stops' | 'stops-in-turn' | 'stops-cluster' | 'slows' | 'rese
 /**
  * A way in which `chaos explore` tries a fault. Rank 1 is the likeliest to find a bug. `words` follow the verb, and `says` is a clause for
  * people. In both, PROCESS stands for any process, MEMBER for one of a cluster, and CALLER and SERVER for the ends of a link that is in use.
+ * `behind` is another sample, with its verb, during which this one is also tried on the same processes.
  */
-export type Sample = readonly [rank: 1 | 2 | 3, words: string, says?: string];
+export type Sample = readonly [rank: 1 | 2 | 3, words: string, says?: string, behind?: string];
 
 export interface Traits<C extends Command> {
   /** What its targets and links must be. Lint, refusals, the search and the manual's tables follow from this. */
@@ -122,6 +123,8 @@ export interface Traits<C extends Command> {
   readonly clusterOffers?: readonly Offer<C>[];
   /** If absent, `chaos explore` tries the palette's entries, or else the verb with a process, with a link or alone. */
   readonly samples?: readonly Sample[];
+  /** The samples for traced data folders. Disk faults in `samples` are only for bundled members. */
+  readonly dataSamples?: readonly Sample[];
   /** If absent, the fault stops what it hits. */
   harm?(command: C): Harm;
   /** Refuses a fault that is impossible in the current state of the run, or beside the active ones. */
@@ -168,7 +171,7 @@ interface ClusterEffects {
 export interface Immediate<C extends Command, Tools> {
   /** Called before `apply`. Resolves to a function that tells whether the effect has shown since. */
   watch(plan: Plan<C>, tools: Tools): Promise<() => boolean | Promise<boolean>>;
-  apply(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Promise<Outcome>;
+  apply(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Promise<Applied>;
   /** Called once for all faults of this kind on one process that are healed together, and once for all faults on links. */
   lift?(plan: Plan<C>, tools: Tools, active: readonly Plan[]): Promise<Outcome>;
   /** How long the command waits for the effect, if not 3 s. The supervisor keeps watching afterwards. */

@@ -41,7 +41,7 @@ export function planFault(
 }
 
 /** Returns why the plan does not meet the requirements of its kind, or null if it does. */
-function unmetRequirement(plan: FaultPlan, participants: readonly Participant[]): string | null {
+export function unmetRequirement(plan: FaultPlan, participants: readonly Participant[]): string | null {
   const { command, targets } = plan;
   // The user's commands decide what is possible on a member that runs elsewhere.
   if (participants.some((target) => targets.includes(target.name) && isRemoteMember(target))) return null;
@@ -75,6 +75,11 @@ export function targetsOf(command: FaultCommand): readonly Target[] {
     return target;
   });
   return targets;
+}
+
+/** Whether a command is a disk fault or a power failure. */
+export function isOnDisk(command: Injection): boolean {
+  return requirementsOf(kindOf(command).requires, command).some(({ requirement }) => requirement === 'data');
 }
 
 /** Whether a command is a fault on links. Its targets can then be entries of the Procfile as well. */

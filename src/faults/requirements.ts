@@ -1,11 +1,12 @@
 /** What a fault kind can require of its targets and links, and the refusal if that is missing. Pure. */
-import type { Participant } from '../supervisor/participant.ts';
+import { isWithin } from '../base/paths.ts';
+import { hasDataFolder, type Participant } from '../supervisor/participant.ts';
 import type { Link } from './link-backend.ts';
 
 interface TargetRequirement {
-  isMet(target: Participant): boolean;
+  isMet(target: Participant, all: readonly Participant[]): boolean;
   /** Completes a sentence that begins with the verb or the flag. */
-  refusal(name: string): string;
+  refusal(name: string, all: readonly Participant[]): string;
 }
 
 interface LinkRequirement {
@@ -43,8 +44,27 @@ const targetRules = {
     refusal: (name) =>
       `works only on the data of generated clusters, and ${name} is not a member of one: use clusterctl start --members 3`,
   },
+  data: {
+    isMet: (target) => hasDataFolder(target) || target.etcd?.isBundled === true,
+    refusal: (name) =>
+      `needs the data folder of ${name}, which is not a bundled member: set \`data\` in clusterctl.yaml, as in data: $CLUSTERCTL_STATE_DIR/${name}`,
+  },
+  traceable: {
+    isMet: ({ process, etcd }) => process?.runtime === 'linux' || etcd?.isBundled === true,
+    refusal: (name) => `needs Linux to see the writes and syncs of ${name}: here it works only on bundled etcd members`,
+  },
+  unshared: {
+    isMet: ({ name }, all) => sharersOf(name, all).length === 0,
+    refusal: (name, all) =>
+      `cannot see every sync, because ${name} shares its data folder with ${sharersOf(name, all).join(', ')}: give each process its own`,
+  },
+  disposable: {
+    isMet: ({ process }) => process?.data?.isInStateDir !== false,
+    refusal: (name) =>
+      `can destroy data, and the data folder of ${name} is outside the run's state folder: move it below $CLUSTERCTL_STATE_DIR, or add --force`,
+  },
   fsync: {
-    isMet: ({ etcd }) => etcd?.hasFsync !== false,
+    isMet: (target) => target.etcd?.hasFsync !== false || hasDataFolder(target),
     refusal: (name) => `could lose all data, because ${name} makes no syncs: turn fsync on`,
   },
   tls: {
@@ -52,6 +72,16 @@ const targetRules = {
     refusal: (name) => `needs certificates, and ${name} has none: start the cluster with tls`,
   },
 } satisfies Record<string, TargetRequirement>;
+
+/** Returns the other processes whose data folders overlap with that of this one. */
+function sharersOf(name: string, all: readonly Participant[]): readonly string[] {
+  const own = all.find((participant) => participant.name === name)?.process?.data?.realPath;
+  return all.flatMap((other) => {
+    const folder = other.process?.data?.realPath;
+    if (own === undefined || folder === undefined || other.name === name) return [];
+    return isWithin(own, folder) || isWithin(folder, own) ? other.name : [];
+  });
+}
 
 const linkRules = {
   'raft-link': {
@@ -106,8 +136,8 @@ export function refusalOf(
     return link === undefined ? null : rule.refusal(`the link of ${link.from} and ${link.to}`);
   }
   const rule: TargetRequirement = targetRules[requirement];
-  const target = named(targets).find((target) => !rule.isMet(target));
-  return target === undefined ? null : rule.refusal(target.name);
+  const target = named(targets).find((target) => !rule.isMet(target, participants));
+  return target === undefined ? null : rule.refusal(target.name, participants);
 }
 
 function isAboutLinks(requirement: Requirement): requirement is keyof typeof linkRules {

@@ -2,7 +2,7 @@
 
 import { randomInt } from 'node:crypto';
 import { pause } from '../base/pause.ts';
-import { err } from '../base/result.ts';
+import { err, ok } from '../base/result.ts';
 import { withDependencies } from '../supervisor/dependency-order.ts';
 import { clusterHintOf, joiningEnv } from '../supervisor/etcd/members.ts';
 import { leadersIn } from '../supervisor/observe/cluster-progress.ts';
@@ -17,6 +17,8 @@ import type { Supervisor } from '../supervisor/supervisor.ts';
 import { AdminBackend } from './admin-backend.ts';
 import type { ClusterFabric } from './cluster-fabric.ts';
 import { FaultController } from './controller.ts';
+import { memberDisk, tracedDisk } from './disk/disk.ts';
+import type { DiskTracers } from './disk/tracers.ts';
 import { linksOf } from './link-carriers.ts';
 import type { LiveParticipant } from './live-state.ts';
 import { answers, memberClients } from './member-clients.ts';
@@ -46,6 +48,7 @@ export interface RunFaultsOptions {
   readonly observer: Pick<Observer, 'poll' | 'pollRoles' | 'observation'>;
   readonly proxy: ProxyThread;
   readonly fabric: ClusterFabric;
+  readonly tracers: DiskTracers;
   /** Null if the run has no relay. */
   readonly relay: Relay | null;
   /** Null unless the cluster runs elsewhere. */
@@ -63,6 +66,7 @@ export function newRunFaults({
   observer,
   proxy,
   fabric,
+  tracers,
   relay,
   remote,
   note,
@@ -84,6 +88,12 @@ export function newRunFaults({
   const leaderOf = async (names: readonly string[]) =>
     leadersIn(await observer.pollRoles(viewTimeoutMs)).find((name) => names.includes(name)) ?? null;
   const tapped = () => supervisor.processes.flatMap(({ spec }) => (spec.launcher === undefined ? [] : [spec.name]));
+  const diskOf: FaultTools['diskOf'] = (name) => {
+    const spec = supervisor.processes.find((process) => process.spec.name === name)?.spec;
+    const tracer = tracers.of(name, spec);
+    if (tracer.ok) return ok(tracedDisk(name, tracer.value, tracers.stateDir, processes));
+    return spec?.data === undefined || spec.adminSocket !== null ? ok(memberDisk(name, admin, processes)) : tracer;
+  };
   const tools = {
     ...memberClients,
     ...ofRun,
@@ -96,6 +106,7 @@ export function newRunFaults({
       gaps: async (rules) => relay?.gaps(rules, processes.all()) ?? [],
     }),
     members: admin,
+    diskOf,
     leaderOf,
     moveLeader,
     ...(remote !== null && { remote: remote.faults }),

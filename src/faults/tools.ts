@@ -23,6 +23,8 @@ export interface ProcessTools {
   readonly processes: FaultProcesses;
   /** What a process can be told to do to itself. Only commands that require `bundled` may use it. */
   readonly members: MemberBackend;
+  /** Fails if the process is neither traced nor a bundled member. */
+  diskOf(name: string): Result<Disk, string>;
   /** Lets a bundled member be this release from its next start on. Returns the function that reverts the choice. */
   chooseRelease(name: string, release: ReleaseName): Result<() => void, string>;
 }
@@ -79,6 +81,26 @@ export interface DiskRule {
   /** The error with which syncs fail, or null. */
   readonly error: string | null;
   readonly isFull: boolean;
+}
+
+/** What applying a fault has revealed. Both clauses become a part of its text. */
+export interface FaultReport {
+  readonly summary?: string;
+  /** Why the fault may have tested nothing. It makes a scenario inconclusive. */
+  readonly doubt?: string;
+}
+
+export type Applied = Outcome | Result<FaultReport, string>;
+
+export interface Disk {
+  /** Refuses a fault that could destroy data outside the state folder, unless it is forced. */
+  admitDamage(isForced: boolean): Outcome;
+  /** Null makes the disk healthy. */
+  setRule(rule: DiskRule | null): Promise<Outcome>;
+  /** Resolves to a function that tells whether a rule has hit a call since. `isFatal`: the rule fails calls. */
+  watchHits(isFatal: boolean): Promise<() => Promise<boolean>>;
+  /** Kills the process, and takes back its unsynced writes. After an error, the process is still alive. */
+  cutPower(isStrict: boolean): Promise<Applied>;
 }
 
 /** Faults that a bundled member carries out within itself. */

@@ -151,6 +151,8 @@ export function formatBytes(bytes: number): string {
   return bytes > 0 && bytes % units.K === 0 ? formatMemory(bytes) : String(bytes);
 }
 
+export const forceDiskFlag = { summary: 'Allow a data folder outside the state folder' };
+
 export const targetField = text(/./, 'the name of a process, or leader, follower or random');
 /** The smallest share is the smallest that words can name: 0.0001 %. */
 export const shareField = numberFrom(0.000001, 1);

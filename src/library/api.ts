@@ -32,6 +32,8 @@ export interface ClusterOptions {
   readonly tls?: boolean;
   /** Puts a relay between the processes, so that faults can hit the links of any of them, and of clients from `endpointsOf()`. */
   readonly links?: boolean;
+  /** Traces real members and the processes with a `data` folder, for `disk()` and `loseUnsynced`. Needs Linux. */
+  readonly disks?: boolean;
   /**
    * False runs all members in one process beside this one, which starts sooner and takes less memory. `kill`, `pause` and `starve` are
    * refused then, and so are `procfile` and a real `etcd`.
@@ -94,7 +96,7 @@ export interface RestartOptions {
 }
 
 export interface KillOptions extends FaultOptions {
-  /** What the member has written but not synced is lost, as in a power failure. Bundled members only. */
+  /** Unsynced writes are lost, as in a power failure. Needs a bundled member, or `disks: true`. */
   readonly loseUnsynced?: boolean;
   /** The log ends with a part of a record, as if a write had been interrupted. Generated clusters only. */
   readonly tearWal?: boolean;
@@ -294,7 +296,7 @@ export interface Cluster extends AsyncDisposable {
   rate(bytesPerSecond: number, options: LinkOptions): Promise<Fault>;
   /** Resets each connection when it would carry more than this many bytes from now on. Needs the same as `rate`. */
   cutAfter(bytes: number, options: LinkOptions): Promise<Fault>;
-  /** Makes syncs take longer or fail with an error such as `EIO`, or all writes fail because the disk is full. Bundled members only. */
+  /** Makes syncs take longer or fail with an error such as `EIO`, or the disk full. Needs a bundled member, or `disks: true`. */
   disk(target: Target, trouble: DiskTrouble, options?: FaultOptions): Promise<Fault>;
   /** Makes the clock of a bundled member wrong. */
   clock(target: Target, trouble: ClockTrouble, options?: FaultOptions): Promise<Fault>;

@@ -37,6 +37,7 @@ export interface WantedCluster {
   readonly stateDir: string | null;
   readonly tls: boolean;
   readonly links: boolean;
+  readonly disks: boolean;
   readonly fsync: boolean;
 }
 

@@ -18,6 +18,7 @@ const knownOptions: Record<keyof ClusterOptions, true> = {
   flags: true,
   tls: true,
   links: true,
+  disks: true,
   processes: true,
   fsync: true,
   snapshot: true,
@@ -71,6 +72,7 @@ export async function openCluster(options: ClusterOptions): Promise<RunningClust
     stateDir: stateDir ?? null,
     tls,
     links: options.links ?? false,
+    disks: options.disks ?? false,
     fsync: isOn(options.fsync, 'fsync'),
   };
   const readyWithinMs = milliseconds(readyWithin, 'readyWithin');

@@ -4,6 +4,7 @@ import { dependenciesOf } from '../supervisor/config/settings.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import { type Participant, remoteParticipant } from '../supervisor/participant.ts';
 import { programWord, type Spec } from '../supervisor/plan.ts';
+import { dataFolderOf } from './data-folder.ts';
 import type { Etcds } from './etcds.ts';
 import type { RunPlan } from './plan.ts';
 import { etcdNameOf } from './planned-specs.ts';
@@ -22,22 +23,30 @@ export function runsChosenEtcd(command: string): boolean {
   return programWord(command) === 'etcd' && isMember(command);
 }
 
-function plannedParticipant(spec: Spec, { options, planned, config }: RunPlan, etcds: Etcds): Participant {
+function plannedParticipant(spec: Spec, plan: RunPlan, etcds: Etcds): Participant {
+  const { options, planned, config } = plan;
   const { name, entry, command } = spec;
   const isApplication = spec === planned.application;
   const runtime = options.inProcess === undefined ? process.platform : 'in-process';
   const dependsOn = isApplication ? [] : dependenciesOf(config, spec, planned.specs);
-  const participant: Participant = { name, entry, addresses: [], process: { runtime, dependsOn } };
+  const isDefaultEtcd = options.etcd === null && options.memberEtcds.length === 0;
+  const isBundled = runsChosenEtcd(command) && (isDefaultEtcd || etcds.of(name).isBundled);
+  const data = isApplication ? null : dataFolderOf(spec, plan, isBundled);
+  const participant: Participant = {
+    name,
+    entry,
+    addresses: [],
+    process: { runtime, dependsOn, ...(data && { data }) },
+  };
   if (isApplication) return participant;
   if (!isMember(command) && processSettings(spec, config, options).all.etcd.endpoint === null) {
     const [declared] = clustersWith(config.clusters, spec);
     return { ...participant, ...(declared && { cluster: declared.name }) };
   }
-  const isDefaultEtcd = options.etcd === null && options.memberEtcds.length === 0;
   const isGenerated = spec.cluster !== null;
   const etcd = {
     name: isGenerated ? name : etcdNameOf(command),
-    isBundled: (isDefaultEtcd || etcds.of(name).isBundled) && runsChosenEtcd(command),
+    isBundled,
     isGenerated,
     hasTls: options.tls,
     hasFsync: options.fsync !== false,

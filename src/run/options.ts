@@ -57,6 +57,8 @@ export interface RunOptions {
   readonly fabric: FabricChoice;
   /** Whether processes reach each other through the relay. */
   readonly links: boolean;
+  /** Whether all processes with a data folder run under the disk tracer. */
+  readonly disks: boolean;
   /** The faults that will be injected, if they are known. The run turns on at its start what they need. */
   readonly plannedFaults: readonly Injection[];
   /** The folder of generated clusters. It also names the run if there is no Procfile. */
@@ -170,6 +172,7 @@ export const defaultOptions: RunOptions = {
   variables: {},
   fabric: 'auto',
   links: false,
+  disks: false,
   plannedFaults: [],
   stateDir: null,
   tls: false,

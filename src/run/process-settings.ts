@@ -74,19 +74,11 @@ export function lifeOf(
 ): CopiedSettings & Pick<ProcessSpec, 'watch' | 'isManual'> {
   const { watch, autostart } = all;
   const folder = resolve(dirname(configFile(options)));
-  const own: EnvironmentVariables = {
-    PS: spec.env['PS'],
-    PORT: port?.toString(),
-    CLUSTERCTL_STATE_DIR: stateDirOf(options),
-  };
-  const toPath = (text: string) =>
-    resolve(
-      folder,
-      expand(text, (name) => own[name]),
-    );
   const copied = settingRows
     .filter(([name, { reload }]) => reload !== 'derived' && all[name] !== null)
-    .map(([name, { isPath }]) => [name, isPath ? toPath(String(all[name])) : all[name]] as const);
+    .map(
+      ([name, { isPath }]) => [name, isPath ? settingPath(String(all[name]), spec, port, options) : all[name]] as const,
+    );
   const isNamed = options.names.includes(spec.name) || options.names.includes(spec.entry);
   // What the run writes itself would restart the process for ever.
   const ofRun = escapeGlob(stateDirOf(options));
@@ -96,4 +88,15 @@ export function lifeOf(
     ...(watch && !options.isIsolated && { watch: { ...watch, folder, ignore: [...watch.ignore, '*.pid', ofRun] } }),
     ...(autostart === false && !isNamed && { isManual: true }),
   };
+}
+
+/** Returns a path of the settings with its variables expanded, and absolute. */
+export function settingPath(text: string, spec: Spec, port: number | null, options: RunOptions): string {
+  const variables: EnvironmentVariables = {
+    PS: spec.env['PS'],
+    PORT: port?.toString(),
+    CLUSTERCTL_STATE_DIR: stateDirOf(options),
+  };
+  const expanded = expand(text, (name) => variables[name]);
+  return resolve(dirname(configFile(options)), expanded);
 }

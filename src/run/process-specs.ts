@@ -4,6 +4,7 @@ import { type Notice, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { adminSocketVariable } from '../etcd/admin-protocol.ts';
 import type { ClusterFabric } from '../faults/cluster-fabric.ts';
+import type { DiskTracers } from '../faults/disk/tracers.ts';
 import type { ProxyThread } from '../faults/proxy/thread.ts';
 import type { Relay } from '../faults/relay.ts';
 import { membershipOf } from '../supervisor/config/clusters.ts';
@@ -23,6 +24,7 @@ import type { ReadyCheck } from '../supervisor/ready/check.ts';
 import { keepPorts } from '../supervisor/reload-plan.ts';
 import { applicationProcess } from './application.ts';
 import { generatedEnv, makeCertificates } from './certificates.ts';
+import { dataFolderOf } from './data-folder.ts';
 import type { Etcds } from './etcds.ts';
 import { asObject } from './in-process.ts';
 import { runsChosenEtcd } from './inventory.ts';
@@ -60,6 +62,7 @@ export interface RunResources {
   /** Carries the links of the fabric and the relay. */
   readonly proxy: ProxyThread;
   readonly fabric: ClusterFabric;
+  readonly tracers: DiskTracers;
   /** Null if processes reach each other directly. */
   readonly relay: Relay | null;
   /** Null unless the cluster runs elsewhere. */
@@ -100,8 +103,9 @@ export async function prepare(
           )
         : await processSpec(spec, plan, { ...resources, clusters: clusters.value, stateDir, specs });
     const adapted = process.ok ? asWanted(process.value, options) : process;
-    if (!adapted.ok) return err(`${spec.name}.${adapted.error}`);
-    prepared.push({ spec, process: underTap(adapted.value, resources) });
+    const traced = adapted.ok ? await resources.tracers.wrap(adapted.value) : adapted;
+    if (!traced.ok) return err(`${spec.name}.${traced.error}`);
+    prepared.push({ spec, process: underTap(traced.value, resources) });
   }
   const all = prepared.map(({ process }) => process);
   for (const { ports = {} } of all) for (const port of Object.values(ports)) resources.ports.add(port);
@@ -242,6 +246,7 @@ async function processSpec(
     const terminals = await loadTerminals();
     if (!terminals.ok) return err(`tty: ${terminals.error}`);
   }
+  const data = dataFolderOf(spec, plan, adminSocket !== null);
   return ok({
     name: spec.name,
     command: spec.command,
@@ -254,6 +259,7 @@ async function processSpec(
     ...(etcdName !== null && { etcdName }),
     ...(membership.value !== null && { membership: membership.value }),
     adminSocket,
+    ...(data && { data }),
     generated: member === undefined ? null : { dataDir, peerUrl: told['ETCD_INITIAL_ADVERTISE_PEER_URLS'] ?? '' },
     graceMs,
     greeting: [

@@ -12,6 +12,7 @@ import { programOf } from '../supervisor/plan.ts';
 import { releasePort } from '../supervisor/ports/claims.ts';
 import { Etcds } from './etcds.ts';
 import { plannedParticipants } from './inventory.ts';
+import { openTracers } from './open-tracers.ts';
 import type { RunPlan } from './plan.ts';
 import type { RunResources } from './process-specs.ts';
 import { programsFolder } from './programs.ts';
@@ -48,12 +49,14 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
   // In a run for a program, a member may be changed to the bundled etcd later.
   const admin = etcds.haveBundled || options.isIsolated ? adminFolder(report) : null;
   const fabric = new ClusterFabric(options.fabric, etcds.haveReal, proxy);
+  const tracers = await openTracers(plan, etcds, report);
   const ports = new Set<number>();
   return ok({
     etcds,
     admin,
     proxy,
     fabric,
+    tracers,
     relay: links.value?.relay ?? null,
     remote: remote.value,
     ports,
@@ -61,6 +64,7 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
       await remote.value?.close();
       await within(proxy.close(), closeTimeoutMs);
       links.value?.close();
+      await tracers.close();
       await Promise.all([...ports].map(releasePort));
       admin?.close();
       etcds.close();

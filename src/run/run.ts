@@ -192,6 +192,7 @@ export class Run {
       observer: this.observer,
       proxy: resources.proxy,
       fabric: resources.fabric,
+      tracers: resources.tracers,
       relay: resources.relay,
       remote,
       note: (name, text) => this.#channels.get(name)?.note(text),

@@ -4,7 +4,7 @@
  */
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import { etcdCluster } from './config/clusters.ts';
-import type { ProcessSpec } from './process/spec.ts';
+import type { DataFolder, ProcessSpec } from './process/spec.ts';
 
 export interface Participant {
   readonly name: string;
@@ -29,6 +29,7 @@ export interface ProcessTraits {
   readonly runtime: NodeJS.Platform | 'in-process';
   /** Names of participants. */
   readonly dependsOn: readonly string[];
+  readonly data?: DataFolder;
 }
 
 export interface EtcdTraits {
@@ -43,6 +44,10 @@ export interface EtcdTraits {
 
 export function isEtcd({ etcd }: Participant): boolean {
   return etcd !== undefined;
+}
+
+export function hasDataFolder({ process }: Participant): boolean {
+  return process?.data !== undefined;
 }
 
 export function isInCluster({ cluster }: Participant): boolean {
@@ -80,13 +85,17 @@ export function clusterNames(participants: readonly Participant[]): readonly str
 }
 
 export function processParticipant(spec: ProcessSpec): Participant {
-  const { name, entry, port, ports = {}, endpoint, membership, dependsOn } = spec;
+  const { name, entry, port, ports = {}, endpoint, membership, dependsOn, data } = spec;
   const ownPorts = [...(port === null ? [] : [port]), ...Object.values(ports)];
   const participant: Participant = {
     name,
     entry,
     addresses: [...ownPorts.map((port) => ({ host: 'localhost', port })), ...addressesOf(endpoint)],
-    process: { runtime: spec.inProcess === undefined ? process.platform : 'in-process', dependsOn },
+    process: {
+      runtime: spec.inProcess === undefined ? process.platform : 'in-process',
+      dependsOn,
+      ...(data && { data }),
+    },
   };
   if (endpoint === null) return { ...participant, ...(membership && { cluster: membership.cluster }) };
   const etcd = {

@@ -46,13 +46,20 @@ export function isSameProgram(before: ProcessSpec, after: ProcessSpec): boolean 
  * with whom, matters only until it has data.
  */
 function programText(spec: ProcessSpec): string {
-  const { command, cwd, env, tty, generated } = spec;
+  const { command, cwd, env, tty, wrapper, generated } = spec;
   const isLeftOut = (name: string) =>
     name === endpointsVariable ||
     name.startsWith('CLUSTERCTL_PORT_') ||
     (generated !== null && (name === 'ETCD_INITIAL_CLUSTER' || Object.hasOwn(joiningEnv, name)));
   const variables = Object.entries(env).filter(([name, value]) => value !== undefined && !isLeftOut(name));
-  return JSON.stringify([command, cwd, tty, restartingSettings(spec), variables.sort(([a], [b]) => (a < b ? -1 : 1))]);
+  return JSON.stringify([
+    command,
+    cwd,
+    tty,
+    wrapper,
+    restartingSettings(spec),
+    variables.sort(([a], [b]) => (a < b ? -1 : 1)),
+  ]);
 }
 
 function restartingSettings(spec: ProcessSpec): readonly unknown[] {

@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest';
 import { err, ok } from '../../src/base/result.ts';
 import { FaultController } from '../../src/faults/controller.ts';
+import { memberDisk } from '../../src/faults/disk/disk.ts';
 import type { LinkBackend, LinkObservation, LinkRule } from '../../src/faults/link-backend.ts';
 import { memberClients } from '../../src/faults/member-clients.ts';
 import { parseFault } from '../../src/faults/parse.ts';
@@ -172,6 +173,7 @@ function setUp(undo: (plan: FaultPlan) => Promise<Outcome> = async () => success
       syncsHit: async (name) => (disks.has(name) ? 5 : 0),
       status: async () => null,
     },
+    diskOf: (name) => ok(memberDisk(name, tools.members, processes)),
     newCertificates: () => null,
     giveNewAddress: async () => success,
     chooseRelease: () => ok(() => {}),

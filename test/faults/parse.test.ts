@@ -101,7 +101,10 @@ describe('the words of a fault', () => {
     ['explode', /^fault: there is no explode; there are kill, /],
     ['kill', /^fault kill: say whom: the name of a process, or leader, follower or random$/],
     ['kill a b', /^fault kill: one at a time: a, then b$/],
-    ['kill a --force', /^fault kill: there is no --force; there are --lose-unsynced, --tear-wal, --for$/],
+    [
+      'kill a --hard',
+      /^fault kill: there is no --hard; there are --lose-unsynced, --tear-wal, --strict, --force, --for$/,
+    ],
     ['kill a --for soon', /^fault kill: --for soon: expected a time such as 5s or 500ms, of 24h0m0s at most$/],
     ['kill a --for 5', /^fault kill: --for 5: expected/],
     ['kill a --for -5s', /^fault kill: --for -5s: expected/],

@@ -43,13 +43,7 @@ const PATH = `${dirname(process.execPath)}:/usr/bin:${process.env['PATH']}:/usr/
 export async function endsAsDocumented({ name, needs, cause, mend, asLinearizable }: Example, { skip }: TestContext) {
   if (whyNoTap !== null) skip(whyNoTap);
   if ((await execa(needs, { shell: true, env: { PATH }, reject: false })).failed) skip(`needs: ${needs}`);
-  const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-other-'));
-  chmodSync(cwd, 0o777);
-  for (const part of ['bin', 'dist', 'examples', 'package.json'])
-    cpSync(join(root, part), join(cwd, 'package', part), { recursive: true, filter: (path) => !path.endsWith('/sim') });
-  const user = process.getuid?.() === 0 ? { uid: nobody, gid: nobody } : {};
-  const env = { PATH, HOME: cwd, CLUSTERCTL_TAP: 'on' };
-  const clusterctl = execa({ cwd, env, extendEnv: false, reject: false, ...user });
+  const { cwd, clusterctl } = unprivilegedProject();
   await clusterctl`package/bin/clusterctl chaos init --from ${name}`;
   if (mend !== undefined) {
     const file = join(cwd, name, mend[0]);
@@ -68,4 +62,16 @@ export async function endsAsDocumented({ name, needs, cause, mend, asLinearizabl
     expect(checked.exitCode, `${checked.stdout}\nthe evidence is in ${cwd}`).toBe(asLinearizable);
   }
   rmSync(cwd, { recursive: true });
+}
+
+/** Returns a new folder with a copy of the package in `package`, and a runner for commands there that is not root. */
+export function unprivilegedProject() {
+  const cwd = mkdtempSync(join(tmpdir(), 'clusterctl-other-'));
+  chmodSync(cwd, 0o777);
+  for (const part of ['bin', 'dist', 'examples', 'package.json'])
+    cpSync(join(root, part), join(cwd, 'package', part), { recursive: true, filter: (path) => !path.endsWith('/sim') });
+  const user = process.getuid?.() === 0 ? { uid: nobody, gid: nobody } : {};
+  const env = { PATH, HOME: cwd, CLUSTERCTL_TAP: 'on' };
+  const clusterctl = execa({ cwd, env, extendEnv: false, reject: false, ...user });
+  return { cwd, clusterctl };
 }

@@ -77,6 +77,7 @@ class Cluster:
         flags: Mapping[str, str | float | bool] | None = None,
         tls: bool = False,
         links: bool = False,
+        disks: bool = False,
         processes: bool = True,
         fsync: bool = True,
         snapshot: str | PathLike[str] | None = None,

@@ -3,7 +3,9 @@ import { shellWord } from '../../base/shell-word.ts';
 import { planFaults } from '../../faults/all-target.ts';
 import type { FaultKind, Harm, Sample } from '../../faults/kind.ts';
 import { faultWords, parseFault } from '../../faults/parse.ts';
+import { isOnDisk } from '../../faults/plan.ts';
 import { faultKinds, type Injection, isInjection } from '../../faults/table.ts';
+import { hasDataFolder } from '../../supervisor/participant.ts';
 import type { ExplorePlan } from '../scenario/scenario.ts';
 import { groupsOf, type Topology } from '../topology.ts';
 import { healthyRunOf, type LinkAim, linkAims, type ProcessAim, processAims } from './aims.ts';
@@ -22,6 +24,8 @@ export interface Candidate {
   /** `held` lasts for a time, `brief` is healed as soon as it has hit something, and `instant` leaves nothing to heal. */
   readonly timing: 'held' | 'brief' | 'instant';
   readonly goesBackTo: string | null;
+  /** The `sample` of a fault during which this one is also tried, with the same aim. */
+  readonly behind?: string | undefined;
   readonly aim: Aim;
 }
 
@@ -53,13 +57,17 @@ const rankMax = 3;
 export function candidatesOf(topology: Topology): readonly Candidate[] {
   const [processes, links, healthy] = [processAims(topology), linkAims(topology), healthyRunOf(topology)];
 
-  function fitting(kind: FaultKind<Injection>, [rank, sample]: Sample, { words, says, aim }: Filled): Candidate[] {
+  function fitting(kind: FaultKind<Injection>, source: Sample, { words, says, aim }: Filled): Candidate[] {
+    const [rank, sample, , behind] = source;
     const parsed = parseFault([kind.type, ...words]);
     if (!parsed.ok || !isInjection(parsed.value) || (rank === rankMax && aim?.isMain === false)) return [];
     const plans = planFaults(parsed.value, healthy, { below: () => 0 });
     if (!plans.ok) return [];
     const harm = kind.harm?.(parsed.value) ?? 'stops';
     const hit = topology.participants.filter(({ name }) => plans.value.some(({ targets }) => targets.includes(name)));
+    // The search never risks data outside the state folder. With one folder, `all` adds nothing.
+    const fitsData = hit.every(({ process }) => process?.data?.isInStateDir) && (aim !== null || hit.length > 1);
+    if (kind.dataSamples?.includes(source) ? !fitsData : isOnDisk(parsed.value) && hit.some(hasDataFolder)) return [];
     const planned = plans.value.map(({ text, process }) =>
       process && aim ? text.replace(process, aim.process) : text,
     );
@@ -70,6 +78,7 @@ export function candidatesOf(topology: Topology): readonly Candidate[] {
         sample: `${kind.type} ${sample}`.trim(),
         says: says ?? planned.join(', '),
         timing: kind.lasts ? (harm === 'resets' ? 'brief' : 'held') : 'instant',
+        behind,
         aim: aim ?? aimAtAll(groupsOf(hit)),
       },
     ];
@@ -81,7 +90,7 @@ export function candidatesOf(topology: Topology): readonly Candidate[] {
 }
 
 function samplesOf(kind: FaultKind<Injection>): readonly Sample[] {
-  if (kind.samples !== undefined) return kind.samples;
+  if (kind.samples !== undefined) return [...kind.samples, ...(kind.dataSamples ?? [])];
   const offers = [...(kind.memberOffers?.('MEMBER') ?? []), ...(kind.clusterOffers ?? [])];
   const offered = offers.map(([, command]) => faultWords(command).slice(1).join(' '));
   return (offered.length > 0 ? offered : ['PROCESS', '--link CALLER=SERVER', '']).map((words) => [rankMax, words]);

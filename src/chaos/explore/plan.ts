@@ -51,10 +51,15 @@ export function planOf(scenario: Scenario, candidates: readonly Candidate[], ran
         rank: rank + outer.rank + (outer.candidate.aim.server === null ? 2 : 0),
       })),
   );
+  const declaredPairs = candidates.flatMap((candidate) =>
+    candidates
+      .filter((outer) => isDeclaredBehind(candidate, outer))
+      .map((outer) => [first(outer), { candidate, ms: holdMs, isBehind: true }]),
+  );
   return {
     holdMs,
     singles: inOrder([...singles, ...long], random),
-    pairs: inOrder(pairs, random),
+    pairs: [...declaredPairs, ...inOrder(pairs, random)],
     sharesClusters: !judgesInTheEnd(scenario),
   };
 }
@@ -87,6 +92,12 @@ function fitsBehind({ timing, goesBackTo, words, harm, aim }: Candidate, outer: 
   const lacksMember = outer.aim.server === null && outer.aim.group === aim.group;
   if (lacksMember && (harm === 'stops-in-turn' || aim.process === outer.aim.process)) return false;
   return outer.aim.neighbours.includes(aim.group);
+}
+
+/** A role such as `leader` would mean another process by the time of the second fault. */
+function isDeclaredBehind({ behind, aim }: Candidate, outer: Candidate): boolean {
+  const isFixed = aim.process === aim.group || aim.names.includes(aim.process);
+  return behind === outer.sample && aim.process === outer.aim.process && isFixed;
 }
 
 function inOrder(all: readonly { readonly trial: Trial; readonly rank: number }[], random: Random): readonly Trial[] {

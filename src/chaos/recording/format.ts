@@ -99,6 +99,7 @@ const process = z.object({
   cpu: number.nullable().optional(),
   rssBytes: number.nullable().optional(),
   proxy: text.optional(),
+  hasData: z.literal(true).optional(),
   idle: z.enum(['done', 'dormant']).nullable().optional(),
   remote: z.object({ faults: names }).optional(),
 });

@@ -30,7 +30,7 @@ Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
       --etcd WHICH       bundled (default), system or a path; --etcd-version 3.7
       --state-dir DIR    Cluster data (default .clusterctl); --fresh deletes it
       --endpoints URLS   Watch a cluster elsewhere; --faults, --write-prefix
-      --links            Link faults on any process; real members: --fabric F
+      --links, --disks   Link and disk faults on any process; also --fabric F
       --detach           Return when all is ready, or fail at --deadline TIME
   -t, --grace TIME       From the stop signal to SIGKILL (default 10s)
       --stop-signal SIG  TERM, INT, HUP or QUIT (default: the one received)

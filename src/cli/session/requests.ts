@@ -64,6 +64,7 @@ const commands: { readonly [C in keyof Commands]: Required<Fields<Commands[C]>> 
     flags: optional(recordOf(flagValue)),
     tls: onOff,
     links: onOff,
+    disks: onOff,
     processes: onOff,
     fsync: onOff,
     snapshot: text,

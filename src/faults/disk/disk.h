@@ -1,6 +1,6 @@
 /*
  * The disk tracer gives an unmodified program power failures and disk errors. It needs Linux 5.3, and no privileges.
- * docs/internals/design/disk-tracer.md explains the design. Each file uses only those listed before it here.
+ * docs/internals/design/0013-disk-tracer.md has the design. Each file uses only those listed before it here.
  */
 #define _GNU_SOURCE
 #include <errno.h>

@@ -43,6 +43,10 @@ export class DiskTracer {
     return this.#process.child.pid;
   }
 
+  get rule(): DiskRule | null {
+    return this.#rule;
+  }
+
   status(): Promise<Reply> {
     return this.#request('status');
   }

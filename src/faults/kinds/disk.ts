@@ -1,12 +1,23 @@
-/** Makes the disk of a bundled member slow, failing or full. A member ends when it cannot write or sync. */
-import { flag, numberFrom, object, oneOf, orNull, where } from '../../base/json-check.ts';
+/** Makes the disk of a process slow, failing or full. The process may exit when it cannot write or sync. */
+import { flag, numberFrom, object, oneOf, orElse, orNull, where } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { alike, type CommandOn, defineProcessFault, type Plan, planOn } from '../kind.ts';
-import { type DiskRule, findProcess, type Outcome, type ProcessTools } from '../tools.ts';
-import { delayMaxMs, flagValue, flagWords, formatMs, milliseconds, only, targetField } from '../words.ts';
+import { type DiskRule, findProcess, type Outcome, type ProcessTools, success } from '../tools.ts';
+import {
+  delayMaxMs,
+  flagValue,
+  flagWords,
+  forceDiskFlag,
+  formatMs,
+  milliseconds,
+  only,
+  targetField,
+} from '../words.ts';
 
 interface DiskCommand extends CommandOn<'disk'> {
   readonly rule: DiskRule;
+  /** The data folder may be outside the state folder. */
+  readonly isForced?: boolean | undefined;
 }
 
 const errors = ['EIO', 'ENOSPC', 'EDQUOT', 'EROFS'];
@@ -19,11 +30,13 @@ export const disk = defineProcessFault<DiskCommand>({
   flags: {
     slow: { takes: 'value', summary: 'Each sync takes this much longer' },
     fail: { takes: 'value', summary: 'Syncs fail with this error', values: errors },
-    full: { summary: 'Every write fails: no space' },
+    full: { summary: 'Writes fail: no space' },
+    force: forceDiskFlag,
   },
   lasts: true,
   fields: {
     target: targetField,
+    isForced: orElse(flag, undefined),
     rule: where(
       object({ slowMs: numberFrom(0, delayMaxMs), error: orNull(oneOf(errors)), isFull: flag }),
       (rule) => rule.slowMs > 0 || isFatal({ rule }),
@@ -43,18 +56,34 @@ export const disk = defineProcessFault<DiskCommand>({
     }
     if (error !== null && !errors.includes(error))
       return err(`--fail ${error}: syncs can fail with ${errors.join(', ')}`);
-    return ok({ type: 'disk', target: target.value, rule: { slowMs, error, isFull } });
+    return ok({
+      type: 'disk',
+      target: target.value,
+      rule: { slowMs, error, isFull },
+      ...(words.flags.has('force') && { isForced: true }),
+    });
   },
-  format: ({ target, rule: { slowMs, error, isFull } }) => [
-    ...flagWords({ slow: slowMs > 0 && formatMs(slowMs), fail: error, full: isFull }),
+  format: ({ target, rule: { slowMs, error, isFull }, isForced = false }) => [
+    ...flagWords({ slow: slowMs > 0 && formatMs(slowMs), fail: error, full: isFull, force: isForced }),
     target,
   ],
   samples: [
     [3, 'MEMBER --slow 500ms', 'the disk of MEMBER is slow'],
     [3, 'MEMBER --full', 'the disk of MEMBER is full'],
   ],
+  dataSamples: [
+    [2, 'PROCESS --fail EIO', 'the syncs of PROCESS fail'],
+    [2, 'PROCESS --full', 'the disk of PROCESS is full'],
+    [3, 'PROCESS --slow 500ms', 'the disk of PROCESS is slow'],
+    [3, 'all --fail EIO', 'all syncs fail'],
+  ],
   harm: (command) => (isFatal(command) ? 'stops' : 'slows'),
-  requires: ['bundled'],
+  requires: [
+    'data',
+    'traceable',
+    { flag: '--fail', isSet: ({ rule, isForced }) => rule.error !== null && !isForced, requires: ['disposable'] },
+    { flag: '--full', isSet: ({ rule, isForced }) => rule.isFull && !isForced, requires: ['disposable'] },
+  ],
   alternative: (target) => ({ supervised: `delay 200ms --member ${target}` }),
   plan(command, resolver) {
     const found = resolver.process(command.target);
@@ -66,19 +95,26 @@ export const disk = defineProcessFault<DiskCommand>({
     const full = isFull ? [`the disk of ${name} is full`] : [];
     return ok(planOn(name, command, [...(syncs === '' ? [] : [`syncs of ${name} ${syncs}`]), ...full].join(', and ')));
   },
+  admit({ command }, tools) {
+    const found = tools.diskOf(command.target);
+    if (!found.ok) return found;
+    return isFatal(command) ? found.value.admitDamage(command.isForced === true) : success;
+  },
   keepsDown: isFatal,
-  explainsExit: ({ isMember, isHealed }, command) => isMember && !isHealed && isFatal(command),
-  // A member that somebody has stopped stays down.
+  explainsExit: ({ isHealed }, command) => !isHealed && isFatal(command),
+  // A process that somebody has stopped stays down.
   bringsBack: (command, { isWanted, wasEndedByFault }) => isFatal(command) && (isWanted || wasEndedByFault),
   isTiedToEtcd: true,
   // The effect needs a write, which may never come.
   effectTimeoutMs: 500,
   whyUnseen: 'nothing was written since',
   async watch({ command }, tools) {
-    const syncs = async () => (await tools.members.syncsHit(command.target)) ?? 0;
-    const before = await syncs();
-    return async () =>
-      (isFatal(command) && findProcess(command.target, tools)?.state !== 'running') || (await syncs()) > before;
+    const found = tools.diskOf(command.target);
+    return found.ok ? found.value.watchHits(isFatal(command)) : () => false;
+  },
+  hint({ command: { target, rule } }, tools) {
+    if (findProcess(target, tools)?.adminSocket !== null) return null;
+    return `${target} has not ${rule.isFull ? 'needed more space' : 'synced anything'} in its data folder yet`;
   },
   apply: setDisk,
   lift: setDisk,
@@ -89,12 +125,13 @@ function isFatal({ rule }: Pick<DiskCommand, 'rule'>): boolean {
 }
 
 /** Combines the active faults of the disk. Delays add up, and the first error counts. */
-function setDisk(plan: Plan<DiskCommand>, { members }: ProcessTools, active: readonly Plan[]): Promise<Outcome> {
+async function setDisk(plan: Plan<DiskCommand>, tools: ProcessTools, active: readonly Plan[]): Promise<Outcome> {
   const rules = alike(plan, active).map(({ rule }) => rule);
   const together = (a: DiskRule, b: DiskRule) => ({
     slowMs: a.slowMs + b.slowMs,
     error: a.error ?? b.error,
     isFull: a.isFull || b.isFull,
   });
-  return members.setDisk(plan.command.target, rules.length === 0 ? null : rules.reduce(together));
+  const found = tools.diskOf(plan.command.target);
+  return found.ok ? found.value.setRule(rules.length === 0 ? null : rules.reduce(together)) : found;
 }

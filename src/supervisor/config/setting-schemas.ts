@@ -1,5 +1,6 @@
 /** The schemas that the rows of setting-table.ts choose from. Each converts a value of the file to its internal form. */
 import * as z from 'zod';
+import { referencedVariables } from '../../base/expand.ts';
 import { isOurs, type Templates, templateOf } from '../env-file/template.ts';
 import { instancesMax } from '../formation.ts';
 import type { Signal } from '../process/machine.ts';
@@ -13,6 +14,14 @@ export const text = (noun: string, description: string) => words(description, `e
 export const milliseconds = (description: string) => duration(description).transform(durationMs);
 
 export const ready = readySchema.transform(toReady);
+
+const pathVariables = ['CLUSTERCTL_STATE_DIR', 'PS', 'PORT'];
+
+export const dataFolder = text('folder', 'The folder that disk faults hit, such as $CLUSTERCTL_STATE_DIR/db').refine(
+  (path) =>
+    !/^~|\$[({](?!\w+})|\0/.test(path) && referencedVariables(path).every((name) => pathVariables.includes(name)),
+  { error: 'expected a folder, in which only $CLUSTERCTL_STATE_DIR, $PS and $PORT are expanded' },
+);
 
 export const dependsOn = z
   .array(words('The name of a process', 'expected the name of a process'), {

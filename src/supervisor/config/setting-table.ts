@@ -56,6 +56,7 @@ const settingTable = {
     schema: (from) => from.text('folder', 'The working folder, relative to this file'),
     reload: 'derived',
   },
+  data: { schema: (from) => from.dataFolder, reload: 'derived' },
   tty: {
     schema: (from) => from.flag('Whether it runs on a pseudo-terminal and accepts input (default: false)'),
     reload: 'derived',

@@ -25,6 +25,8 @@ const isLost: Readonly<Record<Key, (settings: Settings, target: Target) => boole
   watch: ({ watch }) => Boolean(watch),
   stop: ({ stop }) => stop !== null,
   pidFile: ({ pidFile }) => pidFile !== null,
+  // It only tells faults where to hit.
+  data: () => false,
   autostart: ({ autostart }) => autostart === false,
   ready: ({ ready }, { format, inEtcdImage }) =>
     ready !== null && (isEngine(format) ? inEtcdImage : ready.type !== 'started' && ready.type !== 'finished'),

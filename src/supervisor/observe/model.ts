@@ -101,6 +101,8 @@ export interface ProcessFacts {
   readonly member: MemberFacts | null;
   /** Present if the process is `etcd gateway` or `etcd grpc-proxy`: the host and port on which it listens. */
   readonly proxy?: string | undefined;
+  /** Present if it has a data folder for disk faults. */
+  readonly hasData?: true | undefined;
   /** Present if it is a member that runs elsewhere. It has no process, and counts as stopped while it does not answer. */
   readonly remote?: RemoteFacts | undefined;
 }

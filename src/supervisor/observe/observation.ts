@@ -67,7 +67,11 @@ export function observationOf(before: Observation, observed: Observed): Observat
 
 function processFacts(process: ObservedProcess, observed: Observed): ProcessFacts {
   const proxy = proxyAddress(process.spec.command, process.spec.env);
-  return { ...factsOf(process.status(new Date()), observed), ...(proxy !== null && { proxy }) };
+  return {
+    ...factsOf(process.status(new Date()), observed),
+    ...(proxy !== null && { proxy }),
+    ...(process.spec.data && { hasData: true }),
+  };
 }
 
 function factsOf(status: ProcessStatus, observed: Observed): ProcessFacts {

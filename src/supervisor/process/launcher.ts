@@ -8,17 +8,20 @@ import type { DirectCommand } from './direct-command.ts';
 import type { ProcessSpec } from './spec.ts';
 
 /** What a process runs, and where. */
-export type Program = Pick<ProcessSpec, 'command' | 'cwd' | 'launcher'>;
+export type Program = Pick<ProcessSpec, 'command' | 'cwd' | 'launcher' | 'wrapper'>;
 
 /** A launcher needs about a millisecond to name its command. After this time it is killed. */
 const timeoutMs = 10_000;
 const pollMs = 0.2;
 
-/** Returns how to start a program under a launcher, which is given by its path and its first arguments. */
-export function underLauncher(launcher: readonly string[] | undefined, program: DirectCommand): DirectCommand {
-  const [file] = launcher ?? [];
-  if (launcher === undefined || file === undefined) return program;
-  return { file, argv: [...launcher, program.file, ...program.argv] };
+/** Returns how to start a command under the launcher and the wrapper of its program. */
+export function underLauncher({ launcher = [], wrapper = [] }: Program, command: DirectCommand): DirectCommand {
+  return withPrefix(launcher, withPrefix(wrapper, command));
+}
+
+function withPrefix(prefix: readonly string[], command: DirectCommand): DirectCommand {
+  const [file] = prefix;
+  return file === undefined ? command : { file, argv: [...prefix, command.file, ...command.argv] };
 }
 
 /**

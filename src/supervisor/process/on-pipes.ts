@@ -40,9 +40,10 @@ export function startOnPipes(
   }
 }
 
-function spawnLeader({ command, cwd, launcher }: Program, env: ProcessSpec['env'], pipes: Pipes | null): ChildProcess {
+function spawnLeader(program: Program, env: ProcessSpec['env'], pipes: Pipes | null): ChildProcess {
+  const { command, cwd } = program;
   const direct = directCommand(command, cwd, env['PATH']);
-  const { file, argv } = underLauncher(launcher, direct ?? inShell(command));
+  const { file, argv } = underLauncher(program, direct ?? inShell(command));
   const [argv0 = file, ...args] = argv;
   return spawn(file, args, {
     argv0,

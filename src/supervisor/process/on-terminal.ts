@@ -53,15 +53,16 @@ export async function loadTerminals(): Promise<Result<null, string>> {
 
 /** Starts the command as the leader of a session. Throws an error if that fails. */
 export function startOnTerminal(
-  { command, cwd, launcher }: Program,
+  program: Program,
   env: ProcessSpec['env'],
   { columns: cols, rows }: TerminalSize,
 ): TerminalLeader {
+  const { command, cwd } = program;
   if (library === null || emulator === null) throw new Error('terminals have not been loaded');
   accessSync(cwd);
   const variables = Object.entries(env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value]]));
   const term = env['TERM'] === undefined || env['TERM'] === 'dumb' ? 'xterm-256color' : env['TERM'];
-  const { file, argv } = underLauncher(launcher, inShell(command));
+  const { file, argv } = underLauncher(program, inShell(command));
   return new TerminalLeader(
     library.spawn(file, argv.slice(1), {
       cols,

@@ -17,6 +17,10 @@ export interface ProcessSpec extends CopiedSettings {
   readonly command: string;
   /** The program that starts the command, with its first arguments: see launcher.ts. Absent if the supervisor does that itself. */
   readonly launcher?: readonly string[];
+  /** A program with its first arguments that executes the command in its own place, below the launcher. */
+  readonly wrapper?: readonly string[];
+  /** The folder that disk faults hit. */
+  readonly data?: DataFolder;
   /** Runs the command as an object of this process. Absent if it gets a process of its own. */
   readonly inProcess?: StartInProcess;
   readonly cwd: string;
@@ -55,6 +59,14 @@ export interface ProcessSpec extends CopiedSettings {
   readonly watch?: WatchSettings;
   /** It starts only when somebody asks for it, or for a process that depends on it. */
   readonly isManual?: boolean;
+}
+
+export interface DataFolder {
+  /** An absolute path. */
+  readonly path: string;
+  /** The same without symbolic links, as far as it existed when the run was planned. */
+  readonly realPath: string;
+  readonly isInStateDir: boolean;
 }
 
 /** Whether the command may leave a daemon running, which its pid file or its stop command ends. */

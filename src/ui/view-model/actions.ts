@@ -84,7 +84,9 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
     case 'loss':
       return ofEtcd(process, `Messages of ${name} to lose`, lossChoices(name));
     case 'disk':
-      return ofEtcd(process, `The disk of ${name}`, diskChoices(name));
+      return isEtcd(process) || process.hasData
+        ? { type: 'choose', title: `The disk of ${name}`, choices: diskChoices(process) }
+        : { type: 'nothing', reason: `${name} has no data folder: set data in clusterctl.yaml.` };
     case 'move-leader': {
       const choices = moves(observation);
       if (choices.length === 0) return { type: 'nothing', reason: 'There is nobody to hand leadership to.' };
@@ -143,18 +145,20 @@ export function allChoices(observation: Observation): readonly Choice[] {
               ? fault(`Resume ${name}`, { type: 'resume', target: name })
               : fault(`Pause ${name}`, { type: 'pause', target: name }),
           ];
-    if (!isMember(process)) return life;
+    const onDisk = diskChoices(process).map((choice) => ({ ...choice, label: `Disk of ${name}: ${choice.label}` }));
+    const onOwnDisk = process.hasData ? onDisk : [];
+    if (!isMember(process)) return [...life, ...onOwnDisk];
     const onLinks = [
       isolate(name),
       ...peersOf(process, observation).map((peer) => cut(name, peer)),
       ...delayChoices(name).map((one) => ({ ...one, label: `Delay messages of ${name}: ${one.label}` })),
     ];
-    if (!isEtcd(process)) return [...life, ...onLinks];
+    if (!isEtcd(process)) return [...life, ...onLinks, ...onOwnDisk];
     return [
       ...life,
       ...onLinks,
       ...lossChoices(name).map((one) => ({ ...one, label: `Lose messages of ${name}: ${one.label}` })),
-      ...diskChoices(name).map((one) => ({ ...one, label: `Disk of ${name}: ${one.label}` })),
+      ...onDisk,
       ...faultKinds.flatMap((kind) => kind.memberOffers?.(name) ?? []).map(offered),
     ];
   });
@@ -244,13 +248,19 @@ function lossChoices(target: string): Choice[] {
   return losses.map((share) => fault(formatShare(share), { type: 'loss', links, share, messages: null }));
 }
 
-function diskChoices(target: string): Choice[] {
+function diskChoices({ name: target, hasData }: ProcessFacts): Choice[] {
+  const powerFailure = offered([
+    'the power fails',
+    { type: 'kill', target, losesUnsynced: true, tearsWal: false },
+    `Kill ${target}, and destroy its unsynced data?`,
+  ]);
   const disk = (label: string, rule: Partial<CommandOf<'disk'>['rule']>) =>
     fault(label, { type: 'disk', target, rule: { slowMs: 0, error: null, isFull: false, ...rule } });
   return [
     ...syncDelaysMs.map((slowMs) => disk(`each sync takes ${formatMs(slowMs)} longer`, { slowMs })),
     disk('syncs fail with EIO', { error: 'EIO' }),
     disk('it is full', { isFull: true }),
+    ...(hasData ? [powerFailure] : []),
   ];
 }
 

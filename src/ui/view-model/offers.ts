@@ -27,6 +27,7 @@ export function hasCluster({ processes }: Observation): boolean {
 
 /** Whether the tabs, the palette and the help show a binding. With `--links`, ordinary processes have links too. */
 export function isOffered(binding: AnyBinding, observation: Observation): boolean {
+  if (binding === 'disk' && observation.processes.some(({ hasData }) => hasData)) return true;
   return (
     !ofClusters.includes(binding) || hasCluster(observation) || (binding === 'links' && observation.calls !== undefined)
   );

@@ -60,6 +60,7 @@ processes:
       envFiles: [],
       stop: null,
       pidFile: null,
+      data: null,
       autostart: null,
       watch: null,
       cwd: 'sub',
@@ -137,7 +138,7 @@ processes:
     ['processes:\n  web: {ready: {prot: 80}}', '2:17: web.ready: unknown key prot'],
     [
       'processes:\n  web:\n    retsart: always',
-      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, tty, etcd, dependsOn, replicas, port, ports)',
+      '3:5: web: unknown key retsart (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, tty, etcd, dependsOn, replicas, port, ports)',
     ],
     ['proceses: {}', '1:1: unknown key proceses (known are defaults, processes, groups, clusters, tui, theme, keys)'],
     [
@@ -174,7 +175,7 @@ processes:
     ['processes:\n  web:\n', '2:3: web: expected settings, as in { restart: on-failure }'],
     [
       'defaults: {dependsOn: [web]}',
-      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, tty, etcd)',
+      '1:12: defaults: unknown key dependsOn (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, tty, etcd)',
     ],
     ['processes:\n  web: {\n', '3:1: Flow map in block collection must be sufficiently indented and end with a }'],
     [
@@ -238,6 +239,7 @@ processes:
     expect(Object.keys(settings).sort()).toEqual([
       'autostart',
       'cwd',
+      'data',
       'dependsOn',
       'env',
       'envFile',

@@ -1,0 +1,2 @@
+processes:
+  nats: { cwd: ., data: $CLUSTERCTL_STATE_DIR/nats, ready: { log: Server is ready } }

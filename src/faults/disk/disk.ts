@@ -1,0 +1,94 @@
+/** The disk of a process, as faults see it. A bundled member simulates its own; other processes need the tracer. */
+import { pause } from '../../base/pause.ts';
+import { pollUntil } from '../../base/poll-until.ts';
+import { err, ok } from '../../base/result.ts';
+import type { FaultProcesses } from '../processes.ts';
+import { type Disk, findProcess, type MemberBackend, type Outcome, success } from '../tools.ts';
+import { findUntracedWriter, locateDataFolder } from './folder.ts';
+import { blindBecause, describeFailures, describeLoss, fileName } from './report.ts';
+import type { DiskTracer } from './tracer.ts';
+
+/** Syncs are held this long before a power failure, which would otherwise rarely fall between a write and its sync. */
+const holdMs = 50;
+/** How long a process may take to exit after a disk error. Healing starts it only if it is down by then. */
+const exitMs = 1_000;
+
+export function memberDisk(name: string, members: MemberBackend, processes: FaultProcesses): Disk {
+  return {
+    admitDamage: () => success,
+    setRule: (rule) => members.setDisk(name, rule),
+    async watchHits(isFatal) {
+      const hits = async () => (await members.syncsHit(name)) ?? 0;
+      const before = await hits();
+      // A member that has exited cannot report the error.
+      return async () => (isFatal && !isRunning(name, processes)) || (await hits()) > before;
+    },
+    async cutPower(isStrict) {
+      if (isStrict) return err(`--strict works only on traced processes, and ${name} is not traced: leave it out`);
+      const lost = await members.losePower(name);
+      if (!lost.ok) return lost;
+      await processes.kill(name);
+      processes.note(name, `${lost.value} bytes were not synced, and are lost`);
+      return success;
+    },
+  };
+}
+
+export function tracedDisk(name: string, tracer: DiskTracer, stateDir: string, processes: FaultProcesses): Disk {
+  const { realPath, isInStateDir } = locateDataFolder(tracer.folder, stateDir);
+  const unseenSyncs = (reason: string) => `cannot see every sync of ${name}, because ${reason}`;
+  const hits = async () => {
+    const status = await tracer.status();
+    return status.ok ? status.value.hits : 0;
+  };
+
+  async function checkVisible(): Promise<Outcome> {
+    const status = await tracer.status();
+    if (!status.ok) return status;
+    const { blindness } = status.value;
+    return blindness === null ? success : err(unseenSyncs(blindBecause[blindness]));
+  }
+
+  return {
+    admitDamage(isForced) {
+      // The folder may have become a symbolic link since the run was planned.
+      if (isInStateDir || isForced) return success;
+      return err(`the data folder of ${name} leads out of the state folder, to ${realPath}: add --force`);
+    },
+    async setRule(rule) {
+      const mayBeExiting = tracer.rule !== null && (tracer.rule.error !== null || tracer.rule.isFull);
+      const reply = await tracer.setRule(rule);
+      if (!reply.ok) return reply;
+      if (mayBeExiting && reply.value.hits > 0)
+        await pollUntil(() => !isRunning(name, processes), { timeoutMs: exitMs });
+      return success;
+    },
+    async watchHits() {
+      const before = await hits();
+      return async () => (await hits()) > before;
+    },
+    async cutPower(isStrict) {
+      const writer = findUntracedWriter(realPath, tracer.pid);
+      const sharing = writer && fileName(`process ${writer.pid} (${writer.program}) also writes to ${writer.file}`);
+      const visible = sharing === null ? await checkVisible() : err(unseenSyncs(sharing));
+      if (!visible.ok) return err(`--lose-unsynced ${visible.error}: use a plain kill`);
+      await tracer.holdSyncs();
+      await pause(holdMs, new AbortController().signal);
+      const release = processes.hold();
+      // The supervisor kills first, so that it does not take the exit for a crash.
+      const [, cut] = await Promise.all([processes.kill(name), tracer.cutPower(isStrict)]).finally(release);
+      if (!cut.ok) return ok({ doubt: `the power failure of ${name} is incomplete: ${cut.error}` });
+      const { summary, lines } = describeLoss(cut.value);
+      for (const line of lines) processes.note(name, line);
+      const { calls, blindness, failed } = cut.value;
+      if (blindness !== null) return ok({ summary, doubt: `the tracer ${unseenSyncs(blindBecause[blindness])}` });
+      if (failed.length > 0) return ok({ summary, doubt: `cannot take back writes to ${describeFailures(cut.value)}` });
+      if (calls > 0) return ok({ summary });
+      return ok({ summary, doubt: `${name} has not written to ${tracer.folder}: check its data setting` });
+    },
+  };
+}
+
+function isRunning(name: string, processes: FaultProcesses): boolean {
+  return findProcess(name, { processes })?.state === 'running';
+}

@@ -1,0 +1,103 @@
+/** Real stores, run by an ordinary user, survive 20 power failures with safe settings, and fail with unsafe ones. */
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { causesOf } from '../../src/chaos/evidence/causes.ts';
+import type { ScenarioResult } from '../../src/chaos/evidence/result.ts';
+import { endsAsDocumented, unprivilegedProject } from '../support/other-clusters.ts';
+import { realProgram } from '../support/real-etcd.ts';
+import { whyNoTap } from '../support/tap.ts';
+
+const realEtcd = realProgram('etcd');
+const whyNot = whyNoTap ?? (realEtcd === null ? ' (skipped: set REAL_ETCD_DIR)' : '');
+const lostElements = expect.stringMatching(/^lost elements/);
+
+const readyLines: Readonly<Record<string, string>> = {
+  etcd: 'ready to serve client requests',
+  redis: 'Ready to accept connections',
+  postgres: 'ready to accept connections',
+};
+
+function stepsOf(fault: string, rounds: number): readonly object[] {
+  const round = [{ fault, for: '300ms' }, { wait: 'recovered', within: '60s' }, { wait: '1s..2s' }];
+  return [{ wait: '2s' }, { repeat: rounds, do: round }];
+}
+
+/** Resolves to the verdict, its causes, and the number of faults that have taken bytes back. */
+async function runScenario(scenario: object, files: Readonly<Record<string, string>> = {}) {
+  const { cwd, clusterctl } = unprivilegedProject();
+  cpSync(join(import.meta.dirname, '../testdata/power-loss'), cwd, { recursive: true });
+  cpSync(realEtcd ?? '', join(cwd, 'real', 'etcd'));
+  for (const [name, text] of Object.entries({ ...files, 'power.yaml': JSON.stringify(scenario) }))
+    writeFileSync(join(cwd, name), text);
+  const { stdout, stderr } = await clusterctl`package/bin/clusterctl chaos run power.yaml --json --report evidence`;
+  rmSync(cwd, { recursive: true });
+  const [result]: readonly ScenarioResult[] = JSON.parse(stdout || '{}').scenarios ?? [];
+  if (result === undefined) throw new Error(stdout + stderr);
+  const causes = causesOf(result).map(({ name, detail }) => `${name}: ${detail}`);
+  const losses = result.steps.filter(({ detail }) => /took back [1-9]/.test(detail)).length;
+  console.info(`${files['Procfile'] ?? 'cluster'}: ${result.outcome}, ${losses} faults took bytes back`, causes);
+  return { outcome: result.outcome, causes, losses };
+}
+
+/** `args` are those of store.sh. */
+function runStore(args: string, rounds: number, fault = 'kill db --lose-unsynced') {
+  const [store = ''] = args.split(' ');
+  const ready = store in readyLines ? { log: readyLines[store] } : 'port';
+  const db = { data: '$CLUSTERCTL_STATE_DIR/db', ports: ['peer'], ready };
+  const load = { workload: 'set', nodes: 'db', client: `python3 client.py ${store}`, clients: 4, rate: '60/s' };
+  return runScenario(
+    { cluster: { procfile: 'Procfile' }, load, steps: stepsOf(fault, rounds) },
+    { Procfile: `db: sh store.sh ${args}`, 'clusterctl.yaml': JSON.stringify({ processes: { db } }) },
+  );
+}
+
+function runCluster(fsync: boolean, rounds: number) {
+  const steps = stepsOf('kill all --lose-unsynced', rounds);
+  return runScenario({ cluster: { members: 3, etcd: './real/etcd', fsync }, load: { puts: '100/s' }, steps });
+}
+
+describe.skipIf(whyNot !== '')(`under power failures${whyNot}`, { timeout: 600_000 }, () => {
+  it.each([
+    'etcd real/etcd',
+    'etcd package/dist/shims/etcd',
+    'redis --appendfsync always',
+    'sqlite delete full',
+    'sqlite wal full',
+    'postgres',
+  ])('%s loses nothing', async (args) => {
+    const { losses, ...verdict } = await runStore(args, 20);
+    expect(verdict).toEqual({ outcome: 'passed', causes: [] });
+    expect(losses).toBeGreaterThan(0);
+  });
+
+  it.each([
+    'etcd real/etcd --unsafe-no-fsync',
+    'redis --appendfsync no',
+    'sqlite delete off',
+    'sqlite wal normal',
+    'postgres -c synchronous_commit=off',
+  ])('%s loses acknowledged writes', async (args) => {
+    expect((await runStore(args, 4)).causes).toContainEqual(lostElements);
+  });
+
+  it('a plain kill does not reveal an unsafe setting', async () => {
+    expect(await runStore('redis --appendfsync no', 4, 'kill db')).toMatchObject({ outcome: 'passed' });
+  });
+
+  it('three real members lose nothing', async () => {
+    const { losses, ...verdict } = await runCluster(true, 20);
+    expect(verdict).toEqual({ outcome: 'passed', causes: [] });
+    expect(losses).toBeGreaterThan(0);
+  });
+
+  it('three real members without fsync fail', async () => {
+    expect(await runCluster(false, 1)).toMatchObject({ outcome: 'failed', losses: 1 });
+  });
+
+  const example = { name: 'power-loss', needs: "nats-server -v | grep -E 'v2[.][1-9][0-9]'" };
+  it.for([
+    { ...example, how: 'loses messages', cause: /^lost elements: / },
+    { ...example, how: 'is mended by one line', mend: ['nats.conf', 'sync_interval'] as const },
+  ])('the NATS example $how', endsAsDocumented);
+});

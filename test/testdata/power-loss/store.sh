@@ -1,0 +1,21 @@
+# store.sh STORE ARG…: runs a store at PORT, with its data in the state folder.
+set -e
+store=$1 data=$CLUSTERCTL_STATE_DIR/db
+shift
+mkdir -p -m 700 "$data"
+case $store in
+  redis) exec redis-server --bind 127.0.0.1 --port "$PORT" --dir "$data" --appendonly yes "$@" ;;
+  sqlite) exec python3 sqlite-server.py "$data/sets.db" "$@" ;;
+  etcd)
+    exec "$@" --data-dir "$data" --listen-peer-urls "http://127.0.0.1:$PORT_PEER" \
+      --listen-client-urls "http://127.0.0.1:$PORT" --advertise-client-urls "http://127.0.0.1:$PORT"
+    ;;
+  postgres)
+    for folder in /usr/lib/postgresql/*/bin; do PATH=$folder:$PATH; done
+    if [ ! -e "$data/PG_VERSION" ]; then
+      initdb "$data"
+      echo 'create table sets (key text, value text)' | postgres --single -D "$data" postgres
+    fi
+    exec postgres -D "$data" -h 127.0.0.1 -p "$PORT" -k '' "$@"
+    ;;
+esac
