@@ -65,7 +65,7 @@ describe.each(programs)('faults on etcd %s', (_version, etcd) => {
     await run.do('heal', id);
     await run.until('all follow one leader', agree);
     expect(await put('torn')).toBe(true);
-    expect(await run.refusal('kill', 'leader', '--lose-unsynced')).toMatch(/is not a bundled member/);
+    expect(await run.refusal('kill', 'leader', '--lose-unsynced')).toMatch(/is not traced/);
   });
 
   it.skipIf(!isThere).each([[], ['--learner']])('a member is replaced %s', async (...flags) => {

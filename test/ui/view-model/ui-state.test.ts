@@ -100,7 +100,9 @@ describe('keys that do something to the run', () => {
   it('say why where there is nothing to do', () => {
     expect(press(calm, 'h').state.notice?.text).toBe('No fault is active.');
     expect(press(leaderKilled, 'k').state.notice?.text).toBe('etcd1 does not run.');
-    expect(press(calm, 'end', 'down', 'down', 'down', 'd').state.notice?.text).toBe('web is no etcd member.');
+    expect(press(calm, 'end', 'down', 'down', 'down', 'd').state.notice?.text).toBe(
+      'web has no data folder: set data in clusterctl.yaml.',
+    );
     expect(press(nothingRuns, 'k').state.notice?.text).toBe('There is no process.');
   });
 
