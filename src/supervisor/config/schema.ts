@@ -5,7 +5,7 @@ import { commandKeys, refineCheck, timingKeys, urlSchema } from '../ready/check-
 import { etcdCluster, isRolePattern } from './clusters.ts';
 import * as schemas from './setting-schemas.ts';
 import { buildSettings, type Settings, settingRows } from './setting-table.ts';
-import { words } from './value-schemas.ts';
+import { wholeNumber, words } from './value-schemas.ts';
 
 const defaultRows = settingRows.filter(([, row]) => row.isPerProcess !== true);
 
@@ -123,9 +123,17 @@ const dashboard = {
 /** The schema of the user's own file, which applies to all runs. */
 export const userSchema = z.strictObject(dashboard, { error: 'expected `tui:`, `theme:` or `keys:`' });
 
+const basePortError = 'expected a port from 1 to 65535, auto or none';
+
 export const configSchema = z
   .strictObject(
     {
+      basePort: z
+        .union([wholeNumber(65_535, basePortError), z.enum(['auto', 'none'])], { error: basePortError })
+        .optional()
+        .describe(
+          'PORT of the first entry (default: 5000); auto for free ports per checkout, none to leave PORT unset',
+        ),
       defaults: defaultsSchema.transform(toSettings).optional().describe('For all processes that say nothing else'),
       processes: z
         .record(z.string(), processSchema.transform(toSettings), {

@@ -9,6 +9,8 @@ import type { EtcdSettings } from './setting-schemas.ts';
 import { buildSettings, mergeSettings, type Settings } from './setting-table.ts';
 
 export interface Config {
+  /** The default of `--base-port`. `none` means `--set-ports=false`. */
+  readonly basePort?: number | 'auto' | 'none';
   readonly defaults: Settings;
   /** Keyed by the name of an entry or an instance. */
   readonly processes: ReadonlyMap<string, Settings>;
