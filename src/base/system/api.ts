@@ -120,5 +120,7 @@ export interface PortHolder {
 export interface Connection {
   readonly pid: number;
   readonly localPort: number;
+  /** An IP address without brackets. */
+  readonly remoteHost: string;
   readonly remotePort: number;
 }

@@ -2,7 +2,17 @@
 import type { Connection, EnvironmentTable, PortHolder, ProcessTable, System } from './api.ts';
 import { bindError } from './bind.ts';
 import { claimName, lock } from './linux-locks.ts';
-import { filesOf, numbersIn, openFile, readProc, readStatus, tcpListeners, tcpSockets, udpSockets } from './proc.ts';
+import {
+  filesOf,
+  numbersIn,
+  openFile,
+  parseHost,
+  readProc,
+  readStatus,
+  tcpListeners,
+  tcpSockets,
+  udpSockets,
+} from './proc.ts';
 
 /** Each call reads the kernel's present state, so one object serves every poll. */
 const table: ProcessTable & EnvironmentTable = {
@@ -86,11 +96,12 @@ function portHolder(port: number): PortHolder | null {
 }
 
 function connections(pids: readonly number[]): Connection[] {
-  const sockets = new Map(tcpSockets('established').map(({ file, local, ...ports }) => [file, ports]));
+  const sockets = new Map(tcpSockets('established').map((socket) => [socket.file, socket]));
   return pids.flatMap((pid) =>
     filesOf(pid).flatMap((file) => {
-      const ports = sockets.get(file);
-      return ports === undefined ? [] : { pid, ...ports };
+      const socket = sockets.get(file);
+      if (socket === undefined) return [];
+      return { pid, localPort: socket.localPort, remoteHost: parseHost(socket.remote), remotePort: socket.remotePort };
     }),
   );
 }

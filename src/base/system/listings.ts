@@ -41,8 +41,10 @@ export function parseLsof(text: string): Connection[] {
   let pid = 0;
   return text.split('\n').flatMap((line) => {
     if (line.startsWith('p')) pid = Number(line.slice(1));
-    const [, local, remote] = /^n.*:(\d+)->.*:(\d+)$/.exec(line) ?? [];
-    return local === undefined ? [] : { pid, localPort: Number(local), remotePort: Number(remote) };
+    const [, local, host = '', remote] = /^n.*:(\d+)->\[?(.*?)\]?:(\d+)$/.exec(line) ?? [];
+    return local === undefined
+      ? []
+      : { pid, localPort: Number(local), remoteHost: unmapped(host), remotePort: Number(remote) };
   });
 }
 
@@ -59,8 +61,12 @@ export function parseLsofListeners(text: string): ListenerTable {
     if (line.startsWith('d')) device = line;
     const [, host, port] = /^n\[?(.+?)\]?:(\d+)$/.exec(line) ?? [];
     if (host === undefined) continue;
-    // Java binds IPv4 addresses on IPv6 sockets.
-    ofProcess.push({ id: `${device} ${line}`, host: host.replace(/^::(?:ffff:)?(?=\d+\.)/, ''), port: Number(port) });
+    ofProcess.push({ id: `${device} ${line}`, host: unmapped(host), port: Number(port) });
   }
   return { all: [...byPid.values()].flat(), of: (pid) => byPid.get(pid) ?? [] };
+}
+
+/** Returns the plain form of an IPv4 address on an IPv6 socket, such as Java uses. */
+function unmapped(host: string): string {
+  return host.replace(/^::(?:ffff:)?(?=\d+\.)/, '');
 }

@@ -20,6 +20,7 @@ interface InetSocket {
   readonly file: string;
   /** The host and the port, in the kernel's notation. */
   readonly local: string;
+  readonly remote: string;
   readonly localPort: number;
   readonly remotePort: number;
 }
@@ -104,7 +105,7 @@ export async function tcpListeners(): Promise<Listener[] | null> {
 }
 
 /** The kernel prints an address as 32-bit words in the machine's byte order, such as `0100007F:1F90`. */
-function parseHost(local: string): string {
+export function parseHost(local: string): string {
   const words = Uint32Array.from(local.match(/\w{8}/g) ?? [], (word) => Number.parseInt(word, 16));
   const mappedIpv4Prefix = /^0{20}ffff/;
   const hex = Buffer.from(words.buffer).toString('hex').replace(mappedIpv4Prefix, '');
@@ -125,7 +126,7 @@ function parseSockets(table: string, state?: string): InetSocket[] {
     .flatMap((line) => {
       const [, local = '', remote = '', found, , , , , , inode] = line.trim().split(/\s+/);
       if (state !== undefined && found !== state) return [];
-      return { file: `socket:[${inode}]`, local, localPort: portOf(local), remotePort: portOf(remote) };
+      return { file: `socket:[${inode}]`, remote, local, localPort: portOf(local), remotePort: portOf(remote) };
     });
 }
 

@@ -56,7 +56,10 @@ const isLost: Readonly<Record<Key, (settings: Settings, target: Target) => boole
 
 /** The names that each of the other sections declares. The settings of the dashboard say nothing about the application. */
 const namesIn: Readonly<
-  Record<Exclude<keyof RawConfig, 'defaults' | 'processes' | keyof Config['dashboard']>, (config: Config) => string[]>
+  Record<
+    Exclude<keyof RawConfig, 'basePort' | 'defaults' | 'processes' | keyof Config['dashboard']>,
+    (config: Config) => string[]
+  >
 > = {
   groups: ({ groups }) => [...groups.keys()],
   clusters: ({ clusters }) => clusters.map(({ name }) => name),

@@ -5,7 +5,7 @@ import type { EnvironmentTable, Listener } from '../../base/system/api.ts';
 import { system } from '../../base/system/system.ts';
 import { Turns } from '../../base/turns.ts';
 import type { Address } from '../participant.ts';
-import type { ProcessSpec } from '../process/spec.ts';
+import { hasDaemon, type ProcessSpec } from '../process/spec.ts';
 import { assignedPorts, checkedAddresses, portsIn } from '../ready/checked-addresses.ts';
 
 export interface RunningProcess {
@@ -105,7 +105,7 @@ function processTrees(table: EnvironmentTable): (leader: number) => readonly num
 /** Returns the ports on which a container or a daemon may listen for the process, outside its tree. */
 function delegatedPorts({ spec, ready }: RunningProcess): readonly number[] {
   if (!ready) return [];
-  const isLauncher = (spec.pidFile ?? spec.stop) !== undefined || containerClient.test(spec.command);
+  const isLauncher = hasDaemon(spec) || containerClient.test(spec.command);
   const mentioned = isLauncher ? portsIn(spec.command, spec.env) : [];
   return [
     ...checkedAddresses(spec).map(({ port }) => port),

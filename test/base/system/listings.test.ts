@@ -24,7 +24,7 @@ it("reads the columns of Apple's ps, and leaves out zombies", () => {
 
 it('reads connections from lsof', () => {
   expect(parseLsof('p4\nf20\nn127.0.0.1:80->127.0.0.1:50000\np5\nf3\nn[::1]:1->[::1]:2\nn*:9\n')).toEqual([
-    { pid: 4, localPort: 80, remotePort: 50000 },
-    { pid: 5, localPort: 1, remotePort: 2 },
+    { pid: 4, localPort: 80, remoteHost: '127.0.0.1', remotePort: 50000 },
+    { pid: 5, localPort: 1, remoteHost: '::1', remotePort: 2 },
   ]);
 });

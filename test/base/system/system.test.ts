@@ -88,8 +88,18 @@ describe('a port', () => {
     onTestFinished(() => void socket.destroy());
     await Promise.all([once(socket, 'connect'), once(server, 'connection')]);
     const ends = system.connections([process.pid]);
-    expect(ends).toContainEqual({ pid: process.pid, localPort: socket.localPort, remotePort: port });
-    expect(ends).toContainEqual({ pid: process.pid, localPort: port, remotePort: socket.localPort });
+    expect(ends).toContainEqual({
+      pid: process.pid,
+      localPort: socket.localPort,
+      remoteHost: socket.remoteAddress,
+      remotePort: port,
+    });
+    expect(ends).toContainEqual({
+      pid: process.pid,
+      localPort: port,
+      remoteHost: socket.localAddress,
+      remotePort: socket.localPort,
+    });
   });
 });
 
