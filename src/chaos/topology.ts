@@ -1,5 +1,5 @@
 /** Who takes part in a scenario, and who calls whom. Pure. */
-import type { CallFacts } from '../supervisor/observe/model.ts';
+import type { CallFacts, UndeclaredAddress } from '../supervisor/observe/model.ts';
 import { groupOf, type Participant } from '../supervisor/participant.ts';
 
 export interface Topology {
@@ -12,6 +12,7 @@ export interface Topology {
 
 /** A topology as the result of a scenario has it. `processes` is a summary for other programs. */
 export interface ReportedTopology extends Topology {
+  readonly undeclared?: readonly UndeclaredAddress[];
   readonly processes: readonly {
     readonly name: string;
     readonly group: string;

@@ -140,9 +140,10 @@ export function detachedTask(timeoutMs: number | null): RunTask | null {
   return new DetachedTask(timeoutMs ?? readyTimeoutMs);
 }
 
-function sendProgress({ supervisor: { processes } }: Run): void {
+function sendProgress({ supervisor }: Run): void {
+  const { processes } = supervisor;
   const pending = processes.filter(({ ready, state }) => !ready && ['running', 'waiting'].includes(state.type));
-  const progress: Progress = { waits: pending.map((waiting) => describeWait(waiting, processes)) };
+  const progress: Progress = { waits: pending.map((waiting) => describeWait(waiting, supervisor)) };
   // Without a callback, a closed channel would be an uncaught error.
   process.send?.(progress, undefined, undefined, () => {});
 }

@@ -1,12 +1,14 @@
-/** Finds TCP connections between two processes that do not pass the relay. */
+/** Finds TCP connections between two participants that do not pass the relay. */
 import { system } from '../base/system/system.ts';
+import type { Participant } from '../supervisor/participant.ts';
 import type { Link } from './link-backend.ts';
 import type { ProcessHandle } from './processes.ts';
 
-/** Returns the first of these links whose processes have the two ends of one connection now, or null. Takes some milliseconds. */
+/** Returns the first of these links that has such a connection now, or null. Takes some milliseconds. */
 export function directlyConnected(
   links: readonly Link[],
   processes: readonly Pick<ProcessHandle, 'name' | 'pids'>[],
+  services: readonly Pick<Participant, 'name' | 'addresses'>[],
 ): Link | null {
   const meant = processes.filter(({ name }) => links.some(({ from, to }) => name === from || name === to));
   const owners = new Map(meant.flatMap(({ name, pids }) => pids().map((pid) => [pid, name] as const)));
@@ -16,5 +18,11 @@ export function directlyConnected(
     const theirs = new Set(endsOf(to).map(({ localPort, remotePort }) => `${remotePort} ${localPort}`));
     return endsOf(from).some(({ localPort, remotePort }) => theirs.has(`${localPort} ${remotePort}`));
   };
-  return links.find(isDirect) ?? null;
+  const callsService = (caller: string, server: string) =>
+    services
+      .flatMap(({ name, addresses }) => (name === server ? addresses : []))
+      .some(({ port }) => endsOf(caller).some(({ remotePort }) => remotePort === port));
+  return (
+    links.find((link) => isDirect(link) || callsService(link.from, link.to) || callsService(link.to, link.from)) ?? null
+  );
 }

@@ -62,6 +62,8 @@ export interface LinkBackend {
    * followers. It can send from every member that is supported.
    */
   probe?(links: readonly Link[]): Promise<void>;
+  /** Says which connection on these links goes past the relay now, or returns null if none does. */
+  bypass?(links: readonly Link[]): string | null;
   /** Says why no connection on any of these links has ever passed the relay, or returns null if one has. */
   whyUnused?(links: readonly Link[]): string | null;
   /** Resolves to a clause for everything that these rules of the relay miss. Call it when they apply. */

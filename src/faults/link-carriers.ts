@@ -3,7 +3,7 @@ import type { Link, LinkBackend, LinkObservation, LinkRule } from './link-backen
 import type { ProxyThread } from './proxy/thread.ts';
 import { firstFailure, type Outcome, success } from './tools.ts';
 
-export interface Carriers extends Pick<LinkBackend, 'whyUnused' | 'gaps'> {
+export interface Carriers extends Pick<LinkBackend, 'bypass' | 'whyUnused' | 'gaps'> {
   /** Supports exactly the bundled members. */
   readonly admin: LinkBackend;
   readonly fabric: Pick<ClusterFabric, 'supports' | 'checkRule'>;

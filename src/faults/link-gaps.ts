@@ -1,7 +1,12 @@
 /** Finds what a fault on the relay's links leaves untouched, so that the fault can say it. */
+
+import { basename } from 'node:path';
 import { plainText } from '../base/plain-text.ts';
 import { filesOf, isHidden, udpSockets, unixPathsOf } from '../base/system/proc.ts';
 import { system } from '../base/system/system.ts';
+import { formatAddress, isLocalhost } from '../supervisor/services/connection-string.ts';
+import { protocolAtPort } from '../supervisor/services/protocols.ts';
+import type { Service } from '../supervisor/services/service.ts';
 import type { LinkRule } from './link-backend.ts';
 import { endsOf } from './links.ts';
 import type { ProcessHandle } from './processes.ts';
@@ -20,6 +25,7 @@ export function gapsOf(
   rules: readonly LinkRule[],
   processes: readonly Pick<ProcessHandle, 'name' | 'pids' | 'endpoint'>[],
   launchers: readonly LauncherFacts[],
+  services: readonly Service[],
 ): string[] {
   const names = endsOf(rules);
   const ends = processes
@@ -30,6 +36,7 @@ export function gapsOf(
     ...datagramGaps(rules, ends),
     ...multicastGaps(rules, ends),
     ...ends.flatMap((end) => [...unixGaps(end, rules, ends), ...hiddenGaps(end)]),
+    ...services.flatMap((service) => (names.includes(service.name) ? serviceGaps(service, ends) : [])),
   ];
 }
 
@@ -67,6 +74,33 @@ function unixGaps(server: End, rules: readonly LinkRule[], ends: readonly End[])
       : undefined;
     return path === undefined ? [] : `${name} still reaches ${server.name} at the unix socket ${plainText(path)}`;
   });
+}
+
+function serviceGaps(service: Service, ends: readonly End[]): string[] {
+  const { name, sockets } = service;
+  const used = ends.flatMap((end) =>
+    end.launchers.flatMap(({ unixPaths }) => unixPaths.map((path) => ({ caller: end.name, path }))),
+  );
+  const missed = used.length === 0 ? undefined : used.find(isSocketOf(service));
+  if (missed !== undefined)
+    return [
+      `${missed.caller} still reaches ${name} at the unix socket ${plainText(missed.path)}: ${tcpAdvice(service)}`,
+    ];
+  return sockets.length === 0 ? [] : [`connections to the unix socket of ${name} are not hit: ${tcpAdvice(service)}`];
+}
+
+/** The sockets of another user's server cannot be listed, so they are recognised by a port or protocol in the path. */
+function isSocketOf({ addresses }: Service): (socket: { readonly path: string }) => boolean {
+  const owned = unixPathsOf(addresses.flatMap(({ port }) => system.portHolder(port)?.pid ?? []));
+  const marks = addresses.flatMap(({ port }) => [String(port), ...(protocolAtPort(port)?.schemes ?? [])]);
+  return ({ path }) => owned.has(path) || marks.some((mark) => basename(path).includes(mark));
+}
+
+/** Says how a process reaches a service over TCP. */
+export function tcpAdvice({ addresses: [address], env }: Service): string {
+  // MySQL's clients take `localhost` to mean the socket.
+  const where = address && formatAddress(isLocalhost(address.host) ? { ...address, host: '127.0.0.1' } : address);
+  return `use TCP, with ${where ?? 'a host and a port'} in ${env.join(' and ') || "the application's configuration"}`;
 }
 
 function hiddenGaps({ name, pids, launchers }: End): string[] {

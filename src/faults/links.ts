@@ -136,6 +136,7 @@ function linkBetween(a: LiveParticipant, b: LiveParticipant, resolver: TargetRes
     if (resolver.clusterOf(from).includes(b)) return ok({ from, to });
     if (!areRelayed(a, b)) return err(`${from} and ${to} are members of two clusters`);
   }
+  if (a.isService && b.isService) return err(`${from} and ${to} both run outside the run: name a process at one end`);
   if (a.relay === undefined) return withoutRelay(isEtcd(a) ? to : from);
   return areRelayed(a, b)
     ? ok({ from, to, isRelayed: true })

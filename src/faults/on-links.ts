@@ -1,5 +1,4 @@
 import { composeLinks } from './compose.ts';
-import { directlyConnected } from './direct-connections.ts';
 import type { Command, FaultKind, Immediate, Plan, Traits, Verb } from './kind.ts';
 import type { LinkRule } from './link-backend.ts';
 import { endsOf, namesOf } from './links.ts';
@@ -36,12 +35,10 @@ async function gaps({ links: rules = [] }: Plan, { links }: LinkTools): Promise<
   return relayed.length === 0 ? [] : (links.gaps?.(relayed) ?? []);
 }
 
-function hint({ links: rules = [] }: Plan, { processes, links }: LinkTools): string | null {
+function hint({ links: rules = [] }: Plan, { links }: LinkTools): string | null {
   const relayed = rules.filter(({ isRelayed }) => isRelayed);
   if (relayed.length === 0) return null;
-  const direct = directlyConnected(relayed, processes.all());
-  if (direct === null) return links.whyUnused?.(relayed) ?? null;
-  return `${direct.from} and ${direct.to} have a connection that goes past the relay: take every address from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME, none from a configuration or the member list`;
+  return links.bypass?.(relayed) ?? links.whyUnused?.(relayed) ?? null;
 }
 
 function setLinks(_: Plan, { links }: LinkTools, active: readonly Plan[]): Promise<Outcome> {
@@ -63,8 +60,7 @@ async function watch({ links: rules = [] }: Plan, { processes, links }: LinkTool
     const now = await hits();
     const isHit = ({ from, to }: LinkRule) => (now.get(`${from}>${to}`) ?? 0) > (before.get(`${from}>${to}`) ?? 0);
     const relayed = rules.filter(({ isRelayed }) => isRelayed);
-    if (relayed.length > 0 && (!relayed.some(isHit) || directlyConnected(relayed, processes.all()) !== null))
-      return false;
+    if (relayed.length > 0 && (!relayed.some(isHit) || links.bypass?.(relayed) != null)) return false;
     if (relayed.length === rules.length) return true;
     const isRare = live.some(({ cut, delayMs }) => !cut && delayMs === 0);
     const probed = links.probe === undefined ? [] : live.filter(({ from }) => links.supports(from).ok);

@@ -1,8 +1,11 @@
 /** The relay of a run (`--links`), as the supervisor sees it: how processes get into the proxy, and whom they call through it. */
 
 import type { Address } from '../supervisor/participant.ts';
+import { localAddressesOf } from '../supervisor/services/network.ts';
+import type { Service } from '../supervisor/services/service.ts';
+import { directlyConnected } from './direct-connections.ts';
 import type { Link, LinkRule } from './link-backend.ts';
-import { gapsOf } from './link-gaps.ts';
+import { gapsOf, tcpAdvice } from './link-gaps.ts';
 import { endsOf, namesOf, othersThan } from './links.ts';
 import type { LiveParticipant } from './live-state.ts';
 import type { ProcessHandle } from './processes.ts';
@@ -15,6 +18,7 @@ export class Relay {
   readonly tap: readonly string[] | null;
   /** The servers for which each caller has an address of its own. */
   readonly ownServers = new Map<string, Set<string>>();
+  #services: readonly Service[] = [];
   readonly #proxy: ProxyThread;
   /** Null if the relay can drop packets. */
   readonly #whyNoDrop: string | null;
@@ -33,6 +37,32 @@ export class Relay {
     return port.value;
   }
 
+  /** Replaces the declared services. Open connections stay as they are. */
+  async setServices(services: readonly Service[]): Promise<void> {
+    this.#services = services;
+    const local = services.map(async ({ name, addresses }) => ({
+      name,
+      addresses: (await Promise.all(addresses.map(localAddressesOf))).flat(),
+    }));
+    await this.#proxy.ask('setServices', await Promise.all(local));
+  }
+
+  /** Says which connection on these links goes past the relay now, and how to change that. Null if none does. */
+  bypass(links: readonly Link[], processes: readonly ProcessHandle[]): string | null {
+    const direct = directlyConnected(links, processes, this.#services);
+    if (direct === null) return null;
+    const service = this.#serviceOn([direct]);
+    const advice =
+      service === undefined
+        ? 'take every address from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME, none from a configuration or the member list'
+        : variableAdvice(service);
+    return `${direct.from} and ${direct.to} have a connection that goes past the relay: ${advice}`;
+  }
+
+  #serviceOn(links: readonly Link[]): Service | undefined {
+    return this.#services.find(({ name }) => endsOf(links).includes(name));
+  }
+
   /** Call this when a process has started, under the tap or not. */
   started(name: string, pid: number): void {
     this.#proxy.pids.set(name, pid);
@@ -49,7 +79,16 @@ export class Relay {
     const isUsed = ({ from, to }: Link) =>
       this.#proxy.calls.some(({ caller, server }) => [from, to].includes(caller) && [from, to].includes(server));
     if (links.some(isUsed)) return null;
-    const why = tapped.some((name) => endsOf(links).includes(name))
+    const isTapped = tapped.some((name) => endsOf(links).includes(name));
+    const service = this.#serviceOn(links);
+    if (service !== undefined) {
+      const advice = [
+        `a unix socket is not hit, so ${tcpAdvice(service)}`,
+        ...(isTapped ? [] : [variableAdvice(service)]),
+      ];
+      return `no connection to ${service.name} has passed the relay: ${advice.join('; ')}`;
+    }
+    const why = isTapped
       ? 'these processes have not connected to each other over TCP'
       : 'a process goes past it unless it takes its addresses from CLUSTERCTL_ENDPOINTS or CLUSTERCTL_PORT_NAME';
     return `no connection on these links has passed the relay: ${why}`;
@@ -58,7 +97,7 @@ export class Relay {
   /** See `LinkBackend.gaps`. */
   async gaps(rules: readonly LinkRule[], processes: readonly ProcessHandle[]): Promise<readonly string[]> {
     const launchers = await this.#proxy.ask('launchers');
-    const gaps = gapsOf(rules, processes, launchers.ok ? launchers.value : []);
+    const gaps = gapsOf(rules, processes, launchers.ok ? launchers.value : [], this.#services);
     if (this.#whyNoDrop === null || !rules.some(drops)) return gaps;
     return [
       `no packet is dropped (${this.#whyNoDrop}): bytes are held, but connect() and keep-alives succeed`,
@@ -87,4 +126,10 @@ export class Relay {
       return { ...participant, relay: { servers: [...(this.ownServers.get(participant.name) ?? [])], used } };
     });
   }
+}
+
+function variableAdvice({ name, env }: Service): string {
+  return env.length === 0
+    ? `name the variable that holds its address in services.${name}.env, and restart the process`
+    : `the process must take the address from ${env.join(' or ')}, and no file may override that`;
 }

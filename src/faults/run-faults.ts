@@ -102,6 +102,7 @@ export function newRunFaults({
       admin,
       fabric,
       proxy,
+      bypass: (links) => relay?.bypass(links, processes.all()) ?? null,
       whyUnused: (links) => relay?.whyUnused(links, tapped()) ?? null,
       gaps: async (rules) => relay?.gaps(rules, processes.all()) ?? [],
     }),

@@ -61,8 +61,10 @@ export class TargetResolver {
       return other === undefined
         ? ok(member)
         : err(`${member.name} and ${other.name} are both called ${target}: name one of them`);
-    const names = this.#targets.map(({ name }) => name).join(', ');
-    return err(`there is no process ${target} (processes: ${names}; or leader, follower, random)`);
+    const processes = this.#targets.flatMap(({ name, isService }) => (isService ? [] : name));
+    const services = this.#targets.flatMap(({ name, isService }) => (isService ? name : []));
+    const known = `processes: ${processes.join(', ')}${services.length === 0 ? '' : `; services: ${services.join(', ')}`}`;
+    return err(`there is no process ${target} (${known}; or leader, follower, random)`);
   }
 
   /** Returns who is meant at one end of a link: a process, a client, all instances of an entry, or for `etcd` all members. */

@@ -25,12 +25,14 @@ import type {
 } from '../supervisor/control/protocol.ts';
 import { ControlServer } from '../supervisor/control/server.ts';
 import { readOrMakeToken, renewToken, tokenFileOf } from '../supervisor/control/token.ts';
+import type { UndeclaredAddress } from '../supervisor/observe/model.ts';
 import type { Observer } from '../supervisor/observe/observer.ts';
 import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
 import type { LogMux } from '../supervisor/output/log-mux.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import { terminalsOf } from '../supervisor/process/terminals.ts';
+import type { ServiceMonitor } from '../supervisor/services/monitor.ts';
 import { ControlSocket } from './control-socket.ts';
 import { runEnvironment } from './environment.ts';
 import { needsProcess } from './in-process.ts';
@@ -45,6 +47,8 @@ const role = /^(?:leader|follower|random)$|^(?:leader|follower|used-by):/;
 export interface ControlledRun extends WatchedRun {
   readonly source: Source;
   readonly options: RunOptions;
+  readonly services: ServiceMonitor;
+  undeclared(): Promise<readonly UndeclaredAddress[]>;
   readonly observer: Observer;
   readonly faults: FaultController;
   readonly requests: Activity;
@@ -108,6 +112,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     startedAt: startedAt.toISOString(),
     history: run.history,
     faults: faults.faults(),
+    ...(run.services.facts.length > 0 && { services: run.services.facts }),
     ...(run.groups.size > 0 && { groups: Object.fromEntries(run.groups) }),
     processes: run.everybody.map((one) => one.status(new Date())),
   });
@@ -168,8 +173,8 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       if (request.command === 'environment')
         return { ok: true, status: status(), environment: runEnvironment(run.options) };
       if (request.command === 'ports') {
-        await observer.ports.scan();
-        const current = status();
+        const [undeclared] = await Promise.all([run.undeclared(), observer.ports.scan(), run.services.refresh(0)]);
+        const current = { ...status(), ...(undeclared.length > 0 && { undeclared }) };
         const processes = current.processes.map((process) => ({
           ...process,
           listening: observer.ports.of(process.pid),

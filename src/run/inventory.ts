@@ -4,6 +4,7 @@ import { dependenciesOf } from '../supervisor/config/settings.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import { type Participant, remoteParticipant } from '../supervisor/participant.ts';
 import { programWord, type Spec } from '../supervisor/plan.ts';
+import { serviceParticipant } from '../supervisor/services/service.ts';
 import { dataFolderOf } from './data-folder.ts';
 import type { Etcds } from './etcds.ts';
 import type { RunPlan } from './plan.ts';
@@ -15,6 +16,7 @@ export function plannedParticipants(plan: RunPlan, etcds: Etcds): readonly Parti
   return [
     ...(plan.options.remote === null ? [] : [remoteParticipant({ name: etcdCluster })]),
     ...plan.planned.specs.map((spec) => plannedParticipant(spec, plan, etcds)),
+    ...plan.services.map(serviceParticipant),
   ];
 }
 
@@ -28,7 +30,9 @@ function plannedParticipant(spec: Spec, plan: RunPlan, etcds: Etcds): Participan
   const { name, entry, command } = spec;
   const isApplication = spec === planned.application;
   const runtime = options.inProcess === undefined ? process.platform : 'in-process';
-  const dependsOn = isApplication ? [] : dependenciesOf(config, spec, planned.specs);
+  const dependsOn = isApplication
+    ? []
+    : dependenciesOf(config, spec, [...planned.specs, ...plan.services.map(serviceParticipant)]);
   const isDefaultEtcd = options.etcd === null && options.memberEtcds.length === 0;
   const isBundled = runsChosenEtcd(command) && (isDefaultEtcd || etcds.of(name).isBundled);
   const data = isApplication ? null : dataFolderOf(spec, plan, isBundled);

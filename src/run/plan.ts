@@ -7,6 +7,7 @@ import { type Config, withoutGroups } from '../supervisor/config/settings.ts';
 import { effective, type Variable } from '../supervisor/env-file/merge.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import type { Scaled } from '../supervisor/plan.ts';
+import type { Service } from '../supervisor/services/service.ts';
 import { releaseEnvOf } from './etcd-choice.ts';
 import { missingEtcdWarnings } from './missing-etcd.ts';
 import type { RunOptions } from './options.ts';
@@ -16,6 +17,7 @@ import { configFile, type Reader, readConfig, withSharedTemplates } from './read
 import { readEnvFiles } from './read-env.ts';
 import type { RemoteSettings } from './remote-settings.ts';
 import { type Refusal, reportAll } from './report.ts';
+import { planServices } from './services.ts';
 
 export interface RunPlan {
   /** Its `names` have the members of each group in place of the group. */
@@ -24,6 +26,7 @@ export interface RunPlan {
   readonly environment: EnvironmentVariables;
   readonly planned: Planned;
   readonly config: Config;
+  readonly services: readonly Service[];
   /** Present if the cluster runs elsewhere. */
   readonly remote?: RemoteSettings;
 }
@@ -41,7 +44,9 @@ export async function planRun(options: RunOptions, reader: Reader, scaled?: Scal
   if (!read.ok) return read;
   reportAll(missingEtcdWarnings(read.value.planned.specs, read.value.config, options), reader.report);
   const environment = { ...process.env, ...effective(variables.value), ...release.value };
-  const whole = await withRemote({ ...read.value, environment });
+  const services = planServices(read.value, environment, reader.report);
+  if (!services.ok) return services;
+  const whole = await withRemote({ ...read.value, environment, services: services.value });
   if (!whole.ok) reader.report(whole.error);
   return whole.ok ? whole : err('usage');
 }

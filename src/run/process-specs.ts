@@ -22,6 +22,8 @@ import { defaultRestart, type RestartPolicy } from '../supervisor/process/restar
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
 import type { ReadyCheck } from '../supervisor/ready/check.ts';
 import { keepPorts } from '../supervisor/reload-plan.ts';
+import type { ServiceMonitor } from '../supervisor/services/monitor.ts';
+import { serviceParticipant } from '../supervisor/services/service.ts';
 import { applicationProcess } from './application.ts';
 import { generatedEnv, makeCertificates } from './certificates.ts';
 import { dataFolderOf } from './data-folder.ts';
@@ -37,6 +39,7 @@ import { etcdOptionOf } from './process-endpoint.ts';
 import { readyCheckOf } from './process-ready.ts';
 import { lifeOf, processSettings, settingsEnv } from './process-settings.ts';
 import type { RemoteCluster } from './remote-cluster.ts';
+import { withRelayedServices } from './services.ts';
 import { unsetVariables } from './unset-variables.ts';
 import { certificateVariables, portVariables, unlessSet } from './variables.ts';
 
@@ -67,6 +70,7 @@ export interface RunResources {
   readonly relay: Relay | null;
   /** Null unless the cluster runs elsewhere. */
   readonly remote: RemoteCluster | null;
+  readonly services: ServiceMonitor;
   /** The ports that this process may have claimed for the run. */
   readonly ports: Set<number>;
 }
@@ -126,8 +130,10 @@ export async function prepare(
     const own = Object.entries(templatesOf(spec, plan, resources)).filter(([name, one]) => env[name] === textOf(one));
     const templates = Object.fromEntries(own);
     const unset = unsetVariables(spec.command, templates, env);
-    return { spec, process: { ...rest, env: { ...env, ...filledIn(templates, env) } }, unset };
+    const filled = { ...rest, env: { ...env, ...filledIn(templates, env) } };
+    return { spec, process: await withRelayedServices(filled, plan.services, resources.relay), unset };
   };
+  await Promise.all([resources.services.watch(plan.services), resources.relay?.setServices(plan.services)]);
   return ok(await Promise.all(prepared.map(completed)));
 }
 
@@ -268,7 +274,10 @@ async function processSpec(
     ],
     ready,
     // A member that was removed waits for itself, until the faults have put a new one in its place.
-    dependsOn: [...dependenciesOf(config, spec, specs), ...(hasToBeReplaced(dataDir) ? [spec.name] : [])],
+    dependsOn: [
+      ...dependenciesOf(config, spec, [...specs, ...plan.services.map(serviceParticipant)]),
+      ...(hasToBeReplaced(dataDir) ? [spec.name] : []),
+    ],
     restart: restartOf(settings, ready),
     tty: settings.tty ?? false,
     stopSignal,

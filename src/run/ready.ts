@@ -8,6 +8,7 @@ import { describeExit } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import { describeCheck } from '../supervisor/ready/check.ts';
 import { type RunReadiness, readinessOf } from '../supervisor/ready/run-readiness.ts';
+import { describeDependencies } from '../supervisor/services/service.ts';
 import type { Supervisor } from '../supervisor/supervisor.ts';
 
 /** The part of a `Run` that waiting for its processes needs. */
@@ -46,13 +47,17 @@ export async function untilReady(
   run.listen(onOutput, listening.signal);
   /** Succeeds with the outcome once there is one. */
   const poll = async (): Promise<Result<Result<void, NotReady>, string>> => {
-    const { processes, stopping } = run.supervisor;
+    const { processes, stopping, downServices } = run.supervisor;
     const readiness = readinessNow(only ?? processes);
     if (readiness.type === 'ready') return ok(ok(undefined));
     if (stopping) return ok(err({ type: 'failed', reason: 'ended before everything was ready', words: '' }));
     if (readiness.type !== 'failed') {
-      const blocked = (only ?? processes).find(({ portConflict }) => portConflict !== null);
-      return err(blocked === undefined ? readiness.reason : describeWait(blocked, processes));
+      const blocked = (only ?? processes).find(
+        ({ spec, state, portConflict }) =>
+          portConflict !== null ||
+          (state.type === 'waiting' && downServices.some(({ name }) => spec.dependsOn.includes(name))),
+      );
+      return err(blocked === undefined ? readiness.reason : describeWait(blocked, run.supervisor));
     }
     const reason = `${readiness.reason}, so not everything can be ready`;
     return ok(err({ type: 'failed', reason, words: outputs.get(readiness.name)?.text ?? '' }));
@@ -75,12 +80,13 @@ export function readinessNow(processes: readonly SupervisedProcess[]): RunReadin
 }
 
 /** Describes what a process that is not ready waits for: its dependencies, its restart delay, or its ready check. */
-export function describeWait(process: SupervisedProcess, all: readonly SupervisedProcess[]): string {
+export function describeWait(process: SupervisedProcess, { processes, downServices }: Supervisor): string {
   const { spec, state, exit, portConflict } = process;
   if (portConflict !== null) return `${spec.name}: ${portConflict}`;
   if (state.type !== 'waiting' && spec.ready.type === 'finished') return `${spec.name} has not finished yet`;
   if (state.type !== 'waiting') return `${spec.name} is waiting for ${describeCheck(spec.ready)}`;
   if (state.for === 'delay' && exit !== null) return `${spec.name} ${describeExit(exit)}, and is waiting to restart`;
-  const pending = spec.dependsOn.filter((name) => !all.some((other) => other.spec.name === name && other.ready));
-  return `${spec.name} is waiting for ${pending.join(', ') || 'its dependencies'}`;
+  const unready = [...processes.flatMap((other) => (other.ready ? [] : other.spec)), ...downServices];
+  const pending = spec.dependsOn.filter((name) => unready.some((other) => other.name === name));
+  return `${spec.name} is waiting for ${describeDependencies(pending, downServices) || 'its dependencies'}`;
 }

@@ -10,6 +10,7 @@ import { ProxyThread } from '../faults/proxy/thread.ts';
 import { type AdminFolder, openAdminFolder } from '../supervisor/etcd/admin-folder.ts';
 import { programOf } from '../supervisor/plan.ts';
 import { releasePort } from '../supervisor/ports/claims.ts';
+import { ServiceMonitor } from '../supervisor/services/monitor.ts';
 import { Etcds } from './etcds.ts';
 import { plannedParticipants } from './inventory.ts';
 import { openTracers } from './open-tracers.ts';
@@ -51,6 +52,7 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
   const fabric = new ClusterFabric(options.fabric, etcds.haveReal, proxy);
   const tracers = await openTracers(plan, etcds, report);
   const ports = new Set<number>();
+  const services = new ServiceMonitor();
   return ok({
     etcds,
     admin,
@@ -60,7 +62,9 @@ export async function openResources(plan: RunPlan, report: Report): Promise<Resu
     relay: links.value?.relay ?? null,
     remote: remote.value,
     ports,
+    services,
     close: async () => {
+      services.close();
       await remote.value?.close();
       await within(proxy.close(), closeTimeoutMs);
       links.value?.close();

@@ -19,6 +19,7 @@ import type { Source } from '../supervisor/control/path.ts';
 import type { ControlRequest, DashboardSetup } from '../supervisor/control/protocol.ts';
 import { filledIn } from '../supervisor/env-file/template.ts';
 import { eventText } from '../supervisor/observe/event-text.ts';
+import type { UndeclaredAddress } from '../supervisor/observe/model.ts';
 import { Observer } from '../supervisor/observe/observer.ts';
 import type { RemoteMember } from '../supervisor/observe/remote-member.ts';
 import type { OutputStyle } from '../supervisor/output/line-format.ts';
@@ -32,6 +33,8 @@ import { isAlive } from '../supervisor/process/alive.ts';
 import type { Exit, Signal } from '../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../supervisor/process/process.ts';
 import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import { serviceParticipant } from '../supervisor/services/service.ts';
+import { undeclaredAddresses } from '../supervisor/services/undeclared.ts';
 import { type RunResult, Supervisor } from '../supervisor/supervisor.ts';
 import { renewedCertificates } from './certificates.ts';
 import { openControl, type RunControl } from './control.ts';
@@ -41,6 +44,7 @@ import { needsProcess } from './in-process.ts';
 import { takenFixedPorts } from './isolated.ts';
 import { giveNewAddress } from './move-member.ts';
 import { type RunOptions, sourceOf, stateDirOf } from './options.ts';
+import { openOutsideCalls } from './outside-calls.ts';
 import { clientEndpoints } from './own-addresses.ts';
 import type { RunPlan } from './plan.ts';
 import { beginAnew, portOptions } from './planned-specs.ts';
@@ -53,6 +57,8 @@ import { type OpenResources, openResources } from './resources.ts';
 
 /** How often a run checks whether others can still reach it. */
 const pollMs = 1_000;
+/** How often services are contacted while somebody observes the run. */
+const serviceRefreshMs = 5_000;
 /** These go on to the processes, as with foreman. */
 const forwardedSignals = ['SIGUSR1', 'SIGUSR2'] as const;
 
@@ -164,6 +170,10 @@ export class Run {
       watchesPorts: !options.isIsolated,
       colourIndexOf: (name) => this.#colourIndexOf(name),
       calls: () => (resources.relay === null ? undefined : resources.proxy.calls),
+      services: () => {
+        void resources.services.refresh(serviceRefreshMs);
+        return resources.services.facts;
+      },
       openProbe: async () => remote?.probe ?? new (await import('../etcd/client/member-probe.ts')).MemberProbe(),
     });
     setMaxListeners(0, this.#observing.signal); // one for each process
@@ -185,6 +195,8 @@ export class Run {
         ending: () => (remote === null ? healBeforeEnd(this.faults) : this.faults.close()),
       },
     );
+    resources.services.onChanged = () => this.supervisor.servicesChanged(resources.services.facts);
+    resources.services.onChanged();
     this.observer.watch(() => this.supervisor.processes);
     this.faults = newRunFaults({
       supervisor: this.supervisor,
@@ -232,11 +244,29 @@ export class Run {
     return [
       ...this.#remoteSpecs().map(remoteParticipant),
       ...this.supervisor.processes.map(({ spec }) => processParticipant(spec)),
+      ...this.services.declared.map(serviceParticipant),
     ];
   }
 
   get options(): RunOptions {
     return this.#plan.options;
+  }
+
+  get services(): OpenResources['services'] {
+    return this.#resources.services;
+  }
+
+  /** Resolves to the called addresses that faults do not reach. Empty without the relay. */
+  async undeclared(): Promise<readonly UndeclaredAddress[]> {
+    if (this.relay === null) return [];
+    const { processes } = this.supervisor;
+    const tapped = await this.#resources.proxy.ask('outsideCalls');
+    const calls = [...(tapped.ok ? tapped.value : []), ...(await openOutsideCalls(processes))];
+    return undeclaredAddresses(
+      calls,
+      this.participants,
+      processes.map(({ spec }) => spec),
+    );
   }
 
   get groups(): Groups {
@@ -302,6 +332,11 @@ export class Run {
   /** Carries out a request about processes. It cannot start or stop members that run elsewhere. */
   async execute(request: ControlRequest, warn?: Warn): Promise<Result<null, string>> {
     const { command, names } = request;
+    const service = this.services.facts.find(({ name }) => names.includes(name));
+    if (service !== undefined)
+      return err(
+        `${service.name} is a service outside the run: only faults on links reach it, such as partition --isolate ${service.name}`,
+      );
     const elsewhere = this.#remoteSpecs().map(({ name }) => name);
     if (command === 'status')
       return this.supervisor.execute({ ...request, names: names.filter((name) => !elsewhere.includes(name)) });

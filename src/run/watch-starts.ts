@@ -56,7 +56,7 @@ export async function watchStarts(
     await pollUntil(poll, { timeoutMs, pause: () => run.changed(pollMs) });
     for (const process of pending)
       if (!process.ready && !supervisor.stopping)
-        warnings.push({ code: 'not-ready', message: describeWait(process, supervisor.processes) });
+        warnings.push({ code: 'not-ready', message: describeWait(process, supervisor) });
     return ok(warnings);
   } finally {
     listening.abort();

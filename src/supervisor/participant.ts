@@ -17,6 +17,8 @@ export interface Participant {
   /** The name of its declared cluster, or `etcd` for every etcd member. */
   readonly cluster?: string;
   readonly etcd?: EtcdTraits;
+  /** It is a server outside the run, declared under `services`. */
+  readonly isService?: true;
 }
 
 export interface Address {
@@ -60,8 +62,8 @@ export function isRemoteMember({ process, etcd }: Participant): boolean {
 }
 
 /** Whether it is a named client beside the run. It has links, but neither a process nor an address. */
-export function isClient({ process, etcd, addresses }: Participant): boolean {
-  return process === undefined && etcd === undefined && addresses.length === 0;
+export function isClient({ process, etcd, isService }: Participant): boolean {
+  return process === undefined && etcd === undefined && !isService;
 }
 
 /** Returns its cluster, or else its entry. A majority of a group can do the work of the whole group. */

@@ -1,6 +1,7 @@
 /** Keeps the processes of a run and what is wanted of each, and carries out what `reconcile` decides. */
 import { unreachable } from '../base/assert.ts';
 import { type DependencyState, withDependencies } from './dependency-order.ts';
+import type { ServiceFacts } from './observe/model.ts';
 import type { Signal } from './process/machine.ts';
 import type { SupervisedProcess } from './process/process.ts';
 import { outcomeOf } from './process/process-status.ts';
@@ -8,11 +9,14 @@ import type { ProcessSpec } from './process/spec.ts';
 import { isKeptDown } from './process/wish.ts';
 import { type Action, type Facts, isAlive, reconcile } from './reconcile.ts';
 import { planReload, type ReloadPlan } from './reload-plan.ts';
+import { describeDependencies } from './services/service.ts';
 
 /** The reasons why processes are not started, keyed by the name of the process. */
 export type Refused = ReadonlyMap<string, readonly string[]>;
 
 export class ProcessSet {
+  /** The services that processes have to wait for. */
+  downServices: readonly ServiceFacts[] = [];
   #all: readonly SupervisedProcess[];
   /** Processes that are no longer in the files. They stay among the others until they have ended. */
   readonly #leaving = new Set<SupervisedProcess>();
@@ -155,7 +159,8 @@ export class ProcessSet {
       this.#want(
         process,
         missing,
-        spec.dependsOn.filter((name) => missing.has(name)),
+        // A service is not among the processes, and a restart does not wait for it.
+        spec.dependsOn.filter((name) => missing.has(name) || this.called(name).length === 0),
       );
   }
 
@@ -181,7 +186,10 @@ export class ProcessSet {
       wish();
       while (isOutermost && this.#all.some((one) => one.wish !== null)) {
         const wishes = new Map(this.#all.map((one) => [one, one.wish]));
-        const actions = reconcile(this.#all.map((one) => this.#factsOf(one)));
+        const actions = reconcile(
+          this.#all.map((one) => this.#factsOf(one)),
+          this.downServices.map(({ name }) => name),
+        );
         if (actions.size === 0) break;
         for (const [process, decidedFor] of wishes) {
           const action = actions.get(process.spec.name);
@@ -219,7 +227,7 @@ export class ProcessSet {
         process[action.type](action.signal, action.after.length === 0 ? undefined : this.#ended(action.after));
         return;
       case 'hold':
-        if (action.for.length > 0) process.note(`waiting for ${action.for.join(', ')}`);
+        if (action.for.length > 0) process.note(`waiting for ${describeDependencies(action.for, this.downServices)}`);
         process.hold();
         return;
       case 'give-up':

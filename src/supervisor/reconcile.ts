@@ -28,8 +28,12 @@ export type Action =
   | { readonly type: 'give-up'; readonly because: readonly string[] };
 
 /** Returns the next action for each process that needs one, keyed by its name. Carry them out and ask again, until there is none. */
-export function reconcile(processes: readonly Facts[]): ReadonlyMap<string, Action> {
+export function reconcile(
+  processes: readonly Facts[],
+  downServices: readonly string[] = [],
+): ReadonlyMap<string, Action> {
   const states = new Map(processes.map((one) => [one.name, one.asDependency]));
+  for (const name of downServices) states.set(name, 'coming');
   const leaving = processes.filter((one) => one.isLeaving && isAlive(one.state));
   const endsAfter = endOrder(processes);
 

@@ -5,6 +5,7 @@ import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import type { Result } from '../base/result.ts';
 import { type Asker, type Change, Commands, type RunFiles, type Warn } from './commands.ts';
 import type { ControlRequest } from './control/protocol.ts';
+import type { ServiceFacts } from './observe/model.ts';
 import type { LogChannel } from './output/log-mux.ts';
 import { portConflicts } from './ports/preflight.ts';
 import { Guard } from './process/guard.ts';
@@ -133,6 +134,16 @@ export class Supervisor {
 
   get processes(): readonly SupervisedProcess[] {
     return this.#processes.all;
+  }
+
+  get downServices(): readonly ServiceFacts[] {
+    return this.#processes.downServices;
+  }
+
+  /** Call this when a service has come up or gone down. Processes that have waited for it start. */
+  servicesChanged(services: readonly ServiceFacts[]): void {
+    this.#processes.downServices = services.filter(({ isUp }) => !isUp);
+    if (this.#running && !this.#isOver) this.#changed();
   }
 
   /** Returns a name by which requests mean only this process. The first instance of an entry that was scaled up is called like the entry. */

@@ -25,6 +25,13 @@ export async function learn({ scenario }: Subject, lab: ProcessLab, note: (text:
   const run = () => lab.run([{ wait: formatMs(ms) }, recovered]);
   if (lab.jobs === 1) return run();
   const both = await Promise.all([run(), run()]);
+  const service = both[0]?.result.topology?.participants.find(({ isService }) => isService);
+  if (service !== undefined) {
+    // The worker of one trial could do the jobs that the broken worker of another has left.
+    lab.jobs = 1;
+    note(`one trial runs at a time, because they share ${service.name}`);
+    return both.find((ran) => ran?.result.outcome === 'passed') ?? run();
+  }
   const ports = both.flatMap((ran) => [...new Set(ran?.result.topology?.processes.flatMap(({ port }) => port ?? []))]);
   if (both.every((ran) => ran?.result.outcome === 'passed') && new Set(ports).size === ports.length) return both[0];
   lab.jobs = 1;

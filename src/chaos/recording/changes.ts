@@ -13,6 +13,8 @@ export function changesBetween(before: Observation | null, now: Observation, at:
   const changes: RecordingRecord[] = [];
   for (const { name } of before?.processes ?? [])
     if (!now.processes.some((one) => one.name === name)) changes.push({ type: 'removed', at, name });
+  for (const { name } of before?.services ?? [])
+    if (!now.services?.some((service) => service.name === name)) changes.push({ type: 'removed', at, name });
   for (const process of now.processes) {
     const known = before?.processes.find((one) => one.name === process.name);
     if (known === process) continue;
@@ -33,6 +35,8 @@ export function changesBetween(before: Observation | null, now: Observation, at:
     if (before?.clusters?.includes(cluster) !== true) changes.push({ type: 'cluster', at, ...cluster });
   for (const call of now.calls ?? [])
     if (before?.calls?.includes(call) !== true) changes.push({ type: 'call', at, ...call });
+  for (const service of now.services ?? [])
+    if (before?.services?.includes(service) !== true) changes.push({ type: 'service', at, ...service });
   return changes;
 }
 

@@ -151,7 +151,17 @@ const cluster = z.object({
 /** The number of connections from a caller to a server through the relay has changed. */
 const call = z.object({ type: z.literal('call'), at: number, caller: text, server: text, connections: number });
 
-/** The process does not belong to the run any more. */
+/** A service is new, has come up, or has gone down. */
+const service = z.object({
+  type: z.literal('service'),
+  at: number,
+  name: text,
+  address: text,
+  isUp: z.boolean(),
+  error: text.nullable(),
+});
+
+/** The process or service does not belong to the run any more. */
 const removed = z.object({ type: z.literal('removed'), at: number, name: text });
 
 const happened = z.object({ type: z.literal('event'), at: number, event });
@@ -207,6 +217,7 @@ export const recordSchema = z.discriminatedUnion('type', [
   link,
   cluster,
   call,
+  service,
   removed,
   happened,
   message,

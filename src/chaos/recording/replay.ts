@@ -10,6 +10,7 @@ import {
   messagesMax,
   type Observation,
   type ProcessFacts,
+  type ServiceFacts,
 } from '../../supervisor/observe/model.ts';
 import { faultsAfter } from '../../supervisor/observe/run-events.ts';
 import { exitIn } from '../../supervisor/observe/upgrade.ts';
@@ -25,9 +26,17 @@ interface Frame {
   readonly links: ReadonlyMap<string, LinkFacts>;
   readonly calls: ReadonlyMap<string, CallFacts>;
   readonly clusters: ReadonlyMap<string, ClusterFacts>;
+  readonly services: ReadonlyMap<string, ServiceFacts>;
 }
 
-const emptyFrame: Frame = { count: 0, processes: new Map(), links: new Map(), calls: new Map(), clusters: new Map() };
+const emptyFrame: Frame = {
+  count: 0,
+  processes: new Map(),
+  links: new Map(),
+  calls: new Map(),
+  clusters: new Map(),
+  services: new Map(),
+};
 
 /** A moment is found from the last frame before it, so a frame saves work and costs memory. */
 const recordsPerFrame = 512;
@@ -78,7 +87,7 @@ export class Replay {
    * messages as one of a live run, unless `isWhole` asks for all.
    */
   observationAt(atMs: number, isWhole = false): Observation {
-    const { processes, links, calls, clusters } = this.#frameAt(until(this.#records, atMs).length);
+    const { processes, links, calls, clusters, services } = this.#frameAt(until(this.#records, atMs).length);
     const names = [...processes.keys()];
     const placeOf = ({ from, to }: LinkFacts) => names.indexOf(from) * names.length + names.indexOf(to);
     const events = until(this.#events, atMs).map(({ event }) => event);
@@ -92,6 +101,7 @@ export class Replay {
         .sort((a, b) => placeOf(a) - placeOf(b))
         .map((link) => ({ ...link, faults: faultsOn(link, faults) })),
       ...(clusters.size > 0 && { clusters: [...clusters.values()] }),
+      ...(services.size > 0 && { services: [...services.values()] }),
       ...(calls.size > 0 && { calls: [...calls.values()] }),
       faults,
       events: isWhole ? events : events.slice(-eventsMax),
@@ -118,8 +128,13 @@ export class Replay {
     const links = new Map(frame.links);
     const calls = new Map(frame.calls);
     const clusters = new Map(frame.clusters);
+    const services = new Map(frame.services);
     for (const record of this.#records.slice(frame.count, count)) {
-      if (record.type === 'removed') processes.delete(record.name);
+      if (record.type === 'removed') for (const facts of [processes, services]) facts.delete(record.name);
+      if (record.type === 'service') {
+        const { name, address, isUp, error } = record;
+        services.set(name, { name, address, isUp, error });
+      }
       if (record.type === 'link') {
         const { from, to, up, rttMs } = record;
         links.set(`${from} ${to}`, { from, to, up, rttMs, faults: [] });
@@ -137,7 +152,7 @@ export class Replay {
       const changed = record.type === 'process' ? withProcess(known, record) : this.#withMember(known, record);
       processes.set(record.name, changed);
     }
-    return { count, processes, links, calls, clusters };
+    return { count, processes, links, calls, clusters, services };
   }
 
   #withMember(process: ProcessFacts, { type: _, at, name: __, lag: ___, ...facts }: MemberRecord): ProcessFacts {

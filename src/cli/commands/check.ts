@@ -9,6 +9,7 @@ import { leftAsText, processSettings, settingsEnv } from '../../run/process-sett
 import { configFile } from '../../run/read-config.ts';
 import { readEnvFiles } from '../../run/read-env.ts';
 import { reportAll } from '../../run/report.ts';
+import { planServices } from '../../run/services.ts';
 import { unsetVariables } from '../../run/unset-variables.ts';
 import { portVariables } from '../../run/variables.ts';
 import { membershipOf } from '../../supervisor/config/clusters.ts';
@@ -53,6 +54,8 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
   const env = { ...process.env, ...effective(variables) };
   for (const text of leftAsText(config, env)) complain(warning(text, configFile(run)));
   for (const text of unsetIn({ ...plan.value, environment: env })) complain(warning(text));
+  const services = planServices(plan.value, env, complain);
+  if (!services.ok) return exitCode[services.error];
   const unready: string[] = [];
   for (const spec of specs) {
     const settings = processSettings(spec, config, run);
@@ -71,7 +74,7 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
 }
 
 /** Returns a sentence for each of our variables that an entry mentions, and that a run would not give it. */
-function unsetIn({ planned, config, options, environment }: RunPlan): ReadonlySet<string> {
+function unsetIn({ planned, config, options, environment }: Omit<RunPlan, 'services'>): ReadonlySet<string> {
   const specs = planned.specs.map((spec) => ({ ...spec, ...processSettings(spec, config, options) }));
   const hasEtcd = specs.some(({ command, all }) => isMember(command) || all.etcd.endpoint !== null);
   const ofRun = {

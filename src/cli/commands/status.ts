@@ -16,6 +16,7 @@ import {
   type ProcessFacts,
 } from '../../supervisor/observe/model.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
+import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
 import { defineCommand } from '../command.ts';
 import { failed, misused } from '../complain.ts';
 import { findSupervisorToShow } from '../control-target.ts';
@@ -53,7 +54,9 @@ async function showProcesses(flags: OwnValues): Promise<number> {
   // An older supervisor does not know this request.
   const reply = await askSupervisor(target.value.address, { command: 'ports' });
   const { status } = reply?.ok === true ? reply : target.value;
-  return printResult(flags, status, [...statusTable(status.processes), ...faultLines(status)]);
+  const sections = [serviceTable(status), undeclaredLines(status.undeclared ?? [])];
+  const outside = sections.flatMap((lines) => (lines.length === 0 ? [] : ['', ...lines.map(plainText)]));
+  return printResult(flags, status, [...statusTable(status.processes), ...faultLines(status), ...outside]);
 }
 
 async function showCluster(flags: OwnValues): Promise<number> {
@@ -95,6 +98,11 @@ function portsText({ pid, port, listening }: ProcessStatus): string {
     .slice(0, portsShownMax)
     .map(({ host, port }) => (host === 'localhost' ? port : `${host}:${port}`));
   return [...shown, ...(listening.length > portsShownMax ? ['…'] : [])].join() || '-';
+}
+
+function serviceTable({ services = [] }: RunStatus): string[] {
+  const rows = services.map(({ name, address, isUp, error }) => [name, isUp ? 'up' : 'down', address, error ?? '-']);
+  return rows.length === 0 ? [] : tableLines([['SERVICE', 'STATE', 'ADDRESS', 'ERROR'], ...rows]);
 }
 
 /** Formats a duration, as in `4s`, `3m4s`, `2h3m` or `5d2h`. */

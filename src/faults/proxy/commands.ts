@@ -1,9 +1,10 @@
 /** What the supervisor's thread and the proxy's thread can ask of each other. */
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Address } from '../../supervisor/participant.ts';
+import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
 import type { Link, LinkObservation, LinkRule } from '../link-backend.ts';
 import type { LauncherFacts } from '../tap/launchers.ts';
-import type { Call } from './proxy.ts';
+import type { Call, LinkProxy } from './proxy.ts';
 import type { FabricMember } from './socks.ts';
 
 export interface ProxyCommands {
@@ -16,6 +17,8 @@ export interface ProxyCommands {
   addMembers(members: readonly FabricMember[]): Promise<{ readonly port: number; readonly password: string }>;
   portFor(call: Call, address: Address): Promise<number>;
   setRunning(name: string, isRunning: boolean): Promise<void>;
+  setServices(services: LinkProxy['services']): Promise<void>;
+  outsideCalls(): readonly OutsideCall[];
   /** Resolves to the name of the socket at which launchers ask. */
   openTap(): Promise<string>;
   launchers(): readonly LauncherFacts[];

@@ -101,14 +101,17 @@ export class Connection {
    * Call this before packets flow again. If one side has left unheard, the other must learn that from its own next packet, and not earlier.
    * So the connection is reset now if `isUnheard` says that the reset will be lost. Otherwise it stays until the other side writes.
    */
-  settle(farEndOf: (socket: Socket) => FarEnd, isUnheard: (direction: Direction) => boolean): void {
+  settle(
+    farEndOf: (socket: Socket, direction: Direction) => FarEnd,
+    isUnheard: (direction: Direction) => boolean,
+  ): void {
     const [caller, server] = this.#sockets;
     for (const [direction, source] of [
       ['up', caller],
       ['down', server],
     ] as const) {
       if (source.connecting || source.readableEnded || !drops(this.#options.rules()[direction])) continue;
-      const end = farEndOf(source);
+      const end = farEndOf(source, direction);
       this.#isHalfOpen ||= end !== 'open';
       if (end === 'gone' && isUnheard(direction)) this.reset();
     }

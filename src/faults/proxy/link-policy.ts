@@ -9,6 +9,9 @@
 import { unreachable } from '../../base/assert.ts';
 import type { LinkRule } from '../link-backend.ts';
 
+/** The host of the addresses that callers get in place of a server's. */
+export const relayHost = '127.0.0.1';
+
 /** What a connection is used for right now. `other` stands for probes and for questions about versions and members. */
 export type ConnectionKind = 'unknown' | 'stream' | 'post' | 'other' | 'opaque';
 

@@ -10,7 +10,7 @@ import { messageOf } from '../../base/thrown.ts';
 import { Turns } from '../../base/turns.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import { claimPort, releasePort } from '../../supervisor/ports/claims.ts';
-import { isRefused } from './link-policy.ts';
+import { isRefused, relayHost } from './link-policy.ts';
 import { type Call, type LinkProxy, socketOptions } from './proxy.ts';
 
 interface Listener {
@@ -19,7 +19,6 @@ interface Listener {
   readonly server: Server;
 }
 
-const relayHost = '127.0.0.1';
 /** The ports are apart from those of generated clusters, and below the kernel's range for outgoing connections, which could take a closed one. */
 const portMin = 28_000;
 const portMax = 32_000;
@@ -93,7 +92,8 @@ export class OwnPorts {
   }
 
   async #reconcile({ call, port, server }: Listener): Promise<void> {
-    const isWanted = !this.#isClosed && !isRefused(this.#proxy.rulesOf(call), this.#up.has(call.server));
+    const isUp = this.#up.has(call.server) || this.#proxy.services.some(({ name }) => name === call.server);
+    const isWanted = !this.#isClosed && !isRefused(this.#proxy.rulesOf(call), isUp);
     if (isWanted && (server.listening || (await listen(server, port)))) this.#proxy.guard(call, server);
     else if (server.listening) this.#proxy.closePort(server);
   }

@@ -9,6 +9,7 @@ import type { Random } from '../../base/ports.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { tcpSockets } from '../../base/system/proc.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
+import type { Participant } from '../../supervisor/participant.ts';
 import type { Link, LinkObservation, LinkRule } from '../link-backend.ts';
 import { Connection, type FarEnd } from './connection.ts';
 import type { Firewall, Gate } from './firewall.ts';
@@ -64,6 +65,8 @@ export class LinkProxy {
   readonly #listeners = new Map<Server, Call>();
   /** While this is null, a cut that should drop packets only holds bytes. */
   dropping: Dropping | null = null;
+  /** The declared services, each with those of its addresses that are on this machine, as IP addresses. */
+  services: readonly Pick<Participant, 'name' | 'addresses'>[] = [];
 
   /** `onCall` is told of each new call through the relay, and whenever the number of its connections changes. */
   constructor(random: Random, onCall: (call: CallFacts) => void, max = connectionsMax) {
@@ -229,7 +232,11 @@ export class LinkProxy {
     const farEndOf = farEnds();
     for (const { caller, server, connections } of healed) {
       const isUnheard = { up: dropping.ignoresMute(server), down: dropping.ignoresMute(caller) };
-      for (const connection of connections) connection.settle(farEndOf, (direction) => isUnheard[direction]);
+      // The socket of a service may be in a container or on another machine, where it cannot be seen.
+      const isService = this.services.some(({ name }) => name === server);
+      const endOf = (socket: Socket, direction: Direction) =>
+        isService && direction === 'down' ? 'open' : farEndOf(socket);
+      for (const connection of connections) connection.settle(endOf, (direction) => isUnheard[direction]);
     }
   }
 

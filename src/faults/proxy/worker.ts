@@ -64,6 +64,11 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     addMembers: async (members) => ({ port: await socks.addMembers(members), password }),
     portFor: (call, address) => ports.portFor(call, address),
     setRunning: (name, isRunning) => ports.setRunning(name, isRunning),
+    setServices(services) {
+      proxy.services = services;
+      return ports.applyRules();
+    },
+    outsideCalls: () => tap.outsideCalls,
     openTap: () => tap.open(),
     launchers: () => tap.launchers.facts,
     openFirewall(program) {

@@ -1,14 +1,17 @@
 /**
  * The way into the proxy that leaves addresses as they are. Processes run under the launcher in `tap.c`, which asks here before each
- * connection to this machine. If the server belongs to the run, the answer is a port of the relay that only this caller is told.
+ * connection to this machine. If the server belongs to the run or is a declared service, the answer is a port of the relay that
+ * only this caller is told.
  */
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, isIP, type Server, type Socket } from 'node:net';
-import { networkInterfaces } from 'node:os';
 import { tcpSockets } from '../../base/system/proc.ts';
 import { messageOf } from '../../base/thrown.ts';
 import type { Address } from '../../supervisor/participant.ts';
+import { connectionError, isOfThisMachine } from '../../supervisor/services/network.ts';
+import { hasAddress } from '../../supervisor/services/service.ts';
+import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
 import type { LinkRule } from '../link-backend.ts';
 import { isRefused } from '../proxy/link-policy.ts';
 import { type Call, type LinkProxy, socketOptions } from '../proxy/proxy.ts';
@@ -58,12 +61,18 @@ export class Tap {
   readonly #owners = new Map<number, Promise<string | null>>();
   readonly #lastServers = new Map<string, Promise<string | null>>();
   readonly #listeners = new Map<string, Listener>();
+  readonly #outsideCalls = new Map<string, OutsideCall>();
 
   /** `onFailed` is called when a connection cannot be relayed. */
   constructor(proxy: LinkProxy, ownerOf: OwnerOf, onFailed: (message: string) => void) {
     this.#proxy = proxy;
     this.#ownerOf = ownerOf;
     this.#onFailed = onFailed;
+  }
+
+  /** The most recent calls to servers on this machine that are neither processes of the run nor services. */
+  get outsideCalls(): readonly OutsideCall[] {
+    return [...this.#outsideCalls.values()];
   }
 
   /** Resolves to the name of the socket at which launchers ask. Rejects if it cannot listen. */
@@ -115,8 +124,11 @@ export class Tap {
   }
 
   async #route(request: Request): Promise<number> {
-    const { caller, inode } = request;
-    const server = await this.#serverAt(request);
+    const { caller, host, port, inode } = request;
+    const service = this.#proxy.services.find((candidate) => hasAddress(candidate, request));
+    const server = service?.name ?? (await this.#serverAt(request));
+    if (server === null && inode !== 0)
+      remember(this.#outsideCalls, `${caller} ${host} ${port}`, { caller, host, port });
     if (server === null || server === caller) return direct;
     const call = { caller, server };
     const rules = this.#proxy.rulesOf(call);
@@ -125,8 +137,10 @@ export class Tap {
       return refuse;
     }
     if (this.#proxy.dropsPackets(call)) this.#proxy.countCut(call);
+    // Docker can publish a port by firewall rules alone, without a listening socket.
+    const isUp = inode !== 0 || (service !== undefined && (await connectionError({ host, port }, 1)) === null);
     // Where nothing listens, the launcher finds out by itself what the kernel says.
-    return isRefused(rules, inode !== 0) ? direct : this.#portFor(call, request);
+    return isRefused(rules, isUp) ? direct : this.#portFor(call, request);
   }
 
   /** Returns the process that listens at the address. If none does now, returns the last one that did. */
@@ -187,13 +201,6 @@ function parseRequest(line: string): Request | null {
   const [, host = '', port, inode, source, caller] = /^(\S+) (\d{1,5}) (\d{1,10}) (\d{1,5}) (.+)$/.exec(line) ?? [];
   if (caller === undefined || isIP(host) === 0 || Math.max(Number(port), Number(source)) > 65_535) return null;
   return { host, port: Number(port), inode: Number(inode), sourcePort: Number(source), caller };
-}
-
-function isOfThisMachine(host: string): boolean {
-  return (
-    host.startsWith('127.') ||
-    Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === host))
-  );
 }
 
 function portOf(server: Server): number {

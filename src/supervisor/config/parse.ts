@@ -8,6 +8,7 @@ import type { ReadScalar } from '../../base/files/yaml-values.ts';
 import { findCycles } from '../dependency-order.ts';
 import type { Spec } from '../plan.ts';
 import { toChecks, toTiming } from '../ready/check-schema.ts';
+import { serviceKeys, toService } from '../services/schema.ts';
 import { clustersWith, type DeclaredCluster } from './clusters.ts';
 import { configSchema, knownKeys, type RawCluster, type RawConfig, userSchema } from './schema.ts';
 import { type Config, type DashboardConfig, dependenciesOf, emptyConfig, type KeyProblem } from './settings.ts';
@@ -75,6 +76,7 @@ export function configJsonSchema(): object {
 
 function keysAt(path: YamlPath): readonly string[] {
   if (path.length === 0) return knownKeys.file;
+  if (path.length === 2 && path[0] === 'services') return serviceKeys;
   if (path.length > 1 && path[0] === 'clusters') return path.length === 2 ? knownKeys.cluster : knownKeys.roleLog;
   if (path.length === 1 && path[0] === 'defaults') return knownKeys.defaults;
   if (path.length === 2 && path[0] === 'defaults' && path[1] === 'etcd') return knownKeys.etcd;
@@ -92,6 +94,16 @@ function* unknownNames(config: Config, { entries, specs }: KnownProcesses): Gene
   // Another formation may have more instances of an entry.
   const isKnown = (name: string) => names.has(name) || entries.includes(name.replace(/\.[1-9]\d{0,2}$/, ''));
   const hint = `there are ${[...names].join(', ')}`;
+  const services = config.services.map(({ name }) => name);
+  const taken = [
+    ...specs.flatMap(({ name, entry }) => [name, entry]),
+    ...config.groups.keys(),
+    ...config.clusters.map(({ name }) => name),
+  ];
+  for (const name of services.filter((service) => taken.includes(service))) {
+    const message = `services: ${name} is already the name of a process, group or cluster`;
+    yield { path: ['services', name], target: 'key', message, hint: 'choose another name' };
+  }
   for (const [name, members] of config.groups) {
     const path = ['groups', name];
     if (isKnown(name))
@@ -109,9 +121,14 @@ function* unknownNames(config: Config, { entries, specs }: KnownProcesses): Gene
       yield { path: ['processes', name, 'replicas'], target: 'key', message, hint: 'put this under its entry' };
     }
     for (const [index, other] of dependsOn.entries()) {
-      if (isKnown(other) || config.groups.has(other)) continue;
+      if (isKnown(other) || config.groups.has(other) || services.includes(other)) continue;
       const path = ['processes', name, 'dependsOn', index];
-      yield { path, target: 'value', message: `${name}.dependsOn: there is no process ${other}`, hint };
+      yield {
+        path,
+        target: 'value',
+        message: `${name}.dependsOn: there is no process ${other}`,
+        hint: [hint, ...services].join(', '),
+      };
     }
   }
   for (const { name, members } of config.clusters) {
@@ -157,6 +174,7 @@ function toConfig(raw: RawConfig): Config {
     defaults: raw.defaults ?? emptyConfig.defaults,
     processes: new Map(Object.entries(raw.processes ?? {})),
     groups: new Map(Object.entries(raw.groups ?? {})),
+    services: Object.entries(raw.services ?? {}).map(([name, service]) => toService(name, service)),
     clusters: Object.entries(raw.clusters ?? {}).map(([name, cluster]) => toCluster(name, cluster)),
     dashboard: toDashboardConfig(raw),
   };

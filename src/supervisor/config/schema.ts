@@ -2,6 +2,7 @@
 
 import * as z from 'zod';
 import { commandKeys, refineCheck, timingKeys, urlSchema } from '../ready/check-schema.ts';
+import { serviceSchema } from '../services/schema.ts';
 import { etcdCluster, isRolePattern } from './clusters.ts';
 import * as schemas from './setting-schemas.ts';
 import { buildSettings, type Settings, settingRows } from './setting-table.ts';
@@ -145,6 +146,12 @@ export const configSchema = z
         .record(shortName, members, { error: 'expected groups by their names, as in { backend: [api, worker] }' })
         .optional()
         .describe('Names for several processes, for commands and for dependsOn'),
+      services: z
+        .record(shortName, serviceSchema, {
+          error: 'expected services by their names, as in { cache: localhost:6379 }',
+        })
+        .optional()
+        .describe('Servers that run elsewhere, for dependsOn and for faults on links'),
       clusters: z
         .record(clusterName, clusterSchema, { error: 'expected clusters by their names' })
         .optional()

@@ -4,6 +4,7 @@ import { expand, referencedVariables } from '../../base/expand.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import type { Spec } from '../plan.ts';
 import { defaultRestart, type RestartPolicy } from '../process/restart-policy.ts';
+import type { ServiceSetting } from '../services/service.ts';
 import type { DeclaredCluster } from './clusters.ts';
 import type { EtcdSettings } from './setting-schemas.ts';
 import { buildSettings, mergeSettings, type Settings } from './setting-table.ts';
@@ -15,6 +16,7 @@ export interface Config {
   /** Keyed by the name of an entry or an instance. */
   readonly processes: ReadonlyMap<string, Settings>;
   readonly groups: Groups;
+  readonly services: readonly ServiceSetting[];
   readonly clusters: readonly DeclaredCluster[];
   readonly dashboard: DashboardConfig;
 }
@@ -42,6 +44,7 @@ export const emptyConfig: Config = {
   defaults: noSettings,
   processes: new Map(),
   groups: new Map(),
+  services: [],
   clusters: [],
   dashboard: { tui: null, theme: null, keys: {} },
 };

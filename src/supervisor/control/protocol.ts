@@ -24,7 +24,7 @@ import type { DashboardConfig } from '../config/settings.ts';
 import type { EnvRules } from '../env-file/parse.ts';
 import { instancesMax } from '../formation.ts';
 import type { ObservationDelta } from '../observe/delta.ts';
-import type { FaultFacts, Observation, RunEvent } from '../observe/model.ts';
+import type { FaultFacts, Observation, RunEvent, ServiceFacts, UndeclaredAddress } from '../observe/model.ts';
 import type { Address } from '../participant.ts';
 import type { ScreenSnapshot, TerminalSize } from '../process/leader.ts';
 import type { Exit } from '../process/machine.ts';
@@ -233,6 +233,10 @@ export interface RunStatus {
   /** The active faults, oldest first. */
   readonly faults: readonly FaultFacts[];
   readonly processes: readonly ProcessStatus[];
+  /** Absent if none is declared. */
+  readonly services?: readonly ServiceFacts[];
+  /** Only in the reply to `ports`, and only if there are any. */
+  readonly undeclared?: readonly UndeclaredAddress[];
   /** The entries and instances in each group of `clusterctl.yaml`. Absent if there is none. */
   readonly groups?: Readonly<Record<string, readonly string[]>>;
 }

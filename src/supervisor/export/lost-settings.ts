@@ -62,6 +62,7 @@ const namesIn: Readonly<
   >
 > = {
   groups: ({ groups }) => [...groups.keys()],
+  services: ({ services }) => services.map(({ name }) => name),
   clusters: ({ clusters }) => clusters.map(({ name }) => name),
 };
 

@@ -142,6 +142,26 @@ export interface CallFacts {
   readonly connections: number;
 }
 
+/** A server outside the run that `clusterctl.yaml` declares. */
+export interface ServiceFacts {
+  readonly name: string;
+  /** `HOST:PORT` or the path of a unix socket. Several have commas between them. */
+  readonly address: string;
+  /** Whether it has accepted the supervisor's last connection, which no fault affects. */
+  readonly isUp: boolean;
+  /** Why it is down, or null. */
+  readonly error: string | null;
+}
+
+/** An address outside the run that processes have connected to, and that no service has. Faults do not reach it. */
+export interface UndeclaredAddress {
+  /** `HOST:PORT`. */
+  readonly address: string;
+  readonly callers: readonly string[];
+  /** The line under `services:` that would declare it. */
+  readonly declaration: string;
+}
+
 /** A fault that has been injected and not healed yet. */
 export interface FaultFacts {
   /** A short and stable id such as "f1", for `fault heal ID`. */
@@ -255,6 +275,8 @@ export interface Observation {
   readonly links: readonly LinkFacts[];
   /** Who has connected to whom through the relay. Absent if the run has none. */
   readonly calls?: readonly CallFacts[];
+  /** Absent if none is declared. */
+  readonly services?: readonly ServiceFacts[];
   readonly faults: readonly FaultFacts[];
   /** The events of the run, oldest first, at most `eventsMax`. Events are appended, and the oldest make room. `atMs` never falls. */
   readonly events: readonly RunEvent[];

@@ -33,6 +33,7 @@ export interface Observed {
   readonly ports: PortObserver;
   /** Absent if the run has no relay. */
   readonly calls?: readonly CallFacts[] | undefined;
+  readonly services?: Observation['services'];
   readonly faults: readonly FaultFacts[];
   readonly events: readonly RunEvent[];
   readonly messages: readonly MessageFacts[];
@@ -45,7 +46,7 @@ const ageMaxMs = 500;
 
 /** Returns the observation that follows `before`, or `before` itself if that is recent and nothing has changed. */
 export function observationOf(before: Observation, observed: Observed): Observation {
-  const { clusters, calls, faults, events, messages } = observed;
+  const { clusters, calls, services = [], faults, events, messages } = observed;
   const fresh = {
     startedMs: before.startedMs,
     processes: unchanged(before.processes, [
@@ -55,6 +56,7 @@ export function observationOf(before: Observation, observed: Observed): Observat
     ...(clusters.length > 0 && { clusters: unchanged(before.clusters ?? [], clusters) }),
     links: sharing(before.links, linkFacts(before, observed)),
     ...(calls !== undefined && { calls: unchanged(before.calls ?? [], calls) }),
+    ...(services.length > 0 && { services: unchanged(before.services ?? [], services) }),
     faults,
     events,
     messages,

@@ -28,6 +28,7 @@ export interface ObserverOptions {
   readonly watchesPorts?: boolean;
   /** Returns who has connected to whom through the relay, if there is one. */
   calls?(): Observation['calls'];
+  services?(): Observation['services'];
   /** Returns the colour of a process by its name. */
   colourIndexOf(name: string): number;
   /** Called when an etcd must be asked for the first time. */
@@ -111,6 +112,7 @@ export class Observer {
         usage: this.#usage,
         ports: this.ports,
         calls: this.#options.calls?.(),
+        services: this.#options.services?.(),
         faults: this.#events.faults,
         events: this.#events.all,
         messages: this.#messages,

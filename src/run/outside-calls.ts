@@ -1,0 +1,28 @@
+/** Finds the open connections from the processes of a run to servers outside it. */
+import { system } from '../base/system/system.ts';
+import { sharedTable } from '../supervisor/process/parts.ts';
+import type { SupervisedProcess } from '../supervisor/process/process.ts';
+import { isOfThisMachine } from '../supervisor/services/network.ts';
+import type { OutsideCall } from '../supervisor/services/undeclared.ts';
+
+/** Takes tens of milliseconds. */
+export async function openOutsideCalls(processes: readonly SupervisedProcess[]): Promise<readonly OutsideCall[]> {
+  const listeners = await system.listeners();
+  if (listeners === null) return [];
+  const table = sharedTable();
+  const callers = new Map(
+    processes.flatMap(({ spec, group, over }) =>
+      over ? [] : (group?.findParts(table) ?? []).map((pid) => [pid, spec.name] as const),
+    ),
+  );
+  // The relay is a thread of this process.
+  const pids = [process.pid, ...callers.keys()];
+  const connections = system.connections(pids);
+  const listening = new Set(pids.flatMap((pid) => listeners.of(pid).map(({ port }) => port)));
+  const ownPorts = new Set([...listening, ...connections.map(({ localPort }) => localPort)]);
+  return connections.flatMap(({ pid, localPort, remoteHost: host, remotePort: port }) => {
+    const caller = callers.get(pid);
+    const isInside = ownPorts.has(port) && isOfThisMachine(host);
+    return caller === undefined || isInside || listening.has(localPort) ? [] : [{ caller, host, port }];
+  });
+}

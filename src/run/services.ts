@@ -1,0 +1,84 @@
+/** Joins the declared services to a run: finds their addresses, and leads processes to them through the relay. */
+import { existsSync } from 'node:fs';
+import { isIPv6 } from 'node:net';
+import { dirname, resolve } from 'node:path';
+import type { EnvironmentVariables } from '../base/environment-variables.ts';
+import { err, ok, type Result } from '../base/result.ts';
+import { relayHost } from '../faults/proxy/link-policy.ts';
+import type { Relay } from '../faults/relay.ts';
+import type { Config } from '../supervisor/config/settings.ts';
+import { effective } from '../supervisor/env-file/merge.ts';
+import { filledIn } from '../supervisor/env-file/template.ts';
+import type { Address } from '../supervisor/participant.ts';
+import type { ProcessSpec } from '../supervisor/process/spec.ts';
+import { isSameAddress } from '../supervisor/services/connection-string.ts';
+import { localAddressesOf } from '../supervisor/services/network.ts';
+import { redirectedVariables, resolveService, type Service } from '../supervisor/services/service.ts';
+import type { RunOptions } from './options.ts';
+import type { Planned } from './planned-specs.ts';
+import { processSettings, settingsEnv } from './process-settings.ts';
+import { configFile } from './read-config.ts';
+import { readEnvFiles } from './read-env.ts';
+import type { Refusal, Report } from './report.ts';
+
+/** Returns the services with their addresses. A run without a Procfile has none. Contacts nothing. */
+export function planServices(
+  { options, planned, config }: { readonly options: RunOptions; readonly planned: Planned; readonly config: Config },
+  environment: EnvironmentVariables,
+  report: Report,
+): Result<readonly Service[], Refusal> {
+  if (config.services.length === 0 || options.members !== null || planned.entries.length === 0) return ok([]);
+  const file = configFile(options);
+  const environments = planned.all.map((spec) => ({
+    ...environment,
+    ...filledIn(settingsEnv(processSettings(spec, config, options).all, environment), {}),
+    ...(spec === planned.application && options.application?.env),
+  }));
+  const services: Service[] = [];
+  for (const setting of config.services) {
+    const envFiles = setting.envFiles.map((path) => resolve(dirname(file), path)).filter((path) => existsSync(path));
+    // By goreman's rules, the first file wins.
+    const variables = readEnvFiles({ ...options, envFiles, envRules: 'goreman' }, report, environment);
+    if (!variables.ok) return variables;
+    const service = resolveService(setting, environments, effective(variables.value), services);
+    if (!service.ok) {
+      report(`${file}: ${service.error}`);
+      return err('usage');
+    }
+    services.push(service.value);
+  }
+  return ok(services);
+}
+
+/**
+ * Returns the process with addresses of the relay in the variables of the services that the tap does not cover. Its
+ * ready check keeps the real addresses.
+ */
+export async function withRelayedServices(
+  spec: ProcessSpec,
+  services: readonly Service[],
+  relay: Relay | null,
+): Promise<ProcessSpec> {
+  if (relay === null || spec.endpoint !== null) return spec;
+  const variables: Record<string, string> = {};
+  for (const service of services) {
+    const relayed: (readonly [real: Address, port: number, keepsHost: boolean])[] = [];
+    for (const address of service.addresses) {
+      const local = await localAddressesOf(address);
+      if (relay.tap !== null && local.length > 0) continue;
+      const port = await relay.portFor({ caller: spec.name, server: service.name }, address);
+      relayed.push([address, port, local.some(({ host }) => host === relayHost)]);
+    }
+    const redirect = (address: Address): Address => {
+      const [, port, keepsHost] = relayed.find(([real]) => isSameAddress(real, address)) ?? [];
+      // A name that leads to the relay stays, so that certificates still match.
+      return port === undefined
+        ? address
+        : { host: keepsHost && !isIPv6(address.host) ? address.host : relayHost, port };
+    };
+    Object.assign(variables, redirectedVariables(service, spec.env, redirect));
+  }
+  const real = Object.keys(variables).map((name) => [name, spec.env[name]] as const);
+  if (real.length === 0) return spec;
+  return { ...spec, env: { ...spec.env, ...variables }, readyEnv: { ...spec.readyEnv, ...Object.fromEntries(real) } };
+}

@@ -1,0 +1,81 @@
+/** Services outside the run in `dependsOn`, `status`, reloads and scenarios. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, it } from 'vitest';
+import { echoClient, echoProject, echoService } from '../../support/echo-service.ts';
+import { FaultRun } from '../../support/fault-run.ts';
+import { scenarioFolder } from '../../support/scenario-folder.ts';
+import { until } from '../../support/until.ts';
+
+it('dependsOn waits for a service and says why, a restart does not, and status shows its state', async () => {
+  const db = await echoService();
+  db.accepts = false;
+  const address = `127.0.0.1:${db.port}`;
+  const procfile = echoProject(`services: { db: ${address} }\nprocesses: { web: { dependsOn: [db] } }`);
+  const starting = FaultRun.start({ procfile, env: { DB_URL: `redis://${address}` } });
+  await until(() => db.connections() > 20);
+  const upMs = Date.now();
+  db.accepts = true;
+  await using run = await starting;
+  expect(run.log('web')).toContain(`waiting for db at ${address} (connection closed by the server)`);
+  expect(Date.parse((await run.status()).processes[0]?.startedAt ?? '')).toBeGreaterThanOrEqual(upMs);
+  expect((await run.command('status')).stdout).toMatch(new RegExp(`db +up +${address}`));
+  expect((await run.command('restart', 'db')).stderr).toContain('db is a service outside the run');
+  db.close();
+  expect((await run.command('status')).stdout).toMatch(/db +down .*connection refused/);
+  await run.cluster.restart('web');
+  expect((await run.status()).processes[0]).toMatchObject({ state: 'running', restarts: 1 });
+});
+
+it.each(['auto', 'off'])('with the tap %s, status prints the lines that declare a called address', async (tap) => {
+  const db = await echoService();
+  const procfile = echoProject('{}');
+  const env = { CLUSTERCTL_TAP: tap, DB_URL: `redis://127.0.0.1:${db.port}` };
+  await using run = await FaultRun.start({ procfile, links: true, env });
+  await until(() => db.heard('web', 0) && db.heard('worker', 0));
+  const { stdout } = await run.command('status');
+  const lines = stdout.slice(stdout.indexOf('services:'));
+  expect(lines).toContain(`port-${db.port}: { env: DB_URL }  # localhost:${db.port}, called by w`);
+
+  writeFileSync(join(dirname(procfile), 'clusterctl.yaml'), lines);
+  await run.command('reload');
+  await run.cluster.restart('web');
+  const restartedMs = Date.now();
+  await until(() => db.heard('web', restartedMs));
+  await run.inject('partition', '--link', `web=port-${db.port}`);
+  expect((await run.command('status')).stdout).not.toContain('services:');
+});
+
+it('a fault is not effective while another connection goes past the relay', async () => {
+  const db = await echoService();
+  const url = `redis://127.0.0.1:${db.port}`;
+  const procfile = echoProject('services: { db: { env: DB_URL } }');
+  const client = `node ${dirname(procfile)}/client.cjs`;
+  writeFileSync(procfile, `web: ${client} relayed & DB_URL=${url} ${client} direct\n`);
+  await using run = await FaultRun.start({ procfile, links: true, env: { CLUSTERCTL_TAP: 'off', DB_URL: url } });
+  await until(() => db.heard('relayed', 0) && db.heard('direct', 0));
+  expect(await run.do('partition', '--link', 'web=db')).toMatchObject({
+    faults: [{ effectiveMs: null }],
+    hint: expect.stringContaining('goes past the relay: the process must take the address from DB_URL'),
+  });
+});
+
+it('a scenario turns on the relay for a service, and its evidence has no password', async (context) => {
+  const db = await echoService();
+  const files = {
+    Procfile: 'web: node client.cjs web > /dev/null\n',
+    'client.cjs': echoClient,
+    'app.env': `DB_URL=redis://:hunter2@127.0.0.1:${db.port}\n`,
+    'clusterctl.yaml': 'services: { db: { env: DB_URL } }\ndefaults: { envFile: app.env }',
+  };
+  const { cwd, run } = scenarioFolder(context, files, 'settle: 100ms\nsteps: [{ fault: partition --link web=db }]');
+  expect(await run()).toMatch(/exit 0$/);
+  const evidence = readdirSync(join(cwd, 'evidence'), { recursive: true, withFileTypes: true })
+    .flatMap((entry) => (entry.isFile() ? readFileSync(join(entry.parentPath, entry.name), 'utf8') : []))
+    .join();
+  expect(evidence).toContain('"type":"service"');
+  expect(evidence).not.toContain('hunter2');
+  expect(await scenarioFolder(context, files, 'steps: [{ fault: pause db }]').run()).toMatch(
+    /closest fault.*\nexit 2$/s,
+  );
+});
