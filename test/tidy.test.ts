@@ -298,7 +298,9 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   'src/library': [
     'src/base/launch',
     'src/chaos/check/time-axis.ts',
-    ...['kind', 'link-words', 'table', 'target-resolver', 'words'].map((file) => `src/faults/${file}.ts`),
+    ...['bare-share', 'kind', 'link-words', 'parse', 'table', 'target-resolver', 'words'].map(
+      (file) => `src/faults/${file}.ts`,
+    ),
     'src/chaos/load',
     'src/chaos/runner/judge.ts',
     'src/chaos/runner/history-checks.ts',

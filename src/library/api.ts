@@ -310,6 +310,11 @@ export interface Cluster extends AsyncDisposable {
   ): Promise<Fault>;
   /** Changes the cluster as operators do. After some changes, such as `compact`, there is nothing to heal. */
   change(change: ClusterChange, options?: FaultOptions): Promise<Fault>;
+  /**
+   * Injects any fault in the words of `clusterctl fault`, such as `throttle web 20%`. Rejects with a TypeError if they
+   * are invalid. `heal` and `list` inject nothing, so their result has an empty id.
+   */
+  fault(line: string): Promise<Fault>;
   /** Heals all faults. */
   heal(): Promise<void>;
   /**

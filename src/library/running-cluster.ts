@@ -63,7 +63,7 @@ import { writtenSince } from './process-log.ts';
 import { monotonicMs, setTimeout } from './real-time.ts';
 import type { SupervisorProcess } from './supervisor-process.ts';
 import { milliseconds } from './time.ts';
-import { warnOfUnknown } from './warnings.ts';
+import { warn, warnOfUnknown } from './warnings.ts';
 
 const timeoutMs = 10_000;
 /** How long the members may take to catch up before a check, or in a reset. */
@@ -215,6 +215,23 @@ export class RunningCluster implements Cluster {
     return this.#inject(changeFault(change, options));
   }
 
+  async fault(line: string): Promise<Fault> {
+    const { fault } = await this.executeLine(line, warn);
+    const heal = async () => {};
+    return fault ?? { id: '', targets: [], heal, [Symbol.asyncDispose]: heal };
+  }
+
+  /** Carries out a line of `clusterctl fault`. `fault` is null if the line has injected nothing. */
+  executeLine(line: string, onWarning: (text: string) => void): Promise<FaultReply & { readonly fault: Fault | null }> {
+    return this.#changes.track(async () => {
+      // The table of faults is loaded only by programs that use it.
+      const { parseFaultLine } = await import('./fault-line.ts');
+      const command = parseFaultLine(line, onWarning);
+      const reply = await this.#carryOut(command);
+      return { ...reply, fault: command.type === 'list' || command.type === 'heal' ? null : this.#faultOf(reply) };
+    });
+  }
+
   async heal(): Promise<void> {
     await this.#execute({ type: 'heal', ids: 'all' });
   }
@@ -312,14 +329,14 @@ export class RunningCluster implements Cluster {
   }
 
   /** Carries out any command of `clusterctl fault`, and keeps the members' addresses and the load in step with it. */
-  carryOut(command: FaultCommand): Promise<FaultReply> {
+  #carryOut(command: FaultCommand): Promise<FaultReply> {
     if (command.type === 'replace' && command.hasNewAddress)
       return this.#changes.track(() => this.#execute(command).finally(() => this.#followMove()));
     return command.type === 'restore' ? this.#changes.track(() => this.#restore(command)) : this.#execute(command);
   }
 
   /** Returns what a command has injected as one fault, or null if it has injected nothing. */
-  faultOf({ faults: injected, hint }: FaultReply): Fault | null {
+  #faultOf({ faults: injected, hint }: FaultReply): Fault | null {
     const [fault] = injected;
     if (fault === undefined) return null;
     if (hint !== undefined) this.#hints.set(fault.id, hint);
@@ -338,7 +355,7 @@ export class RunningCluster implements Cluster {
   }
 
   async #inject(command: FaultCommand): Promise<Fault> {
-    const fault = this.faultOf(await this.carryOut(command));
+    const fault = this.#faultOf(await this.#carryOut(command));
     if (fault === null) throw new ClusterError('refused', `nothing has come of ${command.type}`);
     return fault;
   }

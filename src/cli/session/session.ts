@@ -1,7 +1,3 @@
-/** Carries out the requests of `clusterctl session` on one cluster of the library. */
-import { shellWords } from '../../base/shell-word.ts';
-import { bareShareWarning } from '../../faults/bare-share.ts';
-import { parseFault } from '../../faults/parse.ts';
 import { ClusterError, type ClusterErrorCode, type Fault } from '../../library/api.ts';
 import { openCluster } from '../../library/open-cluster.ts';
 import type { RunningCluster } from '../../library/running-cluster.ts';
@@ -91,16 +87,8 @@ export class Session {
   }
 
   async #fault(line: string): Promise<object> {
-    const words = shellWords(line);
-    if (words === null) throw new TypeError(`a quote is not closed in ${line}`);
-    const parsed = parseFault(words);
-    if (!parsed.ok) throw new TypeError(parsed.error);
-    const command = parsed.value;
-    const doubt = bareShareWarning(command, words);
-    if (doubt !== null) this.#warn(doubt.text);
-    const reply = await this.#cluster.carryOut(command);
+    const { fault, ...reply } = await this.#cluster.executeLine(line, (text) => this.#warn(text));
     if (reply.hint !== undefined) this.#warn(`${line} has shown no effect yet: ${reply.hint}`);
-    const fault = command.type === 'list' || command.type === 'heal' ? null : this.#cluster.faultOf(reply);
     if (fault !== null) this.#faults.set(fault.id, fault);
     return { id: fault?.id ?? '', targets: fault?.targets ?? [], text: reply.text };
   }

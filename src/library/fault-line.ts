@@ -1,0 +1,17 @@
+/** Parses a fault that a program has written as one line. */
+import { shellWords } from '../base/shell-word.ts';
+import { bareShareWarning } from '../faults/bare-share.ts';
+import { parseFault } from '../faults/parse.ts';
+import type { FaultCommand } from '../faults/table.ts';
+
+/** Throws a TypeError if the line is invalid. */
+export function parseFaultLine(line: unknown, onWarning: (text: string) => void): FaultCommand {
+  if (typeof line !== 'string') throw new TypeError("fault: expected a string such as 'kill leader'");
+  const words = shellWords(line);
+  if (words === null) throw new TypeError(`a quote is not closed in ${line}`);
+  const parsed = parseFault(words);
+  if (!parsed.ok) throw new TypeError(parsed.error);
+  const warning = bareShareWarning(parsed.value, words);
+  if (warning !== null) onWarning(warning.text);
+  return parsed.value;
+}
