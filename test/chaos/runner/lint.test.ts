@@ -105,7 +105,7 @@ it('a process beside a cluster that runs elsewhere takes faults without commands
 });
 
 it.each([
-  ['procfile: Procfile.two', 'disk db --full', 'disk works only on'],
+  ['procfile: Procfile.two', 'disk db --full', 'disk needs the data folder of db'],
   ['procfile: Procfile.two', 'clock web --jump 1h', 'web is not an etcd member'],
   ['procfile: Procfile.two', 'loss 10% --link web=db', 'loss needs Raft messages'],
   ['procfile: Procfile.two', 'damage db --wipe', 'db is not an etcd member'],

@@ -60,7 +60,7 @@ describe.skipIf(programOnPath('strace') === null)('syncs (needs strace)', () => 
 
 it('without syncs, a power failure is refused, and a disk still fails where the member would sync', async () => {
   await using cluster = await startCluster({ members: 1, fsync: false });
-  await expect(cluster.kill('etcd1', { loseUnsynced: true })).rejects.toThrow('the member makes no syncs');
+  await expect(cluster.kill('etcd1', { loseUnsynced: true })).rejects.toThrow('makes no syncs');
   await cluster.disk('etcd1', { fail: 'EIO' });
   expect(await clientOf(memberOf(cluster, 0)).put('colour', 'green', 2_000)).toMatchObject({ ok: false });
   expect(await exitCodeOf(cluster, 'etcd1')).toBe(1);

@@ -7,6 +7,10 @@ case $store in
   redis) exec redis-server --bind 127.0.0.1 --port "$PORT" --dir "$data" --appendonly yes "$@" ;;
   sqlite) exec python3 sqlite-server.py "$data/sets.db" "$@" ;;
   etcd)
+    # Without any sync, etcd would lose its own membership, and never respond again.
+    if [ "$2" = --unsafe-no-fsync ] && [ ! -e "$data/member" ]; then
+      (until curl -sf "http://127.0.0.1:$PORT/health"; do sleep 0.1; done && sync "$data"/member/*/*) &
+    fi
     exec "$@" --data-dir "$data" --listen-peer-urls "http://127.0.0.1:$PORT_PEER" \
       --listen-client-urls "http://127.0.0.1:$PORT" --advertise-client-urls "http://127.0.0.1:$PORT"
     ;;
