@@ -7,11 +7,13 @@ import { timeAxis } from '../chaos/check/time-axis.ts';
 import { causesOf, faultsAround, outputTitle } from '../chaos/evidence/causes.ts';
 import {
   type CheckResult,
+  checkText,
   type Outcome,
   type ScenarioResult,
   type StepResult,
   sinceStart,
 } from '../chaos/evidence/result.ts';
+import { wrongAnswerLines } from '../chaos/evidence/wrong-answers.ts';
 import { clockMs } from '../chaos/recording/recorder.ts';
 import type { ProgressListener } from '../chaos/runner/request.ts';
 import { complain } from './complain.ts';
@@ -53,8 +55,10 @@ export class ChaosScreen implements ProgressListener {
     );
   }
 
-  check({ name, outcome, detail, witness }: CheckResult): void {
-    this.#print(`${this.#time()}  ${this.#mark(outcome)}  ${oneLine(name)}: ${oneLine(detail)}`);
+  check({ name, outcome, detail, coverage, witness }: CheckResult): void {
+    this.#print(
+      `${this.#time()}  ${this.#mark(outcome)}  ${oneLine(name)}: ${oneLine(checkText({ detail, coverage }))}`,
+    );
     if (witness.length > 0)
       for (const line of timeAxis(sinceStart(witness, { startMs: this.#startMs })))
         this.#print(`    ${plainText(line)}`);
@@ -65,6 +69,7 @@ export class ChaosScreen implements ProgressListener {
     const { outcome, seed, output = [] } = result;
     this.#status = '';
     for (const one of output) this.#print(plainText([`${outputTitle(one)}:`, ...one.lines].join('\n    ')));
+    for (const line of wrongAnswerLines(result.probes)) this.#print(plainText(line));
     const again = outcome === 'passed' ? '' : `; --seed ${seed} repeats the run`;
     this.#print(
       `${this.#coloured(outcome, outcome)}${again}${folder === null ? '' : `; the evidence is in ${folder}`}`,

@@ -66,7 +66,7 @@ export function isClient({ process, etcd, isService }: Participant): boolean {
   return process === undefined && etcd === undefined && !isService;
 }
 
-/** Returns its cluster, or else its entry. A majority of a group can do the work of the whole group. */
+/** Returns its cluster, or else its entry. */
 export function groupOf({ cluster, entry }: Participant): string {
   return cluster ?? entry;
 }

@@ -1,15 +1,18 @@
 /** Writes the result of a scenario as JUnit XML, which every CI system reads. Pure. */
+
 import { plainText } from '../../base/plain-text.ts';
 import { timeAxis } from '../check/time-axis.ts';
 import { faultsAround, outputTitle, rerunCommand } from './causes.ts';
 import {
   type CheckResult,
+  checkText,
   type Outcome,
   type ScenarioResult,
   type StepResult,
   severest,
   sinceStart,
 } from './result.ts';
+import { wrongAnswerLines } from './wrong-answers.ts';
 
 interface TestCase {
   /** Stays the same from run to run, so that CI systems can follow it. */
@@ -41,7 +44,14 @@ function suiteXml(result: ScenarioResult, name: string, index: number): readonly
   const cases = [...result.checks.map((check) => caseOfCheck(check, result)), ...casesOfSteps(result.steps)];
   const count = (outcome: Outcome) => cases.filter((one) => one.outcome === outcome).length;
   const { durationMs, startedAt, seed, etcd, file, output = [] } = result;
-  const printed = output.map((one) => [`${outputTitle(one)}:`, ...one.lines].join('\n')).join('\n\n');
+  // The schema of Ant's JUnit allows output only on a suite, and some readers take any child of a case for a failure.
+  const printed = [
+    ...result.checks.flatMap((check) =>
+      check.outcome === 'passed' ? `passed ${check.name}: ${checkText(check)}` : [],
+    ),
+    ...wrongAnswerLines(result.probes),
+    ...output.flatMap((process) => ['', `${outputTitle(process)}:`, ...process.lines]),
+  ].join('\n');
   const attributes = attributesOf({
     id: String(index),
     package: 'chaos',
@@ -69,7 +79,13 @@ function suiteXml(result: ScenarioResult, name: string, index: number): readonly
 function caseOfCheck(check: CheckResult, result: ScenarioResult): TestCase {
   const { name, outcome, detail, witness } = check;
   const axis = witness.length === 0 ? [] : ['', ...timeAxis(sinceStart(witness, result))];
-  return { name, seconds: 0, outcome, message: detail, details: [detail, ...faultsAround(check, result), ...axis] };
+  return {
+    name,
+    seconds: 0,
+    outcome,
+    message: detail,
+    details: [checkText(check), ...faultsAround(check, result), ...axis],
+  };
 }
 
 /** A step that was repeated is one case. So are all steps that were chosen at random, because the next seed has others. */

@@ -13,6 +13,7 @@ import { momentData, reportScript } from './report-script.ts';
 import { reportStyle } from './report-style.ts';
 import {
   type CheckResult,
+  checkText,
   type Outcome,
   type ProcessOutput,
   type ScenarioResult,
@@ -21,6 +22,7 @@ import {
 } from './result.ts';
 import { type FaultBand, hasCluster, leadershipText, type Story } from './story.ts';
 import { clockText, TimeScale } from './time-scale.ts';
+import { wrongAnswerLines } from './wrong-answers.ts';
 
 /** How wide the longest time between two moments is, compared with the shortest. */
 const stretchMax = 6;
@@ -41,6 +43,7 @@ export interface ReportData {
 
 export function reportHtml({ result, story, elections, load, files }: ReportData): string {
   const { name, outcome, checks, startMs, durationMs, probes = [], output = [] } = result;
+  const excused = wrongAnswerLines(probes);
   const scale = new TimeScale({ fromMs: startMs, toMs: startMs + durationMs });
   const blamed = causesOf(result);
   const failures = blamed.flatMap(({ witness }) => spanOf(witness) ?? []);
@@ -72,6 +75,7 @@ ${load === null ? null : html`<p class="note">Each point of a chart stands for $
     : null
 }
 ${section('checks', 'Checks', checkTable(checks))}
+${excused.length === 0 ? null : section('excused', 'Excused wrong answers', html`<pre>${excused.join('\n')}</pre>`)}
 ${result.steps.length === 0 ? null : section('steps', 'Steps', stepTable(result.steps, startMs))}
 ${story === null || story.faults.length === 0 || result.steps.length > 0 ? null : section('faults', 'Faults', faultTable(story.faults, startMs))}
 ${elections.length === 0 ? null : section('elections', 'Elections', electionList(elections, Date.parse(result.startedAt)))}
@@ -153,7 +157,8 @@ function checkTable(checks: readonly CheckResult[]): Markup {
       name,
       outcome,
       detail,
-    }) => html`<tr><td>${badge(outcome)}</td><td>${name}</td><td class="wide">${detail}</td></tr>
+      coverage,
+    }) => html`<tr><td>${badge(outcome)}</td><td>${name}</td><td class="wide">${checkText({ detail, coverage })}</td></tr>
 `,
   );
   return table(['Outcome', 'Check', 'Result'], rows);

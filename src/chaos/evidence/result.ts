@@ -5,6 +5,7 @@ import { type Count, type Coverage, countsText } from '../check/coverage.ts';
 import type { FailureCode, WitnessEntry } from '../check/verdict.ts';
 import type { Milestone } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
+import type { WrongAnswers } from './wrong-answers.ts';
 
 export type Outcome =
   | 'passed'
@@ -73,6 +74,8 @@ export interface ProbeResult extends Span {
   readonly name: string;
   /** Its outages, slow answers or forbidden lines. If there are very many, those that are close together are joined. */
   readonly bad: readonly Span[];
+  /** Absent if there were none, or if the probe sets `invariant`. */
+  readonly excused?: WrongAnswers | undefined;
 }
 
 /** A step as it was carried out. Repeated and random steps have a result each time. */
@@ -134,6 +137,7 @@ export type CheckCode =
   // Failed.
   | FailureCode
   | 'crashed'
+  | 'crash-loop'
   | 'not-recovered'
   | 'assertion-failed'
   | 'expectation-unmet'

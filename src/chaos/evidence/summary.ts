@@ -7,6 +7,7 @@ import { timeAxis } from '../check/time-axis.ts';
 import { type Cause, causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
 import { type ScenarioResult, sinceStart } from './result.ts';
 import { hasCluster, leadershipText, type Story } from './story.ts';
+import { wrongAnswerLines } from './wrong-answers.ts';
 
 /** The most failures and faults that the summary shows. The report has all of them. */
 const failuresMax = 3;
@@ -22,11 +23,13 @@ export function summaryMarkdown(result: ScenarioResult, story: Story | null): st
     `seed ${seed}`,
   ];
   const blamed = causesOf(result);
+  const excused = wrongAnswerLines(result.probes);
   const blocks = [
     `### ${marks[outcome]} ${inline(name)}: ${outcome}`,
     ...blamed.slice(0, failuresMax).map((check) => failureText(check, result)),
     ...(blamed.length > failuresMax ? [`${blamed.length - failuresMax} more did not pass: see report.html.`] : []),
     ...output.flatMap((one) => [`${inline(outputTitle(one))}:`, fenced(one.lines.join('\n'), 'text')]),
+    ...(excused.length === 0 ? [] : [fenced(excused.join('\n'), 'text')]),
     inline(facts.join(' · ')),
     ...(story === null ? [] : storyBlocks(story)),
     ...(outcome === 'passed' ? [] : ['Run it again:', fenced(rerunCommand(result), 'sh')]),

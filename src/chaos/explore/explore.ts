@@ -1,4 +1,5 @@
 /** Explores a subject from its first run to the result: learn, plan, search. */
+
 import { basename } from 'node:path';
 import { counted } from '../../base/english.ts';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
@@ -14,6 +15,7 @@ import { learn, patternComplaints, refusalsOf } from './learn.ts';
 import { planOf } from './plan.ts';
 import { type Exploration, type Finding, learnedText, outcomeOf, progressText, summaryText } from './result.ts';
 import { type Entry, newEntry, Search } from './search.ts';
+import { noTotals } from './totals.ts';
 import { trialWords } from './trial.ts';
 import { writeFinding } from './write.ts';
 
@@ -88,6 +90,7 @@ export async function explore(request: ExploreRequest): Promise<Result<Explored,
   const findings = [...found.values()];
   const result: Exploration = {
     ...start,
+    ...lab.totals,
     outcome: severest([outcomeOf(findings, entries), stopped === null ? 'passed' : 'inconclusive']),
     summary: `${stopped === null ? '' : `${stopped}; `}${summaryText(search.entries, leftOut)}`,
     scenarios: [
@@ -107,7 +110,7 @@ export async function explore(request: ExploreRequest): Promise<Result<Explored,
 /** Returns the result of a search that ends with its first run. */
 function startOf(first: Ran | null, { subject, seed }: ExploreRequest): Exploration {
   const { name } = subject.scenario;
-  const empty = { version: 1, name, seed, findings: [], trials: [] } as const;
+  const empty = { version: 1, name, seed, findings: [], trials: [], ...noTotals } as const;
   if (first === null) return { ...empty, outcome: 'inconclusive', learned: '', summary: 'interrupted', scenarios: [] };
   const { result, evidence } = first;
   const [cause] = causesOf(result);

@@ -2,6 +2,7 @@
  * Runs trials, each as `clusterctl chaos run` in a process of its own. A scenario that is found therefore runs later just as it did here,
  * and the checkers of one trial cannot delay the probes of another.
  */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -18,6 +19,7 @@ import { folderOf } from '../runner/run-options.ts';
 import type { Lab, Ran } from './confirm.ts';
 import { type Subject, scenarioText } from './subject.ts';
 import { symptomsOf } from './symptom.ts';
+import { addRun, noTotals } from './totals.ts';
 import type { WrittenStep } from './trial.ts';
 
 export interface LabOptions {
@@ -46,6 +48,7 @@ const bytesPerJob = 2 ** 30;
 
 export class ProcessLab implements Lab {
   jobs: number | null;
+  totals = noTotals;
   readonly #options: LabOptions;
   readonly #endMs: number;
   readonly #warnings = new Set<string>();
@@ -97,6 +100,7 @@ export class ProcessLab implements Lab {
     // The members' data of hundreds of runs would fill the disk.
     rmSync(join(folder, 'data'), { recursive: true, force: true });
     if (result === null || (interrupted.aborted && result.outcome === 'inconclusive')) return null;
+    this.totals = addRun(this.totals, result);
     const isKept = keepsAll || result.outcome !== 'passed';
     if (!isKept) rmSync(folder, { recursive: true });
     return { result, symptoms: symptomsOf(result), evidence: isKept ? folder : null };

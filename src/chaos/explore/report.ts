@@ -1,4 +1,5 @@
 /** The report of a search: one HTML page that begins with faults against processes, and a summary for the page of a job. Pure. */
+
 import { basename } from 'node:path';
 import { plainText } from '../../base/plain-text.ts';
 import { formatMs } from '../../faults/words.ts';
@@ -6,6 +7,7 @@ import { type Content, html, type Markup, trusted } from '../evidence/markup.ts'
 import { reportStyle } from '../evidence/report-style.ts';
 import { type Exploration, type Finding, rateText, type TrialResult } from './result.ts';
 import { type Entry, notReached } from './search.ts';
+import { countsLine, totalsLines } from './totals.ts';
 
 const marks = { passed: '✓', failed: '✗', inconclusive: '?', 'not-tried': '–' } as const;
 const meanings = {
@@ -27,6 +29,7 @@ const style = `
 /** The page links to the evidence of runs, whose folders are beside it. */
 export function explorationHtml(result: Exploration, entries: readonly Entry[]): string {
   const { name, outcome, seed, learned, summary, findings, trials } = result;
+  const totals = totalsLines(result);
   const listed = trials.filter(({ detail }) => detail !== notReached);
   return html`<!doctype html>
 <html lang="en">
@@ -48,6 +51,7 @@ ${findings.map(({ title }, at) => html`<p><a href="#finding-${at}">${title}</a><
 <main>
 ${matrix(entries.filter(({ phase }) => phase === 'single'))}
 ${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((one, at) => findingSection(one, at, trials))}`}
+${totals.length === 0 ? null : html`<h2>Checks</h2><pre>${totals.join('\n')}</pre>`}
 ${listed.length === 0 ? null : html`<h2>Trials</h2><table><thead><tr><th>Outcome</th><th>Faults</th></tr></thead><tbody>${listed.map(trialRow)}</tbody></table>`}
 </main>
 </body>
@@ -82,8 +86,8 @@ function findingSection(finding: Finding, at: number, trials: readonly TrialResu
 <p class="note">Seen in: ${alike.join('; ')}</p>`;
 }
 
-function trialRow({ outcome, faults, detail, evidence }: TrialResult): Markup {
-  return html`<tr><td class="${outcome}">${linked(evidence, meanings[outcome])}</td><td><code>${faults}</code><p class="note">${detail}</p></td></tr>\n`;
+function trialRow({ outcome, faults, detail, evidence, checks }: TrialResult): Markup {
+  return html`<tr><td class="${outcome}">${linked(evidence, meanings[outcome])}</td><td><code>${faults}</code><p class="note">${detail || checks.map(countsLine).join(', ')}</p></td></tr>\n`;
 }
 
 function linked(evidence: string | null, content: Content): Content {
@@ -91,9 +95,17 @@ function linked(evidence: string | null, content: Content): Content {
 }
 
 /** The text is indented as code, in which nothing that a program has printed can become markup. */
-export function explorationMarkdown({ name, outcome, learned, summary, findings }: Exploration): string {
+export function explorationMarkdown({
+  name,
+  outcome,
+  learned,
+  summary,
+  findings,
+  checks,
+  probes,
+}: Exploration): string {
   const found = findings.flatMap((one) => [findingLine(one), `  ${one.detail}`]);
-  const text = plainText([`${name}: ${learned}`, ...found, summary].join('\n'));
+  const text = plainText([`${name}: ${learned}`, ...found, ...totalsLines({ checks, probes }), summary].join('\n'));
   return `### chaos explore: ${outcome}\n\n${text.replace(/^/gm, '    ')}\n`;
 }
 

@@ -1,13 +1,16 @@
 /** The result of a search, as `--json` prints it, and its summary in words. Pure. */
+
 import { counted } from '../../base/english.ts';
 import { type CheckResult, type Outcome, type ScenarioResult, severest } from '../evidence/result.ts';
+import { wrongAnswerLines } from '../evidence/wrong-answers.ts';
 import { calledBy, type Topology } from '../topology.ts';
 import type { Failure } from './confirm.ts';
 import type { Entry } from './search.ts';
 import { titleOf } from './symptom.ts';
+import { countsLine, type Totals } from './totals.ts';
 import { takesBackData, trialWords } from './trial.ts';
 
-export interface Exploration {
+export interface Exploration extends Totals {
   readonly version: 1;
   readonly name: string;
   readonly outcome: Outcome;
@@ -35,7 +38,7 @@ export interface Finding extends Pick<Failure, 'runs' | 'failures'> {
   readonly evidence: string | null;
 }
 
-export interface TrialResult extends Pick<Entry, 'phase' | 'outcome' | 'detail' | 'evidence'> {
+export interface TrialResult extends Pick<Entry, 'phase' | 'outcome' | 'detail' | 'evidence' | 'checks'> {
   readonly faults: string;
   /** The file of the finding that its failure belongs to. */
   readonly finding: string | null;
@@ -47,8 +50,15 @@ export function findingOf({ trial, symptom, ran, runs, failures, isRepeated }: F
     title: titleOf(symptom, trial),
     // A busy machine can make an application miss a time limit once. It is no excuse for a crash or a broken promise.
     outcome: isRepeated || type === 'crash' || type === 'promise' ? 'failed' : 'inconclusive',
-    ...{ check, detail, faults: trialWords(trial), runs, failures, repeated: isRepeated },
-    ...{ takesBackData: takesBackData(trial), file, evidence: ran.evidence },
+    check,
+    detail,
+    faults: trialWords(trial),
+    runs,
+    failures,
+    repeated: isRepeated,
+    takesBackData: takesBackData(trial),
+    file,
+    evidence: ran.evidence,
   };
 }
 
@@ -98,14 +108,21 @@ export function suitesOf({
   trials,
   outcome,
   summary,
+  probes,
 }: Exploration): readonly ScenarioResult[] {
   if (first === undefined) return [];
   const survived = trials.filter((one) => one.outcome === 'passed' && one.phase !== 'sequence');
   const shared = { subject: null, code: null, coverage: [], witness: [] };
   const checks: CheckResult[] = [
-    { ...shared, name: 'search', kind: 'search', outcome, detail: summary },
+    { ...shared, name: 'search', kind: 'search', outcome, detail: [summary, ...wrongAnswerLines(probes)].join('\n') },
     ...survived.map(
-      ({ faults }): CheckResult => ({ ...shared, name: faults, kind: 'trial', outcome: 'passed', detail: '' }),
+      ({ faults, checks }): CheckResult => ({
+        ...shared,
+        name: faults,
+        kind: 'trial',
+        outcome: 'passed',
+        detail: checks.map(countsLine).join(', '),
+      }),
     ),
   ];
   return [{ ...first, checks: [...first.checks, ...checks] }, ...found];

@@ -1,4 +1,5 @@
 /** Works through a plan with several clusters at once, and follows up each failure. Pure: the `Lab` runs the trials. */
+
 import type { Random } from '../../base/ports.ts';
 import { causesOf } from '../evidence/causes.ts';
 import type { Outcome } from '../evidence/result.ts';
@@ -6,6 +7,7 @@ import type { Candidate } from './candidates.ts';
 import { confirm, type Failure, type Lab, type Ran, type Sighting } from './confirm.ts';
 import { type Plan, sequenceOf } from './plan.ts';
 import { causeOf } from './symptom.ts';
+import { type CheckCounts, passedCounts } from './totals.ts';
 import { expectedMs, recovered, stepsOf, type Trial } from './trial.ts';
 
 /** A trial, and what has become of it. */
@@ -16,6 +18,8 @@ export interface Entry {
   /** Why it has not passed. */
   detail: string;
   evidence: string | null;
+  /** What the checks that passed have observed in its run, which it may share with other trials. */
+  checks: readonly CheckCounts[];
   /** What its failure is reported as. */
   finding: Failure | null;
 }
@@ -138,6 +142,7 @@ export class Search {
     const miss = result.steps.find(({ action, outcome }) => action === 'fault' && outcome === 'inconclusive');
     for (const [at, entry] of begun.entries()) {
       entry.evidence = evidence;
+      entry.checks = passedCounts(result);
       if (entry === last && symptom !== undefined) this.#settle(entry, 'failed', `${symptom.check}: ${symptom.detail}`);
       else if (at < done && isClear) this.#settle(entry, 'passed', '');
       else if (entry !== last || miss === undefined) this.#retry(entry, 'inconclusive', detail);
@@ -204,7 +209,7 @@ export class Search {
 }
 
 export function newEntry(trial: Trial, phase: Entry['phase'], detail = notReached): Entry {
-  return { trial, phase, outcome: 'not-tried', detail, evidence: null, finding: null };
+  return { trial, phase, outcome: 'not-tried', detail, evidence: null, checks: [], finding: null };
 }
 
 /** Returns from how many trials of the batch the run has recovered. */

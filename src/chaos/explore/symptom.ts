@@ -50,10 +50,16 @@ function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes:
   if (kind === 'process' || kind === 'application') {
     // Instances of an entry have the same bugs, and which member has a role changes from run to run.
     const entry = name.replace(/\.\d+$/, '');
-    return symptom('crash', entry, `${entry} crashes when`, entry.replace(/\d+$/, ''));
+    return symptom(
+      'crash',
+      entry,
+      `${entry} ${code === 'crash-loop' ? 'keeps crashing after' : 'crashes when'}`,
+      entry.replace(/\d+$/, ''),
+    );
   }
   if (kind === 'recovery') return symptom('recovery', check, 'the processes do not recover after');
   if (kind !== 'probe') return symptom('promise', check, `the check "${check}" fails when`);
+  if (code === 'wrong-answer') return symptom('promise', name, `${name} gets a wrong answer when`);
   if (code === 'forbidden-line') {
     // One pattern, such as `panic`, can match the lines of different bugs.
     const words = (line.match(/[\w.-]+/g) ?? []).filter((word) => !/\d/.test(word) && !processes.has(word));

@@ -1,15 +1,17 @@
 /** Notices the processes that end although no step or fault has asked for it, and judges them. */
 
+import { groupBy } from '../../base/group-by.ts';
 import { injectionOf } from '../../faults/check-command.ts';
 import { kindOf } from '../../faults/table.ts';
-
 import type { Run } from '../../run/run.ts';
 import type { RunEvent } from '../../supervisor/observe/model.ts';
 import { describeExit, type Exit } from '../../supervisor/process/machine.ts';
 import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import { isDone } from '../../supervisor/process/process-status.ts';
 import { fromUnixMs } from '../clock.ts';
-import { type CheckReport, moment } from '../evidence/result.ts';
+import { type CheckReport, moment, type Span } from '../evidence/result.ts';
+import { clockMs } from '../recording/recorder.ts';
+import { crashGraceMs, isCrashLoop, lastHealMs, requiredUptimeMs } from './crash-loop.ts';
 import type { LogFiles } from './log-files.ts';
 
 /** An exit of a process that the supervisor had not told to end. */
@@ -19,12 +21,22 @@ export interface Crash {
   /** The command, if the process is the application of `run:`. */
   readonly application?: string;
   readonly exit: Exit;
-  /** Unix time in milliseconds. */
+  /** When the instance started and exited, as Unix time in milliseconds. */
+  readonly startedMs: number;
   readonly atMs: number;
   /** Whether its restart policy starts it again. */
   readonly restarts: boolean;
   /** Its last lines of output. */
   readonly words: string;
+}
+
+/** How far a restarted process is from having recovered. */
+export interface Stability {
+  readonly name: string;
+  /** Counted from the last heal at the earliest. */
+  readonly uptimeMs: number;
+  readonly requiredMs: number;
+  readonly isLooping: boolean;
 }
 
 export class Crashes {
@@ -36,6 +48,9 @@ export class Crashes {
   /** The processes that were running when the steps began, and are not declared as tasks. */
   #services: readonly SupervisedProcess[] = [];
   #isJudged = false;
+  readonly #startMs = clockMs();
+  /** When `stability` was first called. */
+  #stepsEndMs: number | undefined;
 
   constructor(run: Run, logs: LogFiles) {
     this.#run = run;
@@ -61,15 +76,46 @@ export class Crashes {
   }
 
   /** Resolves to a check for each process that has crashed so far. Later exits belong to the end of the run. */
-  async checks(): Promise<readonly CheckReport[]> {
+  async checks(stability: readonly Stability[] = []): Promise<readonly CheckReport[]> {
     this.#isJudged = true;
+    return crashChecks(await this.#unexplained(), stability);
+  }
+
+  /** Resolves to the state of each process that its policy has restarted. Call it only after the last heal. */
+  async stability(faults: readonly Span[]): Promise<readonly Stability[]> {
+    this.#stepsEndMs ??= clockMs();
+    const stepsEndMs = this.#stepsEndMs;
+    const healMs = lastHealMs(faults, this.#startMs);
+    const byName = groupBy(await this.#unexplained(), ({ name }) => name);
+    return this.#run.supervisor.processes.flatMap(({ spec: { name }, over, state, startedAt }) => {
+      const all = byName.get(name) ?? [];
+      // A job that exits with 0 without any fault is restarted by design.
+      const isPeriodic = all.some(
+        ({ exit, atMs }) => exit.code === 0 && faults.every(({ fromMs }) => fromUnixMs(atMs) < fromMs),
+      );
+      const crashes = all.filter(({ exit }) => !isPeriodic || exit.code !== 0);
+      if (over || crashes.length === 0) return [];
+      const lives = crashes.map(({ startedMs, atMs }) => ({ fromMs: fromUnixMs(startedMs), toMs: fromUnixMs(atMs) }));
+      const startedMs = state.type === 'running' && startedAt !== null ? fromUnixMs(startedAt.getTime()) : clockMs();
+      // Such a job has recovered when it has succeeded again.
+      if (isPeriodic && all.at(-1)?.exit.code === 0) return [];
+      return {
+        name,
+        uptimeMs: clockMs() - Math.max(healMs, startedMs),
+        requiredMs: requiredUptimeMs(lives, faults),
+        isLooping: isCrashLoop(lives, healMs, stepsEndMs),
+      };
+    });
+  }
+
+  async #unexplained(): Promise<readonly Crash[]> {
     const crashes = await Promise.all(this.#crashes);
     const { events } = this.#run.observer.observation();
-    return crashChecks(crashes.filter((crash) => !isCausedByFault(crash, events)));
+    return crashes.filter((crash) => !isCausedByFault(crash, events));
   }
 
   async #crashOf(process: SupervisedProcess, exit: Exit): Promise<Crash> {
-    const { spec, starts } = process;
+    const { spec, starts, startedAt } = process;
     const atMs = Date.now();
     let restarts = false;
     await process.until(() => {
@@ -81,6 +127,7 @@ export class Crashes {
       name,
       isMember: endpoint !== null,
       exit,
+      startedMs: startedAt?.getTime() ?? atMs,
       atMs,
       restarts,
       words: this.#logs.lastWords(name),
@@ -107,8 +154,8 @@ export function isCausedByFault({ name, isMember, atMs }: Crash, events: readonl
   });
 }
 
-/** Returns a check for each process. It fails unless the restart policy has brought the process back every time. */
-export function crashChecks(crashes: readonly Crash[]): readonly CheckReport[] {
+/** Returns a check for each process. It passes if the restart policy has brought it back, and it has stayed up. */
+export function crashChecks(crashes: readonly Crash[], stability: readonly Stability[] = []): readonly CheckReport[] {
   const lastOfEach = new Map(crashes.map((crash) => [crash.name, crash]));
   return [...lastOfEach].map(([name, last]) => {
     const own = crashes.filter((crash) => crash.name === name);
@@ -126,9 +173,28 @@ export function crashChecks(crashes: readonly Crash[]): readonly CheckReport[] {
     const kind = application === undefined ? 'process' : 'application';
     const report = { kind, subject: name, detail, when: moment(fromUnixMs(atMs)) } as const;
     if (fatal !== undefined) return { ...report, outcome: 'failed', code: 'crashed' };
-    const coverage = [
-      { what: 'restarts', phase: 'run', required: own.length, seen: count, advice: 'set restart' },
-    ] as const;
+    const restarts = {
+      what: 'restarts',
+      phase: 'run',
+      required: own.length,
+      seen: count,
+      advice: 'set restart',
+    } as const;
+    const state = stability.find((process) => process.name === name);
+    if (state === undefined) return { ...report, outcome: 'passed', coverage: [restarts] };
+    if (state.isLooping && exit.code !== 0)
+      return {
+        ...report,
+        outcome: 'failed',
+        code: 'crash-loop',
+        detail: `still crashes after ${crashGraceMs / 1_000} s without a fault: ${detail}`,
+      };
+    const advice =
+      exit.code === 0
+        ? 'if it exits with 0 by design, let it do so once before the first fault'
+        : 'lower restart.max, or raise settle';
+    const [required, seen] = [Math.floor(state.requiredMs / 1_000), Math.floor(state.uptimeMs / 1_000)];
+    const coverage = [restarts, { what: 'seconds of uptime', phase: 'after', required, seen, advice }] as const;
     return { ...report, outcome: 'passed', coverage };
   });
 }

@@ -1,4 +1,4 @@
-/** Follows the faults of a run with `fair: true`, to tell until when they excuse each probe. */
+/** Follows the faults of a run, to tell what they mean for each probe. */
 
 import type { Run } from '../../run/run.ts';
 import { type FaultFacts, isEtcd } from '../../supervisor/observe/model.ts';
@@ -6,21 +6,27 @@ import { groupOf, processParticipant } from '../../supervisor/participant.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { ReportedTopology, Topology } from '../topology.ts';
 import type { BoundProbe } from './bound-probe.ts';
-import { Excuse, isExcused, withHarm } from './fairness.ts';
+import { Excuse, errorLatency, isExcused, steadyMs, withHarm } from './fairness.ts';
+import type { PollOptions } from './polled-probe.ts';
 import type { StepContext } from './step-context.ts';
 
 /** A healed fault counts until its processes are ready again, but no longer than this. */
 const restartMaxMs = 30_000;
 
-/** Follows the faults until `over` aborts. */
-export function excuseOf(probe: BoundProbe, context: StepContext, over: AbortSignal): Excuse {
-  const { run } = context;
+/** Follows the faults until `signal` aborts. */
+export function followFaults(
+  probe: BoundProbe,
+  { run, isFair }: StepContext,
+  signal: AbortSignal,
+): Pick<PollOptions, 'excuse' | 'isUnderCut'> {
+  if (!isFair && probe.limits.latency === null) return {};
   const faults = new Map<string, FaultFacts>();
   const healedMs = new Map<string, number>();
-  let wasExcused = false;
-  let untilMs = Number.NEGATIVE_INFINITY;
+  const excused = new Condition();
+  const cut = new Condition();
+  const waived = new Condition();
 
-  function update(): number {
+  function update(): void {
     // A fault is listed before it is applied, but announced only afterwards.
     for (const fault of run.faults.faults()) faults.set(fault.id, fault);
     for (const [id, atMs] of healedMs) {
@@ -29,17 +35,21 @@ export function excuseOf(probe: BoundProbe, context: StepContext, over: AbortSig
       faults.delete(id);
       healedMs.delete(id);
     }
-    const isNow = faults.size > 0 && isExcusedIn(topologyOf(run));
-    if (isNow || wasExcused) untilMs = clockMs();
-    wasExcused = isNow;
-    return untilMs;
+    const now = faults.size > 0 ? assess(topologyOf(run)) : null;
+    excused.set(now?.isExcused === true);
+    cut.set(now?.latency === 'required');
+    waived.set(now?.latency === 'waived');
   }
 
-  function isExcusedIn(topology: Topology): boolean {
+  function assess(topology: Topology) {
     const asked = topology.participants.filter(
       ({ name, addresses }) => name === probe.process || addresses.some(({ port }) => probe.ports.includes(port)),
     );
-    return isExcused(probe, asked, topology, [...faults.values()].map(withHarm));
+    const active = [...faults.values()].map(withHarm);
+    return {
+      isExcused: isExcused(probe, asked, topology, active),
+      latency: errorLatency(probe, asked, topology, active),
+    };
   }
 
   const leaveEvents = run.observer.follow((event) => {
@@ -50,8 +60,27 @@ export function excuseOf(probe: BoundProbe, context: StepContext, over: AbortSig
   const leaveChanges = run.observer.subscribe(() => {
     if (healedMs.size > 0) update();
   });
-  for (const leave of [leaveEvents, leaveChanges]) over.addEventListener('abort', leave);
-  return new Excuse(probe.limits, update);
+  for (const leave of [leaveEvents, leaveChanges]) signal.addEventListener('abort', leave);
+  const lastMs = (condition: Condition) => {
+    update();
+    return condition.lastMs;
+  };
+  return {
+    excuse: isFair ? new Excuse(probe.limits, () => lastMs(excused)) : undefined,
+    isUnderCut: (askedMs) =>
+      probe.limits.latency !== null && lastMs(cut) >= askedMs && waived.lastMs + steadyMs < askedMs,
+  };
+}
+
+/** Remembers the last moment at which something was true. */
+class Condition {
+  lastMs = Number.NEGATIVE_INFINITY;
+  #isTrue = false;
+
+  set(isTrue: boolean): void {
+    if (isTrue || this.#isTrue) this.lastMs = clockMs();
+    this.#isTrue = isTrue;
+  }
 }
 
 /** Whether a process that the fault has ended is not ready yet, or an etcd that it has hit knows no leader. */

@@ -15,7 +15,7 @@ import { type Attempt, lateAnswer } from './probe-tally.ts';
 /** A probe without a limit on its outages has this long to come back after a heal. */
 const comebackMs = 10_000;
 /** A good answer sooner than this after a heal does not end the comeback, because other connections may still be broken. */
-const steadyMs = 1_000;
+export const steadyMs = 1_000;
 
 export type Fault = Pick<FaultFacts, 'targets' | 'links' | 'healsMs'> & { readonly harm: Harm };
 type Probe = Pick<PolledProbe | BoundProbe, 'check' | 'limits' | 'needs'>;
@@ -50,7 +50,7 @@ export function isExcused(
   );
   const working = workingOf(running, dependencies, topology, having('stops'));
   const isWorking = (peer: Participant) => working.has(peer);
-  if (!asked.every(isWorking) || groups.some((group) => !hasMajority(topology, group, isWorking))) return true;
+  if (!asked.every(isWorking) || groups.some((group) => !hasEnough(topology, group, isWorking))) return true;
 
   if (having('slows').some((fault) => asked.some(({ name }) => hits(fault, name)))) return true;
   const hindering = [
@@ -70,6 +70,23 @@ export function isExcused(
   );
 }
 
+/**
+ * Says what these faults mean for the latency of errors. It is `required` while something else is cut off, paused or
+ * down, and `waived` while the probe's own process is hit, or something that it `needs`.
+ */
+export function errorLatency(
+  probe: Probe,
+  asked: readonly Participant[],
+  topology: Topology,
+  faults: readonly Fault[],
+): 'required' | 'waived' | null {
+  // If no port names the probe's process, it may be any.
+  const own = asked.length > 0 ? asked : topology.participants;
+  if (faults.some((fault) => fault.harm !== 'none' && own.some(({ name }) => hits(fault, name)))) return 'waived';
+  if (probe.needs !== undefined && isExcused(probe, asked, topology, faults)) return 'waived';
+  return faults.some(({ harm }) => harm === 'stops') ? 'required' : null;
+}
+
 /** Returns the groups that a process calls, waits for at its start, or is a member of. */
 function dependenciesOf(peer: Participant, topology: Topology, allowed: readonly Participant[]): readonly string[] {
   const awaited = topology.participants.filter(
@@ -79,7 +96,7 @@ function dependenciesOf(peer: Participant, topology: Topology, allowed: readonly
   return groupsOf(all).filter((group) => groupsOf(allowed).includes(group));
 }
 
-/** Returns those that reach a working majority of each group that they depend on. */
+/** Returns those that reach enough working participants of each group that they depend on. */
 function workingOf(
   running: readonly Participant[],
   dependencies: ReadonlyMap<Participant, readonly string[]>,
@@ -89,7 +106,7 @@ function workingOf(
   const cut = new Set(cuts.flatMap(({ links }) => links.flatMap(({ from, to }) => [`${from}>${to}`, `${to}>${from}`])));
   const working = new Set(running);
   const reaches = ({ name }: Participant, group: string) =>
-    hasMajority(topology, group, (other) => working.has(other) && !cut.has(`${name}>${other.name}`));
+    hasEnough(topology, group, (other) => working.has(other) && !cut.has(`${name}>${other.name}`));
   for (;;) {
     const stuck = [...working].filter((peer) => dependencies.get(peer)?.some((group) => !reaches(peer, group)));
     if (stuck.length === 0) return working;
@@ -97,9 +114,12 @@ function workingOf(
   }
 }
 
-function hasMajority(topology: Topology, group: string, counts: (peer: Participant) => boolean): boolean {
+/** A cluster needs a quorum. Of other replicas one is enough, if it was started at all. */
+function hasEnough(topology: Topology, group: string, counts: (peer: Participant) => boolean): boolean {
   const peers = peersIn(topology, group);
-  return peers.filter(counts).length >= quorumOf(peers.length);
+  if (peers.some(isInCluster)) return peers.filter(counts).length >= quorumOf(peers.length);
+  const started = peers.filter(({ name }) => !topology.tasks.includes(name));
+  return (started.length > 0 ? started : peers).some(counts);
 }
 
 /** Whether a fault is on the process itself, and not on its links. */

@@ -19,14 +19,14 @@ import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { checkAnswers } from './answers.ts';
-import { Crashes } from './crashes.ts';
+import { Crashes, type Stability } from './crashes.ts';
 import { topologyOf } from './excuses.ts';
 import { inconclusive, judge } from './judge.ts';
 import { LeaderChecks } from './leader-checks.ts';
 import { ScenarioLoad } from './loads/scenario-load.ts';
 import type { LogFiles } from './log-files.ts';
 import { Probes } from './probes.ts';
-import { checkRecovery } from './recovery.ts';
+import { checkRecovery, untilStable, type Watchers } from './recovery.ts';
 import type { ProgressListener } from './request.ts';
 import { flagWords, programOf, type ScenarioRequest } from './request.ts';
 import { folderOf } from './run-options.ts';
@@ -168,9 +168,10 @@ class ScenarioRun {
     if (interrupted.aborted) return;
     if (this.#run.ending.aborted) return this.#check(inconclusive('cluster', 'somebody else has stopped the cluster'));
     if (!healed.ok) this.#check(inconclusive('heal', healed.error));
-    await this.#judge();
+    const watchers = { crashes: this.#crashes, probes: this.#probes, steps: this.#steps };
+    await this.#judge(watchers);
     // This comes last, because a process may also crash while the cluster recovers, when clients connect again.
-    await this.#checkCrashes();
+    await this.#checkCrashes(await untilStable(this.#request, this.#context, watchers));
   }
 
   async #holdLastFault(): Promise<void> {
@@ -202,8 +203,8 @@ class ScenarioRun {
     return this.#steps.carryOut(scheduleOf({ steps }, this.#request.seed, names));
   }
 
-  async #checkCrashes(): Promise<void> {
-    for (const check of await this.#crashes.checks()) this.#check(check);
+  async #checkCrashes(stability: readonly Stability[] = []): Promise<void> {
+    for (const check of await this.#crashes.checks(stability)) this.#check(check);
   }
 
   result(): ScenarioResult {
@@ -269,14 +270,13 @@ class ScenarioRun {
     this.#request.progress.check(result);
   }
 
-  async #judge(): Promise<void> {
+  async #judge(watchers: Watchers): Promise<void> {
     const { scenario, progress } = this.#request;
     const { expect } = scenario;
     if (this.#request.failsFast && this.#context.interrupted.aborted) {
       for (const check of await this.#probes.judgeAnswers()) this.#check(check);
       return;
     }
-    const watchers = { crashes: this.#crashes, probes: this.#probes, steps: this.#steps };
     this.#check(await checkRecovery(this.#request, this.#context, watchers));
     if (!this.#context.interrupted.aborted) {
       const nowMs = clockMs();

@@ -2,11 +2,13 @@
 
 import { pause } from '../../base/pause.ts';
 import { messageOf } from '../../base/thrown.ts';
-import type { Conclusion, ProbeResult } from '../evidence/result.ts';
+import { unavailableExitCode } from '../../supervisor/ready/check.ts';
+import type { Conclusion, FaultPeriod, ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { PolledProbe } from '../scenario/scenario.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import type { Excuse } from './fairness.ts';
+import { ProbeCoverage } from './probe-coverage.ts';
 import { type Attempt, ProbeTally } from './probe-tally.ts';
 import { blameMachine, type Stalls } from './stalls.ts';
 
@@ -27,6 +29,9 @@ export interface PollOptions {
   readonly isSettling?: () => boolean;
   /** Present in a fair scenario. */
   readonly excuse?: Excuse | undefined;
+  /** Whether `latency` applies to a failed attempt that began at this time. */
+  readonly isUnderCut?: (askedMs: number) => boolean;
+  readonly faults?: () => readonly FaultPeriod[];
   /** Called after each attempt, with the time of its question if the answer was good. */
   readonly onAttempt?: (goodMs: number | null, isViolated: boolean) => void;
 }
@@ -43,23 +48,39 @@ export interface ProbeReport {
 export async function pollProbe(
   probe: BoundProbe,
   stalls: Stalls,
-  { startMs, ending, interrupted, isSettling = () => false, excuse, onAttempt }: PollOptions,
+  {
+    startMs,
+    ending,
+    interrupted,
+    isSettling = () => false,
+    excuse,
+    isUnderCut = () => false,
+    faults = () => [],
+    onAttempt,
+  }: PollOptions,
 ): Promise<ProbeReport> {
   const { name, everyMs, limits } = probe;
   const tally = new ProbeTally(probe, startMs);
   // A failure counts only if it remains when the times in which the machine stood still are left out.
   const unstalled = new ProbeTally(probe, startMs);
+  const observed = new ProbeCoverage(probe);
   const fromMs = clockMs();
   let endMs: number | null = null;
   let cutShort: string | null = 'the run ended early';
   try {
     while (!interrupted.aborted) {
       if (ending.aborted) endMs ??= clockMs();
-      const attempt = { isSettling: isSettling(), ...(await probe.attempt(interrupted)) };
+      const timed = { isSettling: isSettling(), ...(await probe.attempt(interrupted)) };
       if (interrupted.aborted) break;
-      const counted = excuse === undefined ? attempt : excuse.weigh(attempt);
-      if (counted === null) for (const one of [tally, unstalled]) one.excuse(attempt);
-      else {
+      const attempt = { ...timed, isUnderCut: isUnderCut(timed.askedMs) };
+      observed.add(attempt);
+      const weighed = excuse === undefined ? attempt : excuse.weigh(attempt);
+      const maySkip = endMs === null || clockMs() < endMs + lastOutageMs;
+      const counted = weighed !== null && maySkip && couldNotLook(probe, weighed) ? null : weighed;
+      if (counted === null) {
+        tally.excuse(attempt);
+        unstalled.excuse(withoutStalls(attempt, stalls));
+      } else {
         tally.add(counted);
         // Under a limit on outages, the part of a time-out in which the machine ran still counts.
         if (limits.outageMs !== null || !isSpoiled(counted, stalls)) unstalled.add(withoutStalls(counted, stalls));
@@ -76,11 +97,12 @@ export async function pollProbe(
   } catch (error) {
     cutShort = `cannot be asked: ${messageOf(error)}`;
   }
-  const result = { name, fromMs, toMs: clockMs(), bad: tally.bad };
-  const verdict = tally.verdict();
+  const result = { name, fromMs, toMs: clockMs(), bad: tally.bad, excused: tally.excusedWrongAnswers };
+  const coverage = observed.coverage(faults(), fromMs);
+  const verdict = tally.verdict(coverage);
   // An outage that was cut short might have ended in time.
   if (verdict.outcome === 'failed' && (cutShort === null || tally.isViolated)) {
-    const isExcused = unstalled.verdict().outcome !== 'failed';
+    const isExcused = unstalled.verdict(coverage).outcome !== 'failed';
     return { result, verdict: isExcused ? blameMachine(verdict, stalls.within(result)) : verdict };
   }
   if (cutShort === null) return { result, verdict };
@@ -88,6 +110,12 @@ export async function pollProbe(
     result,
     verdict: { outcome: 'inconclusive', code: 'ended-early', detail: `${cutShort}; ${verdict.detail}` },
   };
+}
+
+/** An audit without `outage` or `good` promises nothing about availability, except that it can look again in the end. */
+function couldNotLook({ isInvariant = false, limits }: BoundProbe, { result, isOverdue }: Attempt): boolean {
+  const isAudit = isInvariant && limits.outageMs === null && limits.goodPercent === null;
+  return isAudit && !isOverdue && result.type === 'unavailable' && result.exitCode === unavailableExitCode;
 }
 
 /** Whether a stall may have made the attempt run out of time. */

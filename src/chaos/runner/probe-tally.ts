@@ -2,8 +2,10 @@
 
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { AttemptFailure } from '../../supervisor/ready/check.ts';
+import type { Coverage } from '../check/coverage.ts';
 import type { CheckCode, Conclusion, Span } from '../evidence/result.ts';
 import { clockText } from '../evidence/time-scale.ts';
+import { addWrongAnswers, type WrongAnswers, wrongAnswerText } from '../evidence/wrong-answers.ts';
 import type { PolledProbe } from '../scenario/scenario.ts';
 import type { TimedAttempt } from './timed-attempt.ts';
 
@@ -13,6 +15,8 @@ export const spansMax = 200;
 export interface Attempt extends TimedAttempt {
   /** The probe has not come back in time after a heal. */
   readonly isOverdue?: boolean;
+  /** A dependency was cut off, so `latency` applies even if the attempt has failed or is excused. */
+  readonly isUnderCut?: boolean;
   /** The run only waits for late harm. A good answer then must not improve the shares of the time under faults. */
   readonly isSettling?: boolean;
 }
@@ -25,7 +29,7 @@ interface Outage extends Span {
 }
 
 export class ProbeTally {
-  readonly #probe: Pick<PolledProbe, 'everyMs' | 'limits'>;
+  readonly #probe: Pick<PolledProbe, 'everyMs' | 'limits' | 'isInvariant'>;
   readonly #startMs: number;
   readonly #bad: Span[] = [];
   #attempts = 0;
@@ -34,13 +38,19 @@ export class ProbeTally {
   #failedAtOnce = false;
   #slowest: Span = { fromMs: 0, toMs: 0 };
   /** Shares are weighted by time. Otherwise a hang of seconds would count as little as one quick answer. */
-  readonly #weights = { all: 0, good: 0, slow: 0 };
+  readonly #weights = { all: 0, good: 0, timed: 0, slow: 0 };
+  /** Present if the slowest answer was an error. */
+  #slowestFailure: AttemptFailure | undefined;
+  /** Wrong answers: all of them, those that faults excuse, and the first one to an invariant. */
+  #wrong: WrongAnswers | undefined;
+  #excusedWrong: WrongAnswers | undefined;
+  #violation: { readonly when: Span; readonly failure: AttemptFailure } | null = null;
   #open: Outage | null = null;
   #first: Outage | null = null;
   #longest: Outage | null = null;
 
   /** Messages count their times from `startMs`. */
-  constructor(probe: Pick<PolledProbe, 'everyMs' | 'limits'>, startMs: number) {
+  constructor(probe: Pick<PolledProbe, 'everyMs' | 'limits' | 'isInvariant'>, startMs: number) {
     this.#probe = probe;
     this.#startMs = startMs;
   }
@@ -58,26 +68,40 @@ export class ProbeTally {
   /** Whether a limit is broken, whatever the next answers will be. */
   get isViolated(): boolean {
     const { outageMs, goodPercent, latency } = this.#probe.limits;
+    if (this.#violation !== null) return true;
     if (latency?.percentile === 100 && this.#weights.slow > 0) return true;
     if (this.#longest === null) return false;
     return outageMs === null ? goodPercent === null : lengthOf(this.#longest) > outageMs;
   }
 
-  /** Notes a bad or slow attempt that does not count. It ends an outage that began before its excuse. */
-  excuse({ askedMs, answeredMs }: Attempt): void {
+  /** The wrong answers that have not failed the probe, unless the user has said what such answers mean. */
+  get excusedWrongAnswers(): WrongAnswers | undefined {
+    if (this.#probe.isInvariant !== undefined) return undefined;
+    return (this.#outageProblem() ?? this.#shareProblem()) === null ? this.#wrong : this.#excusedWrong;
+  }
+
+  /** Notes an attempt that is not an outage, and ends an earlier one. It can still be wrong, or too slow under a cut. */
+  excuse(attempt: Attempt): void {
+    const { askedMs, answeredMs, result, isUnderCut } = attempt;
     this.#excused++;
     this.#open = null;
     addSpan(this.#bad, { fromMs: askedMs, toMs: answeredMs });
+    this.#checkContent(attempt);
+    if (result.type === 'wrong')
+      this.#excusedWrong = addWrongAnswers(this.#excusedWrong, { count: 1, examples: [result] });
+    if (isUnderCut) this.#checkLatency(attempt);
   }
 
-  add({ askedMs, answeredMs, result, isSettling = false, isOverdue = false }: Attempt): void {
-    const { everyMs, limits } = this.#probe;
+  add(attempt: Attempt): void {
+    const { askedMs, answeredMs, result, isUnderCut, isOverdue = false } = attempt;
+    const { limits } = this.#probe;
     const tookMs = answeredMs - askedMs;
-    const isSlow = limits.latency !== null && tookMs > limits.latency.ms;
-    const weight = isSettling && result.type === 'passed' && !isSlow ? 0 : Math.max(everyMs, tookMs);
+    const weight = this.#weightOf(attempt);
     const span = { fromMs: askedMs, toMs: answeredMs };
     this.#attempts++;
     this.#weights.all += weight;
+    this.#checkContent(attempt);
+    if (result.type === 'passed' || isUnderCut) this.#checkLatency(attempt);
     if (result.type !== 'passed') {
       this.#failures++;
       this.#failedAtOnce ||= this.#attempts === 1;
@@ -89,10 +113,35 @@ export class ProbeTally {
       this.#extend({ ...span, failure: lateAnswer(tookMs), isOverdue });
     this.#open = null;
     this.#weights.good += weight;
-    if (tookMs > lengthOf(this.#slowest)) this.#slowest = span;
-    if (!isSlow) return;
-    this.#weights.slow += weight;
-    addSpan(this.#bad, span);
+  }
+
+  #checkContent({ askedMs, answeredMs, result }: Attempt): void {
+    if (result.type !== 'wrong') return;
+    this.#wrong = addWrongAnswers(this.#wrong, { count: 1, examples: [result] });
+    if (this.#probe.isInvariant) this.#violation ??= { when: { fromMs: askedMs, toMs: answeredMs }, failure: result };
+  }
+
+  #checkLatency(attempt: Attempt): void {
+    const { askedMs, answeredMs, result } = attempt;
+    const span = { fromMs: askedMs, toMs: answeredMs };
+    this.#weights.timed += this.#weightOf(attempt);
+    if (lengthOf(span) > lengthOf(this.#slowest)) {
+      this.#slowest = span;
+      this.#slowestFailure = result.type === 'passed' ? undefined : result;
+    }
+    if (!this.#isSlow(attempt)) return;
+    this.#weights.slow += this.#weightOf(attempt);
+    if (this.#open === null) addSpan(this.#bad, span);
+  }
+
+  #isSlow({ askedMs, answeredMs }: Attempt): boolean {
+    return answeredMs - askedMs > (this.#probe.limits.latency?.ms ?? Number.POSITIVE_INFINITY);
+  }
+
+  #weightOf(attempt: Attempt): number {
+    const { askedMs, answeredMs, result, isSettling } = attempt;
+    if (isSettling && result.type === 'passed' && !this.#isSlow(attempt)) return 0;
+    return Math.max(this.#probe.everyMs, answeredMs - askedMs);
   }
 
   /** Begins an outage, or makes the open one last until the end of this one. */
@@ -104,8 +153,15 @@ export class ProbeTally {
     addSpan(this.#bad, { fromMs: open.fromMs, toMs: open.toMs });
   }
 
-  verdict(): Conclusion {
-    if (this.#attempts === 0) return { outcome: 'inconclusive', code: 'undecided', detail: 'was never asked' };
+  verdict(coverage: Coverage): Conclusion {
+    if (this.#violation !== null) {
+      const { when, failure } = this.#violation;
+      const share = `${this.#wrong?.count} of ${this.#attempts + this.#excused} answers were wrong`;
+      const detail = `${share}, the first at ${clockText(when.fromMs - this.#startMs)}: ${wrongAnswerText(failure)}`;
+      return { outcome: 'failed', code: 'wrong-answer', detail, when, failure };
+    }
+    if (this.#attempts + this.#excused === 0)
+      return { outcome: 'inconclusive', code: 'undecided', detail: 'was never asked' };
     const problems = [this.#outageProblem(), this.#shareProblem(), this.#latencyProblem()].filter(
       (problem) => problem !== null,
     );
@@ -121,19 +177,7 @@ export class ProbeTally {
       ...(this.#longest === null ? [] : [`the longest outage lasted ${durationText(lengthOf(this.#longest))}`]),
       `the slowest answer took ${durationText(lengthOf(this.#slowest))}`,
     ];
-    return {
-      outcome: 'passed',
-      detail: facts.join('; '),
-      coverage: [
-        {
-          what: 'good answers',
-          phase: 'run',
-          required: 1,
-          seen: this.#attempts - this.#failures,
-          advice: 'add a ready check',
-        },
-      ],
-    };
+    return { outcome: 'passed', detail: facts.join('; '), coverage };
   }
 
   /** Returns what the first problem is about. The time of an outage ends when it has become too long. */
@@ -168,11 +212,13 @@ export class ProbeTally {
 
   #latencyProblem(): string | null {
     const { latency } = this.#probe.limits;
-    const { slow, good } = this.#weights;
-    const percent = 100 * (1 - slow / good);
+    const { slow, timed } = this.#weights;
+    const percent = 100 * (1 - slow / timed);
     if (latency === null || slow === 0 || percent >= latency.percentile) return null;
     const slowest = `the slowest answer took ${durationText(lengthOf(this.#slowest))}`;
-    const when = `from ${clockText(this.#slowest.fromMs - this.#startMs)}`;
+    const error =
+      this.#slowestFailure === undefined ? '' : `: ${this.#slowestFailure.message} (an error must come in time too)`;
+    const when = `from ${clockText(this.#slowest.fromMs - this.#startMs)}${error}`;
     return latency.percentile === 100
       ? `${slowest}, more than ${durationText(latency.ms)}, ${when}`
       : `within ${durationText(latency.ms)} ${percentText(percent)} of the time, less than ${latency.percentile}%: ${slowest}, ${when}`;

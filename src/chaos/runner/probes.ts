@@ -6,7 +6,7 @@ import type { CheckReport, ProbeResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { isInstanceOf, type Probe } from '../scenario/scenario.ts';
 import { type BoundProbe, bindProbe } from './bound-probe.ts';
-import { excuseOf } from './excuses.ts';
+import { followFaults } from './excuses.ts';
 import { LogWatch } from './log-probe.ts';
 import { type ProbeReport, pollProbe } from './polled-probe.ts';
 import type { StepContext } from './step-context.ts';
@@ -72,18 +72,21 @@ export class Probes {
       startMs: this.#startMs,
       ending: this.#ending.signal,
       interrupted: this.#interrupted.signal,
+      faults: () => this.#context.faults.periods,
       isSettling: () => this.#isSettling,
     };
     const askOnce = (probe: BoundProbe) =>
       new Promise<void>((asked) => {
         const context = this.#context;
-        const excuse = context.isFair ? excuseOf(probe, context, this.#listening.signal) : undefined;
+        const fairness = followFaults(probe, context, this.#listening.signal);
+        context.unprovenProbes.add(probe.name);
         const onAttempt = (goodMs: number | null, isViolated: boolean) => {
           context.goodMs.set(probe.name, goodMs);
+          if (goodMs !== null || isViolated) context.unprovenProbes.delete(probe.name);
           if (isViolated) context.noteViolation();
           asked();
         };
-        this.#polls.push(pollProbe(probe, context.stalls, { ...options, excuse, onAttempt }).finally(asked));
+        this.#polls.push(pollProbe(probe, context.stalls, { ...options, ...fairness, onAttempt }).finally(asked));
       });
     await Promise.all(this.#polled.map(askOnce));
   }

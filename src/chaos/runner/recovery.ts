@@ -1,4 +1,5 @@
 /** Checks that the cluster and the application come back after the last heal. */
+
 import { readinessNow } from '../../run/ready.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import { isMember, type Observation } from '../../supervisor/observe/model.ts';
@@ -6,15 +7,19 @@ import type { SupervisedProcess } from '../../supervisor/process/process.ts';
 import type { CheckReport } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { settledAtMs } from '../scenario/ending.ts';
-import type { Crashes } from './crashes.ts';
+import type { Crashes, Stability } from './crashes.ts';
+import { inconclusive } from './judge.ts';
 import type { Probes } from './probes.ts';
 import type { ScenarioRequest } from './request.ts';
 import type { StepContext } from './step-context.ts';
 import { checkOf, type StepRunner } from './steps.ts';
 
 const recoveryTimeoutMs = 30_000;
+/** Enough for three crashes, each after the longest uptime that is required. */
+const stabilityTimeoutMs = 120_000;
+const stabilityPollMs = 200;
 
-interface Watchers {
+export interface Watchers {
   readonly crashes: Crashes;
   readonly probes: Probes;
   readonly steps: StepRunner;
@@ -24,15 +29,40 @@ interface Watchers {
 export async function checkRecovery(
   request: ScenarioRequest,
   context: StepContext,
-  { crashes, probes, steps }: Watchers,
+  watchers: Watchers,
 ): Promise<CheckReport> {
+  const { crashes, probes, steps } = watchers;
   const report = await untilRecovered(request, context, crashes);
   if (report.outcome !== 'passed' || steps.hasStopped) return report;
   const leftMs = settledAtMs(context.faults.periods, request.scenario.settleMs) - clockMs();
-  if (leftMs <= 0 || applicationProcesses(context).length === 0) return report;
-  request.progress.begin(`watch the application for another ${durationText(leftMs)}`, 0);
-  await probes.settle(leftMs);
-  return context.interrupted.aborted ? report : untilRecovered(request, context, crashes);
+  const isSettling = leftMs > 0 && applicationProcesses(context).length > 0;
+  if (isSettling) {
+    request.progress.begin(`watch the application for another ${durationText(leftMs)}`, 0);
+    await probes.settle(leftMs);
+  }
+  const restarted = await untilStable(request, context, watchers);
+  const looping = restarted.find(({ isLooping }) => isLooping);
+  // The check of that process says whether this is a failure.
+  if (looping !== undefined) return inconclusive('recovery', `${looping.name} does not stay up`);
+  const hasWaited = isSettling || restarted.length > 0;
+  return hasWaited && !context.interrupted.aborted ? untilRecovered(request, context, crashes) : report;
+}
+
+/** Waits until each restarted process has stayed up, or one is in a crash loop. Empty if the run has ended early. */
+export async function untilStable(
+  { progress }: ScenarioRequest,
+  context: StepContext,
+  { crashes, probes, steps }: Watchers,
+): Promise<readonly Stability[]> {
+  const endMs = clockMs() + stabilityTimeoutMs;
+  while (!context.interrupted.aborted && !steps.hasStopped) {
+    const restarted = await crashes.stability(context.faults.periods);
+    const unstable = restarted.find(({ uptimeMs, requiredMs }) => uptimeMs < requiredMs);
+    if (unstable === undefined || restarted.some(({ isLooping }) => isLooping) || clockMs() > endMs) return restarted;
+    progress.begin(`wait until ${unstable.name} stays up for ${durationText(unstable.requiredMs)}`, 0);
+    await probes.settle(stabilityPollMs);
+  }
+  return [];
 }
 
 /** Waits until all members have caught up and all other processes are ready, except those that have exited. */

@@ -21,6 +21,7 @@ const pollTimeoutMs = 300;
 const healthTimeoutMs = 2_000;
 /** The longest time between two polls of the cluster. */
 const pollMs = 250;
+const baselineTimeoutMs = 10_000;
 /** How long a program may take to end before it is killed. */
 const graceMs = 5_000;
 
@@ -48,6 +49,8 @@ export class StepContext {
   readonly isFair: boolean;
   /** When each polled probe last asked, by its name. Null unless that answer was good. */
   readonly goodMs = new Map<string, number | null>();
+  /** The probes that have had no good answer yet, and have not failed. */
+  readonly unprovenProbes = new Set<string>();
   readonly #violated = new AbortController();
   readonly #options: StepContextOptions;
   readonly #programs = new Set<Program>();
@@ -108,6 +111,13 @@ export class StepContext {
 
   poll(): Promise<Observation> {
     return this.run.observer.poll(pollTimeoutMs);
+  }
+
+  /** Gives the probes time for their first good answers. Only the first fault waits for that. */
+  async untilBaseline(): Promise<void> {
+    const problemOf = () => (this.unprovenProbes.size === 0 ? null : 'a probe has no good answer yet');
+    if (problemOf() !== null) await this.until(baselineTimeoutMs, problemOf);
+    this.unprovenProbes.clear();
   }
 
   /** Polls the cluster until `problemOf` finds no problem. Fails with the last problem when the time is up. */

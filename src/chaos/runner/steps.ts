@@ -213,6 +213,7 @@ export class StepRunner {
   }
 
   async #inject({ command, order }: Extract<Task, { type: 'fault' }>): Promise<Done> {
+    await this.#context.untilBaseline();
     for (const cluster of ledClustersOf(command)) {
       const problemOf = (now: Observation) =>
         leaderProblem(withClusters(now, cluster === null ? undefined : [cluster]));

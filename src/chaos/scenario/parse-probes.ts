@@ -35,6 +35,8 @@ export function* probeComplaints(name: string, raw: RawProbe): Generator<Complai
   if (another !== undefined) yield about(another, `${kind} and ${another} are two probes`);
   for (const key of kind === 'never' ? pollingKeys : (['in'] as const))
     if (raw[key] !== undefined) yield about(key, `${key} does not apply to ${kind}`);
+  if (raw.invariant !== undefined && (raw.http ?? raw.command ?? raw.exec) === undefined)
+    yield about('invariant', `invariant applies only to http and command, not to ${kind}`);
   for (const key of ['every', 'interval', 'timeout'] as const)
     if (raw[key] !== undefined && timeMs(raw[key]) < timeMinMs)
       yield about(key, `${key} must be at least ${timeMinMs}ms`);
@@ -58,6 +60,7 @@ export function probeOf(name: string, raw: RawProbe): Probe {
     everyMs: timing.intervalMs ?? defaults.everyMs,
     timeoutMs: timing.timeoutMs ?? Math.max(defaults.timeoutMs, 2 * (limits.latency?.ms ?? 0)),
     limits,
+    isInvariant: raw.invariant,
     ...(raw.needs !== undefined && { needs: raw.needs }),
   };
 }

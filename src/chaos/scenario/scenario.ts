@@ -105,6 +105,8 @@ export interface PolledProbe {
   readonly everyMs: number;
   readonly timeoutMs: number;
   readonly limits: ProbeLimits;
+  /** Whether a wrong answer always fails the probe. If absent, it does not, but the result quotes it. */
+  readonly isInvariant?: boolean | undefined;
   /** The processes and clusters whose loss excuses the probe in a fair scenario. If absent: all that its process depends on. */
   readonly needs?: readonly string[];
 }

@@ -271,6 +271,9 @@ const probeSchema = z
       needs: z
         .array(text(needsError), { error: needsError })
         .describe('With fair, and for chaos explore: only the loss of these processes and clusters excuses the probe'),
+      invariant: z
+        .boolean({ error: flagError })
+        .describe('No fault and no limit excuses a wrong answer or a failed command. Exit code 75 means unavailable'),
       outage: limit('The longest time without a good answer'),
       good: z
         .string({ error: shareError })
@@ -279,7 +282,7 @@ const probeSchema = z
       latency: z
         .string({ error: latencyError })
         .regex(new RegExp(`^(?:p[1-9]\\d(?:\\.\\d+)?\\s+)?(?:<=?\\s*)?${timePattern}$`), { error: latencyError })
-        .describe('How long a good answer may take, as in < 200ms or p99 < 200ms'),
+        .describe('How long a good answer, or an error under a cut, may take, as in < 200ms or p99 < 200ms'),
     },
     { error: 'expected a probe, as in { http: http://localhost:$PORT/health, outage: < 3s }' },
   )

@@ -15,6 +15,7 @@ import { type Explored, explore } from '../../chaos/explore/explore.ts';
 import { suitesOf } from '../../chaos/explore/result.ts';
 import { notReached } from '../../chaos/explore/search.ts';
 import { completed, type Subject } from '../../chaos/explore/subject.ts';
+import { totalsLines } from '../../chaos/explore/totals.ts';
 import { writeReport } from '../../chaos/explore/write.ts';
 import { lintScenario } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
@@ -135,6 +136,7 @@ function conclude({ result, entries }: Explored, folder: string, screen: Explore
     if (alike.length > 1) screen.note(`${file} stands for: ${alike.slice(0, alikeMax).join('; ')}${more}`);
   }
   for (const one of trials) if (one.outcome === 'inconclusive') screen.note(`? ${one.faults}: ${one.detail}`);
+  for (const line of totalsLines(result)) screen.note(line);
   screen.note(summary);
   screen.note(`${outcome}${isKept ? `; the report is ${join(folder, 'report.html')}` : ''}`, outcome);
   printResult(flags, result, []);

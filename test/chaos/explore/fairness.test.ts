@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { healthyRunOf } from '../../../src/chaos/explore/aims.ts';
-import { Excuse, isExcused, withHarm } from '../../../src/chaos/runner/fairness.ts';
+import { Excuse, errorLatency, isExcused, withHarm } from '../../../src/chaos/runner/fairness.ts';
 import { parseFault } from '../../../src/faults/parse.ts';
 import { planFault } from '../../../src/faults/plan.ts';
 import { isInjection } from '../../../src/faults/table.ts';
@@ -52,6 +52,21 @@ describe('a probe in a fair scenario', () => {
     const [probe] = scenarioOf(`probes: { a: { ${keys} } }`).probes;
     const asked = shop.participants.filter(({ name }) => keys.includes(`//${name}/`));
     expect(probe?.type === 'polled' && isExcused(probe, asked, shop, faults.split('; ').map(factsOf))).toBe(expected);
+  });
+
+  it.each([
+    [page, 'partition --link web=redis', 'required'],
+    [page, 'pause redis', 'required'],
+    [page, 'pause proxy; partition --link web=redis', 'waived'],
+    [page, 'cut-after 0 --link redis>web', null],
+    [`${page}, needs: [web, redis]`, 'partition --link web=redis', 'waived'],
+    ['command: audit', 'pause web', 'waived'],
+  ])('for { %s } under %s, an error in time is %s', (keys, faults, expected) => {
+    const [probe] = scenarioOf(`probes: { a: { ${keys}, latency: < 1s } }`).probes;
+    const asked = shop.participants.filter(({ name }) => keys.includes(`//${name}/`));
+    expect(probe?.type === 'polled' && errorLatency(probe, asked, shop, faults.split('; ').map(factsOf))).toBe(
+      expected,
+    );
   });
 
   const bad = (ms: number) => ({ askedMs: ms, answeredMs: ms, result: refused });

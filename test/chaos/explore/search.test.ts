@@ -161,7 +161,19 @@ describe('a search', () => {
   it('has a report in which what a program has printed stays text', async () => {
     const { entries, findings, outcome } = await searched((steps) => /kill redis/.test(steps) && down, 60);
     const page = explorationHtml(
-      { version: 1, name: 'shop', outcome, seed: 1, learned: '', summary: '', scenarios: [], findings, trials: [] },
+      {
+        version: 1,
+        name: 'shop',
+        outcome,
+        seed: 1,
+        learned: '',
+        summary: '',
+        scenarios: [],
+        findings,
+        trials: [],
+        checks: [],
+        probes: [],
+      },
       entries,
     );
     expect(page).toContain('class="failed" title="redis is killed: probe page: down: &lt;script&gt;"');

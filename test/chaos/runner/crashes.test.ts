@@ -1,12 +1,22 @@
 /** Which exits fail a scenario, and what its report says about them. */
 
 import { describe, expect, it } from 'vitest';
+import { isCrashLoop, requiredUptimeMs } from '../../../src/chaos/runner/crash-loop.ts';
 import { type Crash, crashChecks, isCausedByFault } from '../../../src/chaos/runner/crashes.ts';
+import { judge } from '../../../src/chaos/runner/judge.ts';
 import { parseFault } from '../../../src/faults/parse.ts';
 import type { RunEvent } from '../../../src/supervisor/observe/model.ts';
 
 const exit = { code: 1, signal: null };
-const crash: Crash = { name: 'worker', isMember: false, exit, atMs: 50, restarts: false, words: 'no space' };
+const crash: Crash = {
+  name: 'worker',
+  isMember: false,
+  exit,
+  startedMs: 0,
+  atMs: 50,
+  restarts: false,
+  words: 'no space',
+};
 const restarted = { ...crash, restarts: true };
 
 function fault(words: string, target: string, injectedMs: number, healedMs: number): readonly RunEvent[] {
@@ -56,5 +66,38 @@ describe('a process that ends by itself', () => {
     expect(isCausedByFault(member, fault('replace', 'etcd1', 10, 20))).toBe(true);
     expect(isCausedByFault(member, fault('kill', 'etcd1', 10, 90))).toBe(true);
     expect(isCausedByFault(member, fault('kill', 'etcd1', 10, 20))).toBe(false);
+  });
+});
+
+describe('a restarted process', () => {
+  const seconds = (from: number, to: number) => ({ fromMs: from * 1_000, toMs: to * 1_000 });
+
+  it.each([
+    [0, 15, 5_000],
+    [0, 24, 8_000],
+    [30, 37, 14_000],
+    [30, 90, 30_000],
+  ])('that lived from %i s to %i s, with a heal at 20 s, must stay up for %i ms', (from, to, expected) => {
+    expect(requiredUptimeMs([seconds(from, to)], [seconds(10, 20)])).toBe(expected);
+  });
+
+  it.each([
+    [[1, 2, 31], 0, true],
+    [[1, 2, 29], 0, false],
+    [[-1, 2, 31], 0, false],
+    [[1, 2, 31], 40_000, false],
+  ])('with crashes %j s after the heal and steps until %i ms is looping: %s', (times, stepsEndMs, expected) => {
+    const lives = times.map((time) => seconds(time, time));
+    expect(isCrashLoop(lives, 0, stepsEndMs)).toBe(expected);
+  });
+
+  it.each([
+    [5_000, false, 'passed'],
+    [4_000, false, 'inconclusive'],
+    [0, true, 'failed'],
+  ])('with %i ms of uptime (looping: %s) is %s', (uptimeMs, isLooping, outcome) => {
+    expect(
+      crashChecks([restarted], [{ name: 'worker', uptimeMs, requiredMs: 5_000, isLooping }]).map(judge),
+    ).toMatchObject([{ outcome }]);
   });
 });

@@ -7,14 +7,17 @@ import { afterAll, describe, expect, it } from 'vitest';
 import { bindProbe, type ProbeContext } from '../../../src/chaos/runner/bound-probe.ts';
 import { LogWatch } from '../../../src/chaos/runner/log-probe.ts';
 import { pollProbe } from '../../../src/chaos/runner/polled-probe.ts';
+import { ProbeCoverage } from '../../../src/chaos/runner/probe-coverage.ts';
 import { ProbeTally, spansMax } from '../../../src/chaos/runner/probe-tally.ts';
 import { Program } from '../../../src/chaos/runner/program.ts';
 import { Stalls } from '../../../src/chaos/runner/stalls.ts';
 import type { ProbeLimits } from '../../../src/chaos/scenario/scenario.ts';
 import { isAlive } from '../../../src/supervisor/process/alive.ts';
-import { good, refused, timedOut } from './attempts.ts';
+import { good, refused, timedOut, wrong } from './attempts.ts';
 
 const none: ProbeLimits = { outageMs: null, goodPercent: null, latency: null };
+
+const coverage = [{ what: 'attempts', phase: 'run', required: 0, seen: 0, advice: '' }] as const;
 
 /** Each character is an attempt: `.` is good, `x` is refused, `s` is good after 1.5 s, and `h` hangs for 2 s. */
 function tallyOf(attempts: string, limits: Partial<ProbeLimits>): ProbeTally {
@@ -50,21 +53,53 @@ describe('the verdict on a probe', () => {
     [`s${'.'.repeat(15)}`, latency(50), 'passed'],
     [`s${'.'.repeat(15)}`, latency(90), 'failed: within 200 ms 50% of the time, less than 90%'],
   ])('after %j with %j is %s', (attempts, limits, expected) => {
-    const { outcome, detail } = tallyOf(attempts, limits).verdict();
+    const { outcome, detail } = tallyOf(attempts, limits).verdict(coverage);
     expect(`${outcome}: ${detail}`.slice(0, expected.length)).toBe(expected);
   });
 
   it('is not improved by the good answers while the application settles', () => {
     const tally = tallyOf('.x', { goodPercent: 60 });
     tally.add({ askedMs: 200, answeredMs: 210, result: good, isSettling: true });
-    expect(tally.verdict().detail).toMatch(/^good 50% of the time/);
+    expect(tally.verdict(coverage).detail).toMatch(/^good 50% of the time/);
   });
 
   it('keeps a limited number of outages, and still judges each by itself', () => {
     expect(tallyOf('.xx.', {}).bad).toEqual([{ fromMs: 100, toMs: 310 }]);
     const tally = tallyOf('x.'.repeat(spansMax + 1), { outageMs: 110 });
-    expect([tally.bad.length, tally.verdict().outcome]).toEqual([spansMax, 'passed']);
+    expect([tally.bad.length, tally.verdict(coverage).outcome]).toEqual([spansMax, 'passed']);
   });
+});
+
+describe.each(['add', 'excuse'] as const)('an attempt within the outage limit (%s)', (method) => {
+  const limits = { ...none, outageMs: 9_000, latency: { ms: 500, percentile: 100 } };
+
+  it.each([
+    ['wrong, to an invariant', wrong, true, false, { code: 'wrong-answer' }, undefined],
+    ['wrong', wrong, undefined, false, { outcome: 'passed' }, { count: 1, examples: [wrong] }],
+    ['wrong, with invariant: false', wrong, false, false, { outcome: 'passed' }, undefined],
+    ['unavailable, to an invariant', timedOut, true, false, { outcome: 'passed' }, undefined],
+    ['a late error under a cut', timedOut, undefined, true, { code: 'too-slow' }, undefined],
+  ])('that is %s', (_, result, isInvariant, isUnderCut, verdict, quoted) => {
+    const tally = new ProbeTally({ everyMs: 100, limits, isInvariant }, 0);
+    tally[method]({ askedMs: 0, answeredMs: 2_000, result, isUnderCut });
+    tally.add({ askedMs: 2_000, answeredMs: 2_010, result: good });
+    expect(tally.verdict(coverage)).toMatchObject(verdict);
+    expect(tally.excusedWrongAnswers).toEqual(quoted);
+  });
+});
+
+it.each([
+  ['.x.', []],
+  ['xx.', ['before']],
+  ['. .', ['during']],
+  ['..x', ['after']],
+])('a probe with the attempts %j around a fault lacks evidence in %j', (attempts, phases) => {
+  const observed = new ProbeCoverage({ check: { type: 'port', port: 1 }, everyMs: 1_000, limits: none });
+  for (const [second, kind] of [...attempts].entries())
+    if (kind !== ' ')
+      observed.add({ askedMs: second * 1_000, answeredMs: second * 1_000 + 10, result: kind === '.' ? good : refused });
+  const requirements = observed.coverage([{ type: 'kill', command: 'kill a', text: '', fromMs: 500, toMs: 1_500 }], 0);
+  expect(requirements.filter(({ seen, required }) => seen < required).map(({ phase }) => phase)).toEqual(phases);
 });
 
 describe('a probe that runs a command', () => {

@@ -63,7 +63,12 @@ async function afterAlarm(healAll: () => Promise<Result<FaultOutcome, string>>):
       },
     },
   };
-  const context = { run, interrupted: never, faults: { healed: () => isHealed } } as unknown as StepContext;
+  const context = {
+    untilBaseline: async () => {},
+    run,
+    interrupted: never,
+    faults: { healed: () => isHealed },
+  } as unknown as StepContext;
   const steps = new StepRunner(context, { begin: () => {}, end: () => {}, check: () => {} });
   await steps.carryOut([alarm]);
   expect(steps.results).toMatchObject([{ outcome: 'passed' }]);
@@ -100,6 +105,7 @@ describe('a fault whose target is open', () => {
     const done: string[] = [];
     const context = {
       interrupted: never,
+      untilBaseline: async () => {},
       until: async () => {
         done.push('leader');
         return ok(undefined);

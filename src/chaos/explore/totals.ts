@@ -1,0 +1,37 @@
+/** What the checks have observed in all runs of a search. Pure. */
+import { countsText, totalCounts } from '../check/coverage.ts';
+import type { CheckResult, ScenarioResult } from '../evidence/result.ts';
+import { addWrongAnswers, type WrongAnswers, wrongAnswerLines } from '../evidence/wrong-answers.ts';
+
+export type CheckCounts = Pick<CheckResult, 'name' | 'coverage'>;
+
+export interface Totals {
+  /** The counts of each check, summed over the runs with faults in which it has passed. */
+  readonly checks: readonly CheckCounts[];
+  /** The probes with excused wrong answers. */
+  readonly probes: readonly { readonly name: string; readonly excused: WrongAnswers }[];
+}
+
+export const noTotals: Totals = { checks: [], probes: [] };
+
+export function addRun(totals: Totals, result: ScenarioResult): Totals {
+  const checks = new Map(totals.checks.map((check) => [check.name, check]));
+  for (const { name, coverage } of result.faults?.length ? passedCounts(result) : [])
+    checks.set(name, { name, coverage: totalCounts([...(checks.get(name)?.coverage ?? []), ...coverage]) });
+  const probes = new Map(totals.probes.map((probe) => [probe.name, probe]));
+  for (const { name, excused } of result.probes ?? [])
+    if (excused !== undefined) probes.set(name, { name, excused: addWrongAnswers(probes.get(name)?.excused, excused) });
+  return { checks: [...checks.values()], probes: [...probes.values()] };
+}
+
+export function passedCounts({ checks }: ScenarioResult): readonly CheckCounts[] {
+  return checks.filter(({ outcome }) => outcome === 'passed').map(({ name, coverage }) => ({ name, coverage }));
+}
+
+export function countsLine({ name, coverage }: CheckCounts): string {
+  return `${name} [${countsText(coverage)}]`;
+}
+
+export function totalsLines({ checks, probes }: Totals): readonly string[] {
+  return [...checks.map((check) => `checked: ${countsLine(check)}`), ...wrongAnswerLines(probes)];
+}
