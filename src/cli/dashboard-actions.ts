@@ -2,7 +2,7 @@
 import { err, ok, type Result } from '../base/result.ts';
 import type { FaultController } from '../faults/controller.ts';
 import type { Run } from '../run/run.ts';
-import { type ControlRequest, controlCommands } from '../supervisor/control/protocol.ts';
+import { type ControlRequest, type ControlWarning, controlCommands } from '../supervisor/control/protocol.ts';
 import type { DashboardAction } from '../ui/source.ts';
 
 /** What the dashboard can act on. */
@@ -20,11 +20,15 @@ export async function actOn(
     const done = await faults.execute(fault);
     return done.ok ? ok(done.value.text) : done;
   }
-  const warnings: string[] = [];
+  const warnings: ControlWarning[] = [];
   const request = requestOf(words);
-  const done = request.ok ? await supervisor.execute(request.value, ({ message }) => warnings.push(message)) : request;
-  if (done.ok && warnings[0] !== undefined) return err(warnings[0].replaceAll('\n', '; '));
-  return done.ok ? ok('done') : done;
+  const done = request.ok ? await supervisor.execute(request.value, (warning) => warnings.push(warning)) : request;
+  return done.ok ? resultOf(warnings) : done;
+}
+
+/** Returns the result of a request that was carried out. A warning, such as a broken file, is shown as a failure. */
+export function resultOf([warning]: readonly ControlWarning[]): Result<string, string> {
+  return warning === undefined ? ok('done') : err(warning.message.replaceAll('\n', '; '));
 }
 
 /** Parses the words of an action that is not a fault, such as `run stop web`. */

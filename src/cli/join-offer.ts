@@ -3,7 +3,6 @@ import { plainText } from '../base/plain-text.ts';
 import { type Source, sourceText } from '../supervisor/control/path.ts';
 import { failed } from './complain.ts';
 import { anyListens, type ControlTarget, findRunOf, isCalled, nearby } from './control-target.ts';
-import type { ColourChoice } from './shared-flags.ts';
 
 /**
  * Resolves to the exit code of `start`, or to null if it should start its processes. `names` are the entries, instances
@@ -12,7 +11,7 @@ import type { ColourChoice } from './shared-flags.ts';
 export async function offerToJoin(
   source: Source,
   names: readonly string[],
-  color: ColourChoice,
+  join: (target: ControlTarget) => Promise<number>,
 ): Promise<number | null> {
   if (!(await anyListens([source]))) return null;
   const target = await findRunOf(source);
@@ -26,7 +25,7 @@ export async function offerToJoin(
   process.stdout.write(`${running} (process ${target.status.pid}).\n`);
   const answer = await ask('Join that run as it is? [Y]es, [n]o, [s]tart a second run: ', ['yes', 'no', 'start']);
   if (answer === 'start') return null;
-  return answer === 'yes' ? (await import('./join-run.ts')).joinRun(target, color) : failed('nothing was started');
+  return answer === 'yes' ? join(target) : failed('nothing was started');
 }
 
 function runsAny({ status }: ControlTarget, names: readonly string[]): boolean {

@@ -8,7 +8,7 @@ import { withLeaveKey } from '../ui/input/keymap.ts';
 import { commandText, type DashboardSource, type LogHistory } from '../ui/source.ts';
 import { complain, failed } from './complain.ts';
 import { type ControlTarget, nearby, wordsNaming } from './control-target.ts';
-import { requestOf } from './dashboard-actions.ts';
+import { requestOf, resultOf } from './dashboard-actions.ts';
 import { RunLoad } from './dashboard-load.ts';
 import { type DashboardSettings, dashboardSettings } from './dashboard-settings.ts';
 import { exitCode } from './exit-codes.ts';
@@ -100,10 +100,15 @@ function dashboardSource({ address, status }: ControlTarget, connection: Dashboa
         return reply.ok ? reply.status.processes : [];
       },
     }),
+    async scanPorts(name) {
+      const reply = await ask({ command: 'ports' });
+      return reply.ok ? reply.status.processes.find((process) => process.name === name)?.listening : undefined;
+    },
     async act(action) {
       const request = action.fault ? ok({ command: 'fault', fault: action.fault } as const) : requestOf(action.words);
       const reply = request.ok ? await ask(request.value) : request;
-      return reply.ok ? ok(reply.fault?.text ?? 'done') : reply;
+      if (!reply.ok) return reply;
+      return reply.fault === undefined ? resultOf(reply.warnings ?? []) : ok(reply.fault.text);
     },
   };
 }

@@ -121,6 +121,10 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
           history: history === null ? null : { folder: history, unfinished: () => run.unfinished() },
           act: (action) => actOn({ supervisor: run, faults: run.faults }, action),
           terminals: terminalsOf(supervisor),
+          async scanPorts(name) {
+            await observer.ports.scan();
+            return observer.observation().processes.find((process) => process.name === name)?.listening;
+          },
           load,
         },
         keymap: settings.keymap,

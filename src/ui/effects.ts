@@ -8,6 +8,7 @@ import type { Scene } from './scene.ts';
 import type { Screen } from './screen.ts';
 import { commandText, type DashboardAction, type DashboardSource } from './source.ts';
 import type { Terminal } from './terminal/terminal.ts';
+import { browserUrl } from './view-model/addresses.ts';
 import type { UiEffect } from './view-model/ui-state.ts';
 
 export interface EffectTools {
@@ -63,6 +64,9 @@ export class Effects {
       case 'open':
         void this.#open(effect.url);
         return;
+      case 'open-process':
+        void this.#openProcess(effect.name);
+        return;
       case 'search': {
         const [key = ''] = keymap.keysOf('log-search');
         if (pane?.key({ type: 'key', key, text: '' }) === true) screen.paneChanged();
@@ -100,6 +104,13 @@ export class Effects {
   /** Copies with OSC 52. Terminals that do not know it, or must not do it, ignore it. */
   copy(text: string): void {
     this.#tools.terminal.write(`\x1b]52;c;${Buffer.from(text).toString('base64')}\x07`);
+  }
+
+  async #openProcess(name: string): Promise<void> {
+    const { source, report } = this.#tools;
+    const [address] = (await source.scanPorts?.(name)) ?? [];
+    report(address === undefined ? `${name} is not listening on any TCP port.` : `Opening ${browserUrl(address)}`);
+    if (address !== undefined) await this.#open(browserUrl(address));
   }
 
   async #open(url: string): Promise<void> {

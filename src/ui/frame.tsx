@@ -19,7 +19,7 @@ import { dialogView } from './view-model/dialog.ts';
 import { type Layout, layoutOf, type Rect, type SectionName, type Size } from './view-model/layout.ts';
 import { type Line, printable, span } from './view-model/line.ts';
 import { linksView } from './view-model/links.ts';
-import { membersView } from './view-model/members.ts';
+import { membersView, rowNames } from './view-model/members.ts';
 import { hasCluster } from './view-model/offers.ts';
 import { type ProcessScreen, screenRows } from './view-model/process-screen.ts';
 import { placeOf, stepsOf } from './view-model/steps.ts';
@@ -94,7 +94,7 @@ export class Frame {
     const { keymap, pane } = this.#setting;
     const theme = themeOf(state.theme);
     const contents = {
-      processes: observation.processes.length,
+      processes: rowNames(observation).length,
       members: observation.processes.filter(isMember).length,
       hasLoad: writes.length > 0,
     };
@@ -160,6 +160,7 @@ export class Frame {
     const situation = {
       selected,
       hasFaults: observation.faults.length > 0,
+      hasRelay: observation.calls !== undefined,
       isTyping: state.typing !== null,
       isOver,
       isFrozen: state.frozen !== null,

@@ -3,7 +3,7 @@ import type { Result } from '../base/result.ts';
 import { shellWord } from '../base/shell-word.ts';
 import type { WriteFacts } from '../chaos/load/write-facts.ts';
 import type { FaultCommand } from '../faults/table.ts';
-import type { Observation } from '../supervisor/observe/model.ts';
+import type { Observation, ProcessFacts } from '../supervisor/observe/model.ts';
 import type { Terminals } from '../supervisor/process/terminals.ts';
 import type { Past } from './past.ts';
 
@@ -57,6 +57,8 @@ export interface DashboardSource {
   readonly history: LogHistory | null;
   /** Missing in a recording. */
   readonly terminals?: Terminals;
+  /** Resolves to the addresses at which a process listens now, the main one first. Missing in a recording. */
+  scanPorts?(name: string): Promise<ProcessFacts['listening']>;
   /** Resolves to what there is to say when the action is done. The error is a sentence for the user. */
   act(action: DashboardAction): Promise<Result<string, string>>;
 }

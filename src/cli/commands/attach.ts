@@ -37,7 +37,7 @@ export const command = defineCommand({
   run: ({ words, flags }) => attach(words, flags),
 });
 
-async function attach(given: readonly string[], flags: OwnValues): Promise<number> {
+export async function attach(given: readonly string[], flags: OwnValues): Promise<number> {
   const target = await findSupervisorToShow(flags);
   if (!target.ok) return failed(target.error);
   const named = await processNames(target.value, given);

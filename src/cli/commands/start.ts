@@ -6,6 +6,7 @@ import { sourceOf } from '../../run/options.ts';
 import type { DashboardConfig } from '../../supervisor/config/settings.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
+import type { ControlTarget } from '../control-target.ts';
 import { dashboardSettings } from '../dashboard-settings.ts';
 import { detachedTask, startDetached } from '../detached-start.ts';
 import { durationFlag, switchFlag, type Values } from '../flags.ts';
@@ -88,8 +89,9 @@ export const command = defineCommand({
     }
     const options = { ...runOptions(flags, words), withDependencies: flags['with-deps'] };
     const isSameRun = flags.endpoints === null && (words.length > 0 || !choosesEntries);
-    if (task === null && isSameRun && wantsDashboard(flags)) {
-      const code = await offerToJoin(sourceOf(options), words, flags.color);
+    // A user who prefers lines to the dashboard is asked too.
+    if (task === null && isSameRun && wantsDashboard({ ...flags, tui: flags.tui || null, prefix: true })) {
+      const code = await offerToJoin(sourceOf(options), words, (target) => join(target, flags));
       if (code !== null) return code;
     }
     const folders = [...new Set([from, process.cwd()])];
@@ -102,6 +104,13 @@ export const command = defineCommand({
     });
   },
 });
+
+/** Shows the run of another process, in the dashboard or as lines. Resolves to the exit code. */
+async function join(target: ControlTarget, flags: OwnValues): Promise<number> {
+  if (wantsDashboard(flags)) return (await import('../join-run.ts')).joinRun(target, flags.color);
+  const { attach } = await import('./attach.ts');
+  return attach([], { ...flags, 'control-tcp': null, lines: null, since: null, grep: null });
+}
 
 async function screenFor(flags: OwnValues, dashboard: DashboardConfig): Promise<Result<RunScreen, string>> {
   if (!wantsDashboard(flags)) return ok(lineScreen());

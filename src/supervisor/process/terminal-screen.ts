@@ -8,7 +8,7 @@ import type { ScreenListener, ScreenSnapshot, TerminalSize } from './leader.ts';
 
 /** Rows kept above the screen, which come back when it grows. The log history has the rest. */
 const scrollbackRows = 200;
-/** Maximum unparsed output. Above it, the older half is skipped, so that the emulator never slows a process down. */
+/** Maximum unparsed output. Above it, the older half is skipped instead of pausing the process. */
 const backlogBytesMax = 512 * 1024;
 /** Minimum interval between two snapshots. */
 const snapshotIntervalMs = 25;

@@ -48,13 +48,24 @@ export type ActionBinding = Extract<
   | 'restart'
 >;
 
-const delaysMs = [20, 100, 500, 2_000];
+const runBindings = ['kill-leader', 'move-leader', 'heal', 'heal-all', 'undo'] as const;
+type RunBinding = (typeof runBindings)[number];
+
+/** Whether a binding acts on the run as a whole, whatever is selected. */
+export function isRunBinding(binding: ActionBinding): binding is RunBinding {
+  return runBindings.some((name) => name === binding);
+}
+
+export const delaysMs = [20, 100, 500, 2_000];
 const losses = [0.05, 0.2, 0.5];
 const syncDelaysMs = [50, 500, 5_000];
 
 /** Returns what the key of `binding` means while `process` is selected. */
 export function intentOf(binding: ActionBinding, process: ProcessFacts | null, observation: Observation): Intent {
-  if (process === null) return { type: 'nothing', reason: 'There is no process.' };
+  if (process === null)
+    return isRunBinding(binding)
+      ? runIntent(binding, observation)
+      : { type: 'nothing', reason: 'There is no process.' };
   const { name, remote } = process;
   if (remote !== undefined && !['kill-leader', 'heal', 'heal-all', 'undo'].includes(binding)) {
     const types = [binding, ...(binding === 'pause' ? ['resume'] : [])];
@@ -65,6 +76,7 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
       ? { type: 'nothing', reason: `${name} runs elsewhere, and there is no command for ${binding}.` }
       : at(offer);
   }
+  if (isRunBinding(binding)) return runIntent(binding, observation);
   switch (binding) {
     case 'kill': {
       if (process.pid === null) return notRunning(name);
@@ -72,8 +84,6 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
       const question = isMember(process) ? null : `Send SIGKILL to ${printable(name)}? It gets no time to clean up.`;
       return at({ ...kill(`Kill ${name}`, name), question });
     }
-    case 'kill-leader':
-      return leaderOf(observation) === null ? noLeader : at(kill('Kill the leader', 'leader'));
     case 'pause':
       if (process.state === 'paused') return at(fault(`Resume ${name}`, { type: 'resume', target: name }));
       return process.pid === null ? notRunning(name) : at(fault(`Pause ${name}`, { type: 'pause', target: name }));
@@ -87,6 +97,21 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
       return isEtcd(process) || process.hasData
         ? { type: 'choose', title: `The disk of ${name}`, choices: diskChoices(process) }
         : { type: 'nothing', reason: `${name} has no data folder: set data in clusterctl.yaml.` };
+    case 'stop':
+      return at(
+        process.state === 'stopped'
+          ? choice(`Start ${name}`, 'run', 'start', name)
+          : choice(`Stop ${name}`, 'run', 'stop', name),
+      );
+    case 'restart':
+      return at(choice(`Restart ${name}`, 'run', 'restart', name));
+  }
+}
+
+function runIntent(binding: RunBinding, observation: Observation): Intent {
+  switch (binding) {
+    case 'kill-leader':
+      return leaderOf(observation) === null ? noLeader : at(kill('Kill the leader', 'leader'));
     case 'move-leader': {
       const choices = moves(observation);
       if (choices.length === 0) return { type: 'nothing', reason: 'There is nobody to hand leadership to.' };
@@ -104,14 +129,6 @@ export function intentOf(binding: ActionBinding, process: ProcessFacts | null, o
       const last = observation.faults.at(-1);
       return last === undefined ? noFaults : at(heal(last));
     }
-    case 'stop':
-      return at(
-        process.state === 'stopped'
-          ? choice(`Start ${name}`, 'run', 'start', name)
-          : choice(`Stop ${name}`, 'run', 'stop', name),
-      );
-    case 'restart':
-      return at(choice(`Restart ${name}`, 'run', 'restart', name));
   }
 }
 
@@ -314,7 +331,7 @@ function ofMember(process: ProcessFacts, title: string, choices: readonly Choice
 function ofEtcd(process: ProcessFacts, title: string, choices: readonly Choice[]): Intent {
   return isEtcd(process)
     ? { type: 'choose', title, choices }
-    : { type: 'nothing', reason: `${process.name} is no etcd member.` };
+    : { type: 'nothing', reason: `${process.name} is not an etcd member.` };
 }
 
 function notRunning(name: string): Intent {
@@ -333,7 +350,7 @@ export function faultAction(fault: FaultCommand): DashboardAction {
   return { words: ['fault', ...faultWords(fault)], fault };
 }
 
-function fault(label: string, command: FaultCommand): Choice {
+export function fault(label: string, command: FaultCommand): Choice {
   return offered([label, command]);
 }
 

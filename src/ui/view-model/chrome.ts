@@ -19,9 +19,10 @@ import {
 import { type Keymap, keyText } from '../input/keymap.ts';
 import type { StyleName } from '../theme.ts';
 import { leadersOf } from './actions.ts';
+import { addressesOf } from './addresses.ts';
 import { type SectionName, type ViewName, viewNames } from './layout.ts';
 import { clip, clipLine, type Line, lineWidth, padLine, padTo, printable, type Span, span, spread } from './line.ts';
-import { hasCluster, isOffered } from './offers.ts';
+import { hasCluster, isOffered, linkBindings } from './offers.ts';
 import type { Notice } from './ui-state.ts';
 
 /** Screens narrower than this do not show the name of the program. */
@@ -43,6 +44,8 @@ export function headerLine(title: string, observation: Observation, view: ViewNa
     // The terms of different clusters have nothing to do with each other.
     if (term > 0 && clustersOf(processes).length < 2) facts.push(span(` term ${term}`));
   }
+  const down = observation.services?.filter(({ isUp }) => !isUp).length ?? 0;
+  if (down > 0) facts.push(span(`  ✗ ${down} ${down === 1 ? 'service' : 'services'} down`, 'bad'));
   if (faults.length > 0) facts.push(span(`  ! ${faults.length} ${faults.length === 1 ? 'fault' : 'faults'}`, 'fault'));
   // The width is the same after an hour as after a second, so that nothing moves as time goes by.
   const uptime = span(` ${elapsedText(atMs - startedMs).padStart(uptimeWidth)} `, 'dim');
@@ -131,6 +134,8 @@ export interface KeyBarView {
 export interface Situation {
   readonly selected: ProcessFacts | null;
   readonly hasFaults: boolean;
+  /** Whether link faults reach services and ordinary processes. */
+  readonly hasRelay?: boolean;
   /** Whether keys go to a process. */
   readonly isTyping: boolean;
   /** Whether this is a recording, to which nothing can be done. */
@@ -175,7 +180,8 @@ function offered(focus: SectionName, situation: Situation, keymap: Keymap): read
   if (isTyping) return ['type-end'];
   if (isOver) return barOfRecording;
   if (situation.isFrozen && focus !== 'logs') return barOfSteps;
-  const own = focus === 'members' ? ofProcess(selected) : barOf[focus];
+  const onLinks = situation.hasRelay && selected?.member == null ? linkBindings : [];
+  const own = focus === 'members' ? [...ofProcess(selected), ...onLinks] : barOf[focus];
   const [key = ''] = keymap.keysOf('heal');
   const isHealable = hasFaults && (focus !== 'logs' || keymap.logBindingOf(key) === null);
   return isHealable ? ['heal', ...own.filter((name) => name !== 'heal')] : own.filter((name) => !isHealing(name));
@@ -193,7 +199,7 @@ function ofProcess(process: ProcessFacts | null): readonly AnyBinding[] {
   const usual: readonly AnyBinding[] = [
     'restart',
     'stop',
-    ...(process.port === null ? [] : (['open'] as const)),
+    ...(addressesOf(process).length === 0 ? [] : (['open'] as const)),
     'kill',
     'pause',
   ];

@@ -1,4 +1,4 @@
-/** The table of processes: which columns fit, and what they contain. Pure. */
+/** The table of processes and services: which columns fit, and what they contain. Pure. */
 
 import { displayWidth } from '../../base/display-width.ts';
 import { ageText, bytesText, countText, latencyText, percentText, sparkline } from '../../supervisor/observe/format.ts';
@@ -8,19 +8,21 @@ import {
   type MemberFacts,
   type Observation,
   type ProcessFacts,
+  type ServiceFacts,
 } from '../../supervisor/observe/model.ts';
 import { processStyle } from '../theme.ts';
+import { addressesOf, addressesText } from './addresses.ts';
 import { clip, type Line, lineWidth, padTo, printable, type Span, shortName, span } from './line.ts';
-import { failedBadge, roleAmong, roleView } from './roles.ts';
+import { failedBadge, type RoleView, roleAmong, roleView, serviceRole } from './roles.ts';
 
 export interface MembersView {
   /** Null if there is room for only one row. */
   readonly header: Line | null;
-  /** One row for each process that is shown. */
+  /** One row for each process or service that is shown. */
   readonly rows: readonly Line[];
-  /** The indexes of these processes. */
+  /** Their indexes in `rowNames`. */
   readonly shown: readonly number[];
-  /** How many processes there are. */
+  /** How many processes and services there are. */
   readonly total: number;
 }
 
@@ -34,6 +36,8 @@ interface Column {
   /** Wider cells are clipped. */
   readonly widthMax: number;
   cell(process: ProcessFacts, observation: Observation): Span;
+  /** The default is a dash. */
+  serviceCell?(service: ServiceFacts, observation: Observation): Span;
 }
 
 const nothing = span('-', 'dim');
@@ -54,7 +58,8 @@ const columns: readonly Column[] = [
     align: 'left',
     priority: 100,
     widthMax: nameWidthMax,
-    cell: (one) => span(shortName(printable(one.name), nameWidthMax), processStyle(one.colourIndex)),
+    cell: (process) => span(shortName(printable(process.name), nameWidthMax), processStyle(process.colourIndex)),
+    serviceCell: ({ name }) => span(shortName(printable(name), nameWidthMax)),
   },
   {
     title: 'ROLE',
@@ -63,14 +68,24 @@ const columns: readonly Column[] = [
     // `≠ cut off, no leader` is the longest role that members often have.
     widthMin: 20,
     widthMax: 24,
-    cell: (one, observation) => {
-      const role = roleAmong(one, observation);
-      return span(`${role.badge} ${role.text}`, role.style);
-    },
+    cell: (process, observation) => roleSpan(roleAmong(process, observation)),
+    serviceCell: (service, observation) => roleSpan(serviceRole(service, observation)),
   },
-  { title: 'TERM', align: 'right', priority: 95, widthMax: 8, cell: memberCell((one) => number(one.term)) },
-  { title: 'INDEX', align: 'right', priority: 90, widthMax: 12, cell: memberCell((one) => number(one.raftIndex)) },
-  { title: 'APPLIED', align: 'right', priority: 62, widthMax: 12, cell: memberCell((one) => number(one.appliedIndex)) },
+  { title: 'TERM', align: 'right', priority: 95, widthMax: 8, cell: memberCell((member) => number(member.term)) },
+  {
+    title: 'INDEX',
+    align: 'right',
+    priority: 90,
+    widthMax: 12,
+    cell: memberCell((member) => number(member.raftIndex)),
+  },
+  {
+    title: 'APPLIED',
+    align: 'right',
+    priority: 62,
+    widthMax: 12,
+    cell: memberCell((member) => number(member.appliedIndex)),
+  },
   {
     title: 'LAG',
     align: 'right',
@@ -87,7 +102,7 @@ const columns: readonly Column[] = [
     align: 'right',
     priority: 80,
     widthMax: 8,
-    cell: rateCell((one) => (one.commitsPerSecond === null ? null : span(countText(one.commitsPerSecond)))),
+    cell: rateCell((member) => (member.commitsPerSecond === null ? null : span(countText(member.commitsPerSecond)))),
   },
   {
     title: 'DB/IN USE',
@@ -104,7 +119,7 @@ const columns: readonly Column[] = [
     align: 'right',
     priority: 66,
     widthMax: 7,
-    cell: rateCell((one) => latency(one.syncP99Ms, slowSyncMs)),
+    cell: rateCell((member) => latency(member.syncP99Ms, slowSyncMs)),
   },
   {
     title: 'HEARD/CAMPAIGN',
@@ -112,8 +127,9 @@ const columns: readonly Column[] = [
     priority: 68,
     widthMax: 14,
     // A process that stands still does not count down.
-    cell: (one) => {
-      const { heardMs = null, campaignInMs = null } = one.state === 'running' && one.member !== null ? one.member : {};
+    cell: (process) => {
+      const { heardMs = null, campaignInMs = null } =
+        process.state === 'running' && process.member !== null ? process.member : {};
       if (heardMs === null || campaignInMs === null) return nothing;
       const text = `${(heardMs / 1000).toFixed(1)}s/${(campaignInMs / 1000).toFixed(1)}s`;
       return span(text, heardMs > campaignInMs ? 'warn' : 'text');
@@ -124,9 +140,9 @@ const columns: readonly Column[] = [
     align: 'right',
     priority: 75,
     widthMax: 7,
-    cell: (one) => {
-      if (!isEtcd(one) || one.state === 'stopped') return nothing;
-      const { healthMs, clientError } = one.member;
+    cell: (process) => {
+      if (!isEtcd(process) || process.state === 'stopped') return nothing;
+      const { healthMs, clientError } = process.member;
       return latency(healthMs, slowHealthMs) ?? (clientError === null ? nothing : span('none', 'bad'));
     },
   },
@@ -136,7 +152,7 @@ const columns: readonly Column[] = [
     priority: 70,
     widthMin: 4,
     widthMax: 5,
-    cell: (one) => (one.cpu === null ? nothing : span(percentText(one.cpu))),
+    cell: (process) => (process.cpu === null ? nothing : span(percentText(process.cpu))),
   },
   {
     title: 'RSS',
@@ -144,7 +160,7 @@ const columns: readonly Column[] = [
     priority: 69,
     widthMin: 4,
     widthMax: 5,
-    cell: (one) => (one.rssBytes === null ? nothing : span(bytesText(one.rssBytes))),
+    cell: (process) => (process.rssBytes === null ? nothing : span(bytesText(process.rssBytes))),
   },
   {
     title: 'UP',
@@ -152,15 +168,16 @@ const columns: readonly Column[] = [
     priority: 72,
     widthMin: 5,
     widthMax: 7,
-    cell: (one, { atMs }) =>
-      one.startedMs === null || one.pid === null ? nothing : span(ageText(atMs - one.startedMs)),
+    cell: (process, { atMs }) =>
+      process.startedMs === null || process.pid === null ? nothing : span(ageText(atMs - process.startedMs)),
   },
   {
     title: 'STARTS',
     align: 'right',
     priority: 60,
     widthMax: 6,
-    cell: (one) => span(one.startedMs === null ? '0' : String(one.restarts + 1), one.restarts > 0 ? 'warn' : 'text'),
+    cell: (process) =>
+      span(process.startedMs === null ? '0' : String(process.restarts + 1), process.restarts > 0 ? 'warn' : 'text'),
   },
   {
     title: 'PID',
@@ -168,17 +185,18 @@ const columns: readonly Column[] = [
     priority: 58,
     widthMin: 7,
     widthMax: 8,
-    cell: (one) => (one.pid === null ? nothing : span(String(one.pid))),
+    cell: (process) => (process.pid === null ? nothing : span(String(process.pid))),
   },
   {
     title: 'ENDPOINT',
     align: 'left',
     priority: 50,
     widthMax: 28,
-    cell: (one) => {
-      const where = one.member?.clientUrl || one.proxy || (one.port === null ? null : `:${one.port}`);
-      return where === null ? nothing : span(printable(where.replace(/^http:\/\//, '')));
+    cell: (process) => {
+      const where = process.member?.clientUrl || process.proxy || addressesText(addressesOf(process));
+      return where === '' ? nothing : span(printable(where.replace(/^http:\/\//, '')));
     },
+    serviceCell: ({ address }) => span(printable(address)),
   },
   {
     title: 'VERSION',
@@ -192,10 +210,11 @@ const columns: readonly Column[] = [
 /** What cannot be seen of a member that runs elsewhere. */
 const localTitles = ['HEARD/CAMPAIGN', 'CPU', 'RSS', 'UP', 'STARTS', 'PID'];
 const plainTitles = ['NAME', 'ROLE', 'CPU', 'RSS', 'UP', 'STARTS', 'PID', 'ENDPOINT'];
-/** Without members, `✗ down, exit 137` is the longest role that is common. */
+/** Without members, `✗ down, exit 137` is the longest common state, and addresses matter more than usage. */
 const plainColumns = columns
   .filter(({ title }) => plainTitles.includes(title))
-  .map((column) => (column.title === 'ROLE' ? { ...column, title: 'STATE', widthMin: 16 } : column));
+  .map((column) => (column.title === 'ROLE' ? { ...column, title: 'STATE', widthMin: 16 } : column))
+  .map((column) => (column.title === 'ENDPOINT' ? { ...column, priority: 71 } : column));
 
 /** Returns the columns for which any of the processes can have a value. Members of declared clusters have no figures. */
 function columnsFor(processes: readonly ProcessFacts[]): readonly Column[] {
@@ -221,12 +240,21 @@ function rateCell(cell: (member: MemberFacts) => Span | null): Column['cell'] {
   return (process, observation) => (process.state === 'paused' ? nothing : ofMember(process, observation));
 }
 
+function roleSpan({ badge, text, style }: RoleView): Span {
+  return span(`${badge} ${text}`, style);
+}
+
 function number(value: number | null): Span | null {
   return value === null ? null : span(String(value));
 }
 
 function latency(ms: number | null, slowMs: number): Span | null {
   return ms === null ? null : span(latencyText(ms), ms > slowMs ? 'warn' : 'text');
+}
+
+/** Returns the names of the table's rows: the processes, and then the services. */
+export function rowNames({ processes, services = [] }: Observation): readonly string[] {
+  return [...processes, ...services].map(({ name }) => name);
 }
 
 /** Returns the table. `height` includes the header. The selected process is always among the rows. */
@@ -236,23 +264,28 @@ export function membersView(
   width: number,
   height: number,
 ): MembersView {
-  const { processes } = observation;
+  const { processes, services = [] } = observation;
+  const names = rowNames(observation);
   const useful = columnsFor(processes);
-  const cells = processes.map((process) => useful.map((column) => column.cell(process, observation)));
+  const cells = [
+    ...processes.map((process) => useful.map((column) => column.cell(process, observation))),
+    ...services.map((service) => useful.map((column) => column.serviceCell?.(service, observation) ?? nothing)),
+  ];
   const widths = useful.map((column, index) => {
     const least = Math.max(column.title.length, width < steadyWidth ? 0 : (column.widthMin ?? 0));
     const widest = Math.max(least, ...cells.map((row) => displayWidth(row[index]?.text ?? '')));
     return Math.min(column.widthMax, widest);
   });
   const shown = fitting(useful, widths, width - markerWidth);
-  const at = Math.max(
-    0,
-    processes.findIndex((one) => one.name === selected),
-  );
-  const visible = visibleRows(processes, at, Math.max(1, height - 1));
+  const at = Math.max(0, names.indexOf(selected ?? ''));
+  const hasFailed = [
+    ...processes.map((process) => roleView(process, 'whole').badge === failedBadge),
+    ...services.map(({ isUp }) => !isUp),
+  ];
+  const visible = visibleRows(hasFailed, at, Math.max(1, height - 1));
   const rows = visible.map((index) => {
     const row = cells[index] ?? [];
-    const isSelected = processes[index]?.name === selected;
+    const isSelected = names[index] === selected;
     const line: Span[] = [span(isSelected ? '▸ ' : '  ', 'accent')];
     for (const [position, column] of shown.entries()) {
       const cell = row[column] ?? nothing;
@@ -268,19 +301,18 @@ export function membersView(
     const { title, align } = useful[column] ?? { title: '', align: 'left' };
     header.push(span(padTo(title, widths[column] ?? 0, align), 'dim'), span(' '.repeat(gap)));
   }
-  return { header: height > 1 ? trimmed(header, width) : null, rows, shown: visible, total: processes.length };
+  return { header: height > 1 ? trimmed(header, width) : null, rows, shown: visible, total: names.length };
 }
 
-/** Returns the indexes of the processes that fit: the selected one, those that have failed, and then the neighbours of the selected one. */
-function visibleRows(processes: readonly ProcessFacts[], selected: number, room: number): readonly number[] {
-  const first = Math.max(0, Math.min(selected - Math.floor(room / 2), processes.length - room));
+/** Returns the indexes of the rows that fit: the selected row, the failed rows, and then its neighbours. */
+function visibleRows(hasFailed: readonly boolean[], selected: number, room: number): readonly number[] {
+  const first = Math.max(0, Math.min(selected - Math.floor(room / 2), hasFailed.length - room));
   const rank = (index: number) => {
-    const process = processes[index];
     if (index === selected) return 0;
-    if (process !== undefined && roleView(process, 'whole').badge === failedBadge) return 1;
+    if (hasFailed[index]) return 1;
     return index >= first && index < first + room ? 2 : 3;
   };
-  return [...processes.keys()]
+  return [...hasFailed.keys()]
     .sort((a, b) => rank(a) - rank(b) || a - b)
     .slice(0, room)
     .sort((a, b) => a - b);

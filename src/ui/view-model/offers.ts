@@ -21,6 +21,9 @@ const ofClusters: readonly AnyBinding[] = [
   'wider',
 ];
 
+/** The bindings that also work on services and ordinary processes, through the relay. */
+export const linkBindings = ['partition', 'delay', 'loss'] as const;
+
 export function hasCluster({ processes }: Observation): boolean {
   return processes.some(isMember);
 }
@@ -28,6 +31,8 @@ export function hasCluster({ processes }: Observation): boolean {
 /** Whether the tabs, the palette and the help show a binding. With `--links`, ordinary processes have links too. */
 export function isOffered(binding: AnyBinding, observation: Observation): boolean {
   if (binding === 'disk' && observation.processes.some(({ hasData }) => hasData)) return true;
+  const hasLinkTargets = observation.calls !== undefined || observation.services !== undefined;
+  if (hasLinkTargets && linkBindings.some((name) => name === binding)) return true;
   return (
     !ofClusters.includes(binding) || hasCluster(observation) || (binding === 'links' && observation.calls !== undefined)
   );

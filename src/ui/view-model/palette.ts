@@ -7,6 +7,7 @@ import { type Keymap, keyText } from '../input/keymap.ts';
 import { commandText } from '../source.ts';
 import { allChoices, type Choice } from './actions.ts';
 import { isOffered } from './offers.ts';
+import { allRelayChoices } from './relay-actions.ts';
 
 export type PaletteItem =
   | { readonly type: 'choice'; readonly label: string; readonly hint: string; readonly choice: Choice }
@@ -34,7 +35,7 @@ const offered: readonly Binding[] = [
 
 /** Returns the items that match, the best first. */
 export function paletteItems(query: string, observation: Observation, keymap: Keymap): readonly PaletteItem[] {
-  const choices = allChoices(observation).map((choice): PaletteItem => {
+  const choices = [...allChoices(observation), ...allRelayChoices(observation)].map((choice): PaletteItem => {
     return { type: 'choice', label: choice.label, hint: commandText(choice.action), choice };
   });
   const bindings = offered

@@ -1,6 +1,6 @@
 /** Describes the state of a process with a word and a sign. The sign works without colours, and the word without knowing the sign. Pure. */
 import { isCut } from '../../supervisor/observe/links.ts';
-import { isEtcd, type Observation, type ProcessFacts } from '../../supervisor/observe/model.ts';
+import { isEtcd, type Observation, type ProcessFacts, type ServiceFacts } from '../../supervisor/observe/model.ts';
 import type { StyleName } from '../theme.ts';
 import { printable } from './line.ts';
 
@@ -69,6 +69,15 @@ export function roleAmong(process: ProcessFacts, observation: Observation): Role
   const role = roleView(process, reachOf(process.name, observation));
   const isRival = observation.clusters?.some(({ rivals }) => rivals.includes(process.name)) === true;
   return isRival ? { badge: '‼', text: role.text, style: 'bad' } : role;
+}
+
+/** A service stays up under a link fault, because the supervisor's own connections bypass the relay. */
+export function serviceRole({ name, isUp }: ServiceFacts, { faults }: Observation): RoleView {
+  if (!isUp) return { badge: failedBadge, text: 'service, down', style: 'bad' };
+  const fault = faults.findLast(({ links }) => links.some(({ from, to }) => from === name || to === name));
+  return fault === undefined
+    ? { badge: '●', text: 'service, up', style: 'good' }
+    : { badge: '!', text: `service, ${printable(fault.type)}`, style: 'fault' };
 }
 
 function withReach(role: RoleView, reach: Reach): RoleView {

@@ -11,6 +11,7 @@ import { commandText, type DashboardAction } from '../source.ts';
 import { type ThemeName, themeNames } from '../theme.ts';
 import type { TourState } from '../tour/tour-state.ts';
 import { type ActionBinding, type Choice, intentOf, isAlive } from './actions.ts';
+import { addressesOf, browserUrl } from './addresses.ts';
 import {
   type Dialog,
   type DialogContext,
@@ -20,7 +21,9 @@ import {
   stepDialog,
 } from './dialog-state.ts';
 import { type Layout, type SectionName, sectionAt, type ViewName, viewNames } from './layout.ts';
+import { rowNames } from './members.ts';
 import { isOffered } from './offers.ts';
+import { relayIntent } from './relay-actions.ts';
 import { placeOf, type Stop, stepsOf } from './steps.ts';
 import { defaultZoom, type TimelineWindow, windowOf, zoomLevels } from './timeline.ts';
 
@@ -34,7 +37,7 @@ export interface UiState {
   readonly view: ViewName;
   readonly focus: SectionName;
   readonly zoomed: boolean;
-  /** The name of the selected process. Null until there is one. */
+  /** The name of the selected process or service. Null until there is one. */
   readonly selected: string | null;
   /** The process whose log lines are shown, because somebody has selected it. Null shows all. */
   readonly logsOf: string | null;
@@ -63,6 +66,8 @@ export type UiEffect =
   | { readonly type: 'show-answered'; readonly name: string }
   /** Show the address in a browser. */
   | { readonly type: 'open'; readonly url: string }
+  /** Find out where the process listens now, and show its main address in a browser. */
+  | { readonly type: 'open-process'; readonly name: string }
   | { readonly type: 'quit' | 'suspend' | 'redraw' | 'search' | 'load' };
 
 export interface UiTransition {
@@ -112,7 +117,8 @@ export function initialState(theme: ThemeName): UiState {
 /** Returns a state that fits the observation. The selected process exists, and the part that has the focus is visible. */
 export function settle(state: UiState, observation: Observation, layout: Layout): UiState {
   const { processes } = observation;
-  const selected = processes.some((one) => one.name === state.selected) ? state.selected : (processes[0]?.name ?? null);
+  const names = rowNames(observation);
+  const selected = names.find((name) => name === state.selected) ?? names[0] ?? null;
   const shown = layout.sections.map((one) => one.name);
   const focus = shown.includes(state.focus) ? state.focus : (shown[0] ?? 'members');
   const typing = processes.some((one) => one.name === state.typing && one.tty) ? state.typing : null;
@@ -313,9 +319,12 @@ function openAddress(state: UiState, { newest, isOver }: Context): UiTransition 
   const process = newest.processes.find((one) => one.name === state.selected);
   if (process === undefined || isOver || process.pid === null)
     return only(withNotice(state, 'Nothing runs here that has an address.'));
-  const { name, port, member } = process;
-  const url = member?.clientUrl ? `${member.clientUrl}/health` : port === null ? null : `http://localhost:${port}/`;
-  if (url === null) return only(withNotice(state, `${name} has no PORT, so its address is not known.`));
+  const { name, member, listening } = process;
+  // The last scan may be a minute old, and a server often opens its main port last.
+  if (listening !== undefined && !member?.clientUrl) return { state, effects: [{ type: 'open-process', name }] };
+  const [address] = addressesOf(process);
+  const url = member?.clientUrl ? `${member.clientUrl}/health` : address && browserUrl(address);
+  if (url === undefined) return only(withNotice(state, `${name} has no PORT, so its address is not known.`));
   return { state: withNotice(state, `Opening ${url}`), effects: [{ type: 'open', url }] };
 }
 
@@ -345,14 +354,18 @@ function moveFocus(state: UiState, { layout, newest }: Context, by: number): UiS
   return { ...state, focus: next ?? state.focus };
 }
 
-function moveSelection(state: UiState, { processes }: Observation, by: number): UiTransition {
-  const at = processes.findIndex((one) => one.name === state.selected);
-  const next = processes[Math.max(0, Math.min(processes.length - 1, at + by))];
-  return next === undefined ? only(state) : select(state, next.name);
+function moveSelection(state: UiState, observation: Observation, by: number): UiTransition {
+  const names = rowNames(observation);
+  const at = names.indexOf(state.selected ?? '');
+  return select(state, observation, Math.max(0, Math.min(names.length - 1, at + by)));
 }
 
-function select(state: UiState, name: string): UiTransition {
-  return { state: { ...state, selected: name, logsOf: name }, effects: [{ type: 'show-logs', of: name }] };
+/** Selects a row of the table. A service has no output, so it shows the lines of all processes. */
+function select(state: UiState, observation: Observation, row: number): UiTransition {
+  const selected = rowNames(observation)[row];
+  if (selected === undefined) return only(state);
+  const logsOf = observation.processes[row]?.name ?? null;
+  return { state: { ...state, selected, logsOf }, effects: [{ type: 'show-logs', of: logsOf }] };
 }
 
 /** Scrolls by a share of the window. At the right end, the timeline follows the present again. */
@@ -388,7 +401,7 @@ function zoomBy(state: UiState, by: number): UiState {
 
 function followIntent(state: UiState, binding: ActionBinding, around: Context): UiTransition {
   const process = around.newest.processes.find((one) => one.name === state.selected) ?? null;
-  const intent = intentOf(binding, process, around.newest);
+  const intent = relayIntent(binding, state.selected ?? '', around.newest) ?? intentOf(binding, process, around.newest);
   switch (intent.type) {
     case 'nothing':
       return only(withNotice(state, intent.reason));
@@ -422,6 +435,5 @@ function onMouse(state: UiState, event: MouseEvent, around: Context): UiTransiti
   if (event.action !== 'press' || event.button !== 'left' || section === null) return only(state);
   const focused = { ...state, focus: section };
   if (section !== 'members') return only(focused);
-  const process = observation.processes[around.shownProcesses[event.row - around.firstProcessRow] ?? -1];
-  return process === undefined ? only(focused) : select(focused, process.name);
+  return select(focused, observation, around.shownProcesses[event.row - around.firstProcessRow] ?? -1);
 }

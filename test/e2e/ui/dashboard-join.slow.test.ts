@@ -1,10 +1,13 @@
 /** `clusterctl dashboard` and a second `start`, on a run that another process supervises. */
+
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
-import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import type { RunStatus } from '../../../src/supervisor/control/protocol.ts';
 import { DashboardTerminal, environmentIn } from './dashboard-terminal.ts';
 
@@ -29,7 +32,9 @@ function clusterctl(...args: string[]) {
 }
 
 function onTerminal(...args: string[]): DashboardTerminal {
-  const terminal = new DashboardTerminal({ file: bin, args, cwd, env: environmentIn(cwd), columns: 100, rows: 30 });
+  // Tests put a stub for the browser into the folder.
+  const env = { ...environmentIn(cwd), PATH: `${cwd}:${process.env['PATH']}` };
+  const terminal = new DashboardTerminal({ file: bin, args, cwd, env, columns: 100, rows: 30 });
   terminals.push(terminal);
   return terminal;
 }
@@ -82,6 +87,47 @@ describe('clusterctl dashboard', () => {
     await terminal.shows(/Screen of console.*\nready>\n\n/);
   });
 
+  it.each(['dashboard', 'start'])('%s shows and opens the port on which a process really listens', async (command) => {
+    for (const opener of ['open', 'xdg-open'])
+      writeFileSync(join(cwd, opener), '#!/bin/sh\nprintf %s "$1" > opened\n', { mode: 0o755 });
+    const server = `net.createServer().listen(0, '127.0.0.1', function () { console.log('bound ' + this.address().port) })`;
+    const procfile = `web: node -e "${server}"\n${worker}`;
+    if (command === 'dashboard') await startDetached(procfile);
+    else writeFileSync(join(cwd, 'Procfile'), procfile);
+    const terminal = onTerminal(command);
+    await terminal.shows(/web +● running.* :(\d+)\n +worker .* -\n[\s\S]*bound \1/);
+    const [, port] = /bound (\d+)/.exec(terminal.screen) ?? [];
+    terminal.type('o');
+    const opened = () => readFileSync(join(cwd, 'opened'), 'utf8');
+    await expect.poll(opened, { timeout: 20_000 }).toBe(`http://localhost:${port}/`);
+    terminal.type('\x1b[Bo');
+    await terminal.shows(/worker is not listening/);
+  });
+
+  it('shows the state of a service, and cuts and heals its links', async () => {
+    const db = createServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');
+    onTestFinished(() => void db.close());
+    await once(db, 'listening');
+    writeFileSync(join(cwd, '.env'), `DB_URL=tcp://127.0.0.1:${(db.address() as AddressInfo).port}\n`);
+    const client = `const { port, hostname } = new URL(process.env.DB_URL);
+      let last;
+      const report = (state) => state === last || console.log((last = state));
+      const connect = () => require('node:net').connect(port, hostname, () => report('connected'));
+      setInterval(() => connect().end().on('error', ({ code }) => report(code)), 100);`;
+    writeFileSync(join(cwd, 'client.cjs'), client);
+    await startDetached('web: node client.cjs\n', 'services: { db: { env: DB_URL } }', '--links');
+    const terminal = onTerminal('dashboard');
+    await terminal.shows(/db +● service, up[\s\S]*connected/);
+    terminal.type('\x1b[Bk');
+    await terminal.shows(/db is a service outside the run/);
+    terminal.type('x2');
+    await terminal.shows(/db +! service, partition[\s\S]*ECONNREFUSED/);
+    terminal.type('h');
+    await terminal.shows(/service, up[\s\S]*ECONNREFUSED[\s\S]*connected/);
+    db.close();
+    await terminal.shows(/db +✗ service, down/);
+  });
+
   it('reports a supervisor that is suspended, and fails when it is killed', async () => {
     await startDetached(worker);
     const { pid } = await status();
@@ -120,6 +166,7 @@ describe('a second start', () => {
     expect(await (await answer('what\rn\r', 'worker')).ended).toBe(1);
     expect(await (await answer('\x04')).ended).toBe(1);
     await (await answer('\x03')).ended;
+    await (await answer('y\r', '--tui=false')).wrote(/worker.*started/);
     expect(starts()).toBe(1);
     await (await answer('s\r')).shows(/q quit/);
     await expect.poll(starts, { timeout: 20_000 }).toBe(2);

@@ -58,6 +58,7 @@ describe('whatever can be done', () => {
     const asking = [...everything()].filter((one) => one.question !== null).map((one) => one.action.words.join(' '));
     expect([...new Set(asking)].sort()).toEqual([
       'fault compact',
+      'fault kill web',
       ...['remove', 'replace'].flatMap((verb) => [1, 2, 3].map((member) => `fault ${verb} etcd${member}`)),
       'run restart-all',
       'run stop-all',
