@@ -4,6 +4,8 @@
  * A CRC is the remainder of a division by a polynomial, so adding a multiple of that polynomial does not change it. Some multiples have very
  * few terms, and their eighth powers have the same terms in bytes instead of bits. Adding one takes a byte out of the message, and XORs it
  * into a few later bytes. `crc-fold.wat` does that to 16 bytes at a time, until only a short rest is left for the ordinary way.
+ *
+ * The method is published as Sam Russell, "Chorba: A novel CRC32 implementation" (2024), arXiv:2412.16398.
  */
 import { loadWasm, type Wasm } from './wasm.ts';
 

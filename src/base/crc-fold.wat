@@ -1,4 +1,4 @@
-;; Shortens a message without changing its CRC-32C: see crc-fold.ts.
+;; Shortens a message without changing its CRC-32C, by the Chorba method (arXiv:2412.16398): see crc-fold.ts.
 (module
   (import "env" "memory" (memory 1))
 
