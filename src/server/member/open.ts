@@ -166,7 +166,10 @@ async function restoreState(
   const start = log.snapshot?.metadata ?? { index: 0, term: 0 };
   const logTerm = index === start.index ? start.term : log.entries[index - start.index - 1]?.term;
   if (logTerm === undefined) {
-    return coverShortLog(from.disk, dirname(databasePath(config)), walFolder(config), { ...log, state }, logger);
+    const directory = dirname(databasePath(config));
+    const covered = await coverShortLog(from.disk, directory, walFolder(config), { ...log, state }, logger);
+    if (covered.ok || !config.forceNewCluster) return covered;
+    return err(`adjusted commit index is ahead of the last WAL entry: ${covered.error}`);
   }
   if (term !== 0 && logTerm !== term) {
     return err(`it holds the state after entry ${index} of term ${term}, which is of term ${logTerm} in the log`);

@@ -239,5 +239,8 @@ describe('a database that holds more than the log', () => {
     const disk = await newDisk(cluster);
     await saveFile(disk, '/data/member/snap/db');
     expect(await openSim(disk, config)).toMatchObject({ ok: false, error: expect.stringContaining('ends with 3: ') });
+    expect(await openSim(disk, { ...config, forceNewCluster: true })).toMatchObject({
+      error: expect.stringContaining('adjusted commit index is ahead of the last WAL entry'),
+    });
   });
 });
