@@ -20,6 +20,7 @@ import { Pager } from './pager.ts';
 import { ReadTx } from './read-tx.ts';
 import type { SumsKeeper } from './sums-keeper.ts';
 import { walkTree } from './walk.ts';
+import { writePages } from './write-pages.ts';
 import { type Committer, WriteTx } from './write-tx.ts';
 
 export interface BoltOptions {
@@ -219,7 +220,7 @@ export class BoltDb {
       const meta = { pageSize, root, rootSequence, freelist: null, highWater: writer.highWater, txid };
       invariant(meta.root < meta.highWater, 'the root is below the high-water mark');
       await this.#grow(meta);
-      const runs = await writePages(this.#pager, writer.written);
+      const runs = await writePages(this.#pager, writer.written, this.#turn);
       await this.#sums?.metaNext(meta);
       await this.#sync();
       await this.#pager.file.writev([encodeMetaPage(meta)], (txid % 2) * meta.pageSize);
@@ -311,23 +312,4 @@ async function usedPages(pager: Pager, meta: Meta): Promise<PageSet> {
     },
   });
   return used;
-}
-
-/** Writes pages in ascending order, with one write for each run of consecutive pages. Resolves to these runs. */
-async function writePages(pager: Pager, pages: readonly WrittenPage[]): Promise<Span[]> {
-  const runs: Span[] = [];
-  const sorted = pages.toSorted((a, b) => a.id - b.id);
-  for (let from = 0; from < sorted.length; ) {
-    const first = sorted[from]?.id ?? 0;
-    const run: Uint8Array[] = [];
-    let next = first;
-    for (; sorted[from]?.id === next; from++) {
-      const bytes = sorted[from]?.bytes ?? new Uint8Array(0);
-      run.push(bytes);
-      next += bytes.length / pager.pageSize;
-    }
-    await pager.write(run, first);
-    runs.push({ page: first, pages: next - first });
-  }
-  return runs;
 }

@@ -1,4 +1,4 @@
-/** Reads pages of a database file, either one by one through the cache, or many at once without it, and writes them. */
+/** Reads pages of a database file, either one by one through the cache, or many at once without it. */
 import { invariant } from '../../../base/assert.ts';
 import type { DiskFile } from '../../../base/ports.ts';
 import { readU16, readU64 } from './bytes.ts';
@@ -10,7 +10,7 @@ import { PageCache } from './page-cache.ts';
 import type { PageSums } from './page-sums.ts';
 
 /**
- * A read or write in the background ends in a later turn of the event loop, and the turns of a busy member are long. So those of up to
+ * A read in the background ends in a later turn of the event loop, and the turns of a busy member are long. So those of up to
  * `shortPagesMax` pages are made at once, except for one in `shortCallsPerTurn`, which lets the member do other work.
  */
 const shortPagesMax = 16;
@@ -95,13 +95,6 @@ export class Pager implements PageSource {
     const at = page * this.pageSize;
     const read = this.#goesAtOnce(bytes.length) ? this.file.readNow(bytes, at) : await this.file.read(bytes, at);
     assertRead(this, page, read, bytes.length);
-  }
-
-  /** Writes consecutive pages. */
-  async write(run: readonly Uint8Array[], page: number): Promise<void> {
-    const at = page * this.pageSize;
-    const bytes = run.reduce((sum, { length }) => sum + length, 0);
-    if (!this.#goesAtOnce(bytes) || !this.file.writeNow(Buffer.concat(run, bytes), at)) await this.file.writev(run, at);
   }
 
   #goesAtOnce(bytes: number): boolean {

@@ -115,7 +115,7 @@ export class SumsLog {
   }
 
   async #append({ bytes, chain }: ChainedBytes): Promise<void> {
-    if (!this.#file.writeNow(bytes, this.#at)) await this.#file.writev([bytes], this.#at);
+    await this.#file.writev([bytes], this.#at);
     this.#at += bytes.length;
     this.#chain = chain;
   }
