@@ -12,6 +12,7 @@ import type { LocalMember } from './member/member.ts';
 import { peerMetrics } from './metric-hooks.ts';
 import type { TlsSource } from './peer/agent.ts';
 import { EarlyRequests } from './peer/early-requests.ts';
+import type { Invitations } from './peer/invitations.ts';
 import { createPeerPort, type PeerPort } from './peer/peer-port.ts';
 import { peerRoutes } from './peer/questions/routes.ts';
 import { PeerTransport } from './peer/transport.ts';
@@ -39,6 +40,10 @@ export class PeerTraffic {
     });
   }
 
+  get invitations(): Invitations {
+    return this.#early.invitations;
+  }
+
   /** Accepts connections. Until `serve` is called, requests wait or are refused, whatever makes more sense for them. */
   accept(tls: MemberTls | null): void {
     const accept = (connection: Duplex) => this.#port.accept(connection);
@@ -61,6 +66,7 @@ export class PeerTraffic {
           member.step(message);
         },
         isIdRemoved: (id) => member.membership.isRemoved(id),
+        hasNeverRun: (id) => member.membership.member(id)?.clientUrls.length === 0,
         isAwaited: (entry) => member.isAwaited(entry),
         reportUnreachable: (id) => member.reportUnreachable(id),
         reportSnapshot: (id, success) => member.reportSnapshot(id, success),

@@ -36,11 +36,13 @@ type AnswerFilter = (answers: readonly RunningCluster[]) => readonly RunningClus
  * Asks each member in `peers`, at all of its peer URLs, for GET /members. Returns the answers in the order in which they arrived. Each may
  * be behind what the cluster has agreed on. `refuses` tells whether these answers are enough to refuse the asking member, however few.
  * `own` picks the answers of its own cluster. The others say nothing about it.
+ * `founder` has the ids that the asking member takes if it founds the cluster.
  */
 export type FetchMembers = (
   peers: readonly (readonly string[])[],
   refuses: (answers: readonly RunningCluster[]) => boolean,
   own?: AnswerFilter,
+  founder?: BootstrapIdentity,
 ) => Promise<readonly RunningCluster[]>;
 
 export interface BootstrapIdentity {
@@ -90,13 +92,14 @@ export async function bootstrapNewCluster(
     const latest = newestOf(answers);
     return latest !== undefined && hasRun(known(latest));
   };
-  const running = newestOf(await fetchMembers(remotePeerUrls(members.value, config.name), refuses, own));
+  const founded = newCluster(self.id, members.value);
+  const running = newestOf(await fetchMembers(remotePeerUrls(members.value, config.name), refuses, own, founded));
   const itself = running === undefined ? undefined : known(running);
   // A founder may be asked before it has read its own first entries.
-  if (running === undefined || !running.members.some(hasRun)) return ok(newCluster(self.id, members.value));
+  if (running === undefined || !running.members.some(hasRun)) return ok(founded);
   if (itself === undefined) return err(notAMember(running.members, self));
   if (hasRun(itself)) return err(alreadyBootstrapped(itself, running.members, config));
-  if (itself.id === self.id) return ok(newCluster(self.id, members.value));
+  if (itself.id === self.id) return ok(founded);
   const { clusterId, members: remotes } = running;
   return ok({ memberId: itself.id, clusterId, members: remotes, remotes });
 }

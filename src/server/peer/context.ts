@@ -22,6 +22,8 @@ export interface RaftPort {
   /** Handles a message for this member, from a member that is not removed. */
   process(message: Message): void;
   isIdRemoved(id: bigint): boolean;
+  /** Returns whether `id` is a member that has never published itself: see Invitations. */
+  hasNeverRun?(id: bigint): boolean;
   /**
    * Returns whether a client still waits for an entry that this member is proposing to its leader. If this is missing, all are waited for.
    */

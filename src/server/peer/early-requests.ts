@@ -6,6 +6,7 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import type { Clock, Timer } from '../../base/ports.ts';
 import { answerError } from './http-answers.ts';
+import { Invitations } from './invitations.ts';
 import { earlyMessageAgeMaxMs, earlyRequestsMax } from './limits.ts';
 
 export interface EarlyRequestsOptions {
@@ -28,6 +29,7 @@ interface Early {
 const startingText = 'etcdserver: the member is starting';
 
 export class EarlyRequests {
+  readonly invitations = new Invitations();
   readonly #options: EarlyRequestsOptions;
   readonly #waiting = new Set<Early>();
   #serving: RequestListener | null = null;
@@ -69,6 +71,7 @@ export class EarlyRequests {
 
   #wait(request: IncomingMessage, response: ServerResponse): void {
     const { clock } = this.#options;
+    if (request.url?.startsWith('/raft/stream/')) this.invitations.record(request.headers);
     // A founder that asks must not mistake a member that is still reading its data for one that has none.
     if (asksForMembers(request)) response.writeProcessing();
     const giveUp = (): void => {

@@ -5,6 +5,7 @@ import type { Clock } from '../../base/ports.ts';
 import type { Logger } from '../log/logger.ts';
 import type { Peers } from '../member/peers.ts';
 import type { TlsSource } from './agent.ts';
+import type { Invitations } from './invitations.ts';
 import { fetchHashes } from './questions/hashes.ts';
 import { PeerLeases } from './questions/leases.ts';
 import { findCluster, findRunning } from './questions/members.ts';
@@ -19,6 +20,7 @@ export interface NetworkPeersOptions {
   /** Returns the options of connections to https URLs. */
   readonly tls: TlsSource | undefined;
   readonly dialling: Dialling;
+  readonly invitations: Invitations;
   /** Called with the reasons when a founder has to wait for others. */
   waits(errors: readonly string[]): void;
   /** Makes a founder give up waiting for them. */
@@ -37,12 +39,13 @@ export function networkPeers({
   logger,
   tls,
   dialling,
+  invitations,
   waits,
   aborted,
   connect,
 }: NetworkPeersOptions): NetworkPeers {
   const requester = new Requester(clock, tls, dialling);
-  const asking = { requester, clock, aborted };
+  const asking = { requester, clock, aborted, invitations };
   return {
     connect,
     findRunning: findRunning(asking, waits),

@@ -5,6 +5,7 @@ import { formatId } from '../cluster/ids.ts';
 import type { AnswerHead } from './answer-parser.ts';
 import { memberRemovedText, type PeerContext, requestHeaders } from './context.ts';
 import { errorText, isRefused } from './dial-error.ts';
+import { invitationHeader } from './invitations.ts';
 import { dialRetryMs } from './limits.ts';
 import type { PeerStatus } from './peer-status.ts';
 import { newStreamDecoder, StreamError, type StreamType, streamTypeName } from './stream-codec.ts';
@@ -86,7 +87,11 @@ export class StreamReader {
       to: formatId(this.#peerId),
       address: url + path,
     });
-    const headers = { ...requestHeaders(context), 'X-Raft-To': formatId(this.#peerId) };
+    const headers = {
+      ...requestHeaders(context),
+      'X-Raft-To': formatId(this.#peerId),
+      ...(context.raft.hasNeverRun?.(this.#peerId) === true && { [invitationHeader]: 'true' }),
+    };
     let rest: Rest = {
       body: () => {},
       ended: (problem) => {

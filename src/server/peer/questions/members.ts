@@ -4,6 +4,7 @@ import type { Clock, Timer } from '../../../base/ports.ts';
 import type { FetchMembers, RunningCluster } from '../../cluster/bootstrap.ts';
 import { formatId, parseId } from '../../cluster/ids.ts';
 import { type MemberRecord, parseMembers } from '../../cluster/member.ts';
+import type { Invitations } from '../invitations.ts';
 import type { StructuredLogger } from '../logger.ts';
 import type { Requester } from '../requester.ts';
 import { askPeer } from './ask.ts';
@@ -38,6 +39,7 @@ export interface Asking {
   readonly clock: Clock;
   /** Makes a founder give up waiting for the others. */
   readonly aborted?: AbortSignal | undefined;
+  readonly invitations?: Invitations;
 }
 
 /** Returns a FetchMembers for a joining member. It asks all URLs at once, while etcd asks one after another. */
@@ -61,14 +63,15 @@ export function findCluster(asking: Asking, logger: Pick<StructuredLogger, 'warn
  *
  * It does not return before half of the peers have said something, if only that they are starting, too. With the founder they are a quorum.
  * Otherwise a member that has lost its data could found its cluster again and vote in it, because it was quicker than the others. A peer
- * of another cluster counts as silent.
+ * of another cluster counts as silent. An invitation counts as a response, once all peers have had time to dial.
  */
 export function findRunning(
-  { requester, clock, aborted }: Asking,
+  { requester, clock, aborted, invitations }: Asking,
   /** Called once with the reasons if this takes longer than usual. */
   waits: (errors: readonly string[]) => void,
 ): FetchMembers {
-  return async (peers, refuses, own = (all) => all) => {
+  return async (peers, refuses, own = (all) => all, founder) => {
+    const startedMs = clock.monotonicMs();
     let retryMs = founderRetryMs;
     /** The newest answer from each URL. A peer that has gone again still counts. */
     const known = new Map<string, RunningCluster>();
@@ -103,6 +106,8 @@ export function findRunning(
         heard.delete(url);
         errors.push(`${url} belongs to the cluster ${formatId(answer.clusterId)}, which has another token`);
       }
+      if (founder !== undefined && clock.monotonicMs() - startedMs >= founderTimeoutMs)
+        for (const url of invitations?.urlsFor(founder) ?? []) heard.add(url);
       const silent = peers.filter((urls) => !urls.some((url) => heard.has(url)));
       if (2 * silent.length <= peers.length || refuses(answers)) return answers;
       if (retryMs === founderRetryMs) waits(errors);
