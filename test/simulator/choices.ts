@@ -39,8 +39,8 @@ export interface Choices {
   readonly writesAhead: number;
 }
 
-const oneByOne = { maxSizePerMsg: 0, maxInflightMsgs: 2 };
-const fewByFew = { maxSizePerMsg: 300, maxInflightMsgs: 8 };
+const oneByOne = { maxSizePerMsg: 0, maxInflightMsgs: 2, maxInflightBytes: 10_000 };
+const fewByFew = { maxSizePerMsg: 300, maxInflightMsgs: 8, maxInflightBytes: 1_500 };
 
 const full: Choices = {
   heartbeatsMs: [500],

@@ -263,7 +263,8 @@ export class Cluster {
   #gone({ memberId, number }: Machine): void {
     for (const other of this.machines) {
       if (other.number === number || this.network.connectedSince(number, other.number) === null) continue;
-      this.world.after(noticeMs, () => other.runMember((member) => member.peerProcessGone(memberId)));
+      const delayMs = noticeMs + this.network.extraMs(number, other.number);
+      this.world.after(delayMs, () => other.runMember((member) => member.peerProcessGone(memberId)));
     }
   }
 
@@ -278,6 +279,7 @@ export class Cluster {
     for (const machine of this.machines) {
       machine.speed = { syncMinMs: 0.1, syncMaxMs: 1 };
       machine.slowDisks.clear();
+      machine.slowIo.lift();
       machine.calmDown();
       machine.resume();
       if (this.memberMachines().includes(machine)) this.#startAgain(machine);

@@ -7,6 +7,8 @@ export type Visitors = 'operators' | 'tenants';
 
 export type Trial = 'handovers' | 'crashes' | 'members' | 'logs';
 
+export type EpisodeName = 'lastingFaults' | 'backlog' | 'divergentLogs';
+
 export interface Extras {
   /** Whether the run has anything that takes as long as the rest of a quick one. */
   readonly isFull: boolean;
@@ -58,6 +60,8 @@ export interface Extras {
   readonly triesLateEffects: boolean;
   /** What is tried at the end, when the cluster has recovered from everything else. */
   readonly trial: Trial | null;
+  /** What follows in a new cluster. */
+  readonly episode: EpisodeName | null;
 }
 
 /** One quick run in this many has extras that take as long as the rest of it. */
@@ -96,7 +100,14 @@ export function extrasOf(seed: number, mode: Mode): Extras {
     triesMaintenance: mode === 'trials' && isOneOf(2, 0),
     triesLateEffects: mode === 'trials' && isOneOf(2, 1),
     trial: isFull ? (trials[number % trialOneIn[mode]] ?? null) : null,
+    episode: isFull ? null : episodeOf(seed),
   };
+}
+
+function episodeOf(seed: number): EpisodeName | null {
+  if (seed % 2 === 0) return 'lastingFaults';
+  if (seed % 4 === 3) return 'divergentLogs';
+  return seed % 16 === 5 ? 'backlog' : null;
 }
 
 function visitorsOf(number: number): Visitors | null {

@@ -1,50 +1,38 @@
 /** How soon whole members replace a leader that was killed. All times are virtual, so they do not depend on the machine. */
-import { expect, it } from 'vitest';
-import { messageType } from '../../src/etcd/proto/raftpb.ts';
+import { describe, expect, it } from 'vitest';
+import { sweep } from '../support/sweep.ts';
 import { Cluster } from './cluster.ts';
-import { scenarioOf } from './scenario.ts';
+import { addLatency, healthyScenario, whenServing } from './episodes/episode.ts';
 
-/** Founds a cluster with etcd's default settings, on healthy disks and links. */
-function healthyCluster(seed: number): Promise<Cluster> {
-  return Cluster.found({
-    ...scenarioOf(seed),
-    flags: [],
-    elections: { heartbeatMs: 100, timeoutMs: 1_000, preVote: true },
-    disks: { syncMinMs: 1, syncMaxMs: 5 },
-    links: {
-      latencyMinMs: 0.1,
-      latencyMaxMs: 2,
-      lossPerMille: 0,
-      repeatPerMille: 0,
-      lateMaxMs: 0,
-      reorders: false,
-      packs: true,
-    },
-    hasLateOperations: false,
-    hasSlowProcessors: false,
-  });
-}
-
-/** Kills the first leader, and waits for the next one. */
-async function failOver(seed: number): Promise<{ readonly tookMs: number; readonly hasSplit: boolean }> {
-  const cluster = await healthyCluster(seed);
-  await cluster.pass(3_000);
-  const leader = cluster.leader();
-  if (leader === null) throw new Error(`seed ${seed}: the cluster has no first leader`);
-  const refusing = new Set<bigint>();
-  cluster.sent.add((_, { type, reject, from }) => {
-    if (type === messageType.voteResp && reject) refusing.add(from);
-  });
+/** Kills the first leader, and waits for the next one. With odd seeds, one survivor lacks the last entry. */
+async function failOver(seed: number, members: number, latencyMs: number) {
+  const cluster = await Cluster.found({ ...healthyScenario(seed, members), unplannedDelayMs: latencyMs });
+  const [leader, follower = leader] = await whenServing(cluster);
+  addLatency(cluster, latencyMs);
+  await cluster.pass(1_000 + seed);
+  if (seed % 2 === 1) cluster.network.cut(leader.number, follower.number);
+  cluster.put(leader, 'key', 'value');
+  await cluster.pass(1);
+  cluster.network.restore(leader.number, follower.number);
+  const term = leader.member?.raftTerm() ?? 0;
   const killedMs = cluster.world.nowMs;
   cluster.kill(leader, false);
-  await cluster.run(killedMs + 5_000, () => cluster.leader() !== null);
+  await cluster.run(killedMs + 10_000, () => cluster.leader() !== null);
+  const tookMs = cluster.world.nowMs - killedMs;
+  await cluster.pass(1_000);
   expect(cluster.checks.violation).toBeNull();
-  return { tookMs: cluster.world.nowMs - killedMs, hasSplit: refusing.size === 2 };
+  return { seed, tookMs, terms: (cluster.leader()?.member?.raftTerm() ?? 0) - term };
 }
 
-it('a killed leader is replaced within 150 ms, even if the votes split', async () => {
-  const failOvers = [];
-  for (let seed = 1; seed <= 100; seed++) failOvers.push({ seed, ...(await failOver(seed)) });
-  expect(failOvers.filter(({ hasSplit }) => hasSplit).length).toBeGreaterThan(0);
-  expect(failOvers.filter(({ tookMs }) => tookMs > 150)).toEqual([]);
-}, 60_000);
+describe.each([3, 5])('a killed leader of %i members', (members) => {
+  // The news of the death takes one trip, and the pre-vote and the vote take two each.
+  it.each([0, 5, 20, 50, 100])(
+    'is replaced in one term and five trips of %i ms',
+    async (latencyMs) => {
+      const failOvers = [];
+      for (let seed = 1; seed <= sweep(16); seed++) failOvers.push(await failOver(seed, members, latencyMs));
+      expect(failOvers.filter(({ terms, tookMs }) => terms !== 1 || tookMs > 5 * latencyMs + 80)).toEqual([]);
+    },
+    60_000,
+  );
+});

@@ -9,6 +9,7 @@ import { MaintenanceClients } from './clients/maintenance-clients.ts';
 import { UserClients } from './clients/user-clients.ts';
 import { WatchClients } from './clients/watch-clients.ts';
 import { Cluster } from './cluster.ts';
+import { runEpisode } from './episodes/run-episode.ts';
 import { planFaults } from './faults/faults.ts';
 import { oneOf } from './one-of.ts';
 import type { Scenario } from './scenario.ts';
@@ -67,15 +68,16 @@ export async function runScenario(scenario: Scenario, trace: Cluster['trace'] = 
   process.on('unhandledRejection', crash);
   try {
     const counts = await play(cluster, scenario);
+    const episode = await playEpisode(cluster, scenario);
     // Node reports rejections that nobody has handled only when its event loop gets a turn.
     await setImmediate();
     const { checks, world, digest } = cluster;
     return {
       seed: scenario.seed,
-      violation: checks.violation,
+      violation: checks.violation ?? episode?.checks.violation ?? null,
       tookMs: world.nowMs,
       events: world.events,
-      digest: digest >>> 0,
+      digest: (digest ^ (episode?.digest ?? 0)) >>> 0,
       elections: checks.raft.elections,
       acknowledged: checks.clients.acknowledgedWrites,
       reads: checks.clients.reads,
@@ -84,6 +86,12 @@ export async function runScenario(scenario: Scenario, trace: Cluster['trace'] = 
   } finally {
     process.off('unhandledRejection', crash);
   }
+}
+
+/** In the trace, the episode's time continues that of the main part. */
+async function playEpisode({ checks, trace, world }: Cluster, { episode, seed }: Scenario): Promise<Cluster | null> {
+  if (episode === null || checks.violation !== null) return null;
+  return runEpisode(episode, seed, trace && ((event) => trace({ ...event, atMs: world.nowMs + event.atMs })));
 }
 
 async function play(

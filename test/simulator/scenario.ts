@@ -152,6 +152,8 @@ export interface Scenario extends Extras {
   readonly requests: RequestPlan;
   readonly habits: ClientHabits;
   readonly faults: readonly PlannedFault[];
+  /** The longest delay of a message that neither `links` nor `faults` accounts for. */
+  readonly unplannedDelayMs?: number;
 }
 
 /** With these flags, members give up their log soon after a follower has stopped. Each snapshot takes time, so there are not many. */

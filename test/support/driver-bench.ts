@@ -10,7 +10,7 @@ import {
 } from '../../src/etcd/proto/raftpb.ts';
 import { confChange } from '../../src/etcd/proto/raftpb-tables.ts';
 import { type LeaderChange, RaftDriver } from '../../src/server/member/consensus/driver.ts';
-import { etcdLimits } from '../../src/server/member/consensus/raft-config.ts';
+import { defaultLimits } from '../../src/server/member/consensus/raft-config.ts';
 
 export interface Save {
   readonly hardState: HardState | null;
@@ -52,7 +52,7 @@ export class DriverBench {
     });
     const hardState: HardState = { term: 1, vote: 0n, commit: voters.length };
     this.driver = new RaftDriver(
-      { ...etcdLimits, id, electionTicks: 10, preVote, random: seededRandom(1), report() {} },
+      { ...defaultLimits, id, electionTicks: 10, preVote, random: seededRandom(1), report() {} },
       { hardState, start: { index: 0, term: 0 }, entries, applied: 0, confState: emptyConfState },
       {
         wal: {

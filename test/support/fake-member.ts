@@ -177,6 +177,10 @@ export class FakeMember implements MemberApi {
     return this.leader !== 0n || this.hasJustLostLeader;
   }
 
+  isLogStalled(): boolean {
+    return false;
+  }
+
   isLearner(): boolean {
     return this.learner;
   }

@@ -9,13 +9,14 @@ import type { MemberApi } from '../member/api.ts';
 import { errorAnswer, type HttpAnswer, type HttpQuestion, onlyGet, textAnswer } from './answer.ts';
 
 /** The part of the member that the endpoints use. */
-export type HealthSource = Pick<MemberApi, 'alarms' | 'leaderId' | 'isLearner' | 'linearizableRead'>;
+export type HealthSource = Pick<MemberApi, 'alarms' | 'leaderId' | 'isLearner' | 'isLogStalled' | 'linearizableRead'>;
 
 /** A process that has no member yet, because it waits for others to found a cluster with. */
 export const unfounded: HealthSource = {
   alarms: () => [],
   leaderId: () => 0n,
   isLearner: () => false,
+  isLogStalled: () => false,
   linearizableRead: (done) => done(rpcErrors.noLeader),
 };
 
@@ -68,9 +69,9 @@ export function answerHealth(source: HealthSource, counters: HealthCounters, que
     logger.warn('serving /health false; no leader');
     finish('RAFT NO LEADER');
   } else {
-    source.linearizableRead((error) => {
-      if (error !== null) logger.warn('serving /health false; Range fails', { error: error.message });
-      finish(error === null ? null : `RANGE ERROR:${error.message}`);
+    linearizableRead(source, (error) => {
+      if (error !== null) logger.warn('serving /health false; Range fails', { error });
+      finish(error === null ? null : `RANGE ERROR:${error}`);
     });
   }
 }
@@ -81,7 +82,11 @@ type Check = (source: HealthSource, done: (failure: string | null) => void) => v
 /** A read from the local store. It always succeeds while the member runs. */
 const serializableRead: Check = (_source, done) => done(null);
 
-const linearizableRead: Check = (source, done) => source.linearizableRead((error) => done(error?.message ?? null));
+/** Fails at once while the log is stalled. In etcd, the read then times out. */
+const linearizableRead: Check = (source, done) => {
+  if (source.isLogStalled()) done('etcdserver: WAL write is stalled');
+  else source.linearizableRead((error) => done(error?.message ?? null));
+};
 
 const dataCorruption: Check = (source, done) =>
   done(source.alarms().some(({ alarm }) => alarm === alarmType.corrupt) ? 'alarm activated: CORRUPT' : null);

@@ -28,6 +28,7 @@ export interface HttpOptions extends MonitoringOptions {
     | 'alarms'
     | 'leaderId'
     | 'isLearner'
+    | 'isLogStalled'
     | 'linearizableRead'
     | 'clusterVersion'
     | 'storageVersion'

@@ -99,6 +99,8 @@ export interface MemberApi {
    * sooner that its leader is gone.
    */
   hadLeader(): boolean;
+  /** Returns whether the disk has completed no write of the log for an election timeout, although one is pending. */
+  isLogStalled(): boolean;
   isLearner(): boolean;
   committedIndex(): number;
   appliedIndex(): number;

@@ -225,6 +225,10 @@ export class LocalMember implements MemberApi {
     return this.#consensus.hadLeader();
   }
 
+  isLogStalled(): boolean {
+    return this.#consensus.isLogStalled();
+  }
+
   raftTerm(): number {
     return this.#consensus.raftTerm();
   }

@@ -18,9 +18,9 @@ export class Follower {
   leader = 0n;
   readonly #state: State;
 
-  constructor(state: State) {
+  constructor(state: State, timer = new ElectionTimer(state.settings)) {
     this.#state = state;
-    this.timer = new ElectionTimer(state.settings);
+    this.timer = timer;
   }
 
   /** Handles a MsgApp, MsgHeartbeat or MsgSnap of this term. */
@@ -65,6 +65,7 @@ export class Follower {
   #heartbeat({ commit, context }: Message): void {
     const { id, term, log, outbox } = this.#state;
     log.commit(commit);
+    if (this.#state.isStalled) return;
     outbox.send(newMessage(messageType.heartbeatResp, id, this.leader, { term, context }));
   }
 

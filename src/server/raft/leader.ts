@@ -130,6 +130,7 @@ export class Leader {
     this.#isHeartbeatDue = true;
     for (const follower of this.followers.values()) follower.ticked();
     if (this.#transfer !== null && ++this.#transfer.ticks >= settings.electionTicks) this.#abortTransfer();
+    if (this.#state.isStalled) return true;
     if (++this.#ticks < settings.electionTicks) return true;
     const hasQuorum = configuration.hasQuorum((voter) => voter === id || this.followers.get(voter)?.isActive === true);
     this.#ticks = 0;
@@ -147,13 +148,19 @@ export class Leader {
       this.#isHeartbeatDue = true;
     }
     if (reads.isAsking) this.#answerReads();
-    const context = this.#isHeartbeatDue ? reads.context() : null;
+    // Appends reset the followers' election timers as heartbeats do, so a stalled leader serves only its successor.
+    if (this.#state.isStalled) this.#transfer?.successor.flush();
+    else this.#flushFollowers();
+    if (this.#transfer !== null) this.#offerLeadership(this.#transfer);
+  }
+
+  #flushFollowers(): void {
+    const context = this.#isHeartbeatDue ? this.#reads.context() : null;
     for (const follower of this.followers.values()) {
       follower.flush();
       if (this.#isHeartbeatDue) follower.sendHeartbeat(context);
     }
     this.#isHeartbeatDue = false;
-    if (this.#transfer !== null) this.#offerLeadership(this.#transfer);
   }
 
   #answerReads(): void {

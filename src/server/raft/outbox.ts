@@ -36,6 +36,8 @@ const none: readonly never[] = [];
 export class Outbox {
   /** The term that is on disk. */
   durableTerm: number;
+  /** The ticks for which saves have been pending without one completing. */
+  waitedTicks = 0;
   readonly #log: Log;
   #messages: Message[] = [];
   /** The promises that no save covers yet. */
@@ -120,10 +122,15 @@ export class Outbox {
     return this.#hardState;
   }
 
+  ticked(): void {
+    if (this.#saves.length > 0) this.waitedTicks++;
+  }
+
   /** Notes that the oldest save is durable, and lets its promises go. */
   saved(): void {
     const save = this.#saves.shift();
     invariant(save !== undefined, 'only a save that has begun ends');
+    this.waitedTicks = 0;
     this.durableTerm = save.term;
     if (save.truncations === this.#log.truncations) this.#log.durable = save.lastIndex;
     if (save.isSnapshot) this.#log.applied = save.lastIndex;

@@ -24,8 +24,11 @@ export class Progress {
   #mustAsk = true;
   /** Whether an answer to a heartbeat may cause such a question. Reads bring many heartbeats, so this is allowed once in a tick. */
   #mayAskAgain = true;
-  /** The last entries of the streamed appends that are not acknowledged yet, oldest first. */
-  #inFlight: number[] = [];
+  /** Whether the entries from `#next` on were sent in a probe. */
+  #hasProbed = false;
+  /** The streamed appends that are not acknowledged yet, oldest first, and the sum of their bytes. */
+  #inFlight: { readonly lastIndex: number; readonly bytes: number }[] = [];
+  #inFlightBytes = 0;
   /** The highest commit index that the streamed appends let the follower adopt. */
   #commitSent = 0;
   /** The last entry of the snapshot that was sent. */
@@ -48,17 +51,26 @@ export class Progress {
       return;
     }
     if (this.#mode === 'probe') {
-      this.#sendAppend(log.slice(this.#next, log.lastIndex, settings.maxSizePerMsg));
+      // A repeated probe is empty. On a narrow link, copies of the entries would pile up behind the first probe.
+      this.#sendAppend(this.#hasProbed ? [] : log.slice(this.#next, log.lastIndex, settings.maxSizePerMsg));
+      this.#hasProbed = true;
       return;
     }
-    while (this.#next <= log.lastIndex && this.#inFlight.length < settings.maxInflightMsgs) {
+    while (this.#next <= log.lastIndex && !this.#isWindowFull) {
       const entries = log.slice(this.#next, log.lastIndex, settings.maxSizePerMsg);
       this.#sendAppend(entries);
       this.#next += entries.length;
-      this.#inFlight.push(this.#next - 1);
+      const bytes = entries.reduce((sum, { data }) => sum + (data?.length ?? 0), 0);
+      this.#inFlight.push({ lastIndex: this.#next - 1, bytes });
+      this.#inFlightBytes += bytes;
     }
     // A commit is announced at once. Clients expect to find a write at every member right after its answer, also if the leader then dies.
     if (this.#mustAsk || this.#commitSent < Math.min(log.committed, this.#next - 1)) this.#sendAppend([]);
+  }
+
+  get #isWindowFull(): boolean {
+    const { maxInflightMsgs, maxInflightBytes } = this.#state.settings;
+    return this.#inFlight.length >= maxInflightMsgs || this.#inFlightBytes >= maxInflightBytes;
   }
 
   #sendAppend(entries: readonly Entry[]): void {
@@ -102,7 +114,8 @@ export class Progress {
   /** Notes that the follower has the leader's entries up to `index` on disk. Answers may be late or repeated. */
   acknowledged(index: number): void {
     this.match = Math.max(this.match, index);
-    while ((this.#inFlight[0] ?? Number.POSITIVE_INFINITY) <= index) this.#inFlight.shift();
+    while ((this.#inFlight[0]?.lastIndex ?? Number.POSITIVE_INFINITY) <= index)
+      this.#inFlightBytes -= this.#inFlight.shift()?.bytes ?? 0;
     const needed = this.#mode === 'snapshot' ? this.#state.log.start.index : this.#next - 1;
     if (index < needed) return;
     this.#mode = 'stream';
@@ -134,6 +147,8 @@ export class Progress {
     this.#mode = 'probe';
     this.#next = Math.max(index, this.match) + 1;
     this.#inFlight = [];
+    this.#inFlightBytes = 0;
+    this.#hasProbed = false;
     this.#mustAsk = mustAsk;
   }
 }

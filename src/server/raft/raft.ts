@@ -40,7 +40,7 @@ export interface Output {
 
 /** The log as the owner may use it. */
 export type LogView = Readonly<
-  Pick<Log, 'start' | 'lastIndex' | 'applied' | 'committed' | 'durable' | 'termAt' | 'slice' | 'compact'>
+  Pick<Log, 'start' | 'last' | 'lastIndex' | 'applied' | 'committed' | 'durable' | 'termAt' | 'slice' | 'compact'>
 >;
 
 type Role = Follower | Candidate | Leader;
@@ -84,6 +84,11 @@ export class Raft {
 
   get configuration(): Configuration {
     return this.#state.configuration;
+  }
+
+  /** See State. */
+  get isStalled(): boolean {
+    return this.#state.isStalled;
   }
 
   /** What this node knows as the leader, or null if it does not lead. */
@@ -208,6 +213,8 @@ export class Raft {
   /** Advances the time by one heartbeat interval. */
   tick(): void {
     const role = this.#role;
+    this.#state.outbox.ticked();
+    if (role.name !== 'leader' && this.isStalled) return;
     if (role.name === 'leader') {
       if (role.tick()) return;
       this.#state.report({ type: 'quorumLost' });
@@ -275,6 +282,11 @@ export class Raft {
     if (role.name !== 'follower' || role.leader === 0n) return;
     this.#state.report({ type: 'leaderForgotten', leader: role.leader });
     role.leader = 0n;
+  }
+
+  /** Ends this node's pre-vote, so that later grants do not make it a candidate. Its election timer keeps running. */
+  abandonPreVote(): void {
+    if (this.#role.name === 'pre-candidate') this.#become(new Follower(this.#state, this.#role.timer));
   }
 
   /** Hands over to another voter, if this node leads. It gives up after an election timeout. */

@@ -11,6 +11,8 @@ export interface RaftLimits {
   readonly maxSizePerMsg: number;
   /** The most appends with entries that a leader sends to a follower without an answer. */
   readonly maxInflightMsgs: number;
+  /** The same limit in bytes of entry data. The last append may exceed it. */
+  readonly maxInflightBytes: number;
 }
 
 export interface RaftSettings extends RaftLimits {
@@ -41,6 +43,9 @@ export interface ConfirmedRead {
   readonly index: number;
 }
 
+/** The election timeouts that a snapshot may take to install. A large one takes seconds even on a healthy disk. */
+const installTimeouts = 10;
+
 export class State {
   readonly id: bigint;
   readonly settings: RaftSettings;
@@ -63,6 +68,16 @@ export class State {
     this.term = hardState.term;
     this.vote = hardState.vote;
     this.configuration = new Configuration(confState);
+  }
+
+  /**
+   * Whether the disk has completed no save for an election timeout. A stalled node must not keep a leadership alive, so
+   * it neither sends nor answers heartbeats. Its timers stop too, so that a cluster whose disks are all slow keeps its
+   * leader. etcd has both effects, because a save blocks the loop that ticks and sends.
+   */
+  get isStalled(): boolean {
+    const timeouts = this.log.isInstalling ? installTimeouts : 1;
+    return this.outbox.waitedTicks > timeouts * this.settings.electionTicks;
   }
 
   configure(configuration: Configuration): void {

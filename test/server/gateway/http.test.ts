@@ -126,6 +126,13 @@ describe('health endpoints', () => {
     expect((await ask('/readyz/non_learner')).body).toBe('[-]non_learner failed: not supported for learner\n\n');
   });
 
+  it('a member whose log is stalled is alive, but neither healthy nor ready', async () => {
+    current = httpHandler(options('healthy', { member: { ...member('healthy'), isLogStalled: () => true } }));
+    expect((await ask('/livez')).status).toBe(200);
+    for (const path of ['/health', '/readyz'])
+      expect(await ask(path)).toMatchObject({ status: 503, body: expect.stringContaining('WAL write is stalled') });
+  });
+
   it('a failed read names the error', async () => {
     const failing = { ...member('healthy'), linearizableRead: member('noLeader').linearizableRead };
     current = httpHandler(options('healthy', { member: failing }));

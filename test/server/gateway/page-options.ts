@@ -14,6 +14,7 @@ export function member(state: State): HttpOptions['member'] {
     alarms: () => (alarm === null ? [] : [{ memberId: 5n, alarm }]),
     leaderId: () => (state === 'noLeader' ? 0n : 5n),
     isLearner: () => false,
+    isLogStalled: () => false,
     linearizableRead: (done) => done(state === 'noLeader' ? rpcErrors.timeout : null),
     clusterVersion: () => '3.6.0',
     storageVersion: () => '3.6.0',

@@ -63,6 +63,17 @@ describe('a leader', () => {
     expect(applied(cluster)).toEqual([6, 6, 6]);
   });
 
+  test('limits the bytes in flight, and frees them after an acknowledgement or a loss', () => {
+    const cluster = Cluster.led(3, { maxSizePerMsg: 1, maxInflightBytes: 250 });
+    cluster.isolate(3);
+    cluster.raft(1).propose(Array.from({ length: 10 }, () => Buffer.alloc(100)));
+    cluster.settle();
+    expect(appendsTo(cluster, 3)).toEqual([1, 1, 1, 0]);
+    cluster.isolate();
+    cluster.tick(1);
+    expect(applied(cluster)).toEqual([12, 12, 12]);
+  });
+
   test('sends one append at a time to a follower that it could not reach', () => {
     const cluster = Cluster.led(3);
     cluster.isolate(3);
@@ -122,7 +133,7 @@ describe('a leader', () => {
       cluster.forge('appResp', 3, 1, { term: 2, index: 2, reject: true });
       cluster.forge('heartbeatResp', 3, 1, { term: 2 });
     }
-    expect(appendsTo(cluster, 3)).toEqual([1, 1]);
+    expect(appendsTo(cluster, 3)).toEqual([1, 0]);
     cluster.isolate();
     cluster.tick(1);
     expect(applied(cluster)).toEqual([3, 3, 3]);

@@ -119,7 +119,8 @@ export class Checks implements MachineWatcher {
     this.#catchUps = new CatchUpChecks(waitMaxMs, {
       nowMs,
       connectedSince,
-      strainedUntil: (id) => machineOf(id)?.strainedUntilMs ?? 0,
+      strainedUntil: (id) =>
+        machineOf(id)?.slowIo.hangs ? Number.POSITIVE_INFINITY : (machineOf(id)?.strainedUntilMs ?? 0),
     });
     this.#hearing = new HearingChecks(elections, {
       nowMs,
@@ -244,6 +245,8 @@ export class Checks implements MachineWatcher {
   #observe(machine: Machine): void {
     const { member, memberId, name } = machine;
     if (member === null) return;
+    // A stalled member stops its timers, like a paused one.
+    if (member.isLogStalled()) machine.steadySinceMs = this.#ports.world.nowMs;
     const view = member.raftView();
     this.#ports.observed(machine, view);
     const appliedIndex = member.appliedIndex();

@@ -64,12 +64,12 @@ export class LeadershipChecks {
   readonly #handovers = new Map<bigint, Handover>();
   readonly #handoverMaxMs: number;
 
-  constructor({ elections, links, disks, faults, trial }: Scenario, ports: LeadershipPorts) {
+  constructor({ elections, links, disks, faults, trial, unplannedDelayMs = 0 }: Scenario, ports: LeadershipPorts) {
     const { heartbeatMs, timeoutMs, preVote } = elections;
     const extraMs = faults.map(({ fault }) => (fault.type === 'slowLink' ? fault.extraMs : 0));
     const syncMs = faults.map(({ fault }) => ('syncMs' in fault ? fault.syncMs : 0));
     const lateMs = links.repeatPerMille > 0 ? links.lateMaxMs : 0;
-    const delayMs = links.latencyMaxMs + lateMs + Math.max(0, ...extraMs);
+    const delayMs = links.latencyMaxMs + lateMs + Math.max(unplannedDelayMs, ...extraMs);
     this.#ports = ports;
     // Votes wait for earlier saves.
     this.settledMs = 3 * heartbeatMs + 2 * delayMs + savesMax * Math.max(disks.syncMaxMs, ...syncMs);

@@ -1,6 +1,7 @@
 /** A machine's disk as one life of its process sees it. Syncs take time, and nothing returns while the process is paused or after its end. */
 import type { Disk, DiskFile, OpenMode } from '../../../src/base/ports.ts';
 import type { Life } from './life.ts';
+import type { IoCall, SlowIo } from './slow-io.ts';
 import type { World } from './world.ts';
 
 /** Part of the path of every file of the log. Its folder has another name while it is created. */
@@ -17,6 +18,7 @@ export interface LifeDiskPorts {
   readonly life: Life;
   /** The machine's disk, which is kept when the process ends. */
   readonly disk: Disk;
+  readonly slowIo: SlowIo;
   /** Whether writes and syncs may block the process. */
   readonly blocks: boolean;
   /** Returns how long a sync takes, in milliseconds. It is drawn anew for each sync. */
@@ -74,9 +76,16 @@ export class LifeDisk implements Disk {
   #fileOf(file: DiskFile, isLog: boolean): DiskFile {
     const life = this.#life;
     const { logSyncs } = this;
+    const { blocks, slowIo } = this.#ports;
+    const delayed = <T>(call: IoCall, action: () => Promise<T>): Promise<T> =>
+      slowIo.delayed(call, isLog, () => (life.hasEnded ? never() : action()));
+    const block = (call: IoCall): void => {
+      const durationMs = life.hasEnded ? 0 : slowIo.block(call, isLog);
+      if (Number.isFinite(durationMs)) this.blockedMs += durationMs;
+    };
     const sync = (action: () => Promise<void>): Promise<void> => {
       const number = isLog ? ++logSyncs.begun : 0;
-      return this.#sync(action, isLog).then(() => {
+      return delayed('sync', () => this.#sync(action, isLog)).then(() => {
         logSyncs.ended = Math.max(logSyncs.ended, number);
       });
     };
@@ -86,17 +95,25 @@ export class LifeDisk implements Disk {
       this.#ports.beforeSync();
       if (!file.datasyncNow()) return false;
       this.blockedMs += syncMs;
+      block('sync');
       if (isLog) logSyncs.ended = ++logSyncs.begun;
       return true;
     };
-    const { blocks } = this.#ports;
     return {
-      read: (buffer, position) => (life.hasEnded ? never() : life.wait(file.read(buffer, position))),
-      readNow: (buffer, position) => file.readNow(buffer, position),
-      writev: (buffers, position) => (this.#endsBeforeChange() ? never() : life.wait(file.writev(buffers, position))),
-      writeNow: (bytes, position) => blocks && !this.#endsBeforeChange() && file.writeNow(bytes, position),
+      read: (buffer, position) => delayed('read', () => life.wait(file.read(buffer, position))),
+      readNow: (buffer, position) => {
+        block('read');
+        return file.readNow(buffer, position);
+      },
+      writev: (buffers, position) =>
+        delayed('write', () => (this.#endsBeforeChange() ? never() : life.wait(file.writev(buffers, position)))),
+      writeNow: (bytes, position) => {
+        if (!blocks || this.#endsBeforeChange() || !file.writeNow(bytes, position)) return false;
+        block('write');
+        return true;
+      },
       datasync: () => sync(() => file.datasync()),
-      datasyncNow: () => blocks && datasyncNow(),
+      datasyncNow: () => blocks && !slowIo.syncsInBackground && datasyncNow(),
       sync: () => sync(() => file.sync()),
       truncate: (length) => (this.#endsBeforeChange() ? never() : life.wait(file.truncate(length))),
       size: () => (life.hasEnded ? never() : life.wait(file.size())),

@@ -79,8 +79,21 @@ export class SimLinks implements PeerLinks {
   send(messages: readonly Message[]): void {
     for (const message of messages) {
       this.#net.sending(message);
-      this.#pack(copyOf(message));
+      if (message.type === messageType.app && this.#net.network.bandwidth !== null) this.#queue(copyOf(message));
+      else this.#pack(copyOf(message));
     }
+  }
+
+  #queue(append: Message): void {
+    const local = this.#local;
+    const { network, world, machineOf } = this.#net;
+    const { member } = local;
+    const peer = machineOf(append.to);
+    const send = (): void => {
+      if (local.member === member) this.#pack(append);
+    };
+    if (peer === null || !network.queueAppend(local.number, peer.number, entryBytes(append), send))
+      world.soon(() => local.runMember((sender) => sender.reportUnreachable(append.to)));
   }
 
   #pack(message: Message): void {
@@ -135,7 +148,14 @@ export class SimLinks implements PeerLinks {
     const take = async (member: LocalMember): Promise<true> => {
       if (peer !== null) net.receiving(peer);
       await member.receiveSnapshot(message, pieces(Buffer.concat(chunks)));
-      member.step(message);
+      try {
+        member.step(message);
+      } catch (error) {
+        // Thrown from here, it would only count as a failed transfer.
+        net.world.soon(() => {
+          if (peer?.member === member) throw error;
+        });
+      }
       return true;
     };
     let taking: Promise<true> | null = null;
@@ -169,6 +189,10 @@ function copyOf(message: Message): Message {
     context: copyOfBytes(message.context),
     responses: noResponses,
   };
+}
+
+export function entryBytes({ entries }: Message): number {
+  return entries.reduce((sum, { data }) => sum + (data?.length ?? 0), 0);
 }
 
 function copyOfEntry({ type, term, index, data }: Entry): Entry {

@@ -23,6 +23,7 @@ import { Life } from './life.ts';
 import { LifeDisk } from './life-disk.ts';
 import { OperationDelays } from './operation-delays.ts';
 import { Services } from './services.ts';
+import { SlowIo } from './slow-io.ts';
 import { unmeasured } from './unmeasured.ts';
 import { type WalWatcher, watchWal } from './watched-wal.ts';
 import type { World } from './world.ts';
@@ -113,6 +114,7 @@ export class Machine {
   segmentBytes: number;
   /** What slows the disk down at the moment. The worst of it counts. */
   readonly slowDisks = new Set<SlowDisk>();
+  readonly slowIo: SlowIo;
   wallAheadMs = 0;
   /** The member that takes part in its cluster. Null while the process opens or closes its directory, or if there is no process. */
   member: LocalMember | null = null;
@@ -121,7 +123,7 @@ export class Machine {
   /** Whether the process has begun to stop. */
   isStopping = false;
   memberId = 0n;
-  /** When its member began to take part, or continued after a pause. */
+  /** When its member began to take part, or continued after a pause or a stall of its log. */
   steadySinceMs = 0;
   /** The links of its member, or of its last one. */
   links: PeerLinks | null = null;
@@ -146,6 +148,7 @@ export class Machine {
     this.name = options.name;
     this.url = options.url;
     this.segmentBytes = options.segmentBytes;
+    this.slowIo = new SlowIo(options.world, this);
     const { lateOperations } = options.hardware;
     const delays = lateOperations === null ? null : new OperationDelays(options.world, lateOperations);
     this.#delays = delays;
@@ -185,6 +188,7 @@ export class Machine {
       world,
       life,
       disk: this.disk,
+      slowIo: this.slowIo,
       blocks: this.#options.hasQuickSyncs,
       syncMs: (isLog) => this.#syncMs(isLog),
       beforeChange: () => this.#step(),

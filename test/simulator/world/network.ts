@@ -20,7 +20,7 @@ export interface LinkQuality {
   readonly packs: boolean;
 }
 
-const calmLinks: LinkQuality = {
+export const calmLinks: LinkQuality = {
   latencyMinMs: 0.2,
   latencyMaxMs: 1,
   lossPerMille: 0,
@@ -30,6 +30,13 @@ const calmLinks: LinkQuality = {
   packs: false,
 };
 
+/** The limits of a stream of appends. Other messages have a connection of their own, and do not wait for it. */
+export interface Bandwidth {
+  readonly bytesPerMs: number;
+  /** Appends are dropped while this many bytes wait. */
+  readonly queueBytesMax: number;
+}
+
 interface Link {
   isCut: boolean;
   /** When the last message that was sent over it arrives. */
@@ -37,10 +44,14 @@ interface Link {
   /** Since when it has been up at its current speed. */
   upSinceMs: number;
   extraMs: number;
+  /** When the last queued append has left the sender. */
+  drainedMs: number;
 }
 
 export class Network {
   quality: LinkQuality = calmLinks;
+  /** Applies to each link. Null means unlimited. */
+  bandwidth: Bandwidth | null = null;
   readonly #world: World;
   readonly #random: Random;
   readonly #machines: number;
@@ -52,7 +63,7 @@ export class Network {
     this.#random = random;
     this.#machines = machines;
     for (let i = 0; i < machines * machines; i++)
-      this.#links.push({ isCut: false, busyUntilMs: 0, upSinceMs: 0, extraMs: 0 });
+      this.#links.push({ isCut: false, busyUntilMs: 0, upSinceMs: 0, extraMs: 0, drainedMs: 0 });
   }
 
   /**
@@ -67,6 +78,24 @@ export class Network {
     if (this.#random.below(1000) < repeatPerMille)
       this.#world.after(this.#random.below(lateMaxMs), () => this.#deliverLater(link, deliver));
     return true;
+  }
+
+  /** Calls `send` when the link has had the time to carry an append. Returns false if its queue is full. */
+  queueAppend(from: number, to: number, bytes: number, send: () => void): boolean {
+    invariant(this.bandwidth !== null, 'only narrow links queue appends');
+    const { bytesPerMs, queueBytesMax } = this.bandwidth;
+    const link = this.#link(from, to);
+    const { nowMs } = this.#world;
+    if ((link.drainedMs - nowMs) * bytesPerMs >= queueBytesMax) return false;
+    // Even an empty append takes time, so that it keeps its place in the queue.
+    link.drainedMs = Math.max(link.drainedMs, nowMs) + Math.max(1, bytes) / bytesPerMs;
+    this.#world.after(link.drainedMs - nowMs, send);
+    return true;
+  }
+
+  /** Returns the delay that `slow` has set. */
+  extraMs(from: number, to: number): number {
+    return this.#link(from, to).extraMs;
   }
 
   cut(from: number, to: number): void {
@@ -92,6 +121,7 @@ export class Network {
   /** Makes all links work and fast from now on. */
   heal(): void {
     if (this.quality.lossPerMille > 0) this.#healedMs = this.#world.nowMs;
+    this.bandwidth = null;
     this.quality = { ...calmLinks, packs: this.quality.packs };
     for (const link of this.#links) {
       if (link.isCut) link.upSinceMs = this.#world.nowMs;

@@ -20,14 +20,13 @@ import { LateHeartbeats } from './late-heartbeats.ts';
 import { LeadershipTransfer } from './leadership-transfer.ts';
 import type { OpenedLog } from './opened-log.ts';
 import { Promotions } from './promotions.ts';
-import { type AppliedBefore, electionTicks, etcdLimits, storedState } from './raft-config.ts';
+import { type AppliedBefore, defaultLimits, electionTicks, storedState } from './raft-config.ts';
 import { logLeaderChange, raftLogger } from './raft-logger.ts';
 import { type ElectionTimer, type RaftView, raftView } from './raft-view.ts';
 import { ReadBarrier } from './read-barrier.ts';
 import { Reconfiguration } from './reconfiguration.ts';
 import { RequestIds } from './request-id.ts';
 import { RequestTimeouts } from './request-timeouts.ts';
-import { StalledLog } from './stalled-log.ts';
 
 /** The contents of the database at the start. */
 export interface Restored extends AppliedBefore {
@@ -54,7 +53,6 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   readonly #electionTimeoutMs: number;
   readonly #barrier: ReadBarrier;
   readonly #lateHeartbeats: LateHeartbeats;
-  readonly #stalledLog: StalledLog;
   #firstCommitTerm = 0;
   readonly #serverVersion: string;
   /** The term of the last applied entry. */
@@ -75,7 +73,7 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     const localId = log.memberId;
     const { membership, applied } = restored;
     const { electionTimeoutMs } = config;
-    const { logger, random, raftLimits = etcdLimits } = ports;
+    const { logger, random, raftLimits = defaultLimits } = ports;
     const settings = {
       ...raftLimits,
       id: localId,
@@ -116,7 +114,6 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
     });
     const beating = at(ports, 'member/consensus/late-heartbeats.ts');
     this.#lateHeartbeats = new LateHeartbeats(beating, config.heartbeatIntervalMs);
-    this.#stalledLog = new StalledLog(electionTicks(config));
     this.#appliedTerm = this.log.termAt(applied.index) ?? 0;
     this.#opened = log;
     this.#membership = membership;
@@ -218,23 +215,23 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
       'cluster-version': version === null ? 'to_be_decided' : shortVersion(version),
     });
     this.#ticker = clock.every(this.#heartbeatIntervalMs, () => {
+      const wasStalled = this.isLogStalled();
       this.driver.tick();
-      this.#leaveIfStalled();
+      if (!wasStalled && this.isLogStalled()) this.#logStalled();
       this.reconfiguration.retry();
       this.state.ticked();
     });
     this.elections.start(this.#opened.restarted);
   }
 
-  #leaveIfStalled(): void {
-    const position = { isLeader: this.isLeader(), committed: this.committedIndex(), saved: this.log.durable };
-    if (!this.#stalledLog.ticked(position)) return;
-    this.#ports.logger.warn('the disk does not store the log; handing over leadership', {
+  /** The followers of a stalled leader would elect another one by their timers. A transfer is quicker. */
+  #logStalled(): void {
+    this.#ports.logger.warn('WAL write is stalled; suspending heartbeats until it completes', {
       'local-member-id': formatId(this.memberId),
-      'committed-index': position.committed,
-      'saved-index': position.saved,
+      'last-index': this.log.lastIndex,
+      'saved-index': this.log.durable,
     });
-    void this.transfers.toReadiest();
+    void this.transfers.toVoterAhead();
   }
 
   /** Stops Raft and answers every waiting client. The owners of the transport and of the WAL close those. */
@@ -267,6 +264,11 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   hadLeader(): boolean {
     const { clock } = this.#ports;
     return this.leaderId() !== 0n || clock.monotonicMs() - this.#leaderLostMs < this.#electionTimeoutMs;
+  }
+
+  /** See MemberApi. */
+  isLogStalled(): boolean {
+    return this.driver.raft.isStalled;
   }
 
   raftTerm(): number {

@@ -5,12 +5,10 @@
 import { Duration } from '../../../base/duration.ts';
 import type { Timer } from '../../../base/ports.ts';
 import { quorumOf } from '../../../base/quorum.ts';
-import { type Message, messageType } from '../../../etcd/proto/raftpb.ts';
+import type { Message } from '../../../etcd/proto/raftpb.ts';
 import { formatId } from '../../cluster/ids.ts';
-import type { Membership } from '../../cluster/membership.ts';
 import type { Environment } from '../ports.ts';
-import type { Connections } from './connections.ts';
-import type { RaftDriver } from './driver.ts';
+import { EarlyCampaign, type ElectionPorts } from './early-campaign.ts';
 import { type ElectionConfig, electionTicks } from './raft-config.ts';
 
 /**
@@ -29,54 +27,33 @@ const foundingTimeoutMs = 150;
 /** The ticks that remain when election ticks are fast-forwarded, so that a leader's heartbeat can still arrive in time. */
 const slackTicks = 2;
 
-/** After a leader has died, each other member campaigns at a random moment within this time, so that votes rarely split. */
-const campaignJitterMs = 60;
-/**
- * How often they try. Votes may split, and on a busy machine other members may learn of the death late and refuse. Each try waits up to
- * twice as long as the one before.
- */
-const hurryTriesMax = 4;
-/** After a split vote, the members try one after the other, in the order of their ids. Each has this long, which is enough to be elected. */
-const turnMs = 25;
-
-export interface ElectionPorts {
-  readonly localId: bigint;
-  readonly driver: RaftDriver;
-  readonly membership: Membership;
-  readonly connections: Connections;
-}
-
 export class Elections {
-  readonly #environment: Pick<Environment, 'clock' | 'random' | 'logger'>;
+  readonly #environment: Pick<Environment, 'clock' | 'logger'>;
   readonly #config: ElectionConfig;
   readonly #ports: ElectionPorts;
   #starter: Timer | null = null;
-  /** The next try to campaign, if one is planned. */
-  #hurry: { readonly attempt: number; readonly timer: Timer } | null = null;
-  /** The members that have refused their votes in the last term in which any did. */
-  #refusals = { term: 0, from: new Set<bigint>() };
+  readonly #early: EarlyCampaign;
   #hadLeader = false;
   readonly #leaderListeners = new Set<(leader: bigint) => void>();
 
-  constructor(
-    environment: Pick<Environment, 'clock' | 'random' | 'logger'>,
-    config: ElectionConfig,
-    ports: ElectionPorts,
-  ) {
+  constructor(environment: Pick<Environment, 'clock' | 'logger'>, config: ElectionConfig, ports: ElectionPorts) {
     this.#environment = environment;
     this.#config = config;
     this.#ports = ports;
+    this.#early = new EarlyCampaign(environment.clock, config.electionTimeoutMs, ports);
   }
 
   stop(): void {
     this.#starter?.cancel();
-    this.#hurry?.timer.cancel();
-    this.#hurry = null;
+    this.#early.stop();
   }
 
   /** Tells the listeners that a leader was elected, changed or lost (0n). */
   leaderChanged(leader: bigint): void {
-    if (leader !== 0n) this.#hadLeader = true;
+    if (leader !== 0n) {
+      this.#hadLeader = true;
+      this.#early.stop();
+    }
     for (const listener of [...this.#leaderListeners]) listener(leader);
   }
 
@@ -132,14 +109,14 @@ export class Elections {
 
   /**
    * Reacts to the end of a peer's process. If that peer led, this member forgets it at once, so that it can vote for others, and campaigns
-   * itself after a random time. This is always safe, and with pre-vote it costs nothing if the report is wrong. Without pre-vote a campaign
+   * itself. This is always safe, and with pre-vote it costs nothing if the report is wrong. Without pre-vote a campaign
    * would disturb the others, so nothing is done.
    */
   peerProcessGone(id: bigint): void {
     const { driver } = this.#ports;
     if (!this.#config.preVote || id === 0n || id !== driver.leaderId) return;
     driver.update((raft) => raft.forgetLeader());
-    this.#campaignSoon(1);
+    this.#early.start();
   }
 
   /**
@@ -152,48 +129,12 @@ export class Elections {
     if (!this.#config.preVote || !this.#hadLeader || driver.leaderId !== 0n) return;
     const voters = membership.votingMembers();
     if (voters.every(({ id }) => id !== localId)) return;
-    if (connections.activePeers() + 1 >= quorumOf(voters.length)) this.#campaignSoon(1);
+    if (connections.activePeers() + 1 >= quorumOf(voters.length)) this.#early.start();
   }
 
-  /**
-   * Must be called when Raft has processed a message. Raft waits for the votes of members that are gone, so it does not notice that an
-   * election is lost. The next try is then moved to this member's turn, because random moments could split the votes again.
-   */
-  received({ type, reject, from, term }: Message): void {
-    if (type !== messageType.voteResp || !reject || this.#hurry === null) return;
-    const { localId, connections, driver, membership } = this.#ports;
-    if (term !== driver.raftTerm) return;
-    if (term !== this.#refusals.term) this.#refusals = { term, from: new Set() };
-    const refusing = this.#refusals.from.add(from);
-    const voters = membership.votingMembers();
-    const running = voters.filter(({ id }) => id === localId || connections.isConnected(id));
-    if (running.filter(({ id }) => !refusing.has(id)).length >= quorumOf(voters.length)) return;
-    // Even the first one waits, because another candidate may have won.
-    this.#campaignAfter(turnMs * (1 + running.filter(({ id }) => id < localId).length), this.#hurry.attempt);
-  }
-
-  #campaignSoon(attempt: number): void {
-    const backOffMs = attempt === 1 ? 0 : campaignJitterMs * 2 ** (attempt - 2);
-    this.#campaignAfter(backOffMs + this.#environment.random.below(campaignJitterMs), attempt);
-  }
-
-  /**
-   * Campaigns after `waitMs`, and tries again if there is no leader. A try that finds no votes costs nothing: pre-votes raise no
-   * term. A member that has voted since the last try skips one. The candidate that it voted for, itself or another, may lead already, and
-   * would be deposed before anyone hears of it. After the last try, Raft's own timer continues.
-   */
-  #campaignAfter(waitMs: number, attempt: number): void {
-    const { driver } = this.#ports;
-    const term = driver.raftTerm;
-    this.#hurry?.timer.cancel();
-    const timer = this.#environment.clock.after(waitMs, () => {
-      this.#hurry = null;
-      if (driver.leaderId !== 0n) return;
-      const hasVoted = driver.raft.term > term && driver.raft.vote !== 0n;
-      if (!hasVoted) driver.update((raft) => raft.campaign());
-      if (attempt < hurryTriesMax) this.#campaignSoon(attempt + 1);
-    });
-    this.#hurry = { attempt, timer };
+  /** Must be called when Raft has processed a message. */
+  received(message: Message): void {
+    this.#early.received(message);
   }
 
   /** Calls the listener for each elected leader, including this member. Returns a function that removes the listener. */

@@ -73,14 +73,15 @@ export class LeadershipTransfer {
     }
   }
 
-  /** Transfers leadership to the connected voter that has most of the log, if there is one. Only for a leader. */
-  async toReadiest(): Promise<void> {
+  /** If this member leads, hands over to the connected voter that has stored the most entries beyond its own. */
+  async toVoterAhead(): Promise<void> {
     const { localId, driver, connections } = this.#ports;
     const { configuration, leadership } = driver.raft;
     if (leadership === null) return;
     const voters = configuration.voters.filter((id) => id !== localId && connections.isConnected(id));
     const [readiest] = voters.sort((a, b) => leadership.matchOf(b) - leadership.matchOf(a));
-    if (readiest !== undefined) await this.#transfer(readiest, { isWanted: (leader) => leader !== localId });
+    if (readiest === undefined || leadership.matchOf(readiest) <= leadership.matchOf(localId)) return;
+    await this.#transfer(readiest, { isWanted: (leader) => leader !== localId });
   }
 
   /**

@@ -9,7 +9,15 @@ export type ElectionConfig = Pick<
   'electionTimeoutMs' | 'heartbeatIntervalMs' | 'initialElectionTickAdvance' | 'preVote'
 >;
 
-export const etcdLimits: RaftLimits = { maxSizePerMsg: 1024 * 1024, maxInflightMsgs: 512 };
+/**
+ * etcd has no limit in bytes. This one is well below what the transport queues for a peer (`peer/limits.ts`), because
+ * after a dropped append the whole window is sent again. It allows 160 MiB/s at a round trip of 200 ms.
+ */
+export const defaultLimits: RaftLimits = {
+  maxSizePerMsg: 1024 * 1024,
+  maxInflightMsgs: 512,
+  maxInflightBytes: 32 * 1024 * 1024,
+};
 
 /** Returns how many heartbeat intervals a follower waits for its leader. */
 export function electionTicks(config: Pick<ElectionConfig, 'electionTimeoutMs' | 'heartbeatIntervalMs'>): number {

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
 import type { Clock } from '../../../../src/base/ports.ts';
-import { seededRandom } from '../../../../src/base/prng.ts';
 import { messageType, newMessage } from '../../../../src/etcd/proto/raftpb.ts';
 import { Membership } from '../../../../src/server/cluster/membership.ts';
 import { Connections } from '../../../../src/server/member/consensus/connections.ts';
@@ -38,7 +37,7 @@ function bench(options: { readonly preVote: boolean }, ids: readonly bigint[] = 
   const connections = new Connections(2n, membership);
   const active = new Set<bigint>();
   connections.transport = { activeSince: (id: bigint) => (active.has(id) ? 0 : null) } as PeerLinks;
-  const elections = new Elections({ clock, random: seededRandom(1), logger: silentLogger }, config, {
+  const elections = new Elections({ clock, logger: silentLogger }, config, {
     localId: 2n,
     driver: raft.driver,
     membership,
@@ -148,7 +147,7 @@ describe('when the process of a peer is gone', () => {
       passMs(5);
       asked.push(raft.sentOf(messageType.preVote).length / 2);
     }
-    expect(asked.at(11)).toBe(1);
+    expect(asked.at(0)).toBe(1);
     expect(asked.at(-1)).toBe(4);
     expect(raft.driver.raftTerm).toBe(2);
   });
@@ -167,9 +166,11 @@ describe('when the process of a peer is gone', () => {
     expect(raft.driver.leaderId).toBe(3n);
   });
 
-  it('a follower that has given another its vote lets it win before it campaigns itself', () => {
-    const { raft, elections, passMs, follow } = bench({ preVote: true });
+  it('a follower that has given another its vote lets it win, even if a peer connects', () => {
+    const { raft, elections, passMs, follow, active } = bench({ preVote: true });
     follow();
+    elections.leaderChanged(1n);
+    active.add(3n);
     elections.peerProcessGone(1n);
     raft.turn();
     raft.driver.step(newMessage(messageType.vote, 3n, 2n, { term: 3, index: 100, logTerm: 2 }));
@@ -179,8 +180,9 @@ describe('when the process of a peer is gone', () => {
     expect(raft.driver.leaderId).toBe(0n);
     passMs(60);
     expect(raft.sentOf(messageType.preVote)).toEqual([]);
-    passMs(120); // by then, the other's election has failed
-    expect(raft.sentOf(messageType.preVote)).toHaveLength(2);
+    elections.peerConnected();
+    passMs(500);
+    expect(raft.sentOf(messageType.preVote)).toEqual([]);
   });
 
   it('a follower whose own election is under way does not overthrow itself', () => {
@@ -192,11 +194,10 @@ describe('when the process of a peer is gone', () => {
     raft.turn();
     while (raft.saves.length > 0) raft.disk();
     expect([raft.sentOf(messageType.vote).length, raft.sentOf(messageType.preVote).length]).toEqual([2, 2]);
-    // This attempt is skipped, because an election is in progress. Its votes may be lost, so another attempt follows.
     passMs(120);
     expect(raft.sentOf(messageType.preVote)).toHaveLength(2);
     passMs(180);
-    expect(raft.sentOf(messageType.preVote)).toHaveLength(4);
+    expect(raft.sentOf(messageType.preVote)).toHaveLength(2);
   });
 
   it('nothing happens if it did not lead', () => {
@@ -231,6 +232,39 @@ describe('when the process of a peer is gone', () => {
   });
 });
 
+describe('when two survivors ask for pre-votes at once', () => {
+  /** Member 2 campaigns, and gets a request from a rival whose log is longer by `lead`, and then the rival's grant. */
+  function meet(rival: bigint, lead: number, afterMs = 0) {
+    const { raft, elections, passMs, follow } = bench({ preVote: true });
+    follow();
+    elections.peerProcessGone(1n);
+    passMs(0);
+    passMs(afterMs);
+    const node = raft.driver.raft;
+    const timer = node.electionTimer;
+    const { index, term: logTerm } = node.log.last;
+    const request = newMessage(messageType.preVote, rival, 2n, { term: 3, index: index + lead, logTerm });
+    raft.driver.step(request);
+    elections.received(request);
+    raft.driver.step(newMessage(messageType.preVoteResp, rival, 2n, { term: 3 }));
+    passMs(500);
+    return { role: node.role, keepsTimer: node.electionTimer === timer };
+  }
+
+  it('a member yields to a longer log or a lower id, and its election timer keeps running', () => {
+    expect(meet(3n, 1)).toEqual({ role: 'follower', keepsTimer: true });
+    expect(meet(1n, 0)).toEqual({ role: 'follower', keepsTimer: true });
+  });
+
+  it('a member does not yield to a shorter log or a higher id', () => {
+    expect([meet(1n, -1).role, meet(3n, 0).role]).toEqual(['candidate', 'candidate']);
+  });
+
+  it('no member yields after an election timeout', () => {
+    expect(meet(1n, 0, 1_001).role).toBe('candidate');
+  });
+});
+
 describe('when the votes split after the leader has died', () => {
   /** Makes member 2 a candidate of term 3. All members but the leader are connected. */
   function candidate(ids: readonly bigint[]) {
@@ -252,10 +286,10 @@ describe('when the votes split after the leader has died', () => {
     return { ...one, refuse, campaigns: () => raft.sentOf(messageType.preVote).length / (ids.length - 1) };
   }
 
-  it('a candidate that has lost tries again soon', () => {
+  it('a candidate that has lost waits as long as its attempt took, and tries again', () => {
     const { refuse, passMs, campaigns } = candidate([1n, 2n, 3n]);
     refuse(3n);
-    passMs(24);
+    passMs(59);
     expect(campaigns()).toBe(1);
     passMs(1);
     expect(campaigns()).toBe(2);
@@ -265,7 +299,7 @@ describe('when the votes split after the leader has died', () => {
     const { refuse, passMs, campaigns, active } = candidate([1n, 2n, 3n]);
     active.add(1n).delete(3n);
     refuse(1n);
-    passMs(49);
+    passMs(69);
     expect(campaigns()).toBe(1);
     passMs(1);
     expect(campaigns()).toBe(2);
@@ -279,7 +313,7 @@ describe('when the votes split after the leader has died', () => {
     passMs(120);
     expect(campaigns()).toBe(1);
     refuse(4n);
-    passMs(25);
+    passMs(180);
     expect(campaigns()).toBe(2);
   });
 

@@ -1,45 +1,75 @@
-/** A leader whose disk hangs without an error, in a simulated cluster. The others can still commit, but only another leader serves them. */
+/** Members whose disks hang without an error, in a simulated cluster. */
 import { expect, it } from 'vitest';
 import { Cluster } from '../../../simulator/cluster.ts';
-import { scenarioOf } from '../../../simulator/scenario.ts';
+import { healthyScenario, whenServing } from '../../../simulator/episodes/episode.ts';
+import { link } from '../../../simulator/trials/links.ts';
+import type { Machine } from '../../../simulator/world/machine.ts';
 
-const hangMs = 60_000;
-const writeMs = 100;
-
-/** Makes a healthy cluster. Clients write to a follower ten times a second. */
-async function busyCluster(): Promise<Cluster> {
+/** Founds a cluster in which a client writes to the first follower ten times a second. */
+async function busyCluster(members: number) {
   const cluster = await Cluster.found({
-    ...scenarioOf(1),
-    flags: ['--heartbeat-interval=100', '--election-timeout=1000'],
+    ...healthyScenario(1, members),
+    flags: ['--backend-batch-interval=10s'],
+    hasQuickSyncs: false,
+    unplannedDelayMs: 2_000,
   });
-  cluster.heal();
-  await cluster.run(20_000, () => cluster.voters().length === 3);
-  const leader = cluster.leader();
-  const follower = cluster.voters().find((machine) => machine !== leader);
-  if (follower === undefined) throw new Error('there is no follower');
+  const [leader, ...followers] = await whenServing(cluster);
+  let acknowledged = 0;
   const write = (): void => {
-    cluster.put(follower, 'key', `${cluster.world.nowMs}`);
-    cluster.world.after(writeMs, write);
+    cluster.put(followers[0] ?? leader, 'key', 'value', () => acknowledged++);
+    cluster.world.after(100, write);
   };
   write();
-  return cluster;
+  /** Resolves to the number of writes that are acknowledged in this time. */
+  const writesWithin = async (durationMs: number): Promise<number> => {
+    acknowledged = 0;
+    await cluster.pass(durationMs);
+    expect(cluster.checks.violation).toBeNull();
+    return acknowledged;
+  };
+  return { cluster, leader, followers, writesWithin };
 }
 
-it('a leader whose disk hangs hands over to a member that can store the log', async () => {
-  const cluster = await busyCluster();
-  const stuck = cluster.leader();
-  stuck?.slowDisks.add({ syncMs: hangMs, sparesLog: false });
-  await cluster.run(cluster.world.nowMs + 3_000, () => cluster.leader() !== stuck);
-  expect(cluster.checks.violation).toBeNull();
-  expect(cluster.leader()).not.toBe(stuck);
+function delaySyncs(machines: readonly Machine[], delayMs = Number.POSITIVE_INFINITY): void {
+  for (const { slowIo } of machines) slowIo.add({ calls: ['sync'], delayMs, sparesLog: false });
+}
+
+it.each([0, 1])('a stalled leader with %i cut links hands over after one election timeout', async (cuts) => {
+  const { cluster, leader, followers, writesWithin } = await busyCluster(3);
+  link(cluster, leader, followers.slice(1, 1 + cuts), false);
+  delaySyncs([leader]);
+  expect(await writesWithin(1_400)).toBeGreaterThan(0);
+  expect(followers).toContain(cluster.leader());
+  expect(leader.member?.isLogStalled()).toBe(true);
+  leader.slowIo.lift();
+  await writesWithin(100);
+  expect(leader.member?.isLogStalled()).toBe(false);
 });
 
-it('a leader whose disk is as slow as the others stays', async () => {
-  const cluster = await busyCluster();
-  const { leader, elections } = { leader: cluster.leader(), elections: cluster.checks.raft.elections };
-  for (const machine of cluster.voters()) machine.slowDisks.add({ syncMs: 700, sparesLog: false });
-  await cluster.pass(10_000);
-  expect(cluster.checks.violation).toBeNull();
-  expect(cluster.leader()).toBe(leader);
-  expect(cluster.checks.raft.elections).toBe(elections);
+it('a stalled leader that cannot hand over is replaced by an election', async () => {
+  const { cluster, leader, followers, writesWithin } = await busyCluster(3);
+  delaySyncs([leader]);
+  await cluster.pass(900);
+  for (const { number } of followers) cluster.network.cut(number, leader.number);
+  await writesWithin(2_500);
+  expect(followers).toContain(cluster.leader());
+});
+
+it('a stalled follower does not keep a leader in office that cannot commit', async () => {
+  const { cluster, leader, followers, writesWithin } = await busyCluster(5);
+  link(cluster, leader, followers.slice(2), false);
+  delaySyncs(followers.slice(1, 2));
+  expect(await writesWithin(6_000)).toBeGreaterThan(0);
+});
+
+it.each([
+  [3, 700],
+  [3, 4_000],
+  [1, 4_000],
+])('%i members whose syncs all take %i ms keep their leader', async (members, delayMs) => {
+  const { cluster, leader, writesWithin } = await busyCluster(members);
+  const term = leader.member?.raftTerm();
+  delaySyncs(cluster.founders(), delayMs);
+  expect(await writesWithin(13_000)).toBeGreaterThan(0);
+  expect([cluster.leader()?.name, leader.member?.raftTerm()]).toEqual([leader.name, term]);
 });

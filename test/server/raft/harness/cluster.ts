@@ -30,7 +30,8 @@ export class Cluster {
   constructor(voters: number, { spare = 0, ...settings }: Partial<NodeSettings> & { spare?: number } = {}) {
     const ids = Array.from({ length: voters + spare }, (_, at) => BigInt(at + 1));
     const founding = { ...emptyConfState, voters: ids.slice(0, voters) };
-    const usual = { electionTicks, preVote: true, maxSizePerMsg: 1000, maxInflightMsgs: 8, random: seededRandom(1) };
+    const limits = { maxSizePerMsg: 1000, maxInflightMsgs: 8, maxInflightBytes: 8000 };
+    const usual = { ...limits, electionTicks, preVote: true, random: seededRandom(1) };
     this.#nodes = ids.map((id) => new OwnNode({ ...usual, ...settings, id }, id <= voters ? founding : null));
     this.#checker = new SafetyChecker(founding);
   }

@@ -37,6 +37,7 @@ export class RandomCluster {
       preVote: !this.#chance(3),
       maxSizePerMsg: this.#pick([1, 60, 1000]),
       maxInflightMsgs: 1 + random.below(6),
+      maxInflightBytes: 40,
     };
     const first = random.below(kinds.length);
     this.#checker = new SafetyChecker(founding);
