@@ -2,14 +2,16 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { TraceEvent } from './diagram.ts';
 import { type Outcome, runScenario } from './run.ts';
-import { scenarioOf } from './scenario.ts';
+import { type Scenario, scenarioOf } from './scenario.ts';
+
+const mainPartOf = (seed: number): Scenario => ({ ...scenarioOf(seed), episode: null });
 
 describe('a simulated cluster', () => {
   const outcomes: Outcome[] = [];
 
   beforeAll(async () => {
     // The first and the third have a lock, and the last has users.
-    for (const seed of [3, 57, 12, 35]) outcomes.push(await runScenario(scenarioOf(seed)));
+    for (const seed of [3, 57, 12, 35]) outcomes.push(await runScenario(mainPartOf(seed)));
   }, 60_000);
 
   it('keeps its promises under faults, and goes on when they are over', () => {
@@ -40,7 +42,7 @@ describe('a simulated cluster', () => {
   });
 
   it('fails if nobody handles a rejection, which would end a real member', async () => {
-    const { violation } = await runScenario(scenarioOf(3), ({ text }) => {
+    const { violation } = await runScenario(mainPartOf(3), ({ text }) => {
       if (text === 'all is healed') void Promise.reject(new Error('nobody waits for this'));
     });
     expect(violation).toMatchObject({ check: 'crash', message: expect.stringContaining('nobody waits for this') });
@@ -48,7 +50,7 @@ describe('a simulated cluster', () => {
 
   it('does the same again for the same seed, watched or not, and something else for another', async () => {
     const events: TraceEvent[] = [];
-    const watched = await runScenario(scenarioOf(3), (event) => events.push(event));
+    const watched = await runScenario(mainPartOf(3), (event) => events.push(event));
     expect(watched).toEqual(outcomes[0]);
     expect(events.filter(({ text }) => text.startsWith('leader')).length).toBe(watched.elections);
     expect(new Set(outcomes.map(({ digest }) => digest)).size).toBe(outcomes.length);
