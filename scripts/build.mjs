@@ -41,6 +41,7 @@ const late = {
   'fault-commands': 'src/faults/remote/read-commands.ts',
   chaos: 'src/cli/commands/chaos-table.ts',
   recording: 'src/chaos/recording/read.ts',
+  'fault-line': 'src/library/fault-line.ts',
   judge: 'src/chaos/runner/judge.ts',
   'go-yaml': 'src/base/files/go-yaml.ts',
   'file-watch': 'src/supervisor/watch/file-watch.ts',

@@ -1,6 +1,9 @@
 /** Finds TCP connections between two participants that do not pass the relay. */
+
+import type { Connection } from '../base/system/api.ts';
 import { system } from '../base/system/system.ts';
-import type { Participant } from '../supervisor/participant.ts';
+import type { Address, Participant } from '../supervisor/participant.ts';
+import { isLocalhost } from '../supervisor/services/connection-string.ts';
 import type { Link } from './link-backend.ts';
 import type { ProcessHandle } from './processes.ts';
 
@@ -21,8 +24,13 @@ export function directlyConnected(
   const callsService = (caller: string, server: string) =>
     services
       .flatMap(({ name, addresses }) => (name === server ? addresses : []))
-      .some(({ port }) => endsOf(caller).some(({ remotePort }) => remotePort === port));
+      .some((address) => endsOf(caller).some((connection) => leadsTo(address, connection)));
   return (
     links.find((link) => isDirect(link) || callsService(link.from, link.to) || callsService(link.to, link.from)) ?? null
   );
+}
+
+/** The name of another host is not resolved, so any connection to its port counts. */
+function leadsTo({ host, port }: Address, { remoteHost, remotePort }: Connection): boolean {
+  return remotePort === port && (!isLocalhost(host) || isLocalhost(remoteHost));
 }

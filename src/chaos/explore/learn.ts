@@ -3,6 +3,7 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { formatProblem } from '../../base/files/problem.ts';
 import { faultVerbs } from '../../faults/table.ts';
 import { formatMs } from '../../faults/words.ts';
+import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
 import { lintScenario } from '../runner/lint.ts';
 import { parseScenario } from '../scenario/parse.ts';
 import type { ExplorePlan } from '../scenario/scenario.ts';
@@ -16,11 +17,28 @@ import { recovered, stepsOf } from './trial.ts';
 const learnMinMs = 2_000;
 const learnMaxMs = 12_000;
 
+/** Resolves to a run without faults, after noting which links the search cannot try. Null if the user interrupts. */
+export async function learn(subject: Subject, lab: ProcessLab, note: (text: string) => void): Promise<Ran | null> {
+  const ran = await runWithoutFaults(subject, lab, note);
+  const { participants = [], calls = [], undeclared = [] } = ran?.result.topology ?? {};
+  for (const { name, isService } of participants)
+    if (isService && !calls.some(({ server }) => server === name))
+      note(
+        `${name} gets no faults: no connection to it has passed the relay, which misses unix sockets, and without the tap all addresses but those in its variables`,
+      );
+  for (const line of undeclaredLines(undeclared)) note(line);
+  return ran;
+}
+
 /**
  * Runs the subject without faults. Unless it has one job, two copies run at once, because only that shows a port or a lock that is written
  * into the application. If they disturb each other, the lab gets one job. Resolves to null if the user interrupts.
  */
-export async function learn({ scenario }: Subject, lab: ProcessLab, note: (text: string) => void): Promise<Ran | null> {
+async function runWithoutFaults(
+  { scenario }: Subject,
+  lab: ProcessLab,
+  note: (text: string) => void,
+): Promise<Ran | null> {
   const ms = Math.max(learnMinMs, Math.min(holdOf(scenario), learnMaxMs));
   const run = () => lab.run([{ wait: formatMs(ms) }, recovered]);
   if (lab.jobs === 1) return run();

@@ -126,7 +126,8 @@ class ScenarioRun {
     const heal = () => void this.#run.faults.close();
     if (this.#run.remote !== null) interrupted.addEventListener('abort', heal);
     await this.#runSteps().finally(() => interrupted.removeEventListener('abort', heal));
-    if (this.#request.scenario.isFair) this.#topology = topologyOf(this.#run);
+    if (this.#request.scenario.isFair)
+      this.#topology = { ...topologyOf(this.#run), undeclared: await this.#run.undeclared() };
     if (!interrupted.aborted) await this.#judgeOutput();
   }
 

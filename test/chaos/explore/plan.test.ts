@@ -101,3 +101,10 @@ describe('a plan', () => {
     expect(written.steps).toHaveLength(steps.length);
   });
 });
+
+it('tries every fault of the relay on the link to a service, and none on the service itself', () => {
+  const db = { name: 'db', entry: 'db', addresses: [], isService: true } as const;
+  const topology = { participants: [liveProcess('web'), db], tasks: [], calls: [call('web', 'db')] };
+  const verbs = candidatesOf(topology).flatMap(({ verb, words }) => (words.includes('db') ? verb : []));
+  expect(new Set(verbs)).toEqual(new Set(['partition', 'delay', 'rate', 'cut-after']));
+});

@@ -140,7 +140,10 @@ processes:
       'processes:\n  web:\n    retsart: always',
       '3:5: web: unknown key retsart (known are ready, restart, stopSignal, grace, stop, pidFile, autostart, watch, env, envFile, cwd, data, tty, etcd, dependsOn, replicas, port, ports)',
     ],
-    ['proceses: {}', '1:1: unknown key proceses (known are defaults, processes, groups, clusters, tui, theme, keys)'],
+    [
+      'proceses: {}',
+      '1:1: unknown key proceses (known are basePort, defaults, processes, groups, services, clusters, tui, theme, keys)',
+    ],
     [
       'processes:\n  web: {restart: sometimes}',
       '2:18: web.restart: expected no, on-failure or always, or how: { when: on-failure, initial: 100ms }',
