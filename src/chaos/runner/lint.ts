@@ -18,6 +18,7 @@ import { planRun, type RunPlan } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { portVariables, runVariable, variablesIn } from '../../run/variables.ts';
 import { hasFlag, parseEtcdFlags } from '../../server/config/flags.ts';
+import { etcdCluster } from '../../supervisor/config/clusters.ts';
 import { findOnPath } from '../../supervisor/etcd/binary.ts';
 import { endpointsVariable } from '../../supervisor/etcd/endpoint.ts';
 import { isEtcd, type Participant, remoteParticipant, selectorsOf } from '../../supervisor/participant.ts';
@@ -75,7 +76,9 @@ export async function lintScenario(
     return linesOf([...ofProbes, ...flagComplaints(scenario, options), ...referenceComplaints(scenario, contents)]);
   const local = participants.flatMap((participant) => (isEtcd(participant) ? [] : selectorsOf(participant)));
   const mayWrite = options.remote?.writePrefix != null;
-  const mayBeMember = (target: string) => roleIn(target) === null && ![allTarget, ...local].includes(target);
+  // Without the members, a role such as `follower` counts as a name, because their number is unknown.
+  const mayBeMember = (target: string) =>
+    (roleIn(target)?.cluster ?? etcdCluster) === etcdCluster && ![allTarget, ...local].includes(target);
   const named = [...new Set(members ?? targetsIn(scenario).filter(mayBeMember))];
   const withMembers = [...participants, ...named.map((name) => remoteParticipant({ name }))];
   return linesOf([

@@ -134,3 +134,12 @@ it.each([
 ])('accepts %s, which depends on the state of the run', async (steps) => {
   expect(await lint(`cluster: { procfile: Procfile, members: 3 }\nsteps: [${steps}]`)).toEqual([]);
 });
+
+it.each(['follower', 'follower:etcd', 'leader', 'random', 'all'])(
+  'accepts kill %s on a cluster that runs elsewhere',
+  async (target) => {
+    expect(await lint(`${elsewhere(', faults: compose')}\nload: false\nsteps: [{ fault: kill ${target} }]`)).toEqual(
+      [],
+    );
+  },
+);
