@@ -7,6 +7,7 @@ import { warning } from '../base/notice.ts';
 import type { Result } from '../base/result.ts';
 import { err, ok } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
+import { withAutoPorts } from '../run/auto-ports.ts';
 import type { RunOptions } from '../run/options.ts';
 import { stateDirOf } from '../run/options.ts';
 import type { RunPlan } from '../run/plan.ts';
@@ -48,7 +49,8 @@ const readerTimeoutMs = 30_000;
 /** Resolves to the exit code when nothing of the run is alive any more. */
 export async function runHere({ options, flags, task, screenFor }: RunHere): Promise<number> {
   const reader = { report: complain, checkKeys: keyProblems };
-  const plan = await planRun(options, reader);
+  const read = await planRun(options, reader);
+  const plan = read.ok ? await withAutoPorts(read.value, reader) : read;
   if (!plan.ok) return exitCode[plan.error];
   const checked = await checkClusterFlags(plan.value);
   if (!checked.ok) return checked.error;

@@ -54,7 +54,10 @@ export const formationFlags = {
     ...valueFlag('Instances of each entry, such as web=2', parseFormation, { type: 'formation' }),
     aliases: ['m'],
   },
-  'base-port': { ...valueFlag('PORT of the first entry (default 5000)', parseBasePort), aliases: ['b', 'p', 'port'] },
+  'base-port': {
+    ...valueFlag('PORT of the first entry (default 5000), or auto', parseBasePort),
+    aliases: ['b', 'p', 'port'],
+  },
   'set-ports': { ...switchFlag('Do not set PORT', true), spelling: 'set-ports=false' },
 };
 
@@ -202,9 +205,10 @@ function portFlag(summary: string): Flag<number | null> {
 }
 
 /** Takes every spelling of a number that goreman does. */
-function parseBasePort(text: string): Result<number, string> {
+function parseBasePort(text: string): Result<number | 'auto', string> {
+  if (text === 'auto') return ok(text);
   const port = uintFlag(0).parse(text, 0);
-  return port.ok ? port : err('expected a port number');
+  return port.ok ? port : err('expected a port number or auto');
 }
 
 /** Parses a signal, with or without SIG. `same` passes on the signal that the supervisor got, or SIGTERM if it got none. */

@@ -1,5 +1,5 @@
 /** Reads the files of a run again while it runs: on a reload, and when somebody starts, restarts or scales processes. */
-import { type Notice, noticeText } from '../base/notice.ts';
+import { type Notice, noticeText, warning } from '../base/notice.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { RunFiles } from '../supervisor/commands.ts';
@@ -19,6 +19,7 @@ export class SourceFiles implements RunFiles {
   #options: RunOptions;
   /** The settings as they were last read without a mistake. */
   #config: Config;
+  readonly #initialBasePort: Config['basePort'];
   #specs: readonly Spec[];
   #scaled: Scaled = new Map();
   readonly #resources: RunResources;
@@ -28,6 +29,7 @@ export class SourceFiles implements RunFiles {
   constructor({ options, config }: RunPlan, specs: readonly Spec[], resources: RunResources, reader: Reader) {
     this.#options = options;
     this.#config = config;
+    this.#initialBasePort = config.basePort;
     this.#specs = specs;
     this.#resources = resources;
     this.#reader = reader;
@@ -48,6 +50,8 @@ export class SourceFiles implements RunFiles {
       this.#reader.report('reload: nothing has changed, for the reasons above');
       return read;
     }
+    if (this.#config.basePort !== this.#initialBasePort)
+      this.#reader.report(warning('basePort has changed, which takes effect when the run is started again'));
     reportAll(warningsOf(read.value), this.#reader.report);
     this.#specs = read.value.map((one) => one.spec);
     return ok(read.value.map((one) => one.process));

@@ -45,7 +45,7 @@ export async function isolatedRun(
   const isNamed = wanted.stateDir !== null;
   const stateDir = wanted.stateDir === null ? newStateDir() : resolve(wanted.stateDir);
   const options: RunOptions = { ...wanted, names: [], stateDir, number: null, exitOnStop: false, isIsolated: true };
-  const basePort = wanted.basePort ?? (await freeBasePort(options, draw));
+  const basePort = typeof wanted.basePort === 'number' ? wanted.basePort : await freeBasePort(options, draw);
   const history = historyFolder({ type: 'cluster', stateDir }, process.env, controlFolder);
   const folders = isNamed ? [] : [stateDir, ...(history.ok ? [history.value] : [])];
   return {

@@ -40,8 +40,8 @@ export interface RunOptions {
   readonly envFiles: readonly string[] | null;
   /** Whose rules apply to env files and to PORT. */
   readonly envRules: EnvRules;
-  /** The PORT of the first entry. */
-  readonly basePort: number | null;
+  /** The PORT of the first entry. A plan with `auto` has placeholder ports until `withAutoPorts` replaces them. */
+  readonly basePort: number | 'auto' | null;
   /** False leaves PORT alone. */
   readonly setPorts: boolean;
   /** The client port of the first member of a new generated cluster. */

@@ -11,7 +11,7 @@ import type { Service } from '../supervisor/services/service.ts';
 import { releaseEnvOf } from './etcd-choice.ts';
 import { missingEtcdWarnings } from './missing-etcd.ts';
 import type { RunOptions } from './options.ts';
-import { alsoRunning, neededBy, type Planned, planAll, withAll } from './planned-specs.ts';
+import { alsoRunning, neededBy, type Planned, planAll, withAll, withBasePort } from './planned-specs.ts';
 import { processSettings } from './process-settings.ts';
 import { configFile, type Reader, readConfig, withSharedTemplates } from './read-config.ts';
 import { readEnvFiles } from './read-env.ts';
@@ -61,7 +61,10 @@ export async function planWithConfig(
   const read = await readConfig(wanted, reader);
   if (!read.ok) return read;
   const config = withSharedTemplates(read.value.config, shared);
-  const named = { ...wanted, names: withoutGroups(wanted.names, config.groups) };
+  const named = {
+    ...withBasePort(wanted, config, effective(shared)),
+    names: withoutGroups(wanted.names, config.groups),
+  };
   const options = wanted.withDependencies === true ? addDependencies(named, config, scaled) : named;
   const added = effective(shared);
   const planned = planAll(options, added, reader.report, config, scaled);

@@ -11,6 +11,7 @@ import { knownClustersFolder } from '../supervisor/etcd/known-clusters.ts';
 import { type GeneratedCluster, type PeerLinks, peerScheme } from '../supervisor/etcd/members.ts';
 import { countOf, type Formation } from '../supervisor/formation.ts';
 import {
+  autoBasePortMin,
   isGenerable,
   type PlanOptions,
   planMembers,
@@ -105,11 +106,12 @@ export function planAll(
   return err('failed');
 }
 
-function withApplication(planned: Planned, { application, basePort }: RunOptions): Planned {
+function withApplication(planned: Planned, options: RunOptions): Planned {
+  const { application } = options;
   if (application === null) return planned;
   const { specs, all } = planned;
   const ports = all.flatMap(({ port }) => port ?? []);
-  const spec = planApplication(application, all, Math.max(basePort ?? defaultBasePort, ...ports) + portStep);
+  const spec = planApplication(application, all, Math.max(firstPortOf(options, {}), ...ports) + portStep);
   return { ...planned, specs: [...specs, spec], all: [...all, spec], application: spec };
 }
 
@@ -141,7 +143,7 @@ function planFile(
   const { names, formation, setPorts } = options;
   // Only generated clusters get certificates or the data of a snapshot.
   const isIsolated = options.isIsolated || options.tls || options.snapshot !== null;
-  const basePort = options.basePort ?? basePortIn(options, added) ?? defaultBasePort;
+  const basePort = firstPortOf(options, added);
   const choice = { formation, basePort, setPorts, isIsolated, ...counts, ...cluster };
   const planned = planProcesses(entries, { ...choice, only: names.map((name) => entryCalled(name, entries)) });
   if (planned.ok) {
@@ -212,6 +214,25 @@ function chosenMembers(
     );
   report(`unknown proc: ${unknown} (members: ${members.map((member) => member.name).join(', ')})`);
   return err('failed');
+}
+
+/** Returns options with a base port: their own, or else that of the files. `added` are the variables of env files. */
+export function withBasePort(
+  options: RunOptions,
+  { basePort }: Config,
+  added: Readonly<Record<string, string>>,
+): RunOptions {
+  if (options.basePort !== null) return options;
+  if (basePort === 'none')
+    return { ...options, basePort: defaultBasePort, setPorts: options.setPorts && options.isIsolated };
+  // `auto` overrides PORT in an env file, which tends to be the same in every checkout.
+  if (basePort === 'auto') return { ...options, basePort };
+  return { ...options, basePort: basePortIn(options, added) ?? basePort ?? defaultBasePort };
+}
+
+function firstPortOf(options: RunOptions, added: Readonly<Record<string, string>>): number {
+  if (options.basePort === 'auto') return autoBasePortMin;
+  return options.basePort ?? basePortIn(options, added) ?? defaultBasePort;
 }
 
 /**

@@ -45,6 +45,8 @@ export type Scaled = ReadonlyMap<string, number>;
 
 /** The distance between the ports of two entries, as in goreman and foreman. Instances of one entry are 1 apart. */
 export const portStep = 100;
+/** The lowest base port for `auto`. It ends in 1, because the ports of generated clusters end in 9 and 0. */
+export const autoBasePortMin = 13_001;
 const portMax = 65_535;
 
 /** Returns the specs in file order, or every reason why there are none. */

@@ -46,7 +46,7 @@ describe('a settings file', () => {
       problems: [
         '.goreman:1:1: warning: unknown setting procfil is ignored: did you mean procfile?',
         '.goreman:2:1: warning: args has no effect here',
-        '.goreman:4:11: baseport: expected a port number',
+        '.goreman:4:11: baseport: expected a port number or auto',
         '.goreman:5:1: port: expected one value',
       ],
     });

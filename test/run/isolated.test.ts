@@ -34,6 +34,6 @@ it('no process gets a PORT that browsers refuse', async () => {
   removeFolders();
   rmSync(folder, { recursive: true });
   const { basePort } = options;
-  for (const port of basePort === null ? [] : [basePort, basePort + 100]) await releasePort(port);
+  for (const port of typeof basePort !== 'number' ? [] : [basePort, basePort + 100]) await releasePort(port);
   expect(free).toContain(basePort);
 });

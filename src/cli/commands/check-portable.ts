@@ -27,7 +27,7 @@ export function checkPortable(run: RunOptions, flags: OutputValues): number {
   const folder = file === '-' ? '' : relative('', dirname(file));
   const setting = {
     env: effective(variables.value),
-    basePort: run.basePort ?? defaultBasePort,
+    basePort: typeof run.basePort === 'number' ? run.basePort : defaultBasePort,
     folder: folder === '' ? null : folder,
     savedAs,
   };

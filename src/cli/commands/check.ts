@@ -59,7 +59,7 @@ async function check(run: RunOptions, flags: OutputValues): Promise<number> {
   const unready: string[] = [];
   for (const spec of specs) {
     const settings = processSettings(spec, config, run);
-    const checked = await readyCheckOf(spec.command, env, settings, run);
+    const checked = await readyCheckOf(spec.command, env, settings, plan.value.options);
     const own = { ...spec, env: { ...env, ...spec.env, ...settings.all.env } };
     const asked = checked.ok
       ? membershipOf(config.clusters, { ...own, isEtcd: checked.value.endpoint !== null })

@@ -9,12 +9,12 @@ import { suggest } from '../../base/suggest.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { defaultRelease, releases } from '../../etcd/releases.ts';
 import { releaseEnvOf } from '../../run/etcd-choice.ts';
-import { procfileOf } from '../../run/options.ts';
+import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
 import { planWithConfig } from '../../run/plan.ts';
 import { processSettings } from '../../run/process-settings.ts';
 import { configFile, ownEnvFiles } from '../../run/read-config.ts';
 import { envFilesOf, readEnvFiles } from '../../run/read-env.ts';
-import { effective } from '../../supervisor/env-file/merge.ts';
+import { effective, type Variable } from '../../supervisor/env-file/merge.ts';
 import { applicationName, type ExportFile, exportMode, systemPath } from '../../supervisor/export/application.ts';
 import {
   type Engine,
@@ -99,6 +99,15 @@ interface Generated {
   prepare?(): void;
 }
 
+/** Plans with fixed ports, because those that are free on this machine mean nothing on another. */
+async function planExport(options: RunOptions, variables: readonly Variable[]): ReturnType<typeof planWithConfig> {
+  const reader = { report: complain, checkKeys: keyProblems };
+  const plan = await planWithConfig(options, variables, reader);
+  if (!plan.ok || plan.value.options.basePort !== 'auto') return plan;
+  complain(warning(`the base port is auto, so the export uses ${defaultBasePort}: choose another with --base-port N`));
+  return planWithConfig({ ...options, basePort: defaultBasePort }, variables, reader);
+}
+
 /** The location, `--log` and `--snapshot` are relative to the folder that the user is in, not to that of `--basedir`. */
 async function exportFiles(invocation: OwnInvocation): Promise<number> {
   const { words, flags, from } = invocation;
@@ -116,11 +125,11 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   const release = releaseEnvOf(options);
   if (!release.ok) return misused(release.error);
   const added = { ...effective(variables.value), ...(!isEngine(format) && release.value) };
-  const plan = await planWithConfig(options, variables.value, { report: complain, checkKeys: keyProblems });
+  const plan = await planExport(options, variables.value);
   if (!plan.ok) return exitCode[plan.error];
   const { config } = plan.value;
   const { specs } = plan.value.planned;
-  const exported = { specs, config, added, options };
+  const exported = { specs, config, added, options: plan.value.options };
   const folder = resolve(from, location);
   const generated = await (isEngine(format)
     ? forEngine(format, app, exported, invocation)

@@ -25,7 +25,7 @@ Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
   -d, --basedir DIR      Change to this folder first
   -e, --env FILES        Env files (default .env); --env-rules foreman|overmind
   -m, --formation F      Instances: web=2 (no others), or all=1,web=2
-  -b, --base-port N      PORT of the first (default 5000), or --set-ports=false
+  -b, --base-port N      First PORT (default 5000) or auto; --set-ports=false
       --members N        No Procfile, but N etcds; --client-port N, --etcd-flags
       --tls              Give them certificates; --snapshot FILE: begin with it
       --etcd WHICH       bundled (default), system or a path; --etcd-version 3.7
