@@ -105,6 +105,8 @@ tools() {
   apt etcd-server etcd-client curl tmux systemd supervisor libplist-utils python3 nats-server redis-server gcc libc6-dev || return
   # These count syncs, imitate macOS and slim images, and try the completion.
   apt strace procps lsof iproute2 busybox-static zsh fish || return
+  # `clusterctl init` is compared with this.
+  apt ruby-foreman || return
   # This packs the wheel.
   apt zip || return
   # The client libraries for Python and Java are installed with these.

@@ -8,7 +8,7 @@ import { commands } from './command-table.ts';
 import { complain, detachedVariable, failed, misused } from './complain.ts';
 import { valuesOf } from './flags.ts';
 import { endWithOutput } from './output.ts';
-import { settle, withOvermind, withSettingsFiles } from './read-settings.ts';
+import { settle, withDeclaredProcfile, withOvermind, withSettingsFiles } from './read-settings.ts';
 import { commonFlags, fileFlags } from './shared-flags.ts';
 
 async function main(argv: readonly string[]): Promise<number> {
@@ -48,7 +48,9 @@ async function execute(command: Command, line: CommandLine): Promise<number> {
   const settled =
     'env-rules' in command.flags && rules === 'overmind' ? await withOvermind(line.given, ofFiles) : ok(ofFiles);
   if (!settled.ok) return settled.error;
-  const { given, fileDefaults, settings } = settled.value;
+  const { given, settings } = settled.value;
+  const fileDefaults =
+    'procfile' in command.flags ? await withDeclaredProcfile(settled.value) : settled.value.fileDefaults;
   const flags = valuesOf(command.flags, given, fileDefaults);
   if (process.env[detachedVariable] === undefined) for (const warning of flagWarnings(line, flags)) complain(warning);
   const code = await command.run({ words, flags, typed: line.typed, from, settings, commands });

@@ -4,6 +4,7 @@ import { readTextFile, yamlBytesMax } from '../base/files/text-file.ts';
 import { errnoCode } from '../base/go/errno.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { reasonOf } from '../base/thrown.ts';
+import { withDeclaredFiles } from '../run/declared-files.ts';
 import { checkTrust } from '../run/file-trust.ts';
 import { reportProblems } from '../run/report.ts';
 import { complain, detachedVariable } from './complain.ts';
@@ -66,6 +67,13 @@ export async function withOvermind(typed: Given, settled: Settled): Promise<Resu
   if (process.env[detachedVariable] === undefined) reportProblems(problems, complain);
   if (problems.some((problem) => problem.severity === 'error')) return err(exitCode.usage);
   return ok(settle(typed, [...settings, ...settled.settings]));
+}
+
+/** Adds the Procfile that `clusterctl.yaml` names, unless a flag or another file names one. Call this in the folder of `--basedir`. */
+export async function withDeclaredProcfile({ given, fileDefaults }: Settled): Promise<FileDefaults> {
+  if (given.has('procfile') || fileDefaults.procfile !== undefined) return fileDefaults;
+  const { procfile } = await withDeclaredFiles(runOptions(valuesOf(fileFlags, given)));
+  return procfile === null ? fileDefaults : { ...fileDefaults, procfile };
 }
 
 /** Decides which settings are used. Pure. */

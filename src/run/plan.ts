@@ -8,6 +8,7 @@ import { effective, type Variable } from '../supervisor/env-file/merge.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
 import type { Scaled } from '../supervisor/plan.ts';
 import type { Service } from '../supervisor/services/service.ts';
+import { withDeclaredFiles } from './declared-files.ts';
 import { releaseEnvOf } from './etcd-choice.ts';
 import { missingEtcdWarnings } from './missing-etcd.ts';
 import type { RunOptions } from './options.ts';
@@ -33,7 +34,7 @@ export interface RunPlan {
 
 /** Returns what a run with these options consists of. Starts and changes nothing. */
 export async function planRun(options: RunOptions, reader: Reader, scaled?: Scaled): Promise<Result<RunPlan, Refusal>> {
-  const variables = readEnvFiles(options, reader.report);
+  const variables = readEnvFiles(await withDeclaredFiles(options), reader.report);
   if (!variables.ok) return variables;
   const release = releaseEnvOf(options);
   if (!release.ok) {

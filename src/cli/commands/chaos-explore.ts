@@ -70,7 +70,8 @@ export const command = defineCommand({
     if (flags.for === 0) return misused('--for: expected a time such as 10m; --plan only prints the trials');
     if (flags.plan && (flags.report ?? flags.junit) !== null)
       return misused('--plan has no results for --report or --junit');
-    const given = await readSubject(file, clusterFlags(flags));
+    const procfile = flags.procfile ?? (file === undefined ? flags.fileDefaults.procfile : null) ?? null;
+    const given = await readSubject(file, clusterFlags({ ...flags, procfile }));
     if (!given.ok) return refuse(given.error);
     const subject = await completed(given.value);
     if (!subject.ok) return refuse(subject.error);

@@ -1,6 +1,7 @@
 /** `clusterctl check` reports what is wrong with the Procfile and `clusterctl.yaml`, or prints the entries. */
 
 import { isWarning, warning } from '../../base/notice.ts';
+import { withDeclaredFiles } from '../../run/declared-files.ts';
 import { missingEtcdWarnings } from '../../run/missing-etcd.ts';
 import { type RunOptions, stateDirOf } from '../../run/options.ts';
 import { planWithConfig, type RunPlan } from '../../run/plan.ts';
@@ -36,8 +37,9 @@ export const command = defineCommand({
   ignores: (_, { portable }) =>
     portable ? { form: 'check --portable', flags: ['config', 'formation', 'set-ports'] } : null,
   async run({ flags }) {
-    if (!flags.portable) return check(runOptions(flags), flags);
-    return (await import('./check-portable.ts')).checkPortable(runOptions(flags), flags);
+    const run = await withDeclaredFiles(runOptions(flags));
+    if (!flags.portable) return check(run, flags);
+    return (await import('./check-portable.ts')).checkPortable(run, flags);
   },
 });
 

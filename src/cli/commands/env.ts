@@ -3,6 +3,7 @@
  * files do to flags.
  */
 
+import { withDeclaredFiles } from '../../run/declared-files.ts';
 import type { RunOptions } from '../../run/options.ts';
 import { planWithConfig } from '../../run/plan.ts';
 import { basePortIn } from '../../run/planned-specs.ts';
@@ -40,7 +41,7 @@ export const command = defineCommand({
   async run({ flags, settings }) {
     const run = runOptions(flags);
     enterProject(run);
-    const read = readEnvFiles(run, complain);
+    const read = readEnvFiles(await withDeclaredFiles(run), complain);
     if (!read.ok) return exitCode[read.error];
     const variables = effective(read.value);
     if (!flags.explain)

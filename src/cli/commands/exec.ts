@@ -7,6 +7,7 @@ import { warning } from '../../base/notice.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { suggest } from '../../base/suggest.ts';
 import { madeCertificatesEnv } from '../../run/certificates.ts';
+import { withDeclaredFiles } from '../../run/declared-files.ts';
 import { withRunDefaults } from '../../run/environment.ts';
 import { etcdFor } from '../../run/etcd-choice.ts';
 import { procfileOf, stateDirOf } from '../../run/options.ts';
@@ -69,7 +70,7 @@ export async function exec(
   const ofRun = reply?.ok === true ? reply.environment : undefined;
   const given = runOptions(flags);
   enterProject(given, ofRun?.cwd);
-  const wanted = ofRun === undefined ? given : withRunDefaults(given, ofRun);
+  const wanted = await withDeclaredFiles(ofRun === undefined ? given : withRunDefaults(given, ofRun));
   // Inherited variables can override env files, and those of the run must not override `exec --env .env.test`.
   const hasOtherFiles =
     given.envFiles !== null &&

@@ -8,6 +8,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { suggest } from '../../base/suggest.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { defaultRelease, releases } from '../../etcd/releases.ts';
+import { withDeclaredFiles } from '../../run/declared-files.ts';
 import { releaseEnvOf } from '../../run/etcd-choice.ts';
 import { defaultBasePort, procfileOf, type RunOptions } from '../../run/options.ts';
 import { planWithConfig } from '../../run/plan.ts';
@@ -118,7 +119,7 @@ async function exportFiles(invocation: OwnInvocation): Promise<number> {
   const mistake = flagMistake(app, flags);
   if (mistake !== null) return misused(mistake);
 
-  const options = runOptions(flags, names);
+  const options = await withDeclaredFiles(runOptions(flags, names));
   // The init system has none of the variables of this shell, but a PATH.
   const variables = readEnvFiles(options, complain, { PATH: systemPath });
   if (!variables.ok) return exitCode[variables.error];

@@ -13,9 +13,6 @@ const nothingFound = `found nothing to run in a Procfile, Procfile.dev, process-
 Write a Procfile with a line such as \`web: node server.js\`, and run clusterctl init again.
 A cluster needs no files: clusterctl start --members 3`;
 
-const aboutPorts = `Each process now gets a PORT (5000, 5100, …), and a server that reads it moves
-there. To keep its address, give it \`port: 3000\` in clusterctl.yaml.`;
-
 export const command = defineCommand({
   summary: 'Write a Procfile and its settings for this project',
   example: 'clusterctl init',
@@ -37,17 +34,17 @@ export const command = defineCommand({
   },
 });
 
-function summary({ sources, entries, procfile, written, kept, notCarriedOver, missing }: SetUp): string[] {
+function summary({ sources, entries, services, procfile, written, kept, notCarriedOver, missing }: SetUp): string[] {
   const list = (title: string, lines: readonly string[]) =>
     lines.length === 0 ? [] : ['', title, ...lines.map((line) => `  ${line}`)];
   return [
     `Found in ${sources.join(', ')}: ${entries.join(', ')}`,
+    ...(services.length === 0 ? [] : [`Services outside the run: ${services.join(', ')}`]),
     ...(written.length === 0 ? [] : [`Wrote ${written.join(', ')}`]),
     ...(kept.length === 0 ? [] : [`Kept the existing ${kept.join(', ')}`]),
     ...list('Not carried over:', notCarriedOver),
     ...list('Missing:', missing),
-    ...(sources.some((file) => file.startsWith(defaultProcfile)) ? [] : ['', aboutPorts]),
     '',
-    `Next: clusterctl start${procfile === defaultProcfile ? '' : ` -f ${procfile}`}`,
+    `Next: clusterctl start${procfile === defaultProcfile || written.includes('clusterctl.yaml') ? '' : ` -f ${procfile}`}`,
   ];
 }

@@ -1,21 +1,33 @@
 /** Finds the applications of a project that has no supervisor yet, by `package.json` and by the usual files of frameworks. */
+
 import { existsSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { basename, join, relative } from 'node:path';
 import * as z from 'zod';
 import type { Problem } from '../../base/files/problem.ts';
 import { readTextFile } from '../../base/files/text-file.ts';
 import { parseObject } from '../../base/json-check.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { portStep } from '../../supervisor/plan.ts';
 import { namesIn } from '../../supervisor/small-files.ts';
 import { maybe } from './foreign-file.ts';
 import { fromScripts } from './package-scripts.ts';
 import { EntryNames, type Stack, type StackProcess } from './stack.ts';
 
-/** What runs an application, by the file that shows its kind. */
-const frameworks: Readonly<Record<string, StackProcess>> = {
-  'manage.py': { name: 'django', command: 'python3 -u manage.py runserver $PORT', settings: { ready: 'port' } },
-  'bin/rails': { name: 'rails', command: 'bin/rails server -p $PORT', settings: { ready: 'port' } },
-  artisan: { name: 'laravel', command: 'php artisan serve --port=$PORT', settings: { ready: 'port' } },
+/** What runs an application, and on which port by default, keyed by the file that shows its kind. */
+const frameworks: Readonly<Record<string, StackProcess & { readonly defaultPort?: number }>> = {
+  'manage.py': {
+    name: 'django',
+    command: 'python3 -u manage.py runserver $PORT',
+    settings: { ready: 'port' },
+    defaultPort: 8000,
+  },
+  'bin/rails': { name: 'rails', command: 'bin/rails server -p $PORT', settings: { ready: 'port' }, defaultPort: 3000 },
+  artisan: {
+    name: 'laravel',
+    command: 'php artisan serve --port=$PORT',
+    settings: { ready: 'port' },
+    defaultPort: 8000,
+  },
   'main.go': { name: 'app', command: 'go run .', settings: { watch: ['**/*.go'] } },
   'src/main.rs': { name: 'app', command: 'cargo run', settings: { watch: ['src'] } },
 };
@@ -53,27 +65,49 @@ function applicationsIn(folders: readonly string[]): Result<Stack, readonly Prob
   const sources = new Set<string>();
   const processes: StackProcess[] = [];
   const notCarriedOver: string[] = [];
+  let basePort: number | undefined;
   for (const folder of folders) {
     const read = readPackage(folder);
     if (!read.ok) return read;
-    const { processes: scripted, others } = fromScripts(read.value.scripts, read.value.manager);
-    if (others.length > 0) notCarriedOver.push(`${join(folder, 'package.json')}: the scripts ${others.join(', ')}`);
+    const { processes: scripted, notes } = fromScripts(read.value.scripts, read.value.manager);
+    notCarriedOver.push(...notes.map((note) => `${join(folder, 'package.json')}: ${note}`));
     const found = [
       ...Object.entries(frameworks).filter(([file]) => existsSync(join(folder, file))),
-      ...scripted.map((one) => ['package.json', one] as const),
+      ...scripted.map((process) => ['package.json', process] as const),
     ];
-    for (const [file, one] of found) {
-      const placed = folder === '.' ? one : inSubfolder(one, folder);
+    for (const [file, process] of found) {
+      const { name, command, settings } = folder === '.' ? process : inSubfolder(process, folder);
+      const entry = { name: names.take(name), command, settings };
       sources.add(join(folder, file));
-      processes.push({ ...placed, name: names.take(placed.name) });
+      // The first entry gets the base port, so the first framework keeps its default port.
+      if (basePort === undefined && frameworks[file]?.defaultPort !== undefined) processes.unshift(entry);
+      else processes.push(entry);
+      basePort ??= frameworks[file]?.defaultPort;
     }
   }
-  return ok({ sources: [...sources], processes, notCarriedOver });
+  if (basePort !== undefined) notCarriedOver.push(...newPorts(processes, basePort));
+  // These applications load env files themselves, and a variable that is already set would win over `.env.local`.
+  return ok({
+    sources: [...sources],
+    project: { envFiles: [], basePort: basePort ?? 'none' },
+    processes,
+    notCarriedOver,
+  });
+}
+
+function newPorts(processes: readonly StackProcess[], basePort: number): readonly string[] {
+  return processes.flatMap(({ name, settings }, index) =>
+    index === 0 || settings.port !== undefined
+      ? []
+      : `${name} now gets PORT=${basePort + index * portStep}: to keep its address, set its port in clusterctl.yaml`,
+  );
 }
 
 function inSubfolder({ command, settings }: StackProcess, cwd: string): StackProcess {
   const watch = Array.isArray(settings.watch) && { watch: settings.watch.map((path) => join(cwd, path)) };
-  return { name: basename(cwd), command, settings: { cwd, ...settings, ...watch } };
+  // A workspace installs programs at its root.
+  const env = settings.env && { env: { PATH: `./node_modules/.bin:${relative(cwd, 'node_modules/.bin')}:$PATH` } };
+  return { name: basename(cwd), command, settings: { cwd, ...settings, ...watch, ...env } };
 }
 
 /** Reads the `package.json` of a folder. A missing one counts as empty. */

@@ -39,20 +39,28 @@ export function fromMprocs(file: string, content: string): Result<Stack, readonl
   });
   const entries = new Map(procs.map(({ key, name }) => [key, name]));
   const processes = procs.map(({ name, proc, script, note }) => {
+    if (proc.autorestart)
+      note(['autorestart'], 'now also restarts after a failure within 1s, and at most 10 times in 5m: see maxRestarts');
     const settings = { dependsOn: entriesOf(proc.deps ?? [], entries, note), ...settingsOf(proc) };
     return scriptProcess(name, unsetting(proc) + script, 'sh', accepted(settings, note));
   });
-  // Every process has a terminal in mprocs, and some watchers exit without one.
-  return ok({ sources: [file], processes, defaults: { tty: true }, notCarriedOver: read.value.notes() });
+  return ok({
+    sources: [file],
+    project: { envFiles: [], basePort: 'none' },
+    processes,
+    // Every process has a terminal in mprocs, and some watchers exit without one.
+    defaults: { tty: true },
+    notCarriedOver: read.value.notes(),
+  });
 }
 
 function settingsOf({ cwd, env = {}, add_path, autostart, autorestart, stop }: Proc) {
   const set = Object.fromEntries(Object.entries(env).filter(([, value]) => value != null));
   return {
     cwd: cwd?.replace(/^<CONFIG_DIR>/, '.'),
-    env: { ...set, ...(add_path && { PATH: [add_path, set['PATH'] ?? '$PATH'].flat().join(':') }) },
+    env: { ...set, ...(add_path && { PATH: [set['PATH'] ?? '$PATH', add_path].flat().join(':') }) },
     autostart,
-    restart: autorestart ? 'always' : undefined,
+    restart: autorestart ? 'on-failure' : undefined,
     ...(typeof stop === 'string' ? { stopSignal: stop } : { stop: stop?.cmd }),
   };
 }

@@ -1,75 +1,59 @@
 /** Chooses the scripts of a `package.json` that run a project during development. Pure. */
-import { shellWord, shellWords } from '../../base/shell-word.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { type Part, type Scripts, scriptsRunBy, splitScript } from './parallel-script.ts';
 import type { StackProcess } from './stack.ts';
 
-export type Scripts = ReadonlyMap<string, string>;
+export interface ScriptProcesses {
+  /** Names may repeat. */
+  readonly processes: readonly StackProcess[];
+  /** What is left out, or behaves differently than under the package manager. */
+  readonly notes: readonly string[];
+}
 
-/** The first of these that a package has is the one that developers run. */
-const mainScripts = ['dev', 'start:dev', 'develop', 'dev:*', 'serve', 'start'];
-/** Matches the names of other scripts that probably keep running. */
+const devScripts = ['dev', 'start:dev', 'develop'];
+const fallbackScripts = ['serve', 'start'];
+/** Matches the names of scripts that probably keep running. */
 const longRunning = /(?:^|[:_-])(?:dev|watch|worker|server?|client|queue)(?:$|[:_-])/;
+/** Matches the names of scripts that probably run once. Some delete data, so they are never started on a guess. */
+const oneOff = /[:_-](?:reset|seed|migrate|drop|clean|clear|setup|init|install|build|deploy|test|lint|down|stop|kill)/;
 
-/** Returns the processes, whose names may repeat, and the scripts that the user may want to add. `manager` is npm, pnpm, yarn or bun. */
-export function fromScripts(scripts: Scripts, manager: string): { processes: StackProcess[]; others: string[] } {
-  const main = mainScripts.map((pattern) => matching(pattern, scripts)).find((found) => found.length > 0) ?? [];
-  const parts = main.flatMap((script) => partsOf(script, scripts) ?? [{ script }]);
-  const processes = parts.map((part): StackProcess => {
-    if ('command' in part) {
-      const [program = ''] = part.command.split(' ');
-      return {
-        name: part.name ?? program,
-        command: part.command,
-        settings: { env: { PATH: './node_modules/.bin:$PATH' } },
-      };
-    }
-    const [, port] = /(?:--port[ =]|\bPORT=)([1-9]\d{3})\b/.exec(scripts.get(part.script) ?? '') ?? [];
-    return {
-      name: part.name ?? (mainScripts.includes(part.script) ? 'web' : part.script.replace(/^dev:|:dev$/, '')),
-      command: `${manager} run ${shellWord(part.script)}`,
-      settings: port === undefined ? {} : { port: Number(port) },
-    };
-  });
-  const used = new Set([...main, ...parts.flatMap((part) => ('script' in part ? part.script : []))]);
-  return { processes, others: [...scripts.keys()].filter((script) => longRunning.test(script) && !used.has(script)) };
+/** `manager` is npm, pnpm, yarn or bun. */
+export function fromScripts(scripts: Scripts, manager: string): ScriptProcesses {
+  const main = mainScripts(scripts);
+  const splits = main.map((script) => splitScript(script, scripts) ?? { parts: [{ script }], notes: [] });
+  const notes: string[] = splits.flatMap((split) => split.notes);
+  if (main.length > 1) notes.push(`there is no dev script, so check that ${main.join(', ')} should run together`);
+  const used = new Set(main.flatMap((script) => [script, ...scriptsRunBy(script, scripts)]));
+  const unused = [...scripts.keys()].filter((script) => longRunning.test(script) && !used.has(script));
+  if (unused.length > 0) notes.push(`the scripts ${unused.join(', ')}`);
+  return { processes: splits.flatMap(({ parts }) => parts.map((part) => toProcess(part, scripts, manager))), notes };
 }
 
-type Part = { readonly name?: string | undefined } & ({ readonly script: string } | { readonly command: string });
+function mainScripts(scripts: Scripts): readonly string[] {
+  const firstOf = (names: readonly string[]) => names.filter((name) => scripts.has(name)).slice(0, 1);
+  const candidates = [...scripts.keys()].filter((name) => /^dev:[^:]+$/.test(name) && !oneOff.test(name));
+  // A script such as dev:all runs the others, and so says which of them belong together.
+  const [widest] = candidates
+    .map((name) => ({ name, runs: scriptsRunBy(name, scripts).filter((other) => candidates.includes(other)) }))
+    .filter(({ runs }) => runs.length > 0)
+    .sort((a, b) => b.runs.length - a.runs.length);
+  const choices = [firstOf(devScripts), widest === undefined ? candidates : [widest.name], firstOf(fallbackScripts)];
+  return choices.find((names) => names.length > 0) ?? [];
+}
 
-/** Returns what a script runs side by side with concurrently or npm-run-all. Returns null if it does anything more, and has to stay whole. */
-function partsOf(script: string, scripts: Scripts): Part[] | null {
-  const line = scripts.get(script) ?? '';
-  const hasMore = /[;&|<>$`\n]/.test(line.replace(/"[^"$`\n]*"|'[^'\n]*'/g, ''));
-  if (hasMore || scripts.has(`pre${script}`) || scripts.has(`post${script}`)) return null;
-  const [program, ...words] = shellWords(line.replace(/^npm-run-all (?:-p|--parallel) /, 'run-p ')) ?? [];
-  if (program !== 'concurrently' && program !== 'run-p') return null;
-  const parts: Part[] = [];
-  let names: readonly string[] = [];
-  for (let word = words.shift(); word !== undefined; word = words.shift()) {
-    const [flag = '', value] = word.split('=');
-    if (program === 'concurrently' && /^(?:-[ncp]|--names|--prefix(?:-colors)?)$/.test(flag)) {
-      const given = value ?? words.shift() ?? '';
-      if (flag === '-n' || flag === '--names') names = given.split(',');
-    } else if (!/^(?:-[kl]|--raw|--print-label|--kill-others(?:-on-fail)?)$/.test(word)) {
-      const found = word.startsWith('-') ? [] : partsIn(program === 'run-p' ? `npm:${word}` : word, scripts);
-      if (found.length === 0) return null;
-      parts.push(...found);
-    }
+function toProcess(part: Part, scripts: Scripts, manager: string): StackProcess {
+  if ('command' in part) {
+    const name = part.name ?? part.command.split(' ')[0] ?? '';
+    // A relative folder in PATH would mean another folder after `cd`.
+    return /\bcd\s/.test(part.command)
+      ? { name, command: `export PATH="$PWD/node_modules/.bin:$PATH"; ${part.command}`, settings: {} }
+      : { name, command: part.command, settings: { env: { PATH: './node_modules/.bin:$PATH' } } };
   }
-  return parts.length === 0 ? null : parts.map((part, at) => ({ ...part, name: names[at] }));
-}
-
-/** Returns what one argument of concurrently stands for. */
-function partsIn(command: string, scripts: Scripts): Part[] {
-  const [, pattern] = /^(?:npm|pnpm|yarn|bun|node):(.*)/.exec(command) ?? [];
-  if (pattern !== undefined) return matching(pattern, scripts).map((script) => ({ script }));
-  const [, script = ''] = /^(?:npm|pnpm|yarn|bun)(?: run)? (\S+)$/.exec(command) ?? [];
-  return [scripts.has(script) ? { script } : { command }];
-}
-
-/** Returns the scripts that a name means. It may have one `*`. */
-function matching(pattern: string, scripts: Scripts): string[] {
-  const [start = '', end] = pattern.split(/\*+/);
-  return [...scripts.keys()].filter((name) =>
-    end === undefined ? name === start : name.startsWith(start) && name.endsWith(end),
-  );
+  const [, port] = /(?:--port[ =]|\bPORT=)([1-9]\d{3})\b/.exec(scripts.get(part.script) ?? '') ?? [];
+  const isMain = [...devScripts, ...fallbackScripts].includes(part.script);
+  return {
+    name: part.name ?? (isMain ? 'web' : part.script.replace(/^dev:|:dev$/, '')),
+    command: `${part.manager ?? manager} run ${shellWord(part.script)}`,
+    settings: port === undefined ? {} : { port: Number(port) },
+  };
 }

@@ -65,7 +65,7 @@ interface Project {
 const signals: Readonly<Record<number, string>> = { 1: 'HUP', 2: 'INT', 3: 'QUIT', 15: 'TERM' };
 /** process-compose runs commands with bash. This matches what commonly fails in another `/bin/sh`. */
 const bashSyntax =
-  /\[\[|[<>=]\(|&>|\|&|<<<|==|\$'|\$\{\w+(?:[/^,[]|:\d)|\{[\w.-]*(?:,|\.\.)|\/dev\/tcp|\becho -e|\b(?:source|pipefail|pushd|declare|shopt|function|RANDOM)\b/;
+  /\[\[|[<>=]\(|&>|\|&|<<<|==|\+=|(?<!\$)\(\(|\$'|\$\{\w+(?:[/^,[]|:\d)|\{[\w.-]*(?:,|\.\.)|\/dev\/tcp|\becho -e|\b(?:source|pipefail|pushd|declare|shopt|function|RANDOM|SECONDS|BASH\w*|SIG[A-Z]+\d?|trap|let|disown|mapfile|readarray|typeset|read -\w+|wait -n|exec -a)\b/;
 
 export function fromProcessCompose(name: string, content: string): Result<Stack, readonly Problem[]> {
   const read = readForeignFile(name, content, fileSchema);
@@ -89,7 +89,7 @@ export function fromProcessCompose(name: string, content: string): Result<Stack,
       namespaces.set(process.namespace, [...(namespaces.get(process.namespace) ?? []), entry]);
   const groups = Object.fromEntries([...namespaces].map(([namespace, members]) => [names.take(namespace), members]));
   const defaults = accepted({ env: Object.fromEntries(environmentOf(file).filter(isPlain)) }, note);
-  return ok({ sources: [name], processes, defaults, groups, notCarriedOver: notes() });
+  return ok({ sources: [name], project: { basePort: 'none' }, processes, defaults, groups, notCarriedOver: notes() });
 }
 
 function carried(key: string, given: Process, project: Project, note: Note): StackProcess {
@@ -100,6 +100,10 @@ function carried(key: string, given: Process, project: Project, note: Note): Sta
   const env = Object.fromEntries(environmentOf(process).filter(isPlain));
   if (process.is_daemon && !shutdown?.command)
     note(['is_daemon'], 'give it `pidFile` or `stop`, or its daemon is ended at once');
+  const computed = environmentOf(file).flatMap((variable) => (isPlain(variable) ? [] : variable[0]));
+  if (envFile && computed.length > 0) note(['env_file'], `the global ${computed.join(', ')} now wins over this file`);
+  const { restart = 'no', max_restarts: maxRestarts } = process.availability ?? {};
+  if (restart !== 'no' && !maxRestarts) note(['availability'], 'now restarts at most 10 times in 5m: see maxRestarts');
   const ignore = watch?.paths.flatMap(({ exclude = [] }) => exclude) ?? [];
   const settings = {
     cwd,
@@ -119,7 +123,7 @@ function carried(key: string, given: Process, project: Project, note: Note): Sta
       ...(ignore.length > 0 && { ignore }),
     },
     envFile: envFile && inFolder(envFile),
-    env,
+    env: { PC_PROC_NAME: key, ...(!hasReplicas(process) && { PC_REPLICA_NUM: '0' }), ...env },
   };
   const script = (process.command || (process.entrypoint ?? []).map(shellWord).join(' ')).trim();
   if (!file.disable_env_expansion && script.match(/'[^']*'|"[^"]*"/g)?.some((part) => /^'.*(?<!\$)\$\{/s.test(part)))
@@ -142,11 +146,14 @@ function withTemplates(process: Process, file: File, note: Note): Process {
   );
 }
 
-function dependenciesOf({ depends_on = {} }: Process, { file, entries }: Project, note: Note): string[] {
+function dependenciesOf({ depends_on = {} }: Process, { file, entries, tasks }: Project, note: Note): string[] {
   for (const [key, { condition = 'process_started' } = {}] of Object.entries(depends_on)) {
-    const { disabled, readiness_probe: probe, ready_log_line: line } = file.processes[key] ?? {};
+    const { disabled, is_daemon: isDaemon, readiness_probe: probe, ready_log_line: line } = file.processes[key] ?? {};
     if (condition === 'process_completed') note(['depends_on', key], `${key} now has to succeed, not only to end`);
-    if (condition === 'process_started' && (probe?.exec ?? probe?.http_get ?? line) !== undefined)
+    const hasCheck = (probe?.exec ?? probe?.http_get ?? line) !== undefined;
+    if (!condition.startsWith('process_completed') && (tasks.has(key) || (isDaemon && !hasCheck)))
+      note(['depends_on', key], `now waits until the command of ${key} has exited`);
+    else if (condition === 'process_started' && hasCheck)
       note(['depends_on', key], `${key} now has to be ready, not only started`);
     if (disabled) note(['depends_on', key], `${key} is disabled, but now starts with this process`);
   }
@@ -173,7 +180,7 @@ function restartOf({ availability: { restart, backoff_seconds, max_restarts } = 
   if (when === undefined || !(backoff_seconds || max_restarts)) return when;
   return {
     when,
-    ...(backoff_seconds && { initial: seconds(backoff_seconds), factor: 1 }),
+    ...(backoff_seconds && { initial: seconds(backoff_seconds), max: seconds(backoff_seconds) }),
     maxRestarts: max_restarts || undefined,
   };
 }
@@ -194,9 +201,11 @@ function withVariables(script: string, process: Process, file: File): string {
     .filter((variable) => !isPlain(variable))
     .map(([name, value]) => `export ${name}=${quoted(value)}; `);
   const whole = exports.join('') + (isExpanded ? script.split('$$').join('$') : script);
-  const number = whole.includes('PC_REPLICA_NUM') ? `export PC_REPLICA_NUM=$((\${PS##*.} - 1)); ` : '';
-  const name = whole.includes('PC_PROC_NAME') ? `export PC_PROC_NAME=\${PS%.*}; ` : '';
-  return number + name + whole;
+  return hasReplicas(process) ? `export PC_REPLICA_NUM=$((\${PS##*.} - 1)); ${whole}` : whole;
+}
+
+function hasReplicas({ replicas = 1 }: Process): boolean {
+  return replicas > 1;
 }
 
 type Variable = readonly [name: string, value: string];

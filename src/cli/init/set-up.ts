@@ -1,23 +1,28 @@
 /** Sets up the working folder: finds its processes, and writes the files that it does not have yet. */
+
 import { existsSync } from 'node:fs';
 import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
-import { err, ok, type Result } from '../../base/result.ts';
+import { ok, type Result } from '../../base/result.ts';
 import { defaultOptions, defaultProcfile } from '../../run/options.ts';
 import { configFile } from '../../run/read-config.ts';
 import { configJsonSchema, parseConfig } from '../../supervisor/config/parse.ts';
-import { parseProcfile } from '../../supervisor/procfile/parse.ts';
 import { createIfMissing, namesIn } from '../../supervisor/small-files.ts';
 import { findApplications } from './applications.ts';
+import { dotenvFiles, variablesInFiles } from './env-files.ts';
 import { missingFor } from './missing.ts';
 import { fromMprocs } from './mprocs.ts';
 import { fromProcessCompose } from './process-compose.ts';
+import { fromProcfile } from './procfile.ts';
+import { localServices, publishedPorts } from './services.ts';
 import type { Stack } from './stack.ts';
-import { configText, procfileText, schemaFile } from './texts.ts';
+import { configOf, configText, procfileText, schemaFile } from './texts.ts';
 
 export interface SetUp {
   readonly sources: readonly string[];
   readonly entries: readonly string[];
+  /** The names of the servers outside the run. */
+  readonly services: readonly string[];
   /** The Procfile that has the entries. */
   readonly procfile: string;
   readonly written: readonly string[];
@@ -27,11 +32,9 @@ export interface SetUp {
   readonly missing: readonly string[];
 }
 
-const devProcfile = 'Procfile.dev';
-
 /** The first of these files that exists is read. Beside a Procfile.dev, the Procfile is the one for production. */
 const readers = {
-  [devProcfile]: fromProcfile,
+  'Procfile.dev': fromProcfile,
   [defaultProcfile]: fromProcfile,
   'process-compose.yaml': fromProcessCompose,
   'process-compose.yml': fromProcessCompose,
@@ -46,33 +49,45 @@ export function findStack(): Result<Stack, readonly Problem[]> {
   const stack = file && read ? read(file, readTextFile(file, yamlBytesMax).text) : findApplications();
   if (!stack.ok) return stack;
   const unread = namesIn('.').flatMap((name) => {
-    if (/^(?:docker-)?compose\.ya?ml$/.test(name))
-      return `${name}: to run its services, add the entry \`services: docker compose up\``;
     const isOther = name !== file && /^(?:process-compose|mprocs)\b.*\.(?:ya?ml|json|lua)$/.test(name);
     return isOther ? `${name}: not read${file ? `, because ${file} comes first` : ''}` : [];
   });
-  return ok({ ...stack.value, notCarriedOver: [...stack.value.notCarriedOver, ...unread] });
+  return ok(withServices({ ...stack.value, notCarriedOver: [...stack.value.notCarriedOver, ...unread] }));
 }
 
-function fromProcfile(file: string, content: string): Result<Stack, readonly Problem[]> {
-  const { entries, problems } = parseProcfile(file, content);
-  if (problems.some(({ severity }) => severity === 'error')) return err(problems);
-  // On Heroku and its like, `release` runs once.
-  const processes = entries.map(({ name, command }) => ({
-    name,
-    command,
-    settings: name === 'release' ? { ready: 'finished' as const } : {},
-  }));
-  return ok({ sources: [file], processes, notCarriedOver: problems.map(formatProblem) });
+function withServices(stack: Stack): Stack {
+  const shared = stack.project.envFiles ?? ['.env'];
+  // The application may load further files itself.
+  const envFile = dotenvFiles.filter((file) => existsSync(file) && !shared.includes(file));
+  const compose = namesIn('.')
+    .sort()
+    .find((name) => /^(?:docker-)?compose\.ya?ml$/.test(name));
+  const { names, notes } =
+    compose === undefined
+      ? { names: new Map<number, string>(), notes: [] }
+      : publishedPorts(compose, readTextFile(compose, yamlBytesMax).text, variablesInFiles(['.env']));
+  const found = localServices(variablesInFiles([...shared, ...envFile]), names, stack.processes);
+  const services = found.map(({ name, port, variables: [first, ...others] }) => {
+    if (first === undefined) return [name, `localhost:${port}`] as const;
+    return [
+      name,
+      { env: others.length === 0 ? first : [first, ...others], ...(envFile.length > 0 && { envFile }) },
+    ] as const;
+  });
+  return {
+    ...stack,
+    project: { ...stack.project, services: Object.fromEntries(services) },
+    notCarriedOver: [...stack.notCarriedOver, ...notes],
+  };
 }
 
 /** Writes the files of a stack, and overwrites none. Throws if one cannot be written. */
 export function setUp(stack: Stack): SetUp {
-  const { sources, processes } = stack;
+  const { sources, processes, procfile = defaultProcfile } = stack;
   const config = configFile(defaultOptions);
   const settings = configText(stack);
   const files = {
-    [defaultProcfile]: procfileText(stack),
+    [procfile]: procfileText(stack),
     [config]: settings,
     // Only our own file of settings points to the schema.
     ...(!existsSync(config) && { [schemaFile]: `${JSON.stringify(configJsonSchema(), null, 2)}\n` }),
@@ -90,7 +105,8 @@ export function setUp(stack: Stack): SetUp {
   return {
     sources,
     entries,
-    procfile: sources.includes(devProcfile) && kept.includes(defaultProcfile) ? devProcfile : defaultProcfile,
+    services: Object.keys(stack.project.services ?? {}),
+    procfile,
     written,
     kept,
     notCarriedOver: [...stack.notCarriedOver, ...ofSettings],
@@ -98,9 +114,9 @@ export function setUp(stack: Stack): SetUp {
   };
 }
 
-function lostSettings({ processes, defaults = {}, groups = {} }: Stack, config: string): string[] {
-  const owners = [{ name: 'defaults', settings: defaults }, ...processes, { name: 'groups', settings: groups }];
-  return owners
-    .filter(({ settings }) => Object.keys(settings).length > 0)
-    .map(({ name, settings }) => `${config} exists already; it would have had ${name}: ${JSON.stringify(settings)}`);
+function lostSettings(stack: Stack, config: string): string[] {
+  const { processes = {}, ...sections } = configOf(stack);
+  return [...Object.entries(sections), ...Object.entries(processes)]
+    .map(([name, value]) => `${config} exists already; it would have had ${name}: ${JSON.stringify(value)}`)
+    .filter((note) => !note.endsWith(': {}'));
 }

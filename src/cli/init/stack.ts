@@ -1,11 +1,16 @@
 /** What `init` has learnt about a project, whichever file it comes from. Pure. */
 
+import type { WrittenConfig } from '../../supervisor/config/schema.ts';
 import type { RawSettings } from '../../supervisor/config/setting-table.ts';
 import { isOurs, protect } from '../../supervisor/env-file/template.ts';
 
 export interface Stack {
   /** The files that the processes come from. */
   readonly sources: readonly string[];
+  /** The project's own Procfile. Absent if one has to be written. */
+  readonly procfile?: string;
+  /** The top-level keys of `clusterctl.yaml`. */
+  readonly project: Pick<WrittenConfig, 'procfile' | 'envFiles' | 'basePort' | 'services'>;
   readonly processes: readonly StackProcess[];
   readonly defaults?: RawSettings;
   readonly groups?: Readonly<Record<string, readonly string[]>>;

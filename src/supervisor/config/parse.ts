@@ -10,7 +10,15 @@ import type { Spec } from '../plan.ts';
 import { toChecks, toTiming } from '../ready/check-schema.ts';
 import { serviceKeys, toService } from '../services/schema.ts';
 import { clustersWith, type DeclaredCluster } from './clusters.ts';
-import { configSchema, knownKeys, type RawCluster, type RawConfig, userSchema } from './schema.ts';
+import {
+  configSchema,
+  type DeclaredFiles,
+  declaredFilesSchema,
+  knownKeys,
+  type RawCluster,
+  type RawConfig,
+  userSchema,
+} from './schema.ts';
 import { type Config, type DashboardConfig, dependenciesOf, emptyConfig, type KeyProblem } from './settings.ts';
 
 export interface ParsedConfig {
@@ -45,6 +53,12 @@ export function parseConfig(
     ...wrongKeys(config.dashboard, checkKeys),
   ]);
   return { config: problems.length > 0 ? emptyConfig : config, problems };
+}
+
+/** Parses only the keys that name other files, so that an error elsewhere does not change which run a command means. */
+export function parseDeclaredFiles(file: string, text: string): DeclaredFiles {
+  const read = readYaml(file, text, { schema: declaredFilesSchema, keysAt, nameOf });
+  return read.ok ? read.value.data : {};
 }
 
 /** Parses the user's own file, which applies to all runs. `dashboard` is empty if there are problems. */

@@ -124,11 +124,26 @@ const dashboard = {
 /** The schema of the user's own file, which applies to all runs. */
 export const userSchema = z.strictObject(dashboard, { error: 'expected `tui:`, `theme:` or `keys:`' });
 
+const procfileError = 'expected the name of a file in this folder, such as Procfile.dev';
 const basePortError = 'expected a port from 1 to 65535, auto or none';
+
+/** The keys that name other files of the project. */
+export const declaredFilesSchema = z.object({
+  procfile: z
+    .string({ error: procfileError })
+    .regex(/^(?!-$)[^/]+$/, { error: procfileError })
+    .optional()
+    .describe('The Procfile beside this file, unless -f names one (default: Procfile)'),
+  envFiles: z
+    .array(words('Relative to this file', 'expected a file'), { error: 'expected a list such as [.env], or []' })
+    .optional()
+    .describe('The env files of all processes, unless --env names some (default: .env)'),
+});
 
 export const configSchema = z
   .strictObject(
     {
+      ...declaredFilesSchema.shape,
       basePort: z
         .union([wholeNumber(65_535, basePortError), z.enum(['auto', 'none'])], { error: basePortError })
         .optional()
@@ -163,6 +178,8 @@ export const configSchema = z
   .meta({ title: 'clusterctl.yaml', description: 'How clusterctl runs the processes of the Procfile beside it' });
 
 export type RawConfig = z.output<typeof configSchema>;
+export type WrittenConfig = z.input<typeof configSchema>;
+export type DeclaredFiles = z.output<typeof declaredFilesSchema>;
 export type RawCluster = z.output<typeof clusterSchema>;
 
 /** The keys that are allowed in each part of the file, for the hint on an unknown one. */

@@ -57,7 +57,10 @@ const isLost: Readonly<Record<Key, (settings: Settings, target: Target) => boole
 /** The names that each of the other sections declares. The settings of the dashboard say nothing about the application. */
 const namesIn: Readonly<
   Record<
-    Exclude<keyof RawConfig, 'basePort' | 'defaults' | 'processes' | keyof Config['dashboard']>,
+    Exclude<
+      keyof RawConfig,
+      'basePort' | 'procfile' | 'envFiles' | 'defaults' | 'processes' | keyof Config['dashboard']
+    >,
     (config: Config) => string[]
   >
 > = {

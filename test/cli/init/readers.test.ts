@@ -39,9 +39,16 @@ processes:
     availability: { restart: on_failure, max_restarts: 3 }
 `,
     );
-    expect(stack.procfile).toBe('db: db\ndb-migrate: migrate\napi: serve 8080\n');
-    expect(stack.settings).toEqual({
-      db: { ready: { log: String.raw`up \(v1\)` }, stopSignal: 'INT', grace: '3s' },
+    expect(stack.procfile).toBe(
+      `db: db\ndb-migrate: migrate\napi: export PC_REPLICA_NUM=$((\${PS##*.} - 1)); serve 8080\n`,
+    );
+    expect(stack.settings).toMatchObject({
+      db: {
+        env: { PC_PROC_NAME: 'db', PC_REPLICA_NUM: '0' },
+        ready: { log: String.raw`up \(v1\)` },
+        stopSignal: 'INT',
+        grace: '3s',
+      },
       'db-migrate': { dependsOn: ['db'], ready: 'finished' },
       api: {
         cwd: 'back',
@@ -58,6 +65,24 @@ processes:
       groups: { 'api-2': ['api'] },
       notCarriedOver: [],
     });
+  });
+
+  it('keeps long pauses and bash, and names what now waits longer or wins', () => {
+    const stack = converted(
+      fromProcessCompose,
+      `environment: ["DB=$OTHER"]
+processes:
+  hourly: { command: trap bye SIGTERM, availability: { restart: always, backoff_seconds: 3600, max_restarts: 5 } }
+  store: { command: store, is_daemon: true, shutdown: { command: stop } }
+  app: { command: app, env_file: own.env, depends_on: { store: { condition: process_started } } }
+`,
+    );
+    expect(stack.procfile).toContain('hourly: bash -c');
+    expect(stack.settings['hourly']?.restart).toMatchObject({ initial: '3600s', max: '3600s' });
+    expect(stack.notCarriedOver).toEqual([
+      'in.yaml:5: processes.app.env_file: the global DB now wins over this file',
+      'in.yaml:5: processes.app.depends_on.store: now waits until the command of store has exited',
+    ]);
   });
 
   it('names everything that is lost, with its line', () => {
@@ -97,10 +122,13 @@ it('carries over each form of a process in mprocs.yaml', () => {
   );
   expect(stack.procfile).toBe("my-app: one\nmy-app-2: echo 'two words'\nall-2: unset B; three\nkeys: four\n");
   expect(stack.settings).toMatchObject({
-    'all-2': { cwd: './x', env: { A: '1.10', PATH: 'bin:$PATH' }, dependsOn: ['my-app'], stopSignal: 'SIGINT' },
-    keys: { autostart: false, restart: 'always' },
+    'all-2': { cwd: './x', env: { A: '1.10', PATH: '$PATH:bin' }, dependsOn: ['my-app'], stopSignal: 'SIGINT' },
+    keys: { autostart: false, restart: 'on-failure' },
   });
-  expect(stack.notCarriedOver).toEqual(['in.yaml:5: procs.keys.stop']);
+  expect(stack.notCarriedOver).toEqual([
+    'in.yaml:5: procs.keys.stop',
+    expect.stringContaining('procs.keys.autorestart'),
+  ]);
 });
 
 describe('package.json', () => {
@@ -109,6 +137,10 @@ describe('package.json', () => {
 
   it.each<[Record<string, string>, string[]]>([
     [{}, parts],
+    [{ 'dev:all': 'concurrently npm:dev:api npm:dev:ui', 'dev:other': 'd' }, parts],
+    [{ 'dev:reset': 'drop', 'dev:db:fill': 'd' }, parts],
+    [{ dev: 'run-p dev:*', 'dev:db:reset': 'drop' }, parts],
+    [{ dev: 'concurrently "npm:dev:*(!ui)"' }, whole],
     [{ dev: 'vite' }, whole],
     [{ dev: 'concurrently -k -c red,blue "npm:dev:*"' }, parts],
     [{ dev: 'npm-run-all --parallel dev:api dev:ui' }, parts],

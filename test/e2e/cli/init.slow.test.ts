@@ -1,7 +1,9 @@
 /** `clusterctl init` in projects of several kinds. */
+
 import { chmodSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
+import { freePorts } from '../../support/ports.ts';
 import { project } from '../supervisor-project.ts';
 
 const here = project();
@@ -41,6 +43,38 @@ it('overwrites nothing, and says which Procfile to start', async () => {
   const [output] = await here.command('init');
   expect(output).toMatch(/clusterctl.yml exists already.*finished.*Next: clusterctl start -f Procfile.dev\n$/s);
   expect(Object.fromEntries(readdirSync(here.cwd).map((file) => [file, read(file)]))).toEqual(files);
+});
+
+it('runs Procfile.dev itself, on the port of .env', async () => {
+  const [port] = await freePorts(1);
+  here.write({ 'Procfile.dev': 'web: echo old\n', '.env': `PORT=${port}\n` });
+  expect((await init()).written).toEqual(['clusterctl.yaml', 'clusterctl.schema.json']);
+  here.write({ 'Procfile.dev': 'web: echo got $PORT\n' });
+  expect((await here.command('start'))[0]).toContain(`got ${port}`);
+});
+
+it('leaves env files and the port to an application that loads them itself', async () => {
+  const dev = `node --env-file=.env --env-file=.env.local -p "process.env.SHOP + ' ' + process.env.PORT"`;
+  here.write({
+    'package.json': JSON.stringify({ scripts: { dev } }),
+    '.env': 'SHOP=shared\nPORT=1\n',
+    '.env.local': 'SHOP=mine\n',
+  });
+  await init();
+  expect((await here.command('start'))[0]).toContain('mine 1\n');
+  expect((await here.command('exec', 'echo "[$SHOP]"'))[0]).toBe('[]\n');
+});
+
+it('declares services without their passwords', async () => {
+  here.write({
+    'manage.py': '',
+    '.env': 'DATABASE_URL=postgres://shop:hunter2@localhost/shop\n',
+    'compose.yaml': 'services: { redis: { ports: ["6380:6379"], environment: [PASSWORD=hunter2] } }',
+  });
+  const result = await init();
+  expect(result.notCarriedOver).toEqual([expect.stringContaining('docker compose up')]);
+  expect(read('clusterctl.yaml')).toContain('redis: localhost:6380\n  db: { env: DATABASE_URL, envFile: [ .env ] }');
+  expect(read('clusterctl.yaml') + JSON.stringify(result)).not.toContain('hunter2');
 });
 
 it('finds applications in subfolders', async () => {

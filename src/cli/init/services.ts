@@ -1,0 +1,112 @@
+/** Finds the servers on this machine that a project uses but does not run. Only names and ports leave this file. Pure. */
+
+import * as z from 'zod';
+import { isLocalhost, parseConnectionString } from '../../supervisor/services/connection-string.ts';
+import { maybe, readForeignFile, text } from './foreign-file.ts';
+import { EntryNames, type StackProcess } from './stack.ts';
+
+type Variables = Readonly<Record<string, string>>;
+
+export interface LocalService {
+  readonly name: string;
+  readonly port: number;
+  /** The variables that hold its address. There may be none. */
+  readonly variables: readonly string[];
+}
+
+export interface PublishedPorts {
+  /** The names of Compose services, keyed by a TCP port that they publish. */
+  readonly names: ReadonlyMap<number, string>;
+  readonly notes: readonly string[];
+}
+
+/** Common servers: the scheme of their URLs, their default port, and what a command that starts them contains. */
+const servers = [
+  { name: 'db', scheme: /^(?:postg|p(?:g)?sql)/, port: 5432, command: /(?:^|[\s/])(?:postgres -|postgres$|pg_ctl )/ },
+  { name: 'db', scheme: /^(?:mysql|mariadb|trilogy)/, port: 3306, command: /\b(?:mysqld|mariadbd)/ },
+  { name: 'mongo', scheme: /^mongodb/, port: 27017, command: /\bmongod\b/ },
+  { name: 'cache', scheme: /^(?:redis|valkey)/, port: 6379, command: /\b(?:redis|valkey)-server\b/ },
+  { name: 'broker', scheme: /^amqp/, port: 5672, command: /\brabbitmq-server\b/ },
+  { name: 'nats', scheme: /^nats/, port: 4222, command: /\bnats-server\b/ },
+];
+
+/** Matches variables that name a dependency. Others, such as APP_URL or VITE_PORT, usually name the application. */
+const dependencyVariable =
+  /(?:^|_)(?:DB|DATABASE|PG|POSTGRES|SQL|MYSQL|MONGO|REDIS|CACHE|MEMCACHE|RABBIT|KAFKA|SMTP|MAIL|S3|MINIO|\w*SEARCH)/;
+
+/** Returns one service for each port, under a name that no process has. */
+export function localServices(
+  env: Variables,
+  published: PublishedPorts['names'],
+  processes: readonly StackProcess[],
+): readonly LocalService[] {
+  const found = new Map([...published].map(([port, name]) => [port, { name, variables: [] as string[] }]));
+  for (const variable of Object.keys(env)) {
+    const address = addressIn(variable, env);
+    if (address === null) continue;
+    const { port, server } = address;
+    if (!published.has(port)) {
+      const isRun = processes.some(({ command }) => server?.command.test(command));
+      if (isRun || (server === undefined && !dependencyVariable.test(variable))) continue;
+    }
+    const name = server?.name ?? variable.replace(/_?(?:UR[LI]|PORT|ENDPOINT)$/, '').toLowerCase();
+    const service = found.get(port) ?? { name, variables: [] };
+    service.variables.push(variable);
+    found.set(port, service);
+  }
+  const names = new EntryNames();
+  for (const { name } of processes) names.take(name);
+  return [...found].map(([port, { name, variables }]) => ({
+    name: names.take(name.replace(/^[^A-Za-z]+/, '').slice(0, 35)),
+    port,
+    variables,
+  }));
+}
+
+/** Accepts a connection string, or a port such as DB_PORT, unless DB_HOST names another machine. */
+function addressIn(
+  variable: string,
+  env: Variables,
+): { port: number; server: (typeof servers)[number] | undefined } | null {
+  const value = env[variable] ?? '';
+  if (!value.includes(':') && !/.PORT$/.test(variable)) return null;
+  const parsed = parseConnectionString(value, env[variable.replace(/PORT$/, 'HOST')] || 'localhost');
+  const [address] = parsed.ok ? parsed.value.addresses : [];
+  if (address === undefined || !isLocalhost(address.host)) return null;
+  const server = servers.find(({ scheme }) => scheme.test(value)) ?? servers.find(({ port }) => port === address.port);
+  return { port: address.port, server };
+}
+
+const portSchema = z.union([z.string(), z.object({ published: text, target: text, protocol: text })]);
+const composeSchema = z.object({
+  services: z.record(z.string(), maybe(z.object({ build: z.unknown().optional(), ports: maybe(z.array(portSchema)) }))),
+});
+
+/** Reads a Compose file. A service that is built from source is taken for the application, and left out. */
+export function publishedPorts(file: string, content: string, env: Variables): PublishedPorts {
+  const names = new Map<number, string>();
+  const read = readForeignFile(file, content, composeSchema);
+  if (!read.ok) return { names, notes: [`${file}: cannot read its services: declare them in clusterctl.yaml`] };
+  const skipped: string[] = [];
+  for (const [name, { build, ports = [] } = {}] of Object.entries(read.value.data.services)) {
+    const fixed = build === undefined ? ports.flatMap((mapping) => hostPort(mapping, env) ?? []) : [];
+    if (fixed.length === 0) skipped.push(name);
+    for (const [index, port] of fixed.entries()) names.set(port, index === 0 ? name : `${name}-${port}`);
+  }
+  const notes = [`${file}: its services are not started: run docker compose up, or add that as an entry`];
+  if (skipped.length > 0)
+    notes.push(`${file}: not declared, because built from source or without a fixed port: ${skipped.join(', ')}`);
+  return { names, notes };
+}
+
+function hostPort(mapping: z.output<typeof portSchema>, env: Variables): number | null {
+  const short =
+    typeof mapping === 'string' ? mapping : `${mapping.published}:${mapping.target}/${mapping.protocol ?? 'tcp'}`;
+  // Compose has defaults, as in ${DB_PORT:-5432}.
+  const expanded = short.replace(
+    /\$\{?(\w+)(?::?-([^}]*))?\}?/g,
+    (_, name: string, fallback = '') => env[name] || fallback,
+  );
+  const [, port] = /^(?:(?:127\.0\.0\.1|0\.0\.0\.0|\[::1?\]):)?([1-9]\d{0,4}):\d+(?:\/tcp)?$/.exec(expanded) ?? [];
+  return port === undefined ? null : Number(port);
+}

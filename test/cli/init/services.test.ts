@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest';
+import { localServices, publishedPorts } from '../../../src/cli/init/services.ts';
+
+const web = { name: 'web', command: 'serve', settings: {} };
+
+it('declares each local server once, with all of its variables', () => {
+  const env = {
+    DATABASE_URL: 'postgresql+psycopg://shop:secret@localhost/shop',
+    REDIS_URL: 'redis://127.0.0.1:6380/0',
+    CELERY_BROKER_URL: 'redis://localhost:6380/1',
+    SMTP_PORT: '1025',
+  };
+  expect(localServices(env, new Map(), [web])).toEqual([
+    { name: 'db', port: 5432, variables: ['DATABASE_URL'] },
+    { name: 'cache', port: 6380, variables: ['REDIS_URL', 'CELERY_BROKER_URL'] },
+    { name: 'smtp', port: 1025, variables: ['SMTP_PORT'] },
+  ]);
+});
+
+it('leaves out other machines, the application, and servers that the Procfile runs', () => {
+  const env = {
+    DATABASE_URL: 'postgres://db.example.com/shop',
+    DB_HOST: 'db.example.com',
+    DB_PORT: '5432',
+    APP_URL: 'http://localhost:3000',
+    VITE_PORT: '5173',
+    REDIS_URL: 'redis://localhost',
+  };
+  expect(localServices(env, new Map(), [{ ...web, command: 'redis-server' }])).toEqual([]);
+});
+
+it('takes names and fixed ports from a Compose file', () => {
+  const compose = `services:
+  postgres: { ports: ["127.0.0.1:\${PG:-5433}:5432"] }
+  web: { ports: [{ published: 9000, target: 80 }, "53:53/udp"] }
+  app: { build: ., ports: ["3000:3000"] }
+  random: { ports: [6379] }`;
+  const { names, notes } = publishedPorts('compose.yaml', compose, {});
+  expect(localServices({ STORE: 'localhost:5433' }, names, [web])).toEqual([
+    { name: 'postgres', port: 5433, variables: ['STORE'] },
+    { name: 'web-2', port: 9000, variables: [] },
+  ]);
+  expect(notes.at(-1)).toMatch(/not declared.*: app, random$/);
+});
