@@ -23,6 +23,7 @@ export interface Complaint {
   readonly target: 'key' | 'value';
   readonly message: string;
   readonly hint?: string;
+  readonly unknownKey?: string;
 }
 
 export interface CheckedYaml<T> {
@@ -50,9 +51,10 @@ export function readYaml<T>(
     return err(problems.map((problem) => problemAt('yaml', problem)));
   }
   const problemsOf = (complaints: readonly Complaint[]) =>
-    complaints.map(({ path, target, ...complaint }) =>
-      problemAt('config', { offset: yaml.offsetAt(path, target), ...complaint }),
-    );
+    complaints.map(({ path, target, unknownKey, ...complaint }) => ({
+      ...problemAt('config', { offset: yaml.offsetAt(path, target), ...complaint }),
+      ...(unknownKey !== undefined && { unknownKey }),
+    }));
   const checked = format.schema.safeParse(value.value ?? {});
   const lineOf = (path: YamlPath) => yaml.position(yaml.offsetAt(path, 'value')).line;
   if (checked.success) return ok({ data: checked.data, problemsOf, lineOf });
@@ -74,6 +76,7 @@ function complaintsOf(issue: core.$ZodIssue, above: YamlPath, format: YamlFormat
       path: [...path, key],
       target: 'key',
       message: about(path, `unknown key ${key}`),
+      unknownKey: key,
       ...(known.length > 0 && { hint: `known are ${known.join(', ')}` }),
     }));
   }

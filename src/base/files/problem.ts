@@ -12,6 +12,8 @@ export interface Problem {
   readonly code: string;
   readonly message: string;
   readonly hint?: string;
+  /** The key, if the problem is that the file's schema does not have it. */
+  readonly unknownKey?: string;
 }
 
 /** Formats a problem as one line of text: `Procfile:3:7: message (hint)`. A warning has `warning: ` before its message. */

@@ -32,7 +32,7 @@ function explain(problem: Problem, lines: readonly string[]): Problem {
   }
   const isAfterComma = /\S,$/.test([...line].slice(0, problem.column - 1).join(''));
   const hasNoValue = /^[^:]*(?:[,}]|$)/.test([...line].slice(problem.column - 1).join(''));
-  if (problem.message.includes('unknown key') && isAfterComma && hasNoValue)
+  if (problem.unknownKey !== undefined && isAfterComma && hasNoValue)
     return { ...problem, hint: 'inside { }, a comma ends the value: put quotes around words with a comma' };
   return problem;
 }
