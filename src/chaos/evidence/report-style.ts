@@ -62,6 +62,7 @@ figure{margin:1rem 0 0}
 .span i{position:absolute;top:0;bottom:0;min-width:4px;background:var(--lead);border-radius:.25rem}
 .span .open{background:linear-gradient(90deg,var(--lead),transparent);border-radius:.25rem 0 0 .25rem}
 table{width:100%;border-collapse:collapse;font-size:.93rem}
+td.name{min-width:9rem}
 th,td{padding:.4rem .9rem .4rem 0;text-align:left;vertical-align:top;border-bottom:1px solid var(--line)}
 th{color:var(--soft);font-weight:500;font-size:.8rem}
 td.time{white-space:nowrap;font-variant-numeric:tabular-nums;color:var(--soft)}

@@ -158,7 +158,7 @@ function checkTable(checks: readonly CheckResult[]): Markup {
       outcome,
       detail,
       coverage,
-    }) => html`<tr><td>${badge(outcome)}</td><td>${name}</td><td class="wide">${checkText({ detail, coverage })}</td></tr>
+    }) => html`<tr><td>${badge(outcome)}</td><td class="name">${name}</td><td class="wide">${checkText({ detail, coverage })}</td></tr>
 `,
   );
   return table(['Outcome', 'Check', 'Result'], rows);
