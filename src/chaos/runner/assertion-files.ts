@@ -1,29 +1,19 @@
-/** Gives each start of a program a file for its assertions, because some SDKs empty the file that they open, and follows these files. */
-import { closeSync, openSync, readSync, statSync } from 'node:fs';
+/** Gives each start of a program its own file for assertions, because some SDKs truncate the file that they open. */
+
 import { resolve } from 'node:path';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
-import { parseObject } from '../../base/json-check.ts';
-import { messageOf } from '../../base/thrown.ts';
-import { LineSplitter } from '../../supervisor/output/line-splitter.ts';
 import { clockMs } from '../recording/recorder.ts';
+import { AssertionFile } from './assertion-file.ts';
 import { AssertionTally } from './assertion-tally.ts';
 
-/** The lines carry no time, so this is how exactly the moment of a failure is known. */
+/** How soon a new file is noticed. */
 const pollMs = 100;
-const chunkBytes = 64 * 1024;
-
-interface Followed {
-  readonly program: string;
-  readonly path: string;
-  readonly lines: LineSplitter;
-  readBytes: number;
-}
 
 export class AssertionFiles {
   readonly tally = new AssertionTally();
   readonly #folder: string;
   readonly #onBroken: () => void;
-  readonly #files = new Map<string, Followed>();
+  readonly #files = new Map<string, AssertionFile>();
   readonly #starts = new Map<string, number>();
   readonly #timer = setInterval(() => this.read(), pollMs).unref();
 
@@ -38,60 +28,30 @@ export class AssertionFiles {
     const start = (this.#starts.get(program) ?? 0) + 1;
     this.#starts.set(program, start);
     const path = resolve(this.#folder, `${encodeURIComponent(program)}.assertions-${start}.jsonl`);
-    this.#files.set(key, { program, path, lines: new LineSplitter(), readBytes: 0 });
+    const file = new AssertionFile(path, {
+      onLine: (line) => {
+        this.tally.add(program, line, clockMs());
+        if (this.tally.culprits.length > 0) this.#onBroken();
+      },
+      onError: (message) => this.tally.doubt(`the assertions of ${program} cannot be read: ${message}`),
+    });
+    this.#files.set(key, file);
     return { ANTITHESIS_SDK_LOCAL_OUTPUT: path };
   }
 
   /** Brings the tally up to date. */
   read(): void {
-    for (const file of this.#files.values()) this.#read(file);
+    for (const file of this.#files.values()) file.read();
   }
 
   /** Reads the file of a program that has ended for the last time. */
   finish(key: string): void {
-    const file = this.#files.get(key);
-    if (file === undefined) return;
+    this.#files.get(key)?.close();
     this.#files.delete(key);
-    this.#read(file);
-    const rest = file.lines.end();
-    // A kill may have cut the last line short.
-    if (rest !== null && parseObject(rest.toString()) !== null) this.#add(file, rest);
   }
 
   close(): void {
     clearInterval(this.#timer);
     for (const key of this.#files.keys()) this.finish(key);
-  }
-
-  #read(file: Followed): void {
-    try {
-      const size = statSync(file.path, { throwIfNoEntry: false })?.size ?? 0;
-      // A child of the program has emptied the file.
-      if (size < file.readBytes) file.readBytes = 0;
-      if (size > file.readBytes) this.#readUpTo(size, file);
-    } catch (error) {
-      this.tally.doubt(`the assertions of ${file.program} cannot be read: ${messageOf(error)}`);
-    }
-  }
-
-  #readUpTo(size: number, file: Followed): void {
-    const chunk = Buffer.alloc(chunkBytes);
-    const descriptor = openSync(file.path, 'r');
-    try {
-      while (file.readBytes < size) {
-        const length = readSync(descriptor, chunk, 0, chunkBytes, file.readBytes);
-        if (length === 0) return;
-        file.readBytes += length;
-        const block = file.lines.push(chunk.subarray(0, length));
-        if (block !== null) this.#add(file, block);
-      }
-    } finally {
-      closeSync(descriptor);
-    }
-  }
-
-  #add({ program }: Followed, block: Buffer): void {
-    for (const line of block.toString().split('\n')) if (line.trim() !== '') this.tally.add(program, line, clockMs());
-    if (this.tally.culprits.length > 0) this.#onBroken();
   }
 }

@@ -9,6 +9,9 @@ import { inconclusive } from './judge.ts';
 /** No more assertions than this are reported as broken, or listed as not reached. Their files have all of them. */
 const listedMax = 50;
 
+/** Failing assertions with which an SDK gives advice about its own build. They say nothing about the application. */
+const sdkAdvice = ['Go application under test compiled with CGO enabled'];
+
 const reportSchema = z.object({
   assert_type: z.enum(['always', 'sometimes', 'reachability']),
   message: z.string(),
@@ -47,7 +50,7 @@ export class AssertionTally {
     if (object !== null && !('antithesis_assert' in object)) return;
     const { data } = reportSchema.safeParse(object?.['antithesis_assert']);
     if (data === undefined) this.doubt(`${program} wrote a line that is not an assertion: ${shortened(line)}`);
-    else this.#count(program, data, atMs);
+    else if (!sdkAdvice.includes(data.message)) this.#count(program, data, atMs);
   }
 
   /** Notes why an assertion may be broken unseen. */

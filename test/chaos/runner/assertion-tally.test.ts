@@ -11,6 +11,11 @@ const unreached = 'passed: 0 held; 1 not reached: "m" at a.go:3';
 
 it.each([
   ['no SDK', [], undefined],
+  [
+    'the advice of an SDK about its build',
+    [line('always', false, { message: 'Go application under test compiled with CGO enabled' })],
+    'passed: 0 held',
+  ],
   ['other lines of an SDK', ['{"antithesis_sdk":{}}'], 'passed: 0 held'],
   [
     'an always that is false once',
