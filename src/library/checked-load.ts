@@ -56,11 +56,9 @@ export class CheckedLoad implements Load {
 
   /** Ends the load and judges it. The cluster must be healed before. Without a limit, `writeGapMs` is null. */
   async check(writeGapMs: number | null): Promise<readonly PassedCheck[]> {
-    try {
-      await this.thread.finish();
-    } catch (error) {
+    const regression = await this.thread.finish().catch((error: unknown) => {
       throw new ClusterError('inconclusive', messageOf(error));
-    }
+    });
     const { historyChecks } = await import('../chaos/runner/history-checks.ts');
     const results = historyChecks(this.#history, { promises: new Map(), writeGapMs }).map(judge);
     if (!this.#isKept) rmSync(this.#history, { force: true });
@@ -69,6 +67,7 @@ export class CheckedLoad implements Load {
       const texts = broken.map(({ name, detail, witness }) => [`${name}: ${detail}`, ...timeAxis(witness)].join('\n'));
       throw new ClusterError('broken-promise', texts.join('\n\n'));
     }
+    if (regression !== null) throw new ClusterError('broken-promise', `load recovery: ${regression}`);
     const open = results.find(({ outcome }) => outcome === 'inconclusive');
     if (open !== undefined) throw new ClusterError('inconclusive', `${open.name}: ${open.detail}`);
     return results.map(({ name, detail }) => ({ name, detail }));

@@ -51,7 +51,7 @@ const effective: Readonly<Record<string, string>> = {
   'chaos init': `${json} from`,
   'chaos lint': `${json} ${remote} etcd etcd-version members procfile formation`,
   'chaos record': `${target} ${json}`,
-  'chaos check': `${json} write-gap consistency allow to`,
+  'chaos check': `${json} write-gap consistency allow workload initial to`,
   replay: `${json} basedir color tui`,
   check: `${envFiles} ${json} config formation base-port set-ports portable`,
   'check --portable': `${envFiles} ${json} base-port portable`,

@@ -8,18 +8,20 @@ import { HistoryParser } from './etcd/parse.ts';
 import { isJepsen, JepsenParser } from './jepsen/parse.ts';
 import type { CheckLimits, Finding } from './verdict.ts';
 import { checkWorkload } from './workloads/check.ts';
-import type { WorkloadHistory } from './workloads/history.ts';
+import type { Workload, WorkloadHistory } from './workloads/history.ts';
 import { WorkloadParser } from './workloads/parse.ts';
 
 export type AnyHistory = History | WorkloadHistory;
 
 export class AnyHistoryParser {
   readonly #file: string;
+  readonly #workload: Workload | null;
   #parser: HistoryParser | WorkloadParser | JepsenParser | null = null;
   #blankLines = 0;
 
-  /** `file` is the name that problems are reported with. */
-  constructor(file: string) {
+  /** `file` is the name that problems are reported with. `workload` is that of a Jepsen history, if it is known. */
+  constructor(file: string, workload: Workload | null = null) {
+    this.#workload = workload;
     this.#file = file;
   }
 
@@ -44,7 +46,7 @@ export class AnyHistoryParser {
     const heading = (firstLine.startsWith('{') && parseObject(firstLine)) || {};
     if ('workload' in heading) return new WorkloadParser(this.#file);
     return !('version' in heading) && isJepsen(firstLine)
-      ? new JepsenParser(this.#file)
+      ? new JepsenParser(this.#file, this.#workload)
       : new HistoryParser(this.#file);
   }
 }

@@ -7,6 +7,7 @@ import { err, type Result } from '../../base/result.ts';
 import { type AnyHistory, AnyHistoryParser, checkAnyHistory, outcomesOf } from '../check/any-history.ts';
 import type { Coverage } from '../check/coverage.ts';
 import type { Finding } from '../check/verdict.ts';
+import type { Workload } from '../check/workloads/history.ts';
 import type { CheckReport } from '../evidence/result.ts';
 import type { Expectations, PromiseName } from '../scenario/scenario.ts';
 import { inconclusive } from './judge.ts';
@@ -24,11 +25,32 @@ const checkersOf: Readonly<Record<PromiseName, readonly string[]>> = {
   hashes: ['hashes'],
 };
 
+/** Knows how much a load has observed. */
+export interface CoverageSource {
+  /** Receives each line of the history before `coverage` is called. */
+  push?(line: string): void;
+  /** Returns what the check of this name requires, or null if the source cannot tell. */
+  coverage(check: string): Coverage | null;
+}
+
+interface ReadOptions {
+  /** The workload of a Jepsen history, which does not name it. */
+  readonly workload?: Workload | null;
+  onLine?(line: string): void;
+}
+
 /** Reads a history. `path` is a file, or 0 for standard input. The error lists what is wrong with it. */
-export function readHistory(path: string | 0, name: string): Result<AnyHistory, readonly string[]> {
-  const parser = new AnyHistoryParser(name);
+export function readHistory(
+  path: string | 0,
+  name: string,
+  { workload = null, onLine }: ReadOptions = {},
+): Result<AnyHistory, readonly string[]> {
+  const parser = new AnyHistoryParser(name, workload);
   try {
-    readLines(path, lineBytesMax, (line) => parser.push(line));
+    readLines(path, lineBytesMax, (line) => {
+      onLine?.(line);
+      return parser.push(line);
+    });
   } catch (error) {
     return err([`${name}: ${errnoText(error)}`]);
   }
@@ -40,8 +62,9 @@ export function readHistory(path: string | 0, name: string): Result<AnyHistory, 
 export function historyChecks(
   file: string,
   { promises, writeGapMs }: Pick<Expectations, 'promises' | 'writeGapMs'>,
+  source?: CoverageSource,
 ): readonly CheckReport[] {
-  const history = readHistory(file, 'history.jsonl');
+  const history = readHistory(file, 'history.jsonl', { onLine: (line) => source?.push?.(line) });
   if (!history.ok) return [inconclusive('history', history.error.slice(0, 3).join('; '))];
   const findings = checkAnyHistory(history.value, { writeGapMs });
   const unwanted = [...promises].flatMap(([name, wanted]) => (wanted ? [] : checkersOf[name]));
@@ -53,7 +76,9 @@ export function historyChecks(
     { what: 'successful operations', phase: 'run', required: 1, seen, advice: 'add operations to the load' },
   ];
   return [
-    ...findings.filter(({ check }) => !unwanted.includes(check)).map((finding) => reportOf(finding, coverage)),
+    ...findings
+      .filter(({ check }) => !unwanted.includes(check))
+      .map((finding) => reportOf(finding, source?.coverage(finding.check) ?? coverage)),
     ...missing.map((subject) => ({ ...inconclusive('history', 'the load did nothing that tests this'), subject })),
   ];
 }

@@ -97,7 +97,10 @@ const workloadSchema = z.strictObject({
   keys: whole(1, 100_000).optional().describe('The number of keys that the operations share'),
   rate: rate('The operations of all clients (default 100/s)'),
   timeout: etcdLoadSchema.shape.timeout,
-  settleWithin: time('How long the first pass and the final reads wait for nodes (default 30s)').optional(),
+  hold: time(
+    'For a lock that expires: the longest time that a client holds it (default: across each fault)',
+  ).optional(),
+  settleWithin: time('How long the first pass, the recovery and the final reads each wait (default 30s)').optional(),
 });
 
 export type RawEtcdLoad = z.output<typeof etcdLoadSchema>;

@@ -4,6 +4,7 @@ import type { YamlPath } from '../../base/files/yaml.ts';
 import {
   type Guarantees,
   guaranteesProblem,
+  isQuery,
   type OperationType,
   operationsOf,
   type Workload,
@@ -33,23 +34,21 @@ export function workloadPlanOf(load: RawWorkload, expect: RawExpect): WorkloadPl
     client: load.client === undefined ? { type: 'http', requests } : { type: 'program', command: load.client },
     from: load.from ?? 'outside',
     clients: load.clients ?? null,
-    keys: load.keys ?? (workload === 'register' && hasKeys ? null : 1),
+    keys: load.keys ?? ((workload === 'register' || workload === 'lock') && hasKeys ? null : 1),
     perSecond: rateOf(load.rate) || perSecondDefault,
     timeoutMs: timeMs(load.timeout ?? '2s'),
     settleWithinMs: timeMs(load.settleWithin ?? '30s'),
+    holdMs: load.hold === undefined ? Infinity : timeMs(load.hold),
   };
 }
 
 export function* workloadComplaints(load: RawWorkload, expect: RawExpect): Generator<Complaint> {
   const { workload } = load;
-  for (const key of ['rate', 'timeout', 'settleWithin'] as const)
+  for (const key of ['rate', 'timeout', 'settleWithin', 'hold'] as const)
     if (!/[1-9]/.test(String(load[key] ?? 1))) yield keyComplaint(['load', key], 'expected more than 0');
-  for (const key of promises.filter((name) => name in expect))
-    yield keyComplaint(
-      ['expect', key],
-      'a workload has checks of its own',
-      'leave this out; consistency and allow set them',
-    );
+  if (load.hold !== undefined && workload !== 'lock')
+    yield keyComplaint(['load', 'hold'], 'this requires workload: lock');
+  yield* promiseComplaints(expect);
   const problem = guaranteesProblem(workload, guaranteesOf(expect));
   if (problem !== null) yield keyComplaint(['expect', problem.key], problem.message);
   if ((load.http === undefined) === (load.client === undefined))
@@ -63,6 +62,20 @@ export function* workloadComplaints(load: RawWorkload, expect: RawExpect): Gener
   else if (load.http !== undefined) yield* operationComplaints(workload, Object.keys(load.http), 'http');
   else if (load.operations !== undefined) yield* operationComplaints(workload, load.operations, 'operations');
   yield* requestComplaints(load);
+}
+
+/** `linearizable: true` and `lostWrites: 0` state what a workload checks unless its guarantees are weakened. */
+function* promiseComplaints(expect: RawExpect): Generator<Complaint> {
+  const { consistency, allow } = guaranteesOf(expect);
+  for (const key of promises.filter((name) => name in expect)) {
+    const path = ['expect', key];
+    if ((key !== 'linearizable' && key !== 'lostWrites') || expect[key] === false)
+      yield keyComplaint(path, 'a workload has checks of its own', 'leave this out; consistency and allow set them');
+    else if (key === 'linearizable' && consistency !== 'linearizable')
+      yield keyComplaint(path, `this contradicts consistency: ${consistency}`);
+    else if (allow.some((anomaly) => key === 'linearizable' || anomaly === 'lost' || anomaly === 'expired'))
+      yield keyComplaint(path, `this contradicts allow: [${allow.join(', ')}]`);
+  }
 }
 
 function* operationComplaints(workload: Workload, given: readonly string[], key: string): Generator<Complaint> {
@@ -79,17 +92,14 @@ function* requestComplaints(load: RawWorkload): Generator<Complaint> {
   const hasKeys = (load.keys ?? 1) > 1 || [...requests.values()].some(mentionsKey);
   for (const [type, template] of requests) {
     const path = ['load', 'http', type];
-    const isQuestion = type === 'read' || type === 'dequeue';
     const needed = [
       ...(hasKeys ? ['KEY'] : []),
       // A counter grows by 1, and an owner of a lock may be known by its token alone.
-      ...(isQuestion || workload === 'counter' || workload === 'lock' ? [] : ['VALUE']),
+      ...(isQuery(type) || workload === 'counter' || workload === 'lock' ? [] : ['VALUE']),
       ...(type === 'cas' ? ['EXPECTED'] : []),
     ];
     for (const name of needed.filter((name) => !variablesOf(template).includes(name)))
       yield keyComplaint(path, `the request does not send $${name}`, 'put it into the address, the body or a header');
-    if (template.path !== null && !isQuestion && type !== 'cas' && type !== 'acquire')
-      yield keyComplaint([...path, 'path'], `${type} has no result, so only its status counts`, 'leave this out');
   }
 }
 

@@ -6,14 +6,21 @@ import { History } from '../../chaos/check/etcd/history.ts';
 import { jepsenLines } from '../../chaos/check/jepsen/write.ts';
 import { timeAxis } from '../../chaos/check/time-axis.ts';
 import type { Finding } from '../../chaos/check/verdict.ts';
-import { type Anomaly, anomalies, consistencies, guaranteesProblem } from '../../chaos/check/workloads/history.ts';
+import {
+  type Anomaly,
+  anomalies,
+  consistencies,
+  guaranteesProblem,
+  type Workload,
+  workloads,
+} from '../../chaos/check/workloads/history.ts';
 import { readHistory } from '../../chaos/runner/history-checks.ts';
 import { reportAll } from '../../run/report.ts';
 import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { oneOf } from '../completion/wanted.ts';
 import { exitCode } from '../exit-codes.ts';
-import { choiceFlag, durationFlag, optional, type Values, valueFlag } from '../flags.ts';
+import { choiceFlag, durationFlag, optional, textFlag, type Values, valueFlag } from '../flags.ts';
 import { outputTaken, print, printResult, wantsJson } from '../output.ts';
 import { outputFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
@@ -41,6 +48,8 @@ const checkFlags = {
   'write-gap': durationFlag('Fail if no write was acknowledged for this long'),
   consistency: optional(choiceFlag('What the store of a workload promises', ...consistencies)),
   allow: valueFlag('What it does not rule out', parseAnomalies, oneOf(...anomalies)),
+  workload: optional(choiceFlag('The workload of a Jepsen history', ...workloads)),
+  initial: textFlag('The value of a register before its first write'),
   to: optional(choiceFlag("Print in Jepsen's format", 'edn', 'json', 'elle-edn', 'elle-json')),
 };
 type CheckFlags = Values<typeof checkFlags>;
@@ -56,8 +65,12 @@ export const command = defineCommand({
     if (flags.to !== null) {
       const [file = '-', ...others] = files;
       const isAlone =
-        others.length === 0 && !wantsJson(flags) && (flags['write-gap'] ?? flags.consistency ?? flags.allow) === null;
-      return isAlone ? convert(file, flags.to) : misused('--to converts one file, and takes no other flag');
+        others.length === 0 &&
+        !wantsJson(flags) &&
+        (flags['write-gap'] ?? flags.consistency ?? flags.allow ?? flags.initial) === null;
+      return isAlone
+        ? convert(file, flags.to, flags.workload)
+        : misused('--to converts one file, and takes no other flag than --workload');
     }
     const reports = files.map((file) => {
       const report = reportOn(file, flags);
@@ -78,13 +91,26 @@ function parseAnomalies(text: string): Result<readonly Anomaly[], string> {
   return known.length === words.size ? ok(known) : err(`expected some of ${anomalies.join(',')}`);
 }
 
-function read(name: string) {
+function read(name: string, workload: Workload | null) {
   const file = name === '-' ? 'stdin' : name;
-  return { file, history: readHistory(name === '-' ? 0 : name, file) };
+  const history = readHistory(name === '-' ? 0 : name, file, { workload });
+  if (!history.ok || workload === null) return { file, history };
+  const actual = history.value instanceof History ? 'etcd' : history.value.workload;
+  return {
+    file,
+    history:
+      actual === workload
+        ? history
+        : err([`${file}: --workload is ${workload}, but the file is of the kind ${actual}`]),
+  };
 }
 
-async function convert(name: string, format: NonNullable<CheckFlags['to']>): Promise<number> {
-  const { file, history } = read(name);
+async function convert(
+  name: string,
+  format: NonNullable<CheckFlags['to']>,
+  workload: Workload | null,
+): Promise<number> {
+  const { file, history } = read(name, workload);
   if (!history.ok) {
     reportAll(history.error, complain);
     return exitCode.usage;
@@ -101,13 +127,21 @@ async function convert(name: string, format: NonNullable<CheckFlags['to']>): Pro
 }
 
 function reportOn(name: string, flags: CheckFlags): Report {
-  const { file, history: written } = read(name);
+  const { file, history: written } = read(name, flags.workload);
   if (!written.ok) return { file, outcome: 'invalid', problems: written.error };
-  const history = withGuarantees(written.value, flags);
+  const started = withInitial(written.value, flags.initial);
+  const history = started.ok ? withGuarantees(started.value, flags) : started;
   if (!history.ok) return { file, outcome: 'invalid', problems: [`${file}: ${history.error}`] };
   const findings = checkAnyHistory(history.value, { writeGapMs: flags['write-gap'] });
   const outcome = worst(findings.map(({ verdict }) => verdict.type));
   return { file, outcome, operations: outcomesOf(history.value), findings };
+}
+
+function withInitial(history: AnyHistory, initial: string | null): Result<AnyHistory, string> {
+  if (initial === null) return ok(history);
+  if (history instanceof History || history.workload !== 'register')
+    return err('--initial is for the history of a register');
+  return ok({ ...history, initial: initial === 'nil' ? null : initial });
 }
 
 /** The flags win over what the first line of the history says. */

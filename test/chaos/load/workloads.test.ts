@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import { afterAll, describe, expect, it } from 'vitest';
-import { filled, replyOf } from '../../../src/chaos/load/workloads/http-messages.ts';
+import { filled, isAmbiguousRedirect, redirected, replyOf } from '../../../src/chaos/load/workloads/http-messages.ts';
 import { LineConnection } from '../../../src/chaos/load/workloads/line-connection.ts';
 import type { WorkloadPlan } from '../../../src/chaos/load/workloads/plan.ts';
 import { WorkloadRun } from '../../../src/chaos/load/workloads/workload-run.ts';
@@ -42,7 +42,14 @@ async function perform(program: Program, settleWithinMs = 300): Promise<readonly
     guarantees: { consistency: 'eventual', allow: [] },
     operations: ['read', 'write', 'cas'],
     client: { type: 'program', command: '' },
-    ...{ nodes: null, from: 'outside', clients: 2, keys: 2, perSecond: 100, timeoutMs: 1_000, settleWithinMs },
+    nodes: null,
+    holdMs: Infinity,
+    from: 'outside',
+    clients: 2,
+    keys: 2,
+    perSecond: 100,
+    timeoutMs: 1_000,
+    settleWithinMs,
   };
   const history = join(mkdtempSync(join(folder, 'case-')), 'history.jsonl');
   const run = new WorkloadRun({ plan, nodes, seed: 1, history });
@@ -135,12 +142,39 @@ it.for([
   ['read', 200, '007\n', null, { value: '007' }],
   ['read', 404, 'not found', null, { value: null }],
   ['read', 200, '{"kvs":[{"v":"7"}]}', 'kvs.0.v', { value: '7' }],
-  ['read', 200, '<html>', 'v', { type: 'mistake' }],
-  ['write', 404, '', null, { type: 'unknown' }],
-  ['write', 503, '', null, { type: 'unknown' }],
-  ['write', 421, '', null, { type: 'failed' }],
+  ['read', 200, '<html>', 'v', { type: 'malformed' }],
+  ['write', 404, '', null, { type: 'error' }],
+  ['write', 503, '', null, { type: 'error' }],
+  ['write', 421, '', null, { type: 'refused' }],
+  ['read', 200, '{"errors":[{"message":"down"}],"data":{"v":null}}', 'data.v', { type: 'error' }],
+  ['read', 200, '{"error":"down","v":0}', 'v', { type: 'error' }],
+  ['read', 200, '{"error":null,"errors":[],"v":null}', 'v', { value: null }],
+  ['read', 200, '{"error":"not_found"}', 'v', { value: null }],
+  ['read', 200, 'ERR loading', null, { type: 'error' }],
+  ['write', 200, '{"error":{"code":-32000}}', null, { type: 'error' }],
+  ['write', 200, '{"ok":false}', null, { type: 'error' }],
+  ['write', 200, '{"message":"down"}', 'stored', { type: 'error' }],
+  ['write', 200, '{"stored":1}', 'stored', { type: 'ok' }],
+  ['cas', 200, '{"ok":false,"error":"conflict"}', 'ok', { value: false }],
+  ['cas', 200, '{"error":"down"}', 'ok', { type: 'error' }],
   ['cas', 412, '', null, { value: false }],
   ['cas', 200, 'false', null, { value: false }],
 ] as const)('reads the answer to a %s with status %i and %j', ([type, status, body, path, reply]) => {
   expect(replyOf('register', type, { path, failed: [421] }, { status, body })).toMatchObject(reply);
+});
+
+it.for([
+  ['POST', 301, '/b', 'GET', ['Authorization'], false],
+  ['POST', 302, '//localhost:2/a', 'GET', [], true],
+  ['PUT', 302, '/b', 'PUT', ['Authorization', 'Content-Type'], false],
+  ['PUT', 303, '//localhost:2/a', 'GET', [], false],
+  ['POST', 307, '//localhost:2/a', 'POST', ['Content-Type'], false],
+] as const)('follows a %s with status %i to %s as a %s', ([method, status, location, ...expected]) => {
+  const headers = { Authorization: 'a', 'Content-Type': 'b' };
+  const request = { method, url: new URL('http://localhost:1/a'), headers, body: '1', path: null, failed: [] };
+  const response = { status, location, body: '' };
+  const next = redirected(request, response);
+  expect(next && [next.method, Object.keys(next.headers), isAmbiguousRedirect(request, response, next)]).toEqual(
+    expected,
+  );
 });

@@ -31,6 +31,31 @@ it('writes a history that gives every checker something to judge', async () => {
   expect(kept.map(({ name }) => name)).toEqual(names);
 });
 
+it('fails if writes never succeed again, although reads and hashes do', async () => {
+  let puts = 0;
+  const server = await grpcServer((stream, path) => {
+    if (path === '/etcdserverpb.KV/Put' && ++puts === 1) answerWith(stream, path, {});
+    if (path === '/etcdserverpb.KV/Range')
+      answerWith(stream, path, { header: { clusterId: 1n, memberId: 1n, revision: 1, raftTerm: 1 } });
+    if (path === '/etcdserverpb.Maintenance/HashKV') answerWith(stream, path, {});
+  });
+  onTestFinished(() => server.close());
+  const target = { endpoints: [server.url], tls: null, electionTimeoutMs: null };
+  const load = await LoadThread.start(
+    {
+      program: resolve('dist/load.js'),
+      target,
+      plan: loadPlan({ puts: 0.01, clients: 1 }),
+      seed: 1,
+      history: join(folder, 'read-only.jsonl'),
+    },
+    { members: () => [], hasFaults: async () => false },
+  );
+  onTestFinished(() => load.close());
+  expect(load.tally.ok).toBe(1);
+  expect(await load.finish()).toMatch(/^in the end, no put succeeded within 20 s/);
+});
+
 it('uses one of the clusters of a Procfile, with the certificates that its members ask for', async () => {
   const authority = createAuthority(folder);
   const { certFile, keyFile } = authority.issue('all', ['127.0.0.1']);

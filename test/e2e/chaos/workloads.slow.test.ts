@@ -99,6 +99,15 @@ describe.concurrent('a workload', { timeout: 180_000 }, () => {
     });
   });
 
+  it('fails with an assertion of its client, and ignores the banner of the SDK', async () => {
+    const report = { assert_type: 'always', message: 'adds up', hit: true, must_hit: true, condition: false };
+    const client = `echo 'Assertion output will be sent to: "a file"'
+      echo '${JSON.stringify({ antithesis_assert: report })}' > "$ANTITHESIS_SDK_LOCAL_OUTPUT"
+      ${counterClient}`;
+    const { code, causes } = await perform({ workload: 'counter', nodes: 'n1', client }, [{ wait: '10ms' }]);
+    expect({ code, causes }).toEqual({ code: 1, causes: 'assertion adds up: client-of-n1 found it false' });
+  });
+
   it('leaves no client behind when it is interrupted', async () => {
     const { run, read } = start({ workload: 'set', client: 'sleep 1000 & echo $! >> pids; wait' }, [{ wait: '1s' }]);
     const pids = () => read('pids').split('\n').filter(Boolean).map(Number);

@@ -14,30 +14,49 @@ interface Collection {
   discards: number;
 }
 
-/** Matches a text with the colon that JSON has after a key, a bracket, `#_`, a comment, a word, or the start of a text without an end. */
+/** Matches a string with the colon of a JSON key, a bracket, `#_`, a comment, a word, or an unmatched quote. */
 const tokens =
-  /"[^"\\]*(?:\\.[^"\\]*)*"(?::|\s+:(?![^\s"[{]))?|#[{_]|[[\]{}()]|;.*|(?:\\.|[^\s,"[\]{}();])[^\s,"[\]{}();]*|"/g;
+  /"[^"\\]*(?:\\.[^"\\]*)*"(?::|\s+:(?![^\s"[{]))?|#[{_]|[[\]{}()]|;.*|(?:\\.|[^\s,"[\]{}();])[^\s,"[\]{}();]*|"/gs;
 const closers = new Map(Object.entries({ '{': '}', '#{': '#}', '[': ']', '(': ')' }));
 const constants = new Map(Object.entries({ nil: null, null: null, true: true, false: false }));
 const depthMax = 100;
+const stringEnd = /^[^"\\]*(?:\\.[^"\\]*)*"/;
+const stringLengthMax = 16 * 1024 * 1024;
+const escapes: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' };
 
 export class EdnReader {
   readonly #take: (map: EdnMap, line: number) => void;
   readonly #outer: Collection[] = [];
   #open: Collection = { closer: '', line: 0, items: [], discards: 0 };
+  /** A string that continues on the next line, from its opening quote. */
+  #string: { text: string; readonly line: number } | null = null;
 
   constructor(take: (map: EdnMap, line: number) => void) {
     this.#take = take;
   }
 
-  /** The line of a bracket that is still open, or null. */
-  get openLine(): number | null {
-    return this.#outer.length === 0 ? null : this.#open.line;
+  /** The string or collection that is still open, or null. */
+  get unterminated(): { readonly what: 'string' | 'collection'; readonly line: number } | null {
+    if (this.#string !== null) return { what: 'string', line: this.#string.line };
+    return this.#outer.length === 0 ? null : { what: 'collection', line: this.#open.line };
   }
 
   /** Throws if the line is neither EDN nor JSON. */
-  push(text: string, line: number): void {
-    for (const [token] of text.matchAll(tokens)) {
+  push(lineText: string, line: number): void {
+    let text = lineText;
+    if (this.#string !== null) {
+      this.#string.text += `\n${lineText}`;
+      if (this.#string.text.length > stringLengthMax)
+        throw new Error(`unterminated string from line ${this.#string.line}`);
+      if (!stringEnd.test(lineText)) return;
+      text = this.#string.text;
+      this.#string = null;
+    }
+    for (const { 0: token, index } of text.matchAll(tokens)) {
+      if (token === '"') {
+        this.#string = { text: text.slice(index), line };
+        return;
+      }
       const closer = token.length > 2 ? undefined : closers.get(token);
       if (closer !== undefined) {
         if (this.#outer.push(this.#open) > depthMax) throw new Error(`more than ${depthMax} brackets are open`);
@@ -82,10 +101,11 @@ function mapOf(items: readonly unknown[]): EdnMap {
 
 function scalarOf(token: string): unknown {
   if (token[0] === ':') return token.slice(1);
-  if (token === '"') throw new Error('a text does not end on its line');
   if (token[0] === '"') {
     const text = token.slice(1, token.lastIndexOf('"'));
-    return text.includes('\\') ? JSON.parse(`"${text}"`) : text;
+    return text.replace(/\\(u[\da-fA-F]{4}|.)/g, (_, code: string) =>
+      code.length > 1 ? String.fromCharCode(Number.parseInt(code.slice(1), 16)) : (escapes[code] ?? code),
+    );
   }
   if (!/^[+-]?\d/.test(token)) return constants.has(token) ? constants.get(token) : token;
   const digits = token.replace(/[NM]$/, '');

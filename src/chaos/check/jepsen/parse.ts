@@ -34,20 +34,22 @@ export class JepsenParser {
   readonly #pairs: Pair[] = [];
   /** The operation that each process waits for. */
   readonly #open = new Map<unknown, Pair>();
+  readonly #workload: Workload | null;
   #line = 0;
   #isBroken = false;
   #originNs: number | null = null;
   #nowMs = 0;
   #hasClock = true;
 
-  /** `file` is the name that problems are reported with. */
-  constructor(file: string) {
+  /** `file` is the name that problems are reported with. Without `workload`, the operations have to show it. */
+  constructor(file: string, workload: Workload | null) {
+    this.#workload = workload;
     this.#target = new WorkloadParser(file);
   }
 
   /** Parses the next line, without its end. Returns false if there is no point in reading on. */
   push(text: string): boolean {
-    const [, who, type, f, value] = logLine.exec(text) ?? [];
+    const [, who, type, f, value] = (this.#reader.unterminated === null && logLine.exec(text)) || [];
     this.#line++;
     try {
       if (who === undefined) this.#reader.push(text, this.#line);
@@ -63,16 +65,25 @@ export class JepsenParser {
   /** Returns the history, or what is wrong with it. */
   finish(): Result<WorkloadHistory, readonly Problem[]> {
     if (this.#isBroken) return this.#target.finish();
-    const { openLine } = this.#reader;
-    if (openLine !== null) this.#target.complain(openLine, 'a bracket is never closed: is the file cut short?');
+    const { unterminated } = this.#reader;
+    if (unterminated !== null)
+      this.#target.complain(unterminated.line, `unterminated ${unterminated.what}: is the file truncated?`);
     for (const { invocation, completion, line } of this.#pairs)
       if (invocation['f'] === 'drain' && (completion?.['type'] ?? 'info') === 'info')
         this.#target.complain(line, 'this drain has no answer, so it may have taken any values: repeat the test');
     const hasKeys = this.#pairs.every(hasKey);
-    this.#target.add({ version: 1, workload: workloadOf(this.#pairs, hasKeys) }, 0);
+    const workload = this.#workload ?? workloadOf(this.#pairs, hasKeys);
+    if (workload === null) {
+      this.#target.complain(
+        0,
+        'cannot tell a set from a counter by these reads: add --workload set or --workload counter',
+      );
+      return this.#target.finish();
+    }
+    this.#target.add({ version: 1, workload }, 0);
     this.#pairs.every((pair) => linesOf(pair, hasKeys).every((line) => this.#target.add(line, pair.line)));
     const history = this.#target.finish();
-    return history.ok ? ok({ ...history.value, hasClock: this.#hasClock }) : history;
+    return history.ok ? ok({ ...history.value, hasClock: this.#hasClock, initial: undefined }) : history;
   }
 
   #take(event: EdnMap, line: number): void {
@@ -116,14 +127,18 @@ function valueIn(event: EdnMap | undefined, hasKeys: boolean): unknown {
   return hasKeys && Array.isArray(value) ? value[1] : value;
 }
 
-function workloadOf(pairs: readonly Pair[], hasKeys: boolean): Workload {
+/** Returns null if the history may be of a set or of a counter. */
+function workloadOf(pairs: readonly Pair[], hasKeys: boolean): Workload | null {
   const used = new Set(pairs.map(({ invocation }) => invocation['f']));
   const readsA = (isKind: (value: unknown) => boolean) =>
     pairs.some(({ completion: end }) => end?.['f'] === 'read' && end['type'] === 'ok' && isKind(valueIn(end, hasKeys)));
   if (used.has('enqueue') || used.has('dequeue') || used.has('drain')) return 'queue';
   if (used.has('acquire')) return 'lock';
-  if (used.has('add')) return readsA(Number.isInteger) ? 'counter' : 'set';
-  return readsA(Array.isArray) ? 'set' : 'register';
+  if (used.has('remove')) return 'set';
+  const [readsNumbers, readsLists] = [readsA(Number.isInteger), readsA(Array.isArray)];
+  if (!used.has('add')) return readsLists ? 'set' : 'register';
+  if (readsNumbers === readsLists) return null;
+  return readsLists ? 'set' : 'counter';
 }
 
 /** Returns an operation as lines of our own format. */

@@ -17,7 +17,7 @@ import {
   type Workload,
   type WorkloadHistory,
 } from './history.ts';
-import { checkLock } from './lock.ts';
+import { checkLock, refusalsWhileHeld } from './lock.ts';
 import { checkQueue } from './queue.ts';
 import { checkRegister } from './register.ts';
 import { checkSet } from './set.ts';
@@ -46,6 +46,8 @@ function checkKeys(history: WorkloadHistory): Verdicts {
   const keys = groupBy(history.operations, ({ key }) => key);
   const nodes = new Set(history.operations.map(({ node }) => node));
   nodes.delete('');
+  // A queue is not drained through followers that reject every request. The recovery phase has tried those.
+  if (history.workload === 'queue' && history.operations.some(({ phase }) => phase === 'recovery')) nodes.clear();
   const answers = history.operations.filter(({ outcome }) => outcome === 'ok').length;
   const usual = passed(`nothing wrong in ${counted(answers, 'answer')} about ${counted(keys.size, 'key')}`);
   const rankOf = (verdict: Verdict) =>
@@ -53,7 +55,10 @@ function checkKeys(history: WorkloadHistory): Verdicts {
   const worst: Record<string, Verdict> = {};
   for (const [key, operations] of keys) {
     const { finals, objections } = finalState(history, key, operations, nodes);
-    const found = { ...checkers[history.workload]({ ...history.guarantees, key, operations, finals }), ...objections };
+    const found = {
+      ...checkers[history.workload]({ ...history.guarantees, initial: history.initial, key, operations, finals }),
+      ...objections,
+    };
     for (const [check, verdict] of Object.entries(found)) {
       const before = worst[check] ?? usual;
       worst[check] = verdict !== null && rankOf(verdict) > rankOf(before) ? verdict : before;
@@ -76,7 +81,10 @@ function emptiness({ workload, operations }: WorkloadHistory): Verdict | null {
 
 function writeGapOf({ operations, hasClock }: WorkloadHistory, maxMs: number | null): Verdict | null {
   const writes = operations.filter(({ type, phase }) => isWrite(type) && phase === 'steps');
-  const acknowledged = sortedBy(writes.filter(hasChanged), ({ returnMs }) => returnMs);
+  const acknowledged = sortedBy(
+    [...writes.filter(hasChanged), ...refusalsWhileHeld(operations)],
+    ({ returnMs }) => returnMs,
+  );
   if (!hasClock || acknowledged.length === 0)
     return maxMs === null ? null : undecided(hasClock ? 'no write was acknowledged' : 'the history has no times');
   const [fromMs, toMs] = [writes[0]?.callMs ?? 0, writes.at(-1)?.callMs ?? 0];

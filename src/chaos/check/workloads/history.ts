@@ -27,8 +27,9 @@ export interface Request {
 /** What an operation has returned. `answerOf` says which operation returns what. */
 export type Answer = string | number | boolean | null | readonly string[];
 
-/** `first` is the pass that tests the client, and `final` are the reads after the last fault. */
-export type Phase = 'first' | 'steps' | 'final';
+/** `first` tests the client. After the last heal, `recovery` tries every operation, and `final` reads the result. */
+export const phases = ['first', 'steps', 'recovery', 'final'] as const;
+export type Phase = (typeof phases)[number];
 
 export interface Operation extends Request {
   readonly line: number;
@@ -66,12 +67,14 @@ export interface WorkloadHistory {
   readonly operations: readonly Operation[];
   /** False if the times only give the order of calls and returns. */
   readonly hasClock: boolean;
+  /** The value of a register before its first write. Undefined if the history does not say; it then counts as null. */
+  readonly initial?: string | null | undefined;
   /** Answers that could not be understood. With any of these, the history cannot pass. */
   readonly mistakes: readonly string[];
 }
 
 /** What a checker gets: everything about one key. */
-export interface KeyHistory extends Guarantees {
+export interface KeyHistory extends Guarantees, Pick<WorkloadHistory, 'initial'> {
   readonly key: string;
   /** In the order of their calls. */
   readonly operations: readonly Operation[];
@@ -130,4 +133,13 @@ export function byUniqueValue(operations: readonly Operation[]): ReadonlyMap<unk
 /** Whether an operation puts something into the store. Taking from a queue and giving back a lock do not. */
 export function isWrite(type: OperationType): boolean {
   return type !== 'read' && type !== 'dequeue' && type !== 'release';
+}
+
+/** Whether an operation fetches a value, and sends none. */
+export function isQuery(type: OperationType): boolean {
+  return type === 'read' || type === 'dequeue';
+}
+
+export function hasResult(type: OperationType): boolean {
+  return isQuery(type) || type === 'cas' || type === 'acquire';
 }

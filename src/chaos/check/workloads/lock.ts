@@ -29,6 +29,17 @@ export function checkLock({ key, operations, allow }: KeyHistory): Objections {
   };
 }
 
+/** Returns the acquires of the steps that were rightly refused. They show that the store is available. */
+export function refusalsWhileHeld(operations: readonly Operation[]): readonly Operation[] {
+  const holders = new Map<string, unknown>();
+  return operations.filter((operation) => {
+    const { type, key, value, answer, phase } = operation;
+    if (type === 'acquire' && hasChanged(operation)) holders.set(key, value);
+    if (type === 'release' && holders.get(key) === value) holders.delete(key);
+    return phase === 'steps' && answer === false && holders.has(key);
+  });
+}
+
 /** Returns them in the order in which they began. */
 function holdingsOf(operations: readonly Operation[]): readonly Holding[] {
   const nextRelease = new Map<unknown, Operation>();
@@ -47,8 +58,11 @@ function holdingsOf(operations: readonly Operation[]): readonly Holding[] {
 function twoHolders(key: string, holdings: readonly Holding[]): Verdict | null {
   for (const [at, { acquire }] of holdings.entries()) {
     const before = holdings[at - 1];
-    if (before !== undefined && acquire.returnMs < before.untilMs)
-      return failed('lock-shared', `${keyText(key)} had two holders`, [before.acquire, acquire, before.release]);
+    if (before === undefined || acquire.returnMs >= before.untilMs) continue;
+    const heldSeconds = Math.floor((acquire.returnMs - before.acquire.returnMs) / 1_000);
+    const hint =
+      heldSeconds === 0 ? '' : ` (if the lock expires after about ${heldSeconds} s, set load.hold or allow: [expired])`;
+    return failed('lock-shared', `${keyText(key)} had two holders${hint}`, [before.acquire, acquire, before.release]);
   }
   return null;
 }

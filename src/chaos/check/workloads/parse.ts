@@ -12,6 +12,7 @@ import {
   type Operation,
   type OperationType,
   operationsOf,
+  phases,
   type Workload,
   type WorkloadHistory,
   workloads,
@@ -77,7 +78,7 @@ export class WorkloadParser {
     if (this.#problems.length === 0 && this.#operations.length === 0) this.complain(0, 'holds no operations');
     if (this.#heading === null || this.#problems.length > 0) return err(this.#problems);
     const operations = sortedBy(this.#operations, ({ callMs }) => callMs);
-    return ok({ ...this.#heading, operations, hasClock: true, mistakes: this.#mistakes });
+    return ok({ ...this.#heading, operations, hasClock: true, initial: null, mistakes: this.#mistakes });
   }
 
   /** The first line may come again, so that files of several clients can be joined with `cat`. */
@@ -112,7 +113,7 @@ function operationIn(fields: Fields, workload: Workload, line: number): Operatio
     expected: type === 'cas' ? expectedIn(fields) : undefined,
     client: fields.name('client'),
     node: fields.optionalText('node'),
-    phase: fields.has('phase') ? fields.word('phase', ['first', 'steps', 'final']) : 'steps',
+    phase: fields.has('phase') ? fields.word('phase', phases) : 'steps',
     callMs,
     returnMs: outcome === 'unknown' ? Infinity : returnMs,
     outcome,

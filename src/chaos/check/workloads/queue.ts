@@ -7,7 +7,7 @@ import { counted } from '../../../base/english.ts';
 import { groupBy } from '../../../base/group-by.ts';
 import { shown } from '../fields.ts';
 import type { Verdict } from '../verdict.ts';
-import { andMore, failed, keyText, passed, undecided } from './describe.ts';
+import { andMore, failed, keyText, undecided } from './describe.ts';
 import {
   answered,
   byUniqueValue,
@@ -75,7 +75,7 @@ function repeatedValue({ key, enqueues, deliveriesOf }: Queue): Verdict | null {
 
 function lostValue(queue: Queue, order: Order | null): Verdict | null {
   const skipped = order?.lost ?? null;
-  const { key, operations, finals, allow, deliveriesOf, unanswered } = queue;
+  const { key, operations, finals, deliveriesOf, unanswered } = queue;
   const missing = answered(operations, 'enqueue').filter(({ value }) => !deliveriesOf.has(value));
   if (missing[0] === undefined) return null;
   const text = `${shown(missing[0].value)}${andMore(missing.length)} never came out of ${keyText(key)}`;
@@ -84,8 +84,7 @@ function lostValue(queue: Queue, order: Order | null): Verdict | null {
   const doubt = `${counted(unanswered.length, 'dequeue')} had no answer`;
   if (missing.length > unanswered.length - (order?.redelivered ?? 0))
     return failed('write-lost', unanswered.length === 0 ? text : `${text}, and only ${doubt}`, [missing[0], empty]);
-  // A queue that repeats values does so in order to lose none to such a dequeue.
-  return skipped ?? (allow.includes('repeated') ? undecided : passed)(`${text}, but ${doubt}, which may explain that`);
+  return skipped ?? undecided(`${text}, but ${doubt}, which may explain that: run again, or raise load.settleWithin`);
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Checks a register with compare-and-set, which has no value at first. */
+/** Checks a register with compare-and-set. */
 
 import { groupBy } from '../../../base/group-by.ts';
 import { contradictionIn } from '../contradiction.ts';
@@ -24,8 +24,9 @@ type Writers = ReadonlyMap<unknown, readonly Operation[]>;
 export function checkRegister(history: KeyHistory): Objections {
   const { consistency, allow, operations, finals } = history;
   const writers = groupBy(operations.filter(mayHaveChanged), ({ value }) => value);
-  const invented = inventedValue(history, writers);
-  if (consistency === 'linearizable') return { linearizability: invented ?? checkLinearizable(history) };
+  const invented = withInitialHint(inventedValue(history, writers), history);
+  if (consistency === 'linearizable')
+    return { linearizability: invented ?? withInitialHint(checkLinearizable(history), history) };
   return {
     ...(consistency === 'sequential'
       ? { 'sequential order': invented ?? checkSequential(history) }
@@ -34,11 +35,23 @@ export function checkRegister(history: KeyHistory): Objections {
   };
 }
 
-function inventedValue({ key, operations }: KeyHistory, writers: Writers): Verdict | null {
+/** A value that is found before any write has returned may be the one with which the register starts. */
+function withInitialHint(verdict: Verdict | null, { operations, initial }: KeyHistory): Verdict | null {
+  if (verdict?.type !== 'failed' || initial !== undefined) return verdict;
+  const firstWriteMs = operations.filter(hasChanged).reduce((ms, { returnMs }) => Math.min(ms, returnMs), Infinity);
+  const lines = new Set(verdict.witness.map(({ line }) => line));
+  const early = operations.filter(({ line, callMs }) => lines.has(line) && callMs < firstWriteMs);
+  const value = early.map(foundBy).find((found) => typeof found === 'string');
+  if (value === undefined) return verdict;
+  return { ...verdict, text: `${verdict.text} (if the register starts with ${shown(value)}, pass that as --initial)` };
+}
+
+function inventedValue({ key, operations, initial = null }: KeyHistory, writers: Writers): Verdict | null {
   for (const operation of operations) {
-    const found = foundBy(operation) ?? null;
+    const found = foundBy(operation);
     const [first] = writers.get(found) ?? [];
-    if (found === null || (first !== undefined && first.callMs <= operation.returnMs)) continue;
+    if (found === undefined || found === initial || (first !== undefined && first.callMs <= operation.returnMs))
+      continue;
     const text = `a client found ${shown(found)} in ${keyText(key)}, which nobody had written`;
     return failed('unwritten-value', text, [operation, first ?? operations.find(({ value }) => value === found)]);
   }
@@ -48,7 +61,7 @@ function inventedValue({ key, operations }: KeyHistory, writers: Writers): Verdi
 /** The weaker levels alone would let a store drop any write, by putting it early in the order. */
 function lostWrite({ key, operations, finals }: KeyHistory, writers: Writers): Verdict | null {
   for (const read of finals) {
-    const last = operations.findLast((one) => hasChanged(one) && one.returnMs < read.callMs);
+    const last = operations.findLast((operation) => hasChanged(operation) && operation.returnMs < read.callMs);
     const sources = writers.get(read.answer) ?? [];
     if (last === undefined || sources.some(({ returnMs }) => returnMs >= last.callMs)) continue;
     return failed('write-lost', `the last acknowledged write to ${keyText(key)} was lost`, [
@@ -61,23 +74,23 @@ function lostWrite({ key, operations, finals }: KeyHistory, writers: Writers): V
 }
 
 function checkSequential(history: KeyHistory): Verdict | null {
-  const { key, operations } = history;
+  const { key, operations, initial = null } = history;
   const writers = byUniqueValue(operations.filter(mayHaveChanged));
   // With repeated values the question is NP-complete. But what is linearizable is sequential too.
-  if (writers === null)
+  if (writers === null || writers.has(initial))
     return checkLinearizable(history) && undecided(`give each write to ${keyText(key)} a value of its own`);
-  const witness = sequentialContradiction(operations, writers);
+  const witness = sequentialContradiction(operations, writers, initial);
   return (
     witness &&
     failed('not-sequential', `no single order of the writes to ${keyText(key)} fits what each client saw`, witness)
   );
 }
 
-function checkLinearizable({ key, operations }: KeyHistory): Verdict | null {
-  const all = forSearch(operations);
+function checkLinearizable({ key, operations, initial = null }: KeyHistory): Verdict | null {
+  const all = forSearch(operations, initial);
   // Any write without an answer could explain a refused cas, which makes the search much larger. Mostly none is needed.
   const likely = new Set(usefulOf(all.filter(({ isOther }) => !isOther)));
-  const fewer = all.filter((one) => one.isOther || likely.has(one));
+  const fewer = all.filter((operation) => operation.isOther || likely.has(operation));
   if (fewer.length < all.length && contradictionIn(fewer, 0) === 'none') return null;
   const found = contradictionIn(all, 0);
   if (found === 'none') return null;
@@ -91,27 +104,29 @@ function checkLinearizable({ key, operations }: KeyHistory): Verdict | null {
   );
 }
 
-function forSearch(operations: readonly Operation[]): readonly OperationOnKey[] {
+/** The initial value gets the number 0. */
+function forSearch(operations: readonly Operation[], initial: string | null): readonly OperationOnKey[] {
   // A call goes before a return at the same time: the two operations may have overlapped.
   const times = [...operations.map(({ callMs }) => callMs), ...operations.map(({ returnMs }) => returnMs)];
   const ranks = new Uint32Array(times.length);
   for (const [rank, place] of sortedPlaces(new Float64Array(times)).entries()) ranks[place] = rank;
   const values = new Texts();
-  const numberOf = (value: unknown) => (typeof value === 'string' ? values.numberOf(value) : 0);
+  const numberOf = (value: unknown) => (value === initial ? 0 : values.numberOf(JSON.stringify(value ?? null)));
   const expectations = operations.map(({ type, answer, expected }) =>
     type === 'write' ? anything : numberOf(type === 'read' ? answer : expected),
   );
   // The values that nobody looks for are all alike, so the search tries only one of them.
   const unseen = values.last + 1;
-  return operations.flatMap((one, place) => {
-    if (one.outcome !== 'ok' && !mayHaveChanged(one)) return [];
+  const writtenNumber = (value: unknown) => (value === initial ? 0 : values.find(JSON.stringify(value)) || unseen);
+  return operations.flatMap((operation, place) => {
+    if (operation.outcome !== 'ok' && !mayHaveChanged(operation)) return [];
     return {
       operation: place,
       callAt: ranks[place] ?? 0,
-      returnAt: one.outcome === 'ok' ? (ranks[operations.length + place] ?? 0) : never,
+      returnAt: operation.outcome === 'ok' ? (ranks[operations.length + place] ?? 0) : never,
       expects: expectations[place] ?? anything,
-      isOther: one.answer === false,
-      writes: mayHaveChanged(one) ? values.find(String(one.value)) || unseen : anything,
+      isOther: operation.answer === false,
+      writes: mayHaveChanged(operation) ? writtenNumber(operation.value) : anything,
     };
   });
 }

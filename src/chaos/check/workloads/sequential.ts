@@ -21,19 +21,23 @@ interface Place {
 export function sequentialContradiction(
   operations: readonly Operation[],
   writers: ReadonlyMap<unknown, Operation>,
+  initial: string | null,
 ): readonly (Operation | undefined)[] | null {
   // A write without an answer has happened if somebody has found its value. The loop also visits what it adds.
   const happened = new Set(operations.filter((one) => hasChanged(one) || foundBy(one) !== undefined));
   for (const operation of happened) {
     const source = writers.get(operation.expected ?? foundBy(operation));
     if (source !== undefined) happened.add(source);
-    else if (typeof operation.expected === 'string')
+    else if (operation.expected !== undefined && operation.expected !== initial)
       return [operation, operations.find((one) => foundBy(one) === operation.value)];
   }
   const all = operations.filter((one) => happened.has(one));
-  if (hasOrder(all)) return null;
+  if (hasOrder(all, initial)) return null;
   const inOrder = (part: readonly Operation[]) => part.toSorted((a, b) => a.callMs - b.callMs || a.line - b.line);
-  return minimalPart(all, (part) => !hasOrder(inOrder(part))).flatMap((one) => [one, writers.get(foundBy(one))]);
+  return minimalPart(all, (part) => !hasOrder(inOrder(part), initial)).flatMap((one) => [
+    one,
+    writers.get(foundBy(one)),
+  ]);
 }
 
 /** Returns the value that an operation has certainly found: null for none, or undefined if it does not tell. */
@@ -42,9 +46,9 @@ export function foundBy({ type, outcome, answer, expected }: Operation): unknown
   return answer === true ? expected : undefined;
 }
 
-function hasOrder(operations: readonly Operation[]): boolean {
-  const places = placesOf(operations);
-  const start = places.get(null);
+function hasOrder(operations: readonly Operation[], initial: string | null): boolean {
+  const places = placesOf(operations, initial);
+  const start = places.get(initial);
   const reached = new Map<string, Place>();
   for (const operation of operations) {
     const from = reached.get(operation.client) ?? start;
@@ -64,10 +68,10 @@ function hasOrder(operations: readonly Operation[]): boolean {
 }
 
 /** A value gets no place if another one has replaced the same value, or if values replace each other in a circle. */
-function placesOf(operations: readonly Operation[]): ReadonlyMap<unknown, Place> {
+function placesOf(operations: readonly Operation[], initial: string | null): ReadonlyMap<unknown, Place> {
   const swaps = operations.filter(({ type }) => type === 'cas');
   const next = new Map<unknown, unknown>(swaps.map(({ expected, value }) => [expected, value]));
-  const heads = new Set([null, ...next.keys(), ...operations.map(valueAfter)]);
+  const heads = new Set([initial, ...next.keys(), ...operations.map(valueAfter)]);
   for (const { value } of swaps) heads.delete(value);
   const places = new Map<unknown, Place>();
   for (const head of heads) {

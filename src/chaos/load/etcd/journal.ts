@@ -17,6 +17,8 @@ interface Answered {
 }
 
 export class Journal {
+  /** When the last successful operation of each type was called. */
+  readonly succeededMs = new Map<string, number>();
   readonly #file: HistoryFile;
   readonly #tally: Tally;
   /** What to add to `performance.now()` for the clock of the history. */
@@ -77,8 +79,10 @@ export class Journal {
   }
 
   /** Writes down an operation, and counts it. */
-  note(operation: Described & { readonly outcome: OperationOutcome }): void {
-    this.#tally.add(operation.outcome);
+  note(operation: Described & { readonly outcome: OperationOutcome; readonly call: number }): void {
+    const { type, outcome, call } = operation;
+    if (outcome === 'ok') this.succeededMs.set(type, Math.max(call, this.succeededMs.get(type) ?? 0));
+    this.#tally.add(outcome);
     this.#file.write(operation);
   }
 

@@ -1,14 +1,15 @@
 /** Runs the clients of a load: starts operations when they are due, and does the last reads. Each restore begins another such run. */
 
 import { invariant } from '../../../base/assert.ts';
+import { pollUntil } from '../../../base/poll-until.ts';
 import type { Timer } from '../../../base/ports.ts';
 import { seededRandom } from '../../../base/prng.ts';
-import { isAboutRights } from '../../../etcd/client/call-failure.ts';
+import { errorText, isAboutRights } from '../../../etcd/client/call-failure.ts';
 import { environmentUser } from '../../../etcd/client/environment-user.ts';
 import { EtcdClient } from '../../../etcd/client/etcd-client.ts';
 import type { HistoryFile } from '../history-file.ts';
 import { Pause } from '../pause.ts';
-import type { LoadSpec, LoadTarget } from './api.ts';
+import type { LoadPlan, LoadSpec, LoadTarget } from './api.ts';
 import type { Choice, Operation, OperationKind } from './choice.ts';
 import { readHashes, readKeys, unanswered } from './final-reads.ts';
 import { Journal } from './journal.ts';
@@ -16,7 +17,7 @@ import { KeyClient } from './key-client.ts';
 import { LoadKeys } from './keys.ts';
 import { holdLease } from './lease-client.ts';
 import { holdLock } from './lock-client.ts';
-import { Pace } from './pace.ts';
+import { Pace, type Rate } from './pace.ts';
 import { rangeMessage } from './parts.ts';
 import type { Tally } from './tally.ts';
 import { Values } from './values.ts';
@@ -32,6 +33,14 @@ const flushMs = 1000;
 const reconnectMs = 250;
 /** How long watches may take to get the rest of their events. Those that still get some then are ended. */
 const watchesMs = 60_000;
+
+/** How long each kind of operation may take to succeed again after the last heal, and how often it is retried. */
+const recoveryMs = 20_000;
+const retryMs = 500;
+
+/** The type of the history line that shows that an operation of each kind has succeeded. */
+const lineTypes = { put: 'put', get: 'get', delete: 'delete', swap: 'txn', txn: 'txn', lease: 'grant', lock: 'lock' };
+type CheckedKind = keyof typeof lineTypes;
 
 /** What outlasts a restore. */
 export interface SharedByRuns {
@@ -61,6 +70,7 @@ export class LoadRun {
   readonly #watches: Promise<void>[] = [];
   #timers: readonly Timer[] = [];
   #next: Timer | null = null;
+  #isRecovering = false;
 
   constructor(options: LoadSpec, { file, originMs, tally, choice }: SharedByRuns) {
     const { plan, target } = options;
@@ -86,7 +96,7 @@ export class LoadRun {
     for (const client of this.#clients) client.setEndpoints(endpoints);
   }
 
-  /** Resolves when the first operations start. Rejects if the cluster does not answer. */
+  /** Resolves when the clients run, and have had time to put data at stake. Rejects if the cluster does not answer. */
   async start(): Promise<void> {
     const answer = await this.#firstRead();
     if (!answer.ok) throw unanswered(`the cluster did not answer within ${firstAnswerMs / 1000} s`, answer.error);
@@ -96,7 +106,46 @@ export class LoadRun {
       start: answer.value.count === 0 ? 'empty' : 'unknown',
       ...(electionTimeoutMs !== null && { electionTimeoutMs }),
     });
+    const sinceMs = this.#journal.now();
     await this.#startClients(answer.value.header?.revision ?? 0);
+    // A cluster may have a fault from the start, so a failure here is left to the checks.
+    await this.#untilSucceeded(this.#kinds, sinceMs, waitMaxMs);
+  }
+
+  /** Resolves to null when every kind of operation that has ever succeeded has succeeded again, or else to what fails. */
+  async untilRecovered(): Promise<string | null> {
+    this.#isRecovering = true;
+    const kinds = this.#kinds.filter((kind) => this.#journal.succeededMs.has(lineTypes[kind]));
+    const [failing] = await this.#untilSucceeded(kinds, this.#journal.now(), recoveryMs);
+    if (failing === undefined) return null;
+    const { lastFailure } = this.#journal;
+    const reason = lastFailure === null ? '' : `; the last error was: ${errorText(lastFailure)}`;
+    return `in the end, no ${failing} succeeded within ${recoveryMs / 1000} s${reason}`;
+  }
+
+  get #kinds(): readonly CheckedKind[] {
+    return ratesOf(this.#options.plan).flatMap(({ kind, perSecond }) =>
+      perSecond > 0 && kind !== 'compaction' ? kind : [],
+    );
+  }
+
+  /** Starts operations, whatever their rates, until each kind has succeeded. Resolves to the kinds that have not. */
+  async #untilSucceeded(
+    kinds: readonly CheckedKind[],
+    sinceMs: number,
+    timeoutMs: number,
+  ): Promise<readonly CheckedKind[]> {
+    const journal = this.#journal;
+    const failing = () => kinds.filter((kind) => (journal.succeededMs.get(lineTypes[kind]) ?? 0) < sinceMs);
+    const endMs = journal.now() + timeoutMs;
+    while (failing().length > 0 && journal.now() < endMs && !this.#pause.isOver) {
+      const { lastFailure } = journal;
+      for (const kind of failing()) this.#begin(kind);
+      await pollUntil(() => failing().length === 0, { timeoutMs: retryMs, signal: this.#pause.signal });
+      if (journal.lastFailure !== lastFailure && journal.lastFailure !== null && isAboutRights(journal.lastFailure))
+        break;
+    }
+    return failing();
   }
 
   /** Begins the part after a restore, as soon as the cluster answers. Faults may keep it down for any time. */
@@ -124,17 +173,7 @@ export class LoadRun {
     const client = this.#firstClient;
     if (this.#options.plan.watchers > 0) await this.#watch(revision + 1);
     if (this.#pause.isOver) return;
-    const { puts, gets, deletes, swaps, txns, leases, locks, compactions } = this.#options.plan;
-    const pace = new Pace<OperationKind>([
-      { kind: 'put', perSecond: puts },
-      { kind: 'get', perSecond: gets },
-      { kind: 'delete', perSecond: deletes },
-      { kind: 'swap', perSecond: swaps },
-      { kind: 'txn', perSecond: txns },
-      { kind: 'lease', perSecond: leases },
-      { kind: 'lock', perSecond: locks },
-      { kind: 'compaction', perSecond: compactions },
-    ]);
+    const pace = new Pace(ratesOf(this.#options.plan));
     this.#timers = [client.clock.every(flushMs, () => this.#file.flush())];
     this.#keepPace(pace, client.clock.monotonicMs());
   }
@@ -174,7 +213,9 @@ export class LoadRun {
     if (client === undefined) return;
     const { clock } = client;
     const nowMs = clock.monotonicMs() - startMs;
-    for (let kind = pace.take(nowMs); kind !== null; kind = pace.take(nowMs)) this.#begin(kind);
+    for (let kind = pace.take(nowMs); kind !== null; kind = pace.take(nowMs))
+      // On a slow machine, the waiters for a lock can pile up until all time out, which is not the cluster's failure.
+      if (kind !== 'lock' || !this.#isRecovering) this.#begin(kind);
     if (pace.nextMs === Number.POSITIVE_INFINITY) return;
     this.#next = clock.after(Math.max(1, pace.nextMs - nowMs), () => this.#keepPace(pace, startMs));
   }
@@ -267,4 +308,18 @@ export function tellsTrueProgress(version: string): boolean {
   if (major !== 3) return major > 3;
   if (minor === 4) return patch >= 25;
   return minor === 5 ? patch >= 8 : minor > 5;
+}
+
+function ratesOf(plan: LoadPlan): readonly Rate<OperationKind>[] {
+  const { puts, gets, deletes, swaps, txns, leases, locks, compactions } = plan;
+  return [
+    { kind: 'put', perSecond: puts },
+    { kind: 'get', perSecond: gets },
+    { kind: 'delete', perSecond: deletes },
+    { kind: 'swap', perSecond: swaps },
+    { kind: 'txn', perSecond: txns },
+    { kind: 'lease', perSecond: leases },
+    { kind: 'lock', perSecond: locks },
+    { kind: 'compaction', perSecond: compactions },
+  ];
 }

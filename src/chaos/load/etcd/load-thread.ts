@@ -13,7 +13,7 @@ export class LoadThread {
   /** The members that the clients use. A run may have several clusters. */
   readonly #memberNames: readonly string[];
   readonly #worker: Worker;
-  readonly #done: Promise<void>;
+  readonly #done: Promise<LoadNews>;
   readonly #turns = new Turns();
   #isDone = false;
   #isClosed = false;
@@ -80,12 +80,14 @@ export class LoadThread {
   /**
    * Stops the clients, reads every key and each member's hash, and resolves when the history is complete. The cluster
    * must be healed. Rejects if the cluster does not respond, or if the load has failed or is closed.
+   * The result says which kind of operation no longer succeeds, or is null.
    */
-  async finish(): Promise<void> {
+  async finish(): Promise<string | null> {
     await this.#turns.done;
     if (!this.#isClosed) this.#send('finish');
-    await this.#done;
+    const news = await this.#done;
     if (this.#isClosed) throw new Error('the load was closed before its last reads');
+    return news.type === 'done' ? news.regression : null;
   }
 
   /** Stops everything at once, without final reads. */
@@ -103,11 +105,11 @@ export class LoadThread {
   }
 
   /** Resolves when the thread tells this. Rejects if it fails or ends before. */
-  #news(expected: LoadNews['type']): Promise<void> {
+  #news(expected: LoadNews['type']): Promise<LoadNews> {
     return new Promise((resolve, reject) => {
       const fail = (reason: string) => reject(new Error(`the load has failed: ${reason}`));
       this.#worker.on('message', (news: LoadNews) => {
-        if (news.type === expected) resolve();
+        if (news.type === expected) resolve(news);
         else if (news.type === 'failed') fail(news.reason);
       });
       this.#worker.once('error', (error) => fail(error.message));

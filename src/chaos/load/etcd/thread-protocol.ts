@@ -23,6 +23,6 @@ export type LoadNews =
   /** No client is connected any more. */
   | { readonly type: 'suspended' }
   /** The history is complete. The thread then ends. */
-  | { readonly type: 'done' }
+  | { readonly type: 'done'; readonly regression: string | null }
   /** The load cannot do what it was asked for, for this reason. The thread then ends. */
   | { readonly type: 'failed'; readonly reason: string };

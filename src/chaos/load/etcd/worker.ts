@@ -22,10 +22,11 @@ async function main(): Promise<void> {
     choice: new Choice(options.plan, options.seed, options.target.prefix),
   };
   let run = new LoadRun(options, shared);
+  let regression: string | null = null;
   const end = async (work: () => Promise<void>) => {
     try {
       await work().finally(() => file.close());
-      tell({ type: 'done' });
+      tell({ type: 'done', regression });
     } catch (error) {
       tell({ type: 'failed', reason: messageOf(error) });
     }
@@ -35,7 +36,11 @@ async function main(): Promise<void> {
   const fail = (error: unknown) => end(() => run.close().then(() => Promise.reject(error)));
   const suspended = () => tell({ type: 'suspended' });
   const commands: Readonly<Record<LoadCommand, () => Promise<void>>> = {
-    finish: () => end(() => run.finish()),
+    finish: () =>
+      end(async () => {
+        regression = await run.untilRecovered();
+        await run.finish();
+      }),
     close: () => end(() => run.close()),
     'finish-part': () => run.finish().then(suspended, fail),
     'close-part': () => run.close().then(suspended, fail),

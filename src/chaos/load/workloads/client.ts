@@ -1,24 +1,20 @@
-/** One client of a workload. It asks for one operation at a time, writes it to the history, and starts anew when it is stuck. */
+/** One client of a workload. It sends one request at a time, records it, and reconnects when it is stuck. */
+
 import { withDeadline } from '../../../base/deadline.ts';
 import { ok } from '../../../base/result.ts';
+import { shown } from '../../check/fields.ts';
 import { answerOf } from '../../check/workloads/answer.ts';
-import type { Answer, Operation, Phase, Request } from '../../check/workloads/history.ts';
-import type { Connection, Reply, StoreNode, WorkloadPlan } from './plan.ts';
-
-/** An operation that is over. */
-export interface Attempt
-  extends Request,
-    Pick<Operation, 'client' | 'node' | 'phase' | 'outcome' | 'answer' | 'error'> {
-  readonly call: number;
-  readonly return: number;
-  /** Whether the answer made no sense. `error` says why. */
-  readonly isMistake: boolean;
-}
+import { requestText } from '../../check/workloads/describe.ts';
+import type { Phase, Request } from '../../check/workloads/history.ts';
+import type { Attempt, Connection, Reply, StoreNode, WorkloadPlan } from './plan.ts';
 
 export interface ClientContext {
   readonly plan: WorkloadPlan;
   /** Ends every wait. */
   readonly signal: AbortSignal;
+  /** The clock of `settleWithin`, which stops while the machine stalls. */
+  runningMs(): number;
+  begin(request: Request, node: string): void;
   record(attempt: Attempt): void;
   /** Returns a number that no other client has had. */
   newNumber(): number;
@@ -32,6 +28,8 @@ export class Client {
   #session: { readonly name: string; readonly connection: Connection } | null = null;
   /** How long the first answer took, which includes the start of a program. */
   #startMs: number | null = null;
+  /** How many keys of `path` the first read has lacked, which finds the store empty. */
+  #keysMissingWhenEmpty: number | null = null;
 
   constructor(node: StoreNode, side: 'outside' | 'inside', context: ClientContext) {
     this.node = node;
@@ -44,26 +42,35 @@ export class Client {
   }
 
   /** Rejects if the load is closed, or if the history cannot be written. */
-  async ask(request: Request, phase: Phase): Promise<Attempt> {
-    const { signal, record, newNumber } = this.#context;
+  async ask(request: Request, phase: Phase, minTimeoutMs = 0): Promise<Attempt> {
+    const { signal, begin, record, newNumber } = this.#context;
     if (signal.aborted) throw new Error('the run has ended before the final reads');
-    const timeoutMs = this.#timeoutMs();
+    const timeoutMs = Math.max(this.#timeoutMs(), minTimeoutMs);
     this.#session ??= { name: `c${newNumber()}`, connection: this.node.connect(this.#side) };
     const { name, connection } = this.#session;
+    begin(request, this.node.name);
     const call = now();
     const replied = await withDeadline(timeoutMs, signal, async () => ok(await connection.ask(request)));
     const times = { call, return: now() };
-    const { type, ...result } = this.#read(
+    const { reply, ...result } = this.#interpret(
       request,
-      replied.ok ? replied.value : { type: 'gone', reason: replied.error },
+      replied.ok ? replied.value : { type: 'timeout', reason: replied.error },
     );
-    // A node may refuse to serve, as a follower does. But it has to be there in the first pass, and in the end.
-    const isFailed = type === 'failed' || (type === 'unsent' && phase === 'steps');
-    const outcome = type === 'ok' ? type : isFailed ? 'failed' : 'unknown';
-    const who = { client: name, node: this.node.name };
-    const attempt: Attempt = { ...request, ...who, phase, ...times, outcome, ...result, isMistake: type === 'mistake' };
+    // A node may refuse to serve, as a follower does. But it has to be reachable for the first pass and the final reads.
+    const isFailed = reply === 'refused' || (reply === 'unsent' && phase !== 'first' && phase !== 'final');
+    const outcome = reply === 'ok' ? reply : isFailed ? 'failed' : 'unknown';
+    const attempt: Attempt = {
+      ...request,
+      client: name,
+      node: this.node.name,
+      phase,
+      ...times,
+      outcome,
+      ...result,
+      reply,
+    };
     record(attempt);
-    if (type === 'gone' || type === 'mistake') await this.close();
+    if (reply === 'timeout' || reply === 'exited' || reply === 'malformed') await this.close();
     else this.#startMs ??= times.return - call;
     return attempt;
   }
@@ -73,24 +80,36 @@ export class Client {
     this.#session = null;
   }
 
-  /** A program gets extra time to start, or a slow one would be replaced before each first answer. But there must be time for another try. */
+  /** A program gets extra time to start, but not so much that `settleWithin` leaves no time for a retry. */
   #timeoutMs(): number {
     const { timeoutMs, settleWithinMs, client } = this.#context.plan;
     if (this.isConnected || client.type === 'http') return timeoutMs;
     return timeoutMs + Math.min(2 * (this.#startMs ?? Infinity), settleWithinMs / 2);
   }
 
-  #read({ type }: Request, reply: Reply): { type: Reply['type']; answer: Answer; error: string } {
-    if (reply.type !== 'ok') return { type: reply.type, answer: null, error: reply.reason };
+  #interpret({ type }: Request, reply: Reply): Pick<Attempt, 'reply' | 'answer' | 'error'> {
+    if (reply.type !== 'ok') return { reply: reply.type, answer: null, error: reply.reason };
+    if (type === 'read') {
+      this.#keysMissingWhenEmpty ??= reply.missing?.keys ?? 0;
+      // A response without the field is an error, unless the response for an empty key lacks it too.
+      if (reply.missing !== undefined && reply.missing.keys > this.#keysMissingWhenEmpty)
+        return { reply: 'error', answer: null, error: reply.missing.reason };
+    }
     const { workload, client } = this.#context.plan;
     const answer = answerOf(workload, type, reply.value);
-    if (answer.ok) return { type: 'ok', answer: answer.value, error: '' };
+    if (answer.ok) return { reply: 'ok', answer: answer.value, error: '' };
     const hint = client.type === 'http' ? 'path picks a field of JSON' : 'answer with {"value": …}';
-    return { type: 'mistake', answer: null, error: `${answer.error} (${hint})` };
+    return { reply: 'malformed', answer: null, error: `${answer.error} (${hint})` };
   }
 }
 
 /** Returns milliseconds on the clock of recordings, in whole microseconds. */
-function now(): number {
+export function now(): number {
   return Math.round((performance.timeOrigin + performance.now()) * 1000) / 1000;
+}
+
+/** Returns `read k1 at db.2: status 503`, for example. */
+export function attemptText(attempt: Attempt): string {
+  const result = attempt.outcome === 'ok' ? ` returned ${shown(attempt.answer)}` : `: ${attempt.error}`;
+  return `${requestText(attempt)} at ${attempt.node}${result}`;
 }

@@ -1,29 +1,31 @@
-/** Reads everything at every node after the last fault, until the nodes agree or the time is up. The checkers judge the last answers. */
+/** Reads everything at every node after the last heal. The checkers judge the last responses. */
 import { pause } from '../../../base/pause.ts';
 import { fingerprint } from '../../check/workloads/answer.ts';
-import type { Attempt, Client, ClientContext } from './client.ts';
-import type { Requests } from './requests.ts';
+import type { Client, ClientContext } from './client.ts';
+import type { Ledger } from './ledger.ts';
+import type { Attempt } from './plan.ts';
 
 /** Answers count once they are the same after this time. Nodes may agree by chance while they still catch up or roll back. */
 const stableMs = 1_000;
 
-/** `clients` has one client of each node. */
-export async function readUntilAgreed(
+/** Reads until the nodes agree and show all acknowledged writes, or until the time is up. One client for each node. */
+export async function readUntilSettled(
   clients: readonly Client[],
-  { usedKeys }: Requests,
-  { plan, signal }: ClientContext,
+  ledger: Ledger,
+  { plan, signal, runningMs }: ClientContext,
 ): Promise<void> {
-  const endMs = performance.now() + plan.settleWithinMs;
+  const endMs = runningMs() + plan.settleWithinMs;
   /** The keys that have not settled, each with what the nodes agreed on in the last round. */
-  const open = new Map<string, string | null>([...usedKeys].map((key) => [key, null]));
+  const open = new Map<string, string | null>(ledger.usedKeys.map((key) => [key, null]));
   for (; ; await pause(stableMs, signal)) {
-    const isLast = performance.now() >= endMs;
+    const isLast = runningMs() >= endMs;
     let answering = clients;
     for (const [key, before] of open) {
       const reads = await Promise.all(answering.map((client) => client.ask({ type: 'read', key }, 'final')));
       // A silent node would cost a time-out for each key.
       answering = answering.filter((_, at) => reads[at]?.outcome !== 'unknown');
-      const agreed = answering.length === clients.length ? agreedIn(reads) : null;
+      const isUpToDate = reads.every((read) => read.outcome !== 'ok' || ledger.isUpToDate(read));
+      const agreed = answering.length === clients.length && isUpToDate ? agreedIn(reads) : null;
       if (agreed !== null && agreed === before) open.delete(key);
       else open.set(key, agreed);
     }
@@ -39,27 +41,27 @@ function agreedIn(reads: readonly Attempt[]): string | null {
 /** Empties the queues. It waits for values that are still missing, because a queue may deliver them again after a while. */
 export async function drain(
   clients: readonly Client[],
-  { usedKeys, queued, dequeued }: Requests,
-  { plan, signal }: ClientContext,
+  { usedKeys, queued, dequeued }: Ledger,
+  { plan, signal, runningMs }: ClientContext,
 ): Promise<void> {
-  let endMs = performance.now() + plan.settleWithinMs;
+  let endMs = runningMs() + plan.settleWithinMs;
   /** Resolves to whether the node has nothing more to give. The time limit counts from the last value that was missing. */
   const empty = async (client: Client, key: string) => {
     for (;;) {
       const missing = queued.size;
       const { outcome, answer } = await client.ask({ type: 'dequeue', key }, 'final');
-      if (queued.size < missing) endMs = performance.now() + plan.settleWithinMs;
-      if (answer === null || performance.now() >= endMs) return answer === null && outcome !== 'unknown';
+      if (queued.size < missing) endMs = runningMs() + plan.settleWithinMs;
+      if (answer === null || runningMs() >= endMs) return answer === null && outcome !== 'unknown';
     }
   };
   const emptyAll = async (client: Client) => {
     for (const key of usedKeys) if (!(await empty(client, key))) return false;
     return true;
   };
-  for (let before = -1; ; await pause(stableMs, signal)) {
+  for (let before = -1; clients.length > 0; await pause(stableMs, signal)) {
     const isEmpty = (await Promise.all(clients.map(emptyAll))).every(Boolean);
     const isComplete = queued.size === 0 || plan.guarantees.allow.includes('lost');
-    if ((isEmpty && isComplete && dequeued.size === before) || performance.now() >= endMs) return;
+    if ((isEmpty && isComplete && dequeued.size === before) || runningMs() >= endMs) return;
     before = dequeued.size;
   }
 }

@@ -1,18 +1,18 @@
 /**
- * Tries each operation before the first fault, one after the other. What goes wrong here is most likely a mistake in the client, which would
+ * Tries each operation before the first fault. An error here is most likely a mistake in the client, which would
  * otherwise look like a bug of the store. Reads may lag, so each is repeated until it shows the write before it.
  */
 import { pause } from '../../../base/pause.ts';
-import { shown } from '../../check/fields.ts';
 import { fingerprint } from '../../check/workloads/answer.ts';
 import { requestText } from '../../check/workloads/describe.ts';
 import type { Answer, OperationType, Request } from '../../check/workloads/history.ts';
-import type { Attempt, Client, ClientContext } from './client.ts';
+import { attemptText, type Client, type ClientContext } from './client.ts';
+import type { Attempt } from './plan.ts';
 import { keyAt, type Requests, releaseAfter } from './requests.ts';
 
 const retryMs = 200;
-/** A program that has ended this often over one operation is taken to be broken. */
-const endsMax = 5;
+/** After this many errors in a row, a program counts as broken, or a node as a follower. */
+const errorsMax = 5;
 const key = keyAt(0);
 const emptyAnswers = { register: null, set: [], counter: 0, queue: null, lock: null };
 
@@ -22,6 +22,8 @@ export class FirstPass {
   readonly #context: ClientContext;
   /** The place of the client that has succeeded last. Only a leader may take operations. */
   #turn = 0;
+  /** Whether any node has served a request. */
+  #isServed = false;
   /** The values that may be in the store, because their writes got no answer. */
   readonly #unsure: unknown[] = [];
 
@@ -34,7 +36,7 @@ export class FirstPass {
   /** Rejects with the mistake. */
   async run(): Promise<void> {
     const { workload } = this.#context.plan;
-    await Promise.all(this.#clients.map((client) => this.#greet(client)));
+    await this.#greetAll();
     if (workload === 'lock') return this.#lock();
     const type = workload === 'register' ? 'write' : workload === 'queue' ? 'enqueue' : 'add';
     const written = await this.#change(type);
@@ -47,14 +49,31 @@ export class FirstPass {
     if (this.#context.plan.operations.includes('remove')) await this.#remove();
   }
 
-  /** Waits until the client gets any answer from its node. */
-  async #greet(client: Client): Promise<void> {
+  /** Waits until each client gets a response from its node. */
+  async #greetAll(): Promise<void> {
+    const greetings = await Promise.all(this.#clients.map((client) => this.#greet(client)));
+    const silent = greetings.find((attempt) => attempt.outcome === 'unknown' && !this.#mayBeFollower(attempt));
+    if (silent !== undefined) throw mistake(silent, this.#hintOn(silent));
+  }
+
+  /** Queues and locks have only writes, which a follower may reject with an ordinary error while the leader serves them. */
+  #mayBeFollower({ type, reply }: Attempt): boolean {
+    return type !== 'read' && this.#isServed && (reply === 'error' || reply === 'exited');
+  }
+
+  async #greet(client: Client): Promise<Attempt> {
     const isLock = this.#context.plan.workload === 'lock';
     const next = () => (isLock ? this.#requests.fresh('acquire', key) : this.#question(key));
-    const done = await this.#repeat([client], next, ({ outcome }) => outcome !== 'unknown');
-    if (done.outcome === 'unknown') throw mistake(done, this.#hintOn(done));
+    let errors = 0;
+    const done = await this.#repeat(
+      [client],
+      next,
+      (attempt) => attempt.outcome !== 'unknown' || (this.#mayBeFollower(attempt) && ++errors === errorsMax),
+    );
+    this.#isServed ||= done.outcome === 'ok';
     if (!isLock && done.outcome === 'ok' && !this.#isEmpty(done.answer))
       throw mistake(done, 'nothing was written yet: answer null or 404, and keep data in $CLUSTERCTL_STATE_DIR');
+    return done;
   }
 
   async #expectShown(written: Attempt, before?: string): Promise<void> {
@@ -65,7 +84,7 @@ export class FirstPass {
     const fits =
       typeof answer === 'number'
         ? answer > 0 && answer <= possible.length
-        : [answer].flat().every((one) => possible.includes(one));
+        : [answer].flat().every((value) => possible.includes(value));
     if (!isNew(answer) || !fits) throw mistake(read, `expected the effect of ${requestText(written)}`);
   }
 
@@ -108,12 +127,13 @@ export class FirstPass {
   ): Promise<Attempt> {
     const { plan, signal } = this.#context;
     const endMs = performance.now() + plan.settleWithinMs;
-    for (let ends = 0; ; await pause(retryMs, signal)) {
+    for (let exits = 0; ; await pause(retryMs, signal)) {
       const request = await next();
       const client = clients[this.#turn % clients.length] as Client; // there is at least one
       const done = await client.ask(request, 'first');
-      if (done.isMistake) throw mistake(done, '');
-      if (plan.client.type === 'program' && !client.isConnected && ++ends === endsMax) return done;
+      if (done.reply === 'malformed') throw mistake(done, '');
+      if (plan.client.type === 'program' && !client.isConnected && ++exits === errorsMax + clients.length - 1)
+        return done;
       if (done.outcome === 'unknown' && done.value !== undefined) this.#unsure.push(done.value);
       if (done.outcome !== 'ok') this.#turn++;
       const release = done.type === 'acquire' ? releaseAfter(done) : null;
@@ -131,19 +151,15 @@ export class FirstPass {
     return fingerprint(answer) === fingerprint(emptyAnswers[this.#context.plan.workload]);
   }
 
-  #hintOn({ type, error, outcome }: Attempt): string {
+  #hintOn({ type, reply }: Attempt): string {
     const { client, settleWithinMs } = this.#context.plan;
     const tried = `tried for ${settleWithinMs / 1_000} s, which load.settleWithin sets`;
-    if (client.type === 'http')
-      return outcome === 'unknown' && error.startsWith('status')
-        ? `${tried}; failed lists the statuses of refusals`
-        : tried;
-    if (error.startsWith('no answer')) return `end each answer with a line feed, and flush it; ${tried}`;
+    if (client.type === 'http') return reply === 'error' ? `${tried}; failed lists the statuses of refusals` : tried;
+    if (reply === 'timeout') return `end each answer with a line feed, and flush it; ${tried}`;
     return type === 'cas' ? 'for a store without cas, set operations: [read, write]' : '';
   }
 }
 
 function mistake(done: Attempt, hint: string): Error {
-  const result = done.outcome === 'ok' ? ` returned ${shown(done.answer)}` : `: ${done.error}`;
-  return new Error(`before any fault, ${requestText(done)} at ${done.node}${result}${hint === '' ? '' : ` (${hint})`}`);
+  return new Error(`before any fault, ${attemptText(done)}${hint === '' ? '' : ` (${hint})`}`);
 }

@@ -6,7 +6,14 @@ import { errnoCode } from '../../../base/go/errno.ts';
 import type { Result } from '../../../base/result.ts';
 import { messageOf } from '../../../base/thrown.ts';
 import type { Request, Workload } from '../../check/workloads/history.ts';
-import { filled, type HttpRequest, type HttpResponse, replyOf } from './http-messages.ts';
+import {
+  filled,
+  type HttpRequest,
+  type HttpResponse,
+  isAmbiguousRedirect,
+  redirected,
+  replyOf,
+} from './http-messages.ts';
 import { answerBytesMax, type Connection, type HttpPlan, type Reply } from './plan.ts';
 
 export interface HttpTarget extends Pick<HttpPlan, 'requests'> {
@@ -18,9 +25,7 @@ export interface HttpTarget extends Pick<HttpPlan, 'requests'> {
 }
 
 /** Nodes that disagree about the leader may send a client in circles. */
-const redirectsMax = 5;
-const redirects = [301, 302, 303, 307, 308];
-const seeOther = 303;
+const redirectsMax = 20;
 const loopback = /^(?:localhost|127(?:\.\d+){3}|0\.0\.0\.0|\[::1\])$/;
 
 export class HttpConnection implements Connection {
@@ -36,27 +41,29 @@ export class HttpConnection implements Connection {
   async ask(operation: Request): Promise<Reply> {
     const { workload, requests, variables, route } = this.#target;
     const first = filled(requests, operation, variables);
-    if (!first.ok) return { type: 'mistake', reason: first.error };
+    if (!first.ok) return { type: 'malformed', reason: first.error };
     let request = first.value;
     for (let hops = 0; hops <= redirectsMax; hops++) {
       const { url } = request;
       if (url.hostname !== first.value.url.hostname && !loopback.test(url.hostname))
-        return { type: 'mistake', reason: `a redirect leads to another machine, ${url.host}` };
+        return { type: 'malformed', reason: `a redirect leads to another machine, ${url.host}` };
       const port = route(Number(url.port || (url.protocol === 'https:' ? 443 : 80)));
-      if (!port.ok) return { type: 'mistake', reason: port.error };
+      if (!port.ok) return { type: 'malformed', reason: port.error };
       try {
         const response = await this.#send(request, port.value);
-        const { status, location } = response;
-        if (location === undefined || !redirects.includes(status) || request.failed.includes(status))
-          return replyOf(workload, operation.type, request, response);
-        const next = status === seeOther ? { ...request, method: 'GET', body: '', failed: [] } : request;
-        request = { ...next, url: new URL(location, url) };
+        const next = redirected(request, response);
+        if (next === null) return replyOf(workload, operation.type, request, response);
+        if (isAmbiguousRedirect(request, response, next)) {
+          const reason = `status ${response.status} turns the POST into a GET at ${next.url.host}: respond with 307`;
+          return { type: 'error', reason };
+        }
+        request = next;
       } catch (error) {
         const isUnsent = hops === 0 && errnoCode(error) === 'ECONNREFUSED';
-        return { type: isUnsent ? 'unsent' : 'unknown', reason: `${url.host}: ${messageOf(error)}` };
+        return { type: isUnsent ? 'unsent' : 'disconnected', reason: `${url.host}: ${messageOf(error)}` };
       }
     }
-    return { type: 'unknown', reason: `more than ${redirectsMax} redirects` };
+    return { type: 'error', reason: `more than ${redirectsMax} redirects` };
   }
 
   async close(): Promise<void> {

@@ -14,6 +14,9 @@ export interface ClientProgram {
   kill(): Promise<void>;
 }
 
+/** The Antithesis SDK for Python prints this to stdout when it is imported. */
+const sdkBanner = 'Assertion output will be sent to:';
+
 export class LineConnection implements Connection {
   readonly #program: ClientProgram;
   /** The output that is no whole line yet. */
@@ -25,7 +28,7 @@ export class LineConnection implements Connection {
   constructor(program: ClientProgram) {
     this.#program = program;
     program.output.setEncoding('utf8').on('data', (text: string) => this.#read(text));
-    void program.ended.then((reason) => this.#break({ type: 'gone', reason }));
+    void program.ended.then((reason) => this.#break({ type: 'exited', reason }));
   }
 
   ask({ type, ...fields }: Request): Promise<Reply> {
@@ -44,18 +47,18 @@ export class LineConnection implements Connection {
     if (this.#broken !== null) return;
     this.#text += text;
     if (this.#text.length > answerBytesMax)
-      this.#break({ type: 'mistake', reason: `the answer is longer than ${answerBytesMax} bytes` });
+      this.#break({ type: 'malformed', reason: `the answer is longer than ${answerBytesMax} bytes` });
     else if (text.includes('\n')) {
       const lines = this.#text.split('\n');
       this.#text = lines.pop() ?? '';
-      for (const line of lines) if (line.trim() !== '') this.#take(line);
+      for (const line of lines) if (line.trim() !== '' && !line.startsWith(sdkBanner)) this.#take(line);
     }
   }
 
   #take(line: string): void {
     if (this.#answer === null)
       this.#break({
-        type: 'mistake',
+        type: 'malformed',
         reason: `the client wrote ${shown(line)} unasked: write one line for each operation`,
       });
     else this.#answer(replyIn(line));
@@ -71,15 +74,15 @@ export class LineConnection implements Connection {
 function replyIn(line: string): Reply {
   const object = parseObject(line);
   if (object === null)
-    return { type: 'mistake', reason: `expected a JSON object, not ${shown(line)}: write other output to stderr` };
+    return { type: 'malformed', reason: `expected a JSON object, not ${shown(line)}: write other output to stderr` };
   const { value, error, failed, ...rest } = object;
   const [other] = Object.keys(rest);
   if (other !== undefined)
-    return { type: 'mistake', reason: `an answer has no field ${shown(other)}: there are value, error and failed` };
+    return { type: 'malformed', reason: `an answer has no field ${shown(other)}: there are value, error and failed` };
   // The text of an exception may be empty, so that counts as an error too.
   const has = (name: string) => (object[name] ?? false) !== false;
-  if (has('error')) return { type: 'unknown', reason: reasonIn(error) };
-  return has('failed') ? { type: 'failed', reason: reasonIn(failed) } : { type: 'ok', value };
+  if (has('error')) return { type: 'error', reason: reasonIn(error) };
+  return has('failed') ? { type: 'refused', reason: reasonIn(failed) } : { type: 'ok', value };
 }
 
 function reasonIn(field: unknown): string {

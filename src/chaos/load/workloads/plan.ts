@@ -1,6 +1,6 @@
 /** What a scenario asks of a workload, and what a workload needs of its clients. Pure. */
 import type { ExpandOptions } from '../../../base/expand.ts';
-import type { Guarantees, OperationType, Request, Workload } from '../../check/workloads/history.ts';
+import type { Guarantees, Operation, OperationType, Request, Workload } from '../../check/workloads/history.ts';
 
 export interface WorkloadPlan {
   readonly workload: Workload;
@@ -13,13 +13,15 @@ export interface WorkloadPlan {
   readonly from: 'outside' | 'inside' | 'both';
   /** Null means two at each node and side. */
   readonly clients: number | null;
-  /** Null means that new keys keep replacing the old ones. */
+  /** With null, a register keeps moving on to new keys, and a lock has two if the store tells them apart. */
   readonly keys: number | null;
   /** For all clients together. A client that waits for an answer falls behind. */
   readonly perSecond: number;
   readonly timeoutMs: number;
-  /** How long the first pass waits for each result, and the final reads for agreement. */
+  /** How long the first pass, the recovery and the final reads each wait for the store. */
   readonly settleWithinMs: number;
+  /** The longest time that a client holds a lock. May be Infinity. */
+  readonly holdMs: number;
 }
 
 export interface HttpPlan {
@@ -42,12 +44,34 @@ export interface HttpTemplate {
 export const templateSyntax: ExpandOptions = { escape: 'dollar', upperCaseOnly: true };
 
 export type Reply =
-  | { readonly type: 'ok'; readonly value: unknown }
-  /**
-   * `failed`: the store has refused. `unsent`: nothing listens. `unknown`: the operation may have taken effect. `gone`: the same, and the
-   * connection is of no more use. `mistake`: the same again, because the answer makes no sense.
-   */
-  | { readonly type: 'failed' | 'unsent' | 'unknown' | 'gone' | 'mistake'; readonly reason: string };
+  | {
+      readonly type: 'ok';
+      readonly value: unknown;
+      /** Present if a JSON response has other fields than `path`: how many keys of `path` it lacks, and its text. */
+      readonly missing?: { readonly keys: number; readonly reason: string };
+    }
+  | { readonly type: Failure; readonly reason: string };
+
+type Failure =
+  // The operation has not taken effect.
+  | 'refused'
+  | 'unsent'
+  // The operation may have taken effect.
+  | 'error'
+  | 'disconnected'
+  // The same, and the connection cannot be used again.
+  | 'timeout'
+  | 'exited'
+  | 'malformed';
+
+/** A completed operation. */
+export interface Attempt
+  extends Request,
+    Pick<Operation, 'client' | 'node' | 'phase' | 'outcome' | 'answer' | 'error'> {
+  readonly call: number;
+  readonly return: number;
+  readonly reply: Reply['type'];
+}
 
 /** The way of one client to the store. It carries one operation at a time. */
 export interface Connection {

@@ -1,128 +1,225 @@
 /**
- * Runs a workload: the first pass, the clients during the steps, and the final reads. It needs no thread of its own. A delay in this one
- * only makes an operation look longer, which can never fail a correct store.
+ * Runs a workload: the first pass, the clients during the steps, the recovery, and the final reads. It needs no thread:
+ * a delay in this one only makes an operation look longer, which cannot fail a correct store.
  */
 import { pause } from '../../../base/pause.ts';
 import { pollUntil } from '../../../base/poll-until.ts';
-import { requestText } from '../../check/workloads/describe.ts';
-import { hasChanged } from '../../check/workloads/history.ts';
-import { HistoryFile } from '../history-file.ts';
+import type { Coverage } from '../../check/coverage.ts';
+import { hasChanged, isWrite, type Workload } from '../../check/workloads/history.ts';
 import { Pause } from '../pause.ts';
-import { type Attempt, Client, type ClientContext } from './client.ts';
-import { drain, readUntilAgreed } from './final-reads.ts';
+import { Client, type ClientContext, now } from './client.ts';
+import { Exposure } from './exposure.ts';
+import { drain, readUntilSettled } from './final-reads.ts';
 import { FirstPass } from './first-pass.ts';
+import { Ledger } from './ledger.ts';
+import { type Placement, placeClients } from './placement.ts';
 import type { StoreNode, WorkloadPlan } from './plan.ts';
-import { Requests, releaseAfter } from './requests.ts';
+import { Recorder } from './recorder.ts';
+import { Requests } from './requests.ts';
+import { type Regression, Survey } from './survey.ts';
+import { LockTraffic } from './traffic/lock.ts';
+import { QueueTraffic } from './traffic/queue.ts';
+import type { Traffic, TrafficContext } from './traffic/traffic.ts';
+import { ValueTraffic } from './traffic/values.ts';
 
-export interface WorkloadSpec {
+export interface WorkloadSpec extends Partial<Pick<ClientContext, 'runningMs'>> {
   readonly plan: WorkloadPlan;
   readonly nodes: readonly StoreNode[];
   readonly seed: number;
-  /** The file that gets the history. */
+  /** The path of the history file. */
   readonly history: string;
 }
 
-/** A client that has ended is replaced after this time, so that one which crashes at once does not take a whole CPU. */
+const trafficKinds: Readonly<Record<Workload, new (context: TrafficContext) => Traffic>> = {
+  register: ValueTraffic,
+  set: ValueTraffic,
+  counter: ValueTraffic,
+  queue: QueueTraffic,
+  lock: LockTraffic,
+};
+
+/** A client that has exited is replaced after this time, so that a crash loop does not take a whole CPU. */
 const restartMs = 500;
+/** How long after a heal the store still counts as disturbed. */
+const aftermathMs = 5_000;
 
 export class WorkloadRun {
-  readonly #spec: WorkloadSpec;
-  readonly #file: HistoryFile;
+  readonly #plan: WorkloadPlan;
   readonly #requests: Requests;
+  readonly #ledger: Ledger;
+  readonly #exposure: Exposure;
+  readonly #recorder: Recorder;
+  readonly #traffic: Traffic;
+  readonly #survey: Survey;
   readonly #context: ClientContext;
-  /** The first ones are one at each node. They do the final reads, so they exist even if the plan has fewer. */
-  readonly #clients: readonly Client[];
-  /** How many clients work during the steps, and how many of those write. */
-  readonly #count: number;
-  readonly #writers: number;
+  readonly #clients: ReadonlyMap<Client, Placement>;
+  /** One client of each node. */
+  readonly #finalReaders: readonly Client[];
   readonly #steps = new Pause();
   readonly #life = new Pause();
+  /** The pause between turns. It ends early when the faults change. */
+  #rest = new Pause();
   #loops: Promise<PromiseSettledResult<void>[]> = Promise.resolve([]);
+  #injections = 0;
   #hasChanged = false;
 
   /** Throws if the plan has too few clients, or if the history cannot be written. */
-  constructor(spec: WorkloadSpec) {
-    const { plan, nodes, seed, history } = spec;
-    const sides = plan.from === 'both' ? (['outside', 'inside'] as const) : [plan.from];
-    const places = sides.flatMap((side) => nodes.map((node) => ({ node, side })));
-    this.#count = plan.clients ?? 2 * places.length;
-    if (sides.length > 1 && this.#count < places.length)
-      throw new Error(`from: both needs two clients for each node: set clients to ${places.length} or more`);
-    // Some clients only read. At a node that is cut off, the others are stuck in their writes, and would miss its stale reads.
-    const hasReaders = plan.operations.includes('read');
-    this.#writers = hasReaders ? Math.max(places.length, Math.ceil(this.#count / 2)) : this.#count;
-    this.#spec = spec;
+  constructor({ plan, nodes, seed, history, runningMs = now }: WorkloadSpec) {
+    const placements = placeClients(plan, nodes);
+    const names = nodes.map(({ name }) => name);
+    this.#plan = plan;
     this.#requests = new Requests(plan, seed);
-    this.#file = new HistoryFile(history);
-    this.#file.write({ version: 1, workload: plan.workload, ...plan.guarantees });
-    let numbers = 0;
-    this.#context = { plan, signal: this.#life.signal, record: (one) => this.#record(one), newNumber: () => ++numbers };
-    this.#clients = Array.from({ length: Math.ceil(this.#count / places.length) }, () => places)
-      .flat()
-      .slice(0, Math.max(this.#count, nodes.length))
-      .map(({ node, side }) => new Client(node, side, this.#context));
+    this.#ledger = new Ledger(plan);
+    this.#exposure = new Exposure(plan, names);
+    this.#recorder = new Recorder(history, plan, this.#ledger);
+    this.#context = this.#clientContext(runningMs);
+    this.#clients = new Map(placements.map((place) => [new Client(place.node, place.side, this.#context), place]));
+    this.#finalReaders = nodes.flatMap((node) => this.#clientsAt(node).slice(0, 1));
+    this.#traffic = new trafficKinds[plan.workload]({
+      plan,
+      nodes: names,
+      requests: this.#requests,
+      ledger: this.#ledger,
+      exposure: this.#exposure,
+      stopped: this.#steps.signal,
+      isInjecting: () => this.#injections > 0,
+      isDisturbed: () => this.#isDisturbed,
+    });
+    this.#survey = new Survey(this.#finalReaders, this.#traffic, this.#context);
   }
 
-  /** Resolves when the clients are at work. Rejects with what the first pass has found. */
+  /** Resolves when the store has data, and the clients are at work. Rejects with what the first pass has found. */
   async start(): Promise<void> {
-    await new FirstPass(this.#clients, this.#requests, this.#context).run();
-    const working = this.#clients.slice(0, this.#count);
-    this.#loops = Promise.allSettled(
-      working.map((one, at) => this.#work(one, at < this.#writers ? 'writer' : 'reader')),
-    );
+    await new FirstPass([...this.#clients.keys()], this.#requests, this.#context).run();
+    await this.#survey.takeBaseline();
+    const [writer] = this.#plan.operations.filter(isWrite).flatMap((type) => this.#survey.clientsWith(type));
+    if (writer !== undefined) await this.#traffic.prepare?.(this.#clientsAt(writer.node));
+    const planned = [...this.#clients.values()].filter(({ isStandby }) => !isStandby);
+    const turnMs = (1_000 * planned.length) / this.#plan.perSecond;
+    this.#loops = Promise.allSettled([...this.#clients].map(([client, place]) => this.#work(client, place, turnMs)));
   }
 
-  /** Resolves when the history is complete on disk. The faults must be healed before. */
-  async finish(): Promise<void> {
-    const { plan, nodes } = this.#spec;
+  /** Calls `inject` as soon as the store has something to lose, and at the latest after the timeout of a request. */
+  async aroundInjection<T>(inject: () => Promise<T>): Promise<T> {
+    this.#injections++;
+    try {
+      if (this.#traffic.isReadyForFault === false) this.#wake();
+      await this.#until(() => this.#traffic.isReadyForFault !== false, this.#plan.timeoutMs);
+      return await inject();
+    } finally {
+      this.#injections--;
+    }
+  }
+
+  faultInjected(id: string, command: string): void {
+    this.#exposure.injected(id, command, this.#traffic.stake ?? 0, now());
+    this.#recorder.faultsChanged();
+    this.#wake();
+  }
+
+  faultHealed(id: string): void {
+    this.#exposure.healed(id, now());
+    this.#recorder.faultsChanged();
+    this.#wake();
+  }
+
+  /** Resolves to what has not recovered, or to null, when the history is complete. All faults must be healed. */
+  async finish(): Promise<Regression | null> {
+    const { workload, timeoutMs, settleWithinMs } = this.#plan;
     // Very short steps may be over before the first write.
-    await pollUntil(() => this.#hasChanged, { timeoutMs: plan.timeoutMs, signal: this.#life.signal });
+    await this.#until(() => this.#hasChanged, timeoutMs);
+    await this.#until(() => !this.#traffic.isObserving, settleWithinMs);
     this.#steps.end();
+    this.#wake();
     for (const loop of await this.#loops) if (loop.status === 'rejected') throw loop.reason;
-    const readers = this.#clients.slice(0, nodes.length);
-    // A client that stays connected to a queue may hold back values that it has fetched ahead.
-    await Promise.all(this.#clients.slice(nodes.length).map((client) => client.close()));
-    if (plan.workload === 'queue') await drain(readers, this.#requests, this.#context);
-    else if (plan.workload !== 'lock') await readUntilAgreed(readers, this.#requests, this.#context);
+    // A client that stays connected to a queue may hold back values that it has prefetched.
+    const others = [...this.#clients.keys()].filter((client) => !this.#finalReaders.includes(client));
+    await Promise.all(others.map((client) => client.close()));
+    const regression = await this.#survey.untilRecovered();
+    if (workload === 'queue') await drain(this.#survey.clientsWith('definite'), this.#ledger, this.#context);
+    else if (workload !== 'lock') await readUntilSettled(this.#finalReaders, this.#ledger, this.#context);
     await this.close();
+    return regression;
+  }
+
+  coverage(): Coverage {
+    return this.#exposure.coverage();
+  }
+
+  /** Counts the nodes on which each operation has succeeded again. Call it after `finish`. */
+  recoveryCoverage(): Coverage {
+    const after = { phase: 'after', required: 1, advice: 'raise load.settleWithin' } as const;
+    return [
+      { ...after, what: 'responding nodes', seen: this.#survey.clientsWith('response').length },
+      ...this.#plan.operations.map((type) => ({
+        ...after,
+        what: `nodes serving ${type}`,
+        seen: this.#survey.clientsWith(type).length,
+      })),
+    ];
   }
 
   /** Ends all waits, so that `start` and `finish` reject. */
   cancel(): void {
     this.#steps.end();
     this.#life.end();
+    this.#wake();
   }
 
   /** Safe to repeat. */
   async close(): Promise<void> {
     this.cancel();
     await this.#loops;
-    await Promise.all(this.#clients.map((client) => client.close()));
-    this.#file.close();
+    await Promise.all([...this.#clients.keys()].map((client) => client.close()));
+    this.#recorder.close();
   }
 
-  async #work(client: Client, role: 'writer' | 'reader'): Promise<void> {
-    const meanMs = (1_000 * this.#count) / this.#spec.plan.perSecond;
-    let last: Attempt | null = null;
+  async #work(client: Client, { role, isStandby }: Placement, turnMs: number): Promise<void> {
+    const takeTurn = this.#traffic.turnsOf(client, role);
     while (!this.#steps.isOver) {
-      const dueMs = performance.now() + this.#requests.around(meanMs);
-      const request = role === 'writer' ? this.#requests.next(last) : this.#requests.nextRead();
-      if (request !== null) last = await client.ask(request, 'steps');
-      await pause(Math.max(dueMs - performance.now(), client.isConnected ? 0 : restartMs), this.#steps.signal);
+      const { signal } = this.#rest;
+      // Jitter keeps the clients from marching in step.
+      const dueMs = now() + turnMs * (0.5 + this.#requests.random.below(1_000) / 1_000);
+      const isIdle = isStandby && !this.#isDisturbed && !this.#traffic.isObserving;
+      const pauseMs = isIdle ? aftermathMs : await takeTurn();
+      await pause(Math.max(dueMs - now(), pauseMs, client.isConnected ? 0 : restartMs), signal);
     }
-    const release = last && releaseAfter(last);
-    if (release !== null) await client.ask(release, 'steps');
   }
 
-  #record(attempt: Attempt): void {
-    const { isMistake, phase, answer, error, ...line } = attempt;
-    this.#requests.learn(attempt);
-    this.#hasChanged ||= phase === 'steps' && hasChanged(attempt);
-    this.#file.write({
-      ...line,
-      ...(line.outcome === 'ok' ? { answer } : { error }),
-      ...(phase !== 'steps' && { phase }),
-    });
-    if (isMistake) this.#file.write({ type: 'mistake', text: `${requestText(attempt)} at ${line.node}: ${error}` });
+  get #isDisturbed(): boolean {
+    return this.#injections > 0 || this.#exposure.hasActiveFault || now() < this.#exposure.changedMs + aftermathMs;
+  }
+
+  #wake(): void {
+    this.#rest.end();
+    this.#rest = new Pause();
+  }
+
+  #until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
+    return pollUntil(condition, { timeoutMs, signal: this.#life.signal });
+  }
+
+  #clientsAt(node: StoreNode): readonly Client[] {
+    return [...this.#clients.keys()].filter((client) => client.node === node);
+  }
+
+  #clientContext(runningMs: () => number): ClientContext {
+    let sessions = 0;
+    return {
+      plan: this.#plan,
+      signal: this.#life.signal,
+      runningMs,
+      newNumber: () => ++sessions,
+      begin: (request, node) => {
+        this.#ledger.begin(request);
+        this.#exposure.begin(request, node);
+      },
+      record: (attempt) => {
+        this.#ledger.record(attempt);
+        this.#exposure.record(attempt);
+        this.#recorder.record(attempt);
+        this.#hasChanged ||= attempt.phase === 'steps' && hasChanged(attempt);
+      },
+    };
   }
 }

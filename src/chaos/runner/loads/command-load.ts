@@ -35,7 +35,7 @@ export function commandLoad(command: string, { context, history }: LoadOptions, 
       if (exit.code !== 0 && !isTerminated) throw new Error(`${command} ${describeExit(exit)}: ${lastWords(program)}`);
       if (!existsSync(history)) throw new Error(`${command} has not written the file in ${historyVariable}`);
     },
-    check: (expect) => historyChecks(history, expect),
+    check: (expect, counts) => historyChecks(history, expect, counts),
     close: async () => program && context.end(program),
   };
 }

@@ -1,10 +1,13 @@
 /** The built-in load for etcd, on the first cluster of a run. */
+
 import { join } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
 import { firstCluster } from '../../../run/first-cluster.ts';
 import { programsFolder } from '../../../run/programs.ts';
+import type { CheckReport } from '../../evidence/result.ts';
 import type { LoadPlan } from '../../load/etcd/api.ts';
 import { LoadThread } from '../../load/etcd/load-thread.ts';
+import { clockMs } from '../../recording/recorder.ts';
 import { historyChecks } from '../history-checks.ts';
 import { inconclusive } from '../judge.ts';
 import type { Load, LoadOptions } from './load.ts';
@@ -12,6 +15,7 @@ import type { Load, LoadOptions } from './load.ts';
 export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions): Load {
   const { run } = context;
   let thread: LoadThread | undefined;
+  const reports: CheckReport[] = [];
   const unsubscribe = run.observer.follow(({ type }) => {
     if (type === 'member-started') thread?.updateEndpoints();
   });
@@ -29,12 +33,31 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
       );
     },
     aroundFault: ({ type }, execute) => (type === 'restore' && thread ? thread.aroundRestore(execute) : execute()),
-    finish: async () => thread?.finish(),
-    check(expect) {
-      const missed = thread?.tally.missed ?? 0;
-      const detail = `${missed} operations were not started, because too many others had no answer yet: lower the rates`;
-      return [...(missed > 0 ? [inconclusive('load', detail)] : []), ...historyChecks(history, expect)];
+    async finish() {
+      invariant(thread !== undefined, 'a load is started before it is finished');
+      const fromMs = clockMs();
+      const detail = await thread.finish();
+      if (detail !== null)
+        reports.push(
+          context.stalls.excuse<CheckReport>({
+            kind: 'load',
+            subject: 'recovery',
+            outcome: 'failed',
+            code: 'not-recovered',
+            detail,
+            when: { fromMs, toMs: clockMs() },
+          }),
+        );
+      const { missed } = thread.tally;
+      if (missed > 0)
+        reports.push(
+          inconclusive(
+            'load',
+            `${missed} operations were not started, because too many others had no answer yet: lower the rates`,
+          ),
+        );
     },
+    check: (expect, counts) => [...reports, ...historyChecks(history, expect, counts)],
     async close() {
       unsubscribe();
       await thread?.close();

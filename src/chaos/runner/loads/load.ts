@@ -1,7 +1,9 @@
 /** What the runner needs of any kind of load. */
+
 import type { FaultCommand } from '../../../faults/table.ts';
 import type { CheckReport } from '../../evidence/result.ts';
 import type { Expectations } from '../../scenario/scenario.ts';
+import type { CoverageSource } from '../history-checks.ts';
 import type { StepContext } from '../step-context.ts';
 
 export interface Load {
@@ -11,8 +13,8 @@ export interface Load {
   aroundFault?: AroundFault;
   /** Resolves when the history is complete. All faults must be healed. Rejects with a message for the user. */
   finish(): Promise<void>;
-  /** Checks the history of a finished load. */
-  check(expect: Expectations): readonly CheckReport[];
+  /** Checks the history of a finished load. `counts` relates its lines to the faults, unless the load knows better. */
+  check(expect: Expectations, counts: CoverageSource): readonly CheckReport[];
   /** Stops all clients. May be called at any time. */
   close(): Promise<void>;
 }

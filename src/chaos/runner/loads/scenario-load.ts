@@ -1,4 +1,5 @@
 /** Runs the load of a scenario, of whichever kind, and turns its errors into check reports. */
+
 import { join } from 'node:path';
 import { messageOf } from '../../../base/thrown.ts';
 import { isRestore } from '../../../supervisor/observe/cluster-progress.ts';
@@ -12,6 +13,7 @@ import { excuseWriteGap } from '../stalls.ts';
 import type { StepContext } from '../step-context.ts';
 import { commandLoad } from './command-load.ts';
 import { etcdLoad } from './etcd-load.ts';
+import { HistoryCoverage } from './history-coverage.ts';
 import type { AroundFault, Load, LoadOptions } from './load.ts';
 import { workloadLoad } from './workload.ts';
 
@@ -35,6 +37,7 @@ export class ScenarioLoad {
   #load: Load | null = null;
   /** The restores that did not come from a fault step. A history cannot be checked across them. */
   #foreignRestores = 0;
+  #startMs = 0;
 
   constructor(request: ScenarioRequest, context: StepContext) {
     this.#request = request;
@@ -49,6 +52,7 @@ export class ScenarioLoad {
     const { scenario, seed, folder, progress } = this.#request;
     this.#load = createLoad(scenario.load, { context: this.#context, seed, history: join(folder, 'history.jsonl') });
     if (this.#load === null) return null;
+    this.#startMs = clockMs();
     progress.begin('start the load, without faults', 0);
     return this.#load.start().then(() => null, reportError);
   }
@@ -69,9 +73,14 @@ export class ScenarioLoad {
     progress.begin('read all keys once more, and check the history', 0);
     const error = await this.#load.finish().then(() => null, reportError);
     if (error !== null) return [error];
-    const toRunClock = runClock(clockMs());
+    const toRunClock = runClock(this.#startMs);
+    const counts = new HistoryCoverage(
+      { fromMs: this.#startMs, toMs: clockMs() },
+      this.#context.faults.periods,
+      toRunClock,
+    );
     return this.#load
-      .check(scenario.expect)
+      .check(scenario.expect, counts)
       .map((report) => excuseWriteGap(onClock(report, toRunClock), scenario.expect.writeGapMs, this.#context.stalls));
   }
 

@@ -1,9 +1,11 @@
 /** Joins a workload to a run: finds its nodes, and gives clients their way to each, from outside or inside its partition. */
+
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { invariant } from '../../../base/assert.ts';
 import { err, ok, type Result } from '../../../base/result.ts';
 import { runShell } from '../../../base/shell.ts';
+import { isInjection } from '../../../faults/table.ts';
 import { seenBy } from '../../../run/own-addresses.ts';
 import { portVariables } from '../../../run/variables.ts';
 import { processParticipant, selectorsOf } from '../../../supervisor/participant.ts';
@@ -11,10 +13,14 @@ import { endStrays } from '../../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../../supervisor/process/group.ts';
 import { describeExit } from '../../../supervisor/process/machine.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
+import type { Coverage } from '../../check/coverage.ts';
+import type { CheckReport } from '../../evidence/result.ts';
 import { HttpConnection } from '../../load/workloads/http-connection.ts';
 import { type ClientProgram, LineConnection } from '../../load/workloads/line-connection.ts';
 import type { StoreNode, WorkloadPlan } from '../../load/workloads/plan.ts';
+import type { Regression } from '../../load/workloads/survey.ts';
 import { WorkloadRun } from '../../load/workloads/workload-run.ts';
+import { clockMs } from '../../recording/recorder.ts';
 import { historyChecks } from '../history-checks.ts';
 import { lastWords } from '../program.ts';
 import type { StepContext } from '../step-context.ts';
@@ -24,23 +30,53 @@ type Variables = Readonly<Record<string, string>>;
 
 export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: LoadOptions): Load {
   let workload: WorkloadRun | undefined;
+  let recovery: readonly CheckReport[] = [];
+  const unsubscribe = context.run.observer.follow((event) => {
+    if (event.type === 'fault-injected') workload?.faultInjected(event.fault.id, event.fault.command);
+    if (event.type === 'fault-healed') workload?.faultHealed(event.id);
+  });
   return {
     async start() {
-      workload = new WorkloadRun({ plan, seed, history, nodes: await storeNodes(plan, context) });
+      const runningMs = () => context.stalls.runningMs(clockMs());
+      workload = new WorkloadRun({ plan, runningMs, seed, history, nodes: await storeNodes(plan, context) });
       if (context.interrupted.aborted) workload.cancel();
       context.interrupted.addEventListener('abort', () => workload?.cancel());
       await workload.start();
     },
-    finish: async () => workload?.finish(),
-    // `linearizable` and `lostWrites` are part of the plan's guarantees.
-    check: ({ writeGapMs }) => historyChecks(history, { promises: new Map(), writeGapMs }),
-    close: async () => workload?.close(),
+    aroundFault: (command, execute) =>
+      workload && isInjection(command) ? workload.aroundInjection(execute) : execute(),
+    async finish() {
+      invariant(workload !== undefined, 'a load is started before it is finished');
+      const fromMs = clockMs();
+      const regression = await workload.finish();
+      const report = { ...recoveryReport(regression, workload.recoveryCoverage()), when: { fromMs, toMs: clockMs() } };
+      recovery = [regression?.isTimeout ? context.stalls.excuse(report) : report];
+    },
+    check({ writeGapMs }) {
+      // `linearizable` and `lostWrites` are part of the plan's guarantees.
+      return [...historyChecks(history, { promises: new Map(), writeGapMs }, workload), ...recovery];
+    },
+    async close() {
+      unsubscribe();
+      await workload?.close();
+    },
   };
+}
+
+/** Reports whether every kind of operation that succeeded before the faults has succeeded again. */
+function recoveryReport(regression: Regression | null, coverage: Coverage): CheckReport {
+  const check = { kind: 'load', subject: 'recovery' } as const;
+  if (regression === null)
+    return { ...check, outcome: 'passed', detail: 'every kind of operation succeeds in the end', coverage };
+  const { text, doubt } = regression;
+  return doubt === null
+    ? { ...check, outcome: 'failed', code: 'not-recovered', detail: text }
+    : { ...check, outcome: 'inconclusive', code: 'undecided', detail: `${text}; but ${doubt}` };
 }
 
 function storeNodes(plan: WorkloadPlan, context: StepContext): Promise<readonly StoreNode[]> {
   const { run } = context;
-  const chosen = run.supervisor.processes.map((one) => one.spec).filter((one) => isNode(one, plan));
+  const chosen = run.supervisor.processes.map(({ spec }) => spec).filter((spec) => isNode(spec, plan));
   if (chosen.length === 0) throw new Error('load.nodes names no process that runs here');
   if (plan.from !== 'outside' && chosen.some(({ endpoint }) => endpoint !== null))
     throw new Error('a client cannot share the links of an etcd: leave out load.from');
@@ -64,7 +100,8 @@ async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepCon
   const own = nodeVariables(node);
   // Without the tap, each process knows the others at ports of its own, and names those in its redirects.
   const views = [real, ...(relay?.tap === null ? specs.map(({ env }) => env) : [])];
-  const nameOf = (port: number) => Object.keys(real).find((one) => views.some((view) => view[one] === String(port)));
+  const nameOf = (port: number) =>
+    Object.keys(real).find((variable) => views.some((view) => view[variable] === String(port)));
   const route = (port: number, isRelayed: boolean): Result<number, string> => {
     const variable = nameOf(port);
     if (variable !== undefined) return ok(Number((isRelayed ? inside : real)[variable]));
@@ -102,7 +139,7 @@ function startClient(
   command: string,
   node: string,
   way: { readonly launcher: readonly string[] | undefined; readonly env: Variables },
-  { place, run }: StepContext,
+  { place, run, assertions }: StepContext,
 ): ClientProgram {
   const tag = run.supervisor.newTag();
   const log = join(place.logs, `client-of-${node}.log`);
@@ -110,7 +147,15 @@ function startClient(
   const logStart = fstatSync(errors).size;
   const shell = runShell(way.launcher === undefined ? command : 'exec "$@"', {
     cwd: place.cwd,
-    env: taggedEnvironment({ PYTHONUNBUFFERED: '1', ...run.sharedEnvironment(place.variables), ...way.env }, tag),
+    env: taggedEnvironment(
+      {
+        PYTHONUNBUFFERED: '1',
+        ...run.sharedEnvironment(place.variables),
+        ...assertions.open(`client-of-${node}`, tag),
+        ...way.env,
+      },
+      tag,
+    ),
     stdio: ['pipe', 'pipe', errors],
     args: way.launcher === undefined ? [] : ['sh', ...way.launcher, '/bin/sh', 'sh', '-c', command],
   });
@@ -126,6 +171,7 @@ function startClient(
     await endStrays(tag, 0, AbortSignal.abort());
     output.destroy();
     await ended;
+    assertions.finish(tag);
   };
   return { input, output, ended, kill };
 }

@@ -104,11 +104,7 @@ it.for<[string, object, ...object[]]>([
   ['failed returning elements', { workload: 'set' }, add, read([1]), read([]), read([1])],
   ['failed stale reads', { workload: 'set' }, add, read([]), read([1])],
   ['failed invented elements: x had "1" twice', { workload: 'set' }, add, read([1, 1])],
-  [
-    'undecided lost values: "1" never came out of x, but 1 dequeue',
-    { workload: 'queue', allow: ['repeated'] },
-    ...lostDequeue,
-  ],
+  ['undecided lost values: "1" never came out of x, but 1 dequeue', { workload: 'queue' }, ...lostDequeue],
   [
     'undecided lost values: "1" never came out of x, but no dequeue',
     { workload: 'queue' },

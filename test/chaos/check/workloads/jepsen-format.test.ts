@@ -41,6 +41,23 @@ it('reads what Clojure prints: records, sets, comments, exceptions and the nemes
   });
 });
 
+it.for(['one\n\n0 :invoke :read nil\n} two', '\u001b[31m\t\\n\\u00e9'])('reads the EDN string %j', (text) => {
+  const history = parsed(`{:process 0 :type :invoke :f :write :value "${text}"}\n{:process 0 :type :ok :f :write}`);
+  expect(history.operations).toMatchObject([{ outcome: 'ok', value: text.replace('\\n\\u00e9', '\né') }]);
+});
+
+it.for(['linearizable', 'sequential'] as const)('takes the initial value of a %s register', (consistency) => {
+  const check = (values: readonly string[], initial?: string) => {
+    const reads = values.map((value) => `0 :invoke :read nil\n0 :ok :read ${value}`);
+    const history = parsed(reads.join('\n0 :invoke :cas [0 3]\n0 :ok :cas [0 3]\n'));
+    return objectionsTo({ ...history, guarantees: { consistency, allow: [] }, initial }).join();
+  };
+  expect(check(['0', '3'])).toContain('if the register starts with "0", pass that as --initial');
+  expect(check(['0', '3'], '0')).toBe('');
+  expect(check(['0', '0'], '0')).toMatch(/^failed/);
+  expect(check(['nil', '3'], '0')).toMatch(/^failed/);
+});
+
 it('takes a drain for the end of a queue', () => {
   const log = [
     'invoke :enqueue 1',
@@ -64,14 +81,15 @@ it('writes a cas as a transaction for Elle', () => {
 });
 
 it.for([
-  ['[{:process 0 :type :invoke :f :read}', 'h:1: a bracket is never closed'],
+  ['[{:process 0 :type :invoke :f :read}', 'h:1: unterminated collection'],
   ['\n{:process 0 :type :ok :f :read}', 'h:2: process 0 has not invoked this read'],
   ['0 :invoke :read nil\n0 :invoke :read nil', 'h:2: process 0 still waits for the operation of line 1'],
   ['{"process":0,"type":"invoke","f":"txn"}', 'h:1: clusterctl does not check transactions: use Elle'],
   ['0 :invoke :transfer 1', 'h:1: f: expected one of read'],
   ['0 :invoke :drain nil', 'h:1: this drain has no answer'],
   ['{:process}', 'a map has a key without a value'],
-  ['{:a "b}', 'a text does not end'],
+  ['{:a "b}', 'h:1: unterminated string'],
+  ['0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read nil', 'cannot tell a set from a counter'],
   ['[1]', 'expected an operation as a map, not 1'],
   ['[}', '} closes nothing'],
   ['['.repeat(101), 'more than 100 brackets'],

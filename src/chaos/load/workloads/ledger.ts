@@ -1,0 +1,89 @@
+/** Tracks what a store has acknowledged while a workload runs. It steers the load; only the checkers judge. Pure. */
+import { hasChanged, isWrite, type Request } from '../../check/workloads/history.ts';
+import type { Attempt, WorkloadPlan } from './plan.ts';
+
+/** A value that is or may be in the store. A time is Infinity until the store has acknowledged the operation. */
+interface Written {
+  writtenMs: number;
+  /** Null unless a remove was sent and has not been refused. */
+  removedMs: number | null;
+}
+
+interface KeyState {
+  readonly values: Map<unknown, Written>;
+  acknowledged: number;
+  /** The latest call of an acknowledged write. */
+  lastCallMs: number;
+}
+
+export class Ledger {
+  /** The acknowledged values that no dequeue has returned. */
+  readonly queued = new Set<unknown>();
+  readonly dequeued = new Set<unknown>();
+  unansweredDequeues = 0;
+  /** The keys with an acknowledged write, oldest first. */
+  readonly writtenKeys: string[] = [];
+  readonly #plan: Pick<WorkloadPlan, 'workload' | 'guarantees'>;
+  readonly #keys = new Map<string, KeyState>();
+
+  constructor(plan: Pick<WorkloadPlan, 'workload' | 'guarantees'>) {
+    this.#plan = plan;
+  }
+
+  /** The keys that an operation may have changed. */
+  get usedKeys(): readonly string[] {
+    return [...this.#keys.keys()];
+  }
+
+  begin({ type, key, value }: Request): void {
+    if (!isWrite(type)) return;
+    const state: KeyState = this.#keys.get(key) ?? { values: new Map(), acknowledged: 0, lastCallMs: -Infinity };
+    this.#keys.set(key, state);
+    const written = state.values.get(value);
+    if (written === undefined) state.values.set(value, { writtenMs: Infinity, removedMs: null });
+    else if (type === 'remove') written.removedMs = Infinity;
+  }
+
+  record(attempt: Attempt): void {
+    const { type, key, value, answer, outcome } = attempt;
+    if (type === 'dequeue') {
+      this.dequeued.add(answer);
+      this.queued.delete(answer);
+      if (outcome === 'unknown') this.unansweredDequeues++;
+    }
+    const state = this.#keys.get(key);
+    if (state === undefined || !isWrite(type) || outcome === 'unknown') return;
+    const written = state.values.get(value);
+    if (type === 'remove' && written !== undefined) written.removedMs = outcome === 'ok' ? attempt.return : null;
+    else if (!hasChanged(attempt)) state.values.delete(value);
+    else {
+      state.values.set(value, { writtenMs: attempt.return, removedMs: null });
+      state.lastCallMs = Math.max(state.lastCallMs, attempt.call);
+      if (state.acknowledged++ === 0) this.writtenKeys.push(key);
+      if (type === 'enqueue' && !this.dequeued.has(value)) this.queued.add(value);
+    }
+  }
+
+  /** Whether a successful read shows every acknowledged write. Except on a set, no write may overlap the read. */
+  isUpToDate({ key, answer, call }: Attempt): boolean {
+    const state = this.#keys.get(key);
+    if (state === undefined || this.#plan.guarantees.allow.includes('lost')) return true;
+    if (typeof answer === 'number') return answer >= state.acknowledged;
+    if (!Array.isArray(answer)) return (state.values.get(answer)?.writtenMs ?? -Infinity) >= state.lastCallMs;
+    const elements = new Set<unknown>(answer);
+    for (const [value, { writtenMs, removedMs }] of state.values) {
+      const isOutdated = elements.has(value)
+        ? removedMs !== null && removedMs < call
+        : removedMs === null && writtenMs < call;
+      if (isOutdated) return false;
+    }
+    return true;
+  }
+
+  /** Whether a successful read of a set contradicts the writes. */
+  contradicts(read: Attempt, elements: readonly string[]): boolean {
+    const values = this.#keys.get(read.key)?.values;
+    if (elements.some((element) => !values?.has(element)) || new Set(elements).size < elements.length) return true;
+    return this.#plan.guarantees.consistency === 'linearizable' && !this.isUpToDate(read);
+  }
+}

@@ -1,0 +1,111 @@
+/** Finds out what each node can do before the first fault, and waits until the store can do the same after the last heal. */
+
+import { invariant } from '../../../base/assert.ts';
+import { pause } from '../../../base/pause.ts';
+import { type OperationType, operationsOf, type Phase } from '../../check/workloads/history.ts';
+import { attemptText, type Client, type ClientContext } from './client.ts';
+import type { Attempt } from './plan.ts';
+import type { Traffic } from './traffic/traffic.ts';
+
+/** An operation that succeeds, a response with a definite outcome, or any response. */
+type Ability = OperationType | 'definite' | 'response';
+
+/** Something that worked before the faults, and has not worked again. */
+export interface Regression {
+  readonly text: string;
+  readonly isTimeout: boolean;
+  /** Why a correct store may behave like this, or null. */
+  readonly doubt: string | null;
+}
+
+const retryMs = 200;
+
+export class Survey {
+  readonly #clients: readonly Client[];
+  readonly #traffic: Traffic;
+  readonly #context: ClientContext;
+  /** The attempts of the current phase. */
+  #attempts: Attempt[] = [];
+  /** What every node could do. The other operations depend on a role, which may move to another node. */
+  #universal: readonly Ability[] = [];
+
+  /** `clients` has one client for each node. */
+  constructor(clients: readonly Client[], traffic: Traffic, context: ClientContext) {
+    this.#clients = clients;
+    this.#traffic = traffic;
+    this.#context = context;
+  }
+
+  async takeBaseline(): Promise<void> {
+    await this.#tryAll(this.#clients, 'first');
+    this.#universal = this.#abilities.filter((ability) => this.clientsWith(ability).length === this.#clients.length);
+  }
+
+  /** Resolves to null as soon as everything works again, or to what still fails after `settleWithin`. */
+  async untilRecovered(): Promise<Regression | null> {
+    const { plan, signal, runningMs } = this.#context;
+    const endMs = runningMs() + plan.settleWithinMs;
+    this.#attempts = [];
+    for (let pending = this.#clients; ; await pause(retryMs, signal)) {
+      const isLast = runningMs() >= endMs;
+      await this.#tryAll(pending, 'recovery');
+      const missing = this.#abilities.filter((ability) => this.#lacking(ability).length > 0);
+      if (missing[0] === undefined) return null;
+      if (isLast) return this.#regressionOf(missing[0]);
+      pending = [...new Set(missing.flatMap((ability) => this.#lacking(ability)))];
+      // The store is not to blame for a client program that never reconnects.
+      await Promise.all(pending.map((client) => client.close()));
+    }
+  }
+
+  /** Returns the clients of the nodes that have shown an ability in the current phase. */
+  clientsWith(ability: Ability): readonly Client[] {
+    return this.#clients.filter(({ node }) =>
+      this.#attempts.some((attempt) => attempt.node === node.name && shows(attempt, ability)),
+    );
+  }
+
+  get #abilities(): readonly Ability[] {
+    return [
+      ...operationsOf[this.#context.plan.workload].filter((type) => this.#context.plan.operations.includes(type)),
+      'definite',
+      'response',
+    ];
+  }
+
+  #lacking(ability: Ability): readonly Client[] {
+    const able = this.clientsWith(ability);
+    return able.length === 0 || this.#universal.includes(ability)
+      ? this.#clients.filter((client) => !able.includes(client))
+      : [];
+  }
+
+  async #tryAll(clients: readonly Client[], phase: Phase): Promise<void> {
+    const tryAt = async (client: Client) => this.#attempts.push(...(await this.#traffic.tryAll(client, phase)));
+    // Concurrent acquires would refuse each other.
+    if (this.#context.plan.workload === 'lock') for (const client of clients) await tryAt(client);
+    else await Promise.all(clients.map(tryAt));
+  }
+
+  #regressionOf(ability: Ability): Regression {
+    const nodes = this.#lacking(ability).map(({ node }) => node.name);
+    const attempts = this.#attempts.filter(({ node }) => nodes.includes(node));
+    const last = attempts.findLast(({ type }) => type === ability) ?? attempts.at(-1);
+    invariant(last !== undefined, 'every node has been tried');
+    const what = ability === 'definite' || ability === 'response' ? 'request was answered' : `${ability} succeeded`;
+    const within = `within ${this.#context.plan.settleWithinMs / 1_000} s (load.settleWithin)`;
+    return {
+      text: `in the end, no ${what} on ${nodes.join(', ')} ${within}; ${attemptText(last)}`,
+      isTimeout: last.reply === 'timeout',
+      doubt: last.answer === false ? (this.#traffic.doubt ?? null) : null,
+    };
+  }
+}
+
+function shows({ type, reply, answer }: Attempt, ability: Ability): boolean {
+  const isDefinite = reply === 'ok' || reply === 'refused';
+  if (ability === 'definite') return isDefinite;
+  // A client program may exit on an error response.
+  if (ability === 'response') return isDefinite || reply === 'error' || reply === 'exited';
+  return type === ability && reply === 'ok' && !(type === 'acquire' && answer === false);
+}

@@ -1,0 +1,138 @@
+/** What a workload puts at stake, and what it tolerates, on stores in this process. */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setImmediate } from 'node:timers/promises';
+import { describe, expect, it, type TestContext } from 'vitest';
+import type { Request } from '../../../src/chaos/check/workloads/history.ts';
+import { replyOf } from '../../../src/chaos/load/workloads/http-messages.ts';
+import type { Reply } from '../../../src/chaos/load/workloads/plan.ts';
+import { WorkloadRun } from '../../../src/chaos/load/workloads/workload-run.ts';
+import type { RawWorkload } from '../../../src/chaos/scenario/load-schema.ts';
+import { workloadPlanOf } from '../../../src/chaos/scenario/parse-workload.ts';
+import { until } from '../../support/until.ts';
+import { objectionsTo, parsed } from '../check/workloads/histories.ts';
+import { Replica } from '../verdict/replica.ts';
+
+/** `serve` executes a request correctly. */
+type Store = (request: Request, node: string, serve: (request: Request) => Reply & { type: 'ok' }) => Reply;
+
+async function start({ onTestFinished }: TestContext, load: RawWorkload, store: Store, consistency?: 'eventual') {
+  const replica = new Replica();
+  const ops: Readonly<Record<string, string>> = {
+    add: 'count',
+    enqueue: 'push',
+    dequeue: 'shift',
+    acquire: 'lock',
+    release: 'unlock',
+    ...(load.workload === 'set' && { add: 'push', read: 'list' }),
+  };
+  const serve = ({ type, key, value, expected }: Request) =>
+    ({
+      type: 'ok',
+      value: replica.apply({ op: ops[type] ?? type, key, value: String(value), expected: String(expected) }),
+    }) as const;
+  const nodes = ['n1', 'n2'].map((name) => ({
+    name,
+    connect: () => ({
+      ask: async (request: Request) => setImmediate(store(request, name, serve)),
+      close: async () => {},
+    }),
+  }));
+  const history = join(mkdtempSync(join(tmpdir(), 'clusterctl-test-')), 'history.jsonl');
+  const run = new WorkloadRun({
+    plan: workloadPlanOf({ client: '', ...load }, { consistency }),
+    nodes,
+    seed: 1,
+    history,
+  });
+  onTestFinished(() => run.close().then(() => rmSync(join(history, '..'), { recursive: true })));
+  await run.start();
+  const recorded = () => parsed(readFileSync(history, 'utf8'));
+  return {
+    run,
+    inject: () => run.aroundInjection(async () => run.faultInjected('f1', 'kill n2')),
+    /** Resolves to everything that keeps the run from passing. */
+    async finish() {
+      const regression = await run.finish();
+      const shortfalls = run.coverage().filter(({ seen, required }) => seen < required);
+      return [...(regression === null ? [] : [regression.text]), ...shortfalls, ...objectionsTo(recorded())];
+    },
+  };
+}
+
+const notPrimary: Reply = { type: 'error', reason: 'not primary' };
+
+describe.concurrent('a workload', { timeout: 60_000 }, () => {
+  it.for(['register', 'queue', 'lock'] as const)(
+    'passes a %s whose follower rejects writes, across a failover',
+    async (workload, test) => {
+      let leader = 'n2';
+      const { run, inject, finish } = await start(test, { workload, hold: '300ms' }, (request, node, serve) =>
+        node === leader || request.type === 'read' ? serve(request) : notPrimary,
+      );
+      await inject();
+      leader = 'n1';
+      run.faultHealed('f1');
+      expect(await finish()).toEqual([]);
+    },
+  );
+
+  it.for(['register', 'set', 'counter'] as const)('waits for a %s whose nodes all lag', async (workload, test) => {
+    let caughtUpMs = 0;
+    const store: Store = (request, _, serve) =>
+      request.type === 'read' && performance.now() < caughtUpMs ? { type: 'ok', value: null } : serve(request);
+    const { finish } = await start(test, { workload }, store, 'eventual');
+    caughtUpMs = performance.now() + 1_800;
+    expect(await finish()).toEqual([]);
+  });
+
+  it('reads a large set during a fault, at a node without a planned client', async (test) => {
+    let [adds, lies] = [0, 0];
+    const { run, inject, finish } = await start(
+      test,
+      { workload: 'set', clients: 1, rate: 100_000 },
+      (request, node, serve) => {
+        if (request.type === 'add') adds++;
+        return request.type === 'read' && node === 'n2' && lies > 0 && --lies === 0
+          ? { type: 'ok', value: [] }
+          : serve(request);
+      },
+    );
+    await until(() => adds > 2_000, { withinMs: 50_000 });
+    lies = 5;
+    await inject();
+    await until(() => lies === 0);
+    run.faultHealed('f1');
+    expect(await finish()).toContainEqual(expect.stringContaining('failed returning elements'));
+  });
+
+  it('does not take a response without its field for an empty key', async (test) => {
+    let errors = 0;
+    const { finish } = await start(test, { workload: 'register', keys: 1 }, (request, _, serve) => {
+      if (request.type !== 'read') return serve(request);
+      const body = JSON.stringify(errors-- > 0 ? { message: 'starting up' } : { data: serve(request) });
+      return replyOf('register', 'read', { path: 'data.value', failed: [] }, { status: 200, body });
+    });
+    errors = 3;
+    expect(await finish()).toEqual([]);
+  });
+
+  it('passes a lock whose client ignores the key', async (test) => {
+    const { run, inject, finish } = await start(test, { workload: 'lock' }, (request, _, serve) =>
+      serve({ ...request, key: '' }),
+    );
+    await inject();
+    run.faultHealed('f1');
+    expect(await finish()).toEqual([]);
+  });
+
+  it('reports a single kind of operation that stops working on a single node', async (test) => {
+    let isBroken = false;
+    const { finish } = await start(test, { workload: 'register', settleWithin: '300ms' }, (request, node, serve) =>
+      isBroken && node === 'n2' && request.type === 'cas' ? notPrimary : serve(request),
+    );
+    isBroken = true;
+    expect(await finish()).toEqual([expect.stringMatching(/no cas succeeded on n2 .*not primary/)]);
+  });
+});
