@@ -18,6 +18,8 @@ export interface System {
   environmentsNow(): EnvironmentTable;
   /** Returns what a descriptor of a process refers to, such as `socket:[42]`. Empty if it is closed, or if the system does not tell. */
   openFile(pid: number, descriptor: number): string;
+  /** Returns the paths that these processes have open for writing. On macOS this blocks while `lsof` runs. */
+  writableFiles(pids: readonly number[]): readonly string[];
   /** Kills a process and its descendants, including those in other sessions. Never rejects. */
   killTree(pid: number): Promise<void>;
   /**

@@ -4,6 +4,7 @@ import { bindError } from './bind.ts';
 import { claimName, lock } from './linux-locks.ts';
 import {
   filesOf,
+  liveTaskOf,
   numbersIn,
   openFile,
   parseHost,
@@ -12,6 +13,7 @@ import {
   tcpListeners,
   tcpSockets,
   udpSockets,
+  writableFilesOf,
 } from './proc.ts';
 
 /** Each call reads the kernel's present state, so one object serves every poll. */
@@ -20,14 +22,14 @@ const table: ProcessTable & EnvironmentTable = {
   status: readStatus,
   children: (pid) => readProc(`${pid}/task/${pid}/children`)?.match(/\d+/g)?.map(Number) ?? [],
   residentBytes: (pid) => Number(/^VmRSS:\s+(\d+) kB$/m.exec(readProc(`${pid}/status`) ?? '')?.[1] ?? 0) * 1024,
-  environment: (pid) => readProc(`${pid}/environ`),
+  environment: (pid) => readProc(`${pid}/environ`) || readProc(`${liveTaskOf(pid)}/environ`),
 };
 
 export const linux: System = {
   name: 'Linux',
   status: readStatus,
   // In a container whose first process does not reap its children, every orphan stays as a zombie.
-  isZombie: (pid) => /\) Z [^)]*$/.test(readProc(`${pid}/stat`) ?? ''),
+  isZombie: (pid) => /\) Z [^)]*$/.test(readProc(`${pid}/stat`) ?? '') && readStatus(pid) === null,
   program: (pid) => ({
     command: (readProc(`${pid}/cmdline`) ?? '').replaceAll('\0', ' '),
     catches(signal) {
@@ -39,6 +41,7 @@ export const linux: System = {
   environments: async () => table,
   environmentsNow: () => table,
   openFile,
+  writableFiles: (pids) => pids.flatMap(writableFilesOf),
   killTree,
   searchScript,
   lock,

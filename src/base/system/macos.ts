@@ -44,6 +44,7 @@ export const macos: System = {
   environments: async () => environmentsIn(await laterOutputOf(ps, withEnvironments)),
   environmentsNow: () => environmentsIn(outputOf(ps, withEnvironments)),
   openFile: () => '',
+  writableFiles,
   killTree,
   searchScript,
   lock,
@@ -156,6 +157,14 @@ function portHolder(port: number): PortHolder | null {
 function connections(pids: readonly number[]): Connection[] {
   if (pids.length === 0) return [];
   return parseLsof(outputOf(lsof, ['-nP', '-a', '-p', pids.join(), '-iTCP', '-sTCP:ESTABLISHED', '-Fpn']));
+}
+
+function writableFiles(pids: readonly number[]): string[] {
+  if (pids.length === 0) return [];
+  const listed = outputOf(lsof, ['-nPw', '-p', pids.join(), '-Fan']);
+  // In the C locale, lsof escapes each byte outside ASCII.
+  const decode = (escapes: string) => Buffer.from(escapes.replaceAll('\\x', ''), 'hex').toString();
+  return [...listed.matchAll(/^a[uw]\nn(\/.*)$/gm)].map(([, path = '']) => path.replace(/(?:\\x[\da-f]{2})+/g, decode));
 }
 
 function udpUsers(pids: readonly number[]): number[] {

@@ -1,6 +1,6 @@
 /** Reads Linux's /proc (proc(5)). Processes may end at any moment or belong to other users, so what cannot be read counts as empty. */
 
-import { readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { SocketAddress } from 'node:net';
 import { errnoCode } from '../go/errno.ts';
@@ -41,7 +41,26 @@ export function openFile(pid: number, descriptor: number): string {
 
 /** Returns what the descriptors of a process refer to. */
 export function filesOf(pid: number): string[] {
-  return numbersIn(`${pid}/fd`).map((descriptor) => openFile(pid, descriptor));
+  return descriptorLinks(pid).map((link) => tryOr(() => readlinkSync(link), ''));
+}
+
+export function writableFilesOf(pid: number): string[] {
+  // The permissions of a link show how the file was opened.
+  return descriptorLinks(pid)
+    .map((link) => tryOr(() => (lstatSync(link).mode & 0o200 ? readlinkSync(link) : ''), ''))
+    .filter((file) => file.startsWith('/'));
+}
+
+function descriptorLinks(pid: number): string[] {
+  const linksOf = (task: string) => numbersIn(`${task}/fd`).map((descriptor) => `/proc/${task}/fd/${descriptor}`);
+  const links = linksOf(String(pid));
+  return links.length > 0 ? links : linksOf(liveTaskOf(pid));
+}
+
+/** Returns the folder of another thread, if any. After `pthread_exit` in `main`, /proc/PID looks like a zombie. */
+export function liveTaskOf(pid: number): string {
+  const thread = numbersIn(`${pid}/task`).find((id) => id !== pid);
+  return thread === undefined ? String(pid) : `${pid}/task/${thread}`;
 }
 
 /** Whether a process is alive, but the kernel does not let this one look into it. */
@@ -58,6 +77,11 @@ export function isHidden(pid: number): boolean {
 export function readStatus(pid: number): ProcessStatus | null {
   const stat = readProc(`${pid}/stat`) ?? '';
   const status = parseStat(stat);
+  if (status === null && Number(statFields(stat)(20)) > 1) {
+    // Only the main thread has exited, so the state is that of another thread.
+    const state = statFields(readProc(`${liveTaskOf(pid)}/stat`) ?? '')(3);
+    return parseStat(stat.replace(/\) Z (?=[^)]*$)/, `) ${state} `));
+  }
   if (status === null || statFields(stat)(3) !== 't') return status;
   // A traced process has the state `t` both in a pause and in a stopped call. Its thread's exit code tells which.
   const stopCode = Number(statFields(readProc(`${pid}/task/${pid}/stat`) ?? '')(52));
