@@ -13,13 +13,22 @@ export interface Topology {
 /** A topology as the result of a scenario has it. `processes` is a summary for other programs. */
 export interface ReportedTopology extends Topology {
   readonly undeclared?: readonly UndeclaredAddress[];
+  /** Present if no step is a fault. */
+  readonly openFiles?: readonly OpenFile[];
   readonly processes: readonly {
     readonly name: string;
     readonly group: string;
     readonly type: 'etcd' | 'member' | 'service' | 'task';
+    readonly hasReadyCheck: boolean;
     readonly port: number | null;
     readonly dependsOn: readonly string[];
   }[];
+}
+
+/** A file outside the state folder that a process has open for writing. */
+export interface OpenFile {
+  readonly process: string;
+  readonly path: string;
 }
 
 export function peersIn({ participants }: Topology, group: string): readonly Participant[] {

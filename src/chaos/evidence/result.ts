@@ -72,6 +72,8 @@ export interface FaultPeriod extends Span {
 /** A probe, and the time in which it ran. */
 export interface ProbeResult extends Span {
   readonly name: string;
+  /** The processes whose ports or ready check it uses. Absent for a probe of output. */
+  readonly processes?: readonly string[];
   /** Its outages, slow answers or forbidden lines. If there are very many, those that are close together are joined. */
   readonly bad: readonly Span[];
   /** Absent if there were none, or if the probe sets `invariant`. */
@@ -154,6 +156,8 @@ interface CheckDetails {
   readonly witness?: readonly WitnessEntry[];
   /** The attempt that has made a probe or an expectation fail. */
   readonly failure?: AttemptFailure | undefined;
+  /** How long after the heal a probe was back, if it was back too late. */
+  readonly backAfterMs?: number;
   /** The first line of output that a `never` probe has matched. */
   readonly line?: string;
   /** The time that decided the outcome. Absent if that is the whole run. */

@@ -6,7 +6,7 @@ import { groupOf, processParticipant } from '../../supervisor/participant.ts';
 import { clockMs } from '../recording/recorder.ts';
 import type { ReportedTopology, Topology } from '../topology.ts';
 import type { BoundProbe } from './bound-probe.ts';
-import { Excuse, errorLatency, isExcused, steadyMs, withHarm } from './fairness.ts';
+import { backOffMs, Excuse, errorLatency, isExcused, steadyMs, withHarm } from './fairness.ts';
 import type { PollOptions } from './polled-probe.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -25,6 +25,7 @@ export function followFaults(
   const excused = new Condition();
   const cut = new Condition();
   const waived = new Condition();
+  const excuse = isFair ? new Excuse(probe.limits, () => lastMs(excused)) : undefined;
 
   function update(): void {
     // A fault is listed before it is applied, but announced only afterwards.
@@ -54,7 +55,12 @@ export function followFaults(
 
   const leaveEvents = run.observer.follow((event) => {
     if (event.type === 'fault-injected') faults.set(event.fault.id, event.fault);
-    if (event.type === 'fault-healed') healedMs.set(event.id, clockMs());
+    if (event.type === 'fault-healed') {
+      healedMs.set(event.id, clockMs());
+      const fault = faults.get(event.id);
+      if (fault !== undefined && excused.isTrue)
+        excuse?.allowBackOff(clockMs() + backOffMs(fault, Date.now() - fault.injectedMs));
+    }
     update();
   });
   const leaveChanges = run.observer.subscribe(() => {
@@ -66,7 +72,7 @@ export function followFaults(
     return condition.lastMs;
   };
   return {
-    excuse: isFair ? new Excuse(probe.limits, () => lastMs(excused)) : undefined,
+    excuse,
     isUnderCut: (askedMs) =>
       probe.limits.latency !== null && lastMs(cut) >= askedMs && waived.lastMs + steadyMs < askedMs,
   };
@@ -75,11 +81,11 @@ export function followFaults(
 /** Remembers the last moment at which something was true. */
 class Condition {
   lastMs = Number.NEGATIVE_INFINITY;
-  #isTrue = false;
+  isTrue = false;
 
   set(isTrue: boolean): void {
-    if (isTrue || this.#isTrue) this.lastMs = clockMs();
-    this.#isTrue = isTrue;
+    if (isTrue || this.isTrue) this.lastMs = clockMs();
+    this.isTrue = isTrue;
   }
 }
 
@@ -95,7 +101,14 @@ export function topologyOf({ participants, supervisor, observer }: Run): Reporte
     const participant = processParticipant(spec);
     const isTask = spec.ready.type === 'finished' || starts === 0;
     const type = participant.etcd ? 'etcd' : participant.cluster ? 'member' : isTask ? 'task' : 'service';
-    return { name, port, dependsOn, type, group: groupOf(participant) } as const;
+    return {
+      name,
+      port,
+      dependsOn,
+      type,
+      group: groupOf(participant),
+      hasReadyCheck: spec.ready.type !== 'started',
+    } as const;
   });
   const tasks = processes.flatMap(({ name, type }) => (type === 'task' ? name : []));
   return { processes, participants, tasks, calls: observer.observation().calls ?? [] };

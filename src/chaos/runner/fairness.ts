@@ -4,18 +4,18 @@ import { quorumOf } from '../../base/quorum.ts';
 import { injectionOf } from '../../faults/check-command.ts';
 import type { Harm } from '../../faults/kind.ts';
 import { kindOf } from '../../faults/table.ts';
-import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
 import { groupOf, isInCluster, type Participant, selectorsOf } from '../../supervisor/participant.ts';
 import type { PolledProbe, ProbeLimits } from '../scenario/scenario.ts';
 import { calledBy, groupsOf, peersIn, type Topology } from '../topology.ts';
 import type { BoundProbe } from './bound-probe.ts';
-import { type Attempt, lateAnswer } from './probe-tally.ts';
+import { type Attempt, comebackMs, lateAnswer } from './probe-tally.ts';
 
-/** A probe without a limit on its outages has this long to come back after a heal. */
-const comebackMs = 10_000;
 /** A good answer sooner than this after a heal does not end the comeback, because other connections may still be broken. */
 export const steadyMs = 1_000;
+
+/** The longest retransmission timeout of Linux. */
+const backOffMaxMs = 120_000;
 
 export type Fault = Pick<FaultFacts, 'targets' | 'links' | 'healsMs'> & { readonly harm: Harm };
 type Probe = Pick<PolledProbe | BoundProbe, 'check' | 'limits' | 'needs'>;
@@ -132,17 +132,40 @@ export function withHarm<Facts extends Pick<FaultFacts, 'injection'>>(fault: Fac
   return { ...fault, harm: injection === null ? 'none' : (kindOf(injection).harm?.(injection) ?? 'stops') };
 }
 
+/** TCP doubles its retransmission timeout, so a connection can stay silent for as long again as packets were dropped. */
+export function backOffMs(fault: Pick<FaultFacts, 'injection'>, lastedMs: number): number {
+  const injection = injectionOf(fault);
+  const dropsPackets = injection?.type === 'partition' && (injection.mode ?? 'drop') === 'drop';
+  return dropsPackets ? Math.min(lastedMs, backOffMaxMs) : 0;
+}
+
 /** Takes out the attempts of one probe that faults excuse, and counts an outage that outlasts them from the heal. */
 export class Excuse {
   readonly #limits: ProbeLimits;
   readonly #excusedUntilMs: () => number;
   /** The last heal after which the probe has come back, or has missed its limit. */
   #settledMs = Number.NEGATIVE_INFINITY;
+  #backOffEndMs = Number.NEGATIVE_INFINITY;
 
   /** `excusedUntilMs` returns the last moment at which faults have excused the probe: minus infinity before the first. */
   constructor(limits: ProbeLimits, excusedUntilMs: () => number) {
     this.#limits = limits;
     this.#excusedUntilMs = excusedUntilMs;
+  }
+
+  /** The limit of the current comeback counts from this moment, until which TCP may delay its retransmissions. */
+  allowBackOff(endMs: number): void {
+    this.#backOffEndMs = Math.max(this.#backOffEndMs, endMs);
+  }
+
+  /** Faults that were over at this moment excuse nothing any more. */
+  expire(atMs = Number.NEGATIVE_INFINITY): void {
+    if (atMs > this.#settledMs) this.#settle(atMs);
+  }
+
+  #settle(atMs: number): void {
+    this.#settledMs = atMs;
+    this.#backOffEndMs = Number.NEGATIVE_INFINITY;
   }
 
   /** Returns the attempt as it counts, or null if it is excused. */
@@ -153,14 +176,13 @@ export class Excuse {
     if (healMs <= this.#settledMs) return attempt;
     const tookMs = answeredMs - askedMs;
     if (result.type === 'passed' && tookMs <= Math.min(latency?.ms ?? tookMs, outageMs ?? tookMs)) {
-      if (askedMs >= healMs + steadyMs) this.#settledMs = healMs;
+      if (askedMs >= healMs + steadyMs) this.#settle(healMs);
       return attempt;
     }
     const limitMs = outageMs ?? comebackMs;
-    if (answeredMs - healMs <= limitMs) return null;
-    this.#settledMs = healMs;
+    if (answeredMs - Math.max(healMs, this.#backOffEndMs) <= limitMs) return null;
+    this.#settle(healMs);
     const failure = result.type === 'passed' ? lateAnswer(tookMs) : result;
-    const message = `not back ${durationText(limitMs)} after the heal: ${failure.message}`;
-    return { askedMs: healMs, answeredMs, result: { ...failure, message }, isOverdue: true };
+    return { askedMs: healMs, answeredMs, result: failure, isOverdue: true };
   }
 }

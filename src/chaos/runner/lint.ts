@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
-import { formatProblem } from '../../base/files/problem.ts';
+import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { noticeText } from '../../base/notice.ts';
 import { err, type Result } from '../../base/result.ts';
@@ -26,36 +26,41 @@ import { isGenerable } from '../../supervisor/plan.ts';
 import { referenceComplaints } from '../scenario/references.ts';
 import { remoteComplaints, targetsIn } from '../scenario/remote.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import { awaitCallsComplaints } from './await-calls.ts';
 import { readyProbeComplaints } from './ready-probes.ts';
 import { flagWords } from './request.ts';
 import { type ClusterFlags, folderOf, runOptionsOf } from './run-options.ts';
 
 const noFlags = { etcd: null, members: null, procfile: null, formation: null };
 
-/**
- * Resolves to a line for each mistake. `file` is the path of the scenario. `members` are the names in a cluster that runs elsewhere. Without
- * them, any name may be one.
- */
-export async function lintScenario(
+/** Resolves to a line for each problem. */
+export async function lintScenario(...args: Parameters<typeof scenarioProblems>): Promise<readonly string[]> {
+  return (await scenarioProblems(...args)).map(formatProblem);
+}
+
+/** `members` are the names in a cluster that runs elsewhere. Without them, any name may be a member. */
+export async function scenarioProblems(
   scenario: Scenario,
   file: string,
   flags: ClusterFlags,
   members?: readonly string[],
-): Promise<readonly string[]> {
+): Promise<readonly Problem[]> {
   const options = headlessOptions(runOptionsOf(scenario, file, flags));
   /** A mistake in a flag has no place in the file. */
+  const ofFlag = (message: string): Problem => ({ file, line: 0, column: 0, severity: 'error', code: 'flag', message });
   const ofKey = (key: 'procfile' | 'etcd', message: string) =>
-    flags[key] === null ? linesOf([about(['cluster', key], message)]) : [`${file}: --${key}: ${message}`];
-  const linesOf = (complaints: readonly Complaint[]) => scenario.problemsOf(complaints).map(formatProblem);
+    flags[key] === null ? scenario.problemsOf([about(['cluster', key], message)]) : [ofFlag(`--${key}: ${message}`)];
   const misplaced = [...placeComplaints(scenario, flags, options.remote !== null)];
-  if (misplaced.length > 0) return linesOf(misplaced);
+  if (misplaced.length > 0) return scenario.problemsOf(misplaced);
   const folder = folderOf(scenario, file);
   if (scenario.cwd !== '.' && !existsSync(`${folder}/`))
-    return linesOf([about(['cwd'], `there is no folder ${folder}`)]);
+    return scenario.problemsOf([about(['cwd'], `there is no folder ${folder}`)]);
   if (scenario.isFair && options.remote !== null)
-    return linesOf([about(['fair'], 'nobody sees who calls a cluster that runs elsewhere: leave this out')]);
+    return scenario.problemsOf([
+      about(['fair'], 'nobody sees who calls a cluster that runs elsewhere: leave this out'),
+    ]);
   if (options.procfile === null && options.formation !== null)
-    return [`${file}: -m needs a Procfile: name one with -f or cluster.procfile, or use --members`];
+    return [ofFlag('-m needs a Procfile: name one with -f or cluster.procfile, or use --members')];
   if (options.procfile !== null && !existsSync(options.procfile))
     return ofKey('procfile', `there is no ${options.procfile}`);
   const output: string[] = [];
@@ -64,16 +69,21 @@ export async function lintScenario(
     { ...options, stateDir: '' },
     { report: (notice) => output.push(noticeText(notice)), checkKeys: () => [] },
   );
-  if (!plan.ok) return output.flatMap((message) => linesOf([{ path: ['cluster'], target: 'key', message }]));
+  if (!plan.ok)
+    return output.flatMap((message) => scenario.problemsOf([{ path: ['cluster'], target: 'key', message }]));
   const etcds = openEtcds(plan.value);
   if (!etcds.ok) return ofKey('etcd', etcds.error);
   const participants = plannedParticipants(plan.value, etcds.value);
   etcds.value.close();
   const contents = { participants, variables: variablesOf(plan.value, participants), variablesIn };
   const { remote } = plan.value;
-  const ofProbes = readyProbeComplaints(scenario, plan.value);
+  const ofProbes = [...readyProbeComplaints(scenario, plan.value), ...awaitCallsComplaints(scenario, plan.value)];
   if (remote === undefined)
-    return linesOf([...ofProbes, ...flagComplaints(scenario, options), ...referenceComplaints(scenario, contents)]);
+    return scenario.problemsOf([
+      ...ofProbes,
+      ...flagComplaints(scenario, options),
+      ...referenceComplaints(scenario, contents),
+    ]);
   const local = participants.flatMap((participant) => (isEtcd(participant) ? [] : selectorsOf(participant)));
   const mayWrite = options.remote?.writePrefix != null;
   // Without the members, a role such as `follower` counts as a name, because their number is unknown.
@@ -81,7 +91,7 @@ export async function lintScenario(
     (roleIn(target)?.cluster ?? etcdCluster) === etcdCluster && ![allTarget, ...local].includes(target);
   const named = [...new Set(members ?? targetsIn(scenario).filter(mayBeMember))];
   const withMembers = [...participants, ...named.map((name) => remoteParticipant({ name }))];
-  return linesOf([
+  return scenario.problemsOf([
     ...ofProbes,
     ...remoteComplaints(scenario, { commands: remote.commands, mayWrite, local }),
     ...referenceComplaints(scenario, { ...contents, participants: withMembers }),

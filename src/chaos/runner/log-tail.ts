@@ -3,13 +3,14 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import { abridged } from '../../base/shortened.ts';
+import { crashErrorOf } from './crash-error.ts';
 
 /** No more than this is read of the end of a log, however large it is. */
 const tailBytesMax = 256 * 1024;
 /** Longer lines are cut. */
 const lineLengthMax = 1_000;
 /** How many of the last lines `gistOf` needs to find the beginning of a stack trace, and how many it quotes otherwise. */
-export const gistSourceLines = 60;
+export const gistSourceLines = 5_000;
 const gistLines = 3;
 
 /** Returns the last `count` lines of a file, of those after the byte `from`. */
@@ -27,11 +28,9 @@ export function lastLinesOf(path: string, count: number, from = 0): readonly str
   }
 }
 
-/** Returns what these lines say in the end, as one line. A crash of Node ends with a stack and a version, so its error is quoted instead. */
+/** Returns the error of a crash, or else the last lines, as one line. */
 export function gistOf(lines: readonly string[]): string {
-  const isNodeCrash = /^Node\.js v\d/.test(lines.at(-1) ?? '');
-  const error = isNodeCrash ? lines.findLast((line) => /^\w*(?:Error|Exception)\b/.test(line)) : undefined;
-  return error ?? lines.slice(-gistLines).join('\n').trim().replaceAll('\n', ' / ');
+  return crashErrorOf(lines) ?? lines.slice(-gistLines).join('\n').trim().replaceAll('\n', ' / ');
 }
 
 /** Splits output into lines, without their ends and colours. */

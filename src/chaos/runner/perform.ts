@@ -19,12 +19,14 @@ import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { checkAnswers } from './answers.ts';
+import { callWaiter } from './await-calls.ts';
 import { Crashes, type Stability } from './crashes.ts';
 import { topologyOf } from './excuses.ts';
 import { inconclusive, judge } from './judge.ts';
 import { LeaderChecks } from './leader-checks.ts';
 import { ScenarioLoad } from './loads/scenario-load.ts';
 import type { LogFiles } from './log-files.ts';
+import { openFilesOf } from './open-files.ts';
 import { Probes } from './probes.ts';
 import { checkRecovery, untilStable, type Watchers } from './recovery.ts';
 import type { ProgressListener } from './request.ts';
@@ -86,6 +88,8 @@ class ScenarioRun {
   readonly #checks: CheckResult[] = [];
   readonly #leaders: LeaderChecks;
   readonly #startup: Startup;
+  readonly #stateDir: string;
+  readonly #untilStarted: () => Promise<void>;
   readonly #load: ScenarioLoad;
   /** Who called whom in a fair scenario, while the connections were still open. */
   #topology: ReportedTopology | null = null;
@@ -106,7 +110,9 @@ class ScenarioRun {
       failsFast: request.failsFast ?? false,
     });
     this.#load = new ScenarioLoad(request, this.#context);
-    this.#steps = new StepRunner(this.#context, request.progress, this.#load.aroundFault);
+    this.#untilStarted = callWaiter(request.scenario.awaitCalls, this.#context);
+    this.#stateDir = stateDir;
+    this.#steps = new StepRunner(this.#context, request.progress, this.#load.aroundFault, this.#untilStarted);
     this.#startup = new Startup(request, this.#context, {
       run: () => this.#carryOut(request.scenario.setup),
       hasFailed: () => this.#steps.hasStopped,
@@ -127,7 +133,13 @@ class ScenarioRun {
     if (this.#run.remote !== null) interrupted.addEventListener('abort', heal);
     await this.#runSteps().finally(() => interrupted.removeEventListener('abort', heal));
     if (this.#request.scenario.isFair)
-      this.#topology = { ...topologyOf(this.#run), undeclared: await this.#run.undeclared() };
+      this.#topology = {
+        ...topologyOf(this.#run),
+        undeclared: await this.#run.undeclared(),
+        ...(this.#request.scenario.steps.every(({ action }) => action.type !== 'fault') && {
+          openFiles: openFilesOf(this.#run, this.#stateDir),
+        }),
+      };
     if (!interrupted.aborted) await this.#judgeOutput();
   }
 
@@ -159,9 +171,10 @@ class ScenarioRun {
     const { scenario, progress, interrupted } = this.#request;
     if (!(await this.#start())) return;
     if (scenario.probes.length > 0) progress.begin('ask the probes for the first time', 0);
-    await this.#probes.start();
+    await this.#probes.start(this.#request.lingerMs);
     this.#leaders.start();
     this.#crashes.start();
+    await this.#untilStarted();
     await this.#carryOut(scenario.steps);
     await this.#holdLastFault();
     progress.begin('heal', 0);

@@ -8,6 +8,7 @@ import { clockMs } from '../recording/recorder.ts';
 import type { PolledProbe } from '../scenario/scenario.ts';
 import type { BoundProbe } from './bound-probe.ts';
 import type { Excuse } from './fairness.ts';
+import { IdleGate } from './idle-gate.ts';
 import { ProbeCoverage } from './probe-coverage.ts';
 import { type Attempt, ProbeTally } from './probe-tally.ts';
 import { blameMachine, type Stalls } from './stalls.ts';
@@ -27,6 +28,9 @@ export interface PollOptions {
   /** Aborted when there is no point in asking any more. */
   readonly interrupted: AbortSignal;
   readonly isSettling?: () => boolean;
+  readonly idleGate?: IdleGate;
+  /** A missed comeback is reported as a violation only when the probe is back, or after this time. */
+  readonly lingerMs?: number;
   /** Present in a fair scenario. */
   readonly excuse?: Excuse | undefined;
   /** Whether `latency` applies to a failed attempt that began at this time. */
@@ -53,6 +57,8 @@ export async function pollProbe(
     ending,
     interrupted,
     isSettling = () => false,
+    idleGate = new IdleGate(),
+    lingerMs = 0,
     excuse,
     isUnderCut = () => false,
     faults = () => [],
@@ -65,15 +71,17 @@ export async function pollProbe(
   const unstalled = new ProbeTally(probe, startMs);
   const observed = new ProbeCoverage(probe);
   const fromMs = clockMs();
+  let lingerEndMs = 0;
   let endMs: number | null = null;
   let cutShort: string | null = 'the run ended early';
   try {
     while (!interrupted.aborted) {
       if (ending.aborted) endMs ??= clockMs();
-      const timed = { isSettling: isSettling(), ...(await probe.attempt(interrupted)) };
+      const timed = { isSettling: isSettling(), ...(await idleGate.attempt(() => probe.attempt(interrupted))) };
       if (interrupted.aborted) break;
-      const attempt = { ...timed, isUnderCut: isUnderCut(timed.askedMs) };
+      const attempt: Attempt = { ...timed, isUnderCut: isUnderCut(timed.askedMs) };
       observed.add(attempt);
+      excuse?.expire(idleGate.periods.at(-1)?.toMs);
       const weighed = excuse === undefined ? attempt : excuse.weigh(attempt);
       const maySkip = endMs === null || clockMs() < endMs + lastOutageMs;
       const counted = weighed !== null && maySkip && couldNotLook(probe, weighed) ? null : weighed;
@@ -85,7 +93,9 @@ export async function pollProbe(
         // Under a limit on outages, the part of a time-out in which the machine ran still counts.
         if (limits.outageMs !== null || !isSpoiled(counted, stalls)) unstalled.add(withoutStalls(counted, stalls));
       }
-      onAttempt?.(counted?.result.type === 'passed' ? counted.askedMs : null, unstalled.isViolated);
+      if (counted?.isOverdue) lingerEndMs = clockMs() + lingerMs;
+      const isLingering = tally.downSinceMs !== null && clockMs() < lingerEndMs;
+      onAttempt?.(counted?.result.type === 'passed' ? counted.askedMs : null, unstalled.isViolated && !isLingering);
       const isAwaited = counted === null && clockMs() < (endMs ?? 0) + excusedMaxMs + (limits.outageMs ?? 0);
       if (endMs !== null && !isAwaited && isDecided(limits, tally.downSinceMs, endMs, stalls)) {
         cutShort = null;
@@ -98,7 +108,7 @@ export async function pollProbe(
     cutShort = `cannot be asked: ${messageOf(error)}`;
   }
   const result = { name, fromMs, toMs: clockMs(), bad: tally.bad, excused: tally.excusedWrongAnswers };
-  const coverage = observed.coverage(faults(), fromMs);
+  const coverage = observed.coverage(faults(), fromMs, idleGate.periods);
   const verdict = tally.verdict(coverage);
   // An outage that was cut short might have ended in time.
   if (verdict.outcome === 'failed' && (cutShort === null || tally.isViolated)) {

@@ -29,8 +29,8 @@ export class ProbeCoverage {
     if (result.type === 'passed') this.#good.add(askedMs, answeredMs);
   }
 
-  /** `startMs` is when the probe began. Faults of the setup may be older. */
-  coverage(allFaults: readonly FaultPeriod[], startMs: number): Coverage {
+  /** `startMs` is when the probe began. Faults of the setup may be older. No attempt is required while `idle`. */
+  coverage(allFaults: readonly FaultPeriod[], startMs: number, idle: readonly Span[] = []): Coverage {
     const faults = allFaults.filter(({ toMs }) => toMs > startMs);
     const firstMs = faults.reduce((ms, { fromMs }) => Math.min(ms, fromMs + roundingMs), Number.POSITIVE_INFINITY);
     const healMs = faults.reduce((ms, { toMs }) => Math.max(ms, toMs), startMs);
@@ -42,10 +42,13 @@ export class ProbeCoverage {
     };
     if (faults.length === 0) return [{ ...before, phase: 'run' }];
     const after = this.#good.within({ fromMs: healMs, toMs: Number.POSITIVE_INFINITY });
+    const probed = faults.filter(
+      (fault) => !idle.some(({ fromMs, toMs }) => fromMs < fault.toMs && fault.toMs <= toMs),
+    );
     return [
       { ...before, phase: 'before' },
       { what: 'good answers', phase: 'after', required: 1, seen: after, advice: 'end the steps with wait: recovered' },
-      ...[...groupBy(faults, ({ command }) => command)].map(([command, periods]) => this.#during(command, periods)),
+      ...[...groupBy(probed, ({ command }) => command)].map(([command, periods]) => this.#during(command, periods)),
     ];
   }
 

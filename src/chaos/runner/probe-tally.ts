@@ -12,6 +12,11 @@ import type { TimedAttempt } from './timed-attempt.ts';
 /** With more spans than this, the two that are closest become one. Verdicts do not depend on them. */
 export const spansMax = 200;
 
+/** A probe without `outage` has this long to come back after a heal. */
+export const comebackMs = 10_000;
+/** A probe is said to have never come back only if it was watched for this long beyond its limit. */
+export const lingerMinMs = 5_000;
+
 export interface Attempt extends TimedAttempt {
   /** The probe has not come back in time after a heal. */
   readonly isOverdue?: boolean;
@@ -148,7 +153,7 @@ export class ProbeTally {
   #extend(outage: Outage): void {
     const open = { ...(this.#open ?? outage), toMs: outage.toMs };
     this.#open = open;
-    this.#first ??= open;
+    if (this.#first === null || (open.isOverdue && this.#first.fromMs === open.fromMs)) this.#first = open;
     if (this.#longest === null || lengthOf(open) > lengthOf(this.#longest)) this.#longest = open;
     addSpan(this.#bad, { fromMs: open.fromMs, toMs: open.toMs });
   }
@@ -181,25 +186,46 @@ export class ProbeTally {
   }
 
   /** Returns what the first problem is about. The time of an outage ends when it has become too long. */
-  #cause(): { readonly code: CheckCode; readonly when: Span; readonly failure?: AttemptFailure } {
+  #cause(): {
+    readonly code: CheckCode;
+    readonly when: Span;
+    readonly failure?: AttemptFailure;
+    readonly backAfterMs?: number;
+  } {
     const { outageMs, goodPercent } = this.#probe.limits;
     if (this.#first === null || (this.#outageProblem() ?? this.#shareProblem()) === null)
       return { code: 'too-slow', when: this.#slowest };
     const isTooLong = (outageMs ?? goodPercent) !== null && this.#outageProblem() !== null;
     const { fromMs, toMs, failure, isOverdue } = (isTooLong ? (this.#open ?? this.#longest) : null) ?? this.#first;
     const when = { fromMs, toMs: Math.min(toMs, fromMs + (outageMs ?? Number.POSITIVE_INFINITY)) };
-    return { code: isOverdue ? 'not-recovered' : 'outage', when, failure };
+    if (!isOverdue) return { code: 'outage', when, failure };
+    return {
+      code: 'not-recovered',
+      when,
+      failure,
+      ...(this.#open?.fromMs !== fromMs && { backAfterMs: toMs - fromMs }),
+    };
   }
 
   #outageProblem(): string | null {
     const { outageMs, goodPercent } = this.#probe.limits;
     const [first, longest, open] = [this.#first, this.#longest, this.#open];
     if (first === null || longest === null) return null;
+    const decisive = outageMs !== null ? (open ?? longest) : goodPercent === null ? first : open;
+    if (decisive?.isOverdue && lengthOf(decisive) > (outageMs ?? 0)) return this.#comebackProblem(decisive);
     if (outageMs === null && goodPercent === null)
       return `${this.#failures} of ${this.#attempts} attempts failed, the first at ${this.#begin(first)}`;
     if (open !== null) return `still down in the end, for ${durationText(lengthOf(open))} from ${this.#begin(open)}`;
     if (outageMs === null || lengthOf(longest) <= outageMs) return null;
     return `down for ${durationText(lengthOf(longest))}, more than ${durationText(outageMs)}, from ${this.#begin(longest)}`;
+  }
+
+  #comebackProblem(outage: Outage): string {
+    const limitMs = this.#probe.limits.outageMs ?? comebackMs;
+    const time = durationText(lengthOf(outage));
+    const limit = `limit ${durationText(limitMs)}, from the heal at ${this.#begin(outage)}`;
+    if (outage !== this.#open) return `back after ${time}, ${limit}`;
+    return `${lengthOf(outage) < limitMs + lingerMinMs ? 'not back after' : 'never came back in'} ${time}, ${limit}`;
   }
 
   #shareProblem(): string | null {

@@ -46,15 +46,22 @@ export class Probes {
 
   /** What the probes that have been judged have seen. */
   get results(): readonly ProbeResult[] {
-    return this.#results;
+    return this.#results.map((result) => {
+      const probe = this.#polled.find(({ name }) => name === result.name);
+      return probe === undefined ? result : { ...result, processes: this.#processesOf(probe) };
+    });
   }
 
   /** The processes at whose PORT a probe has failed, and those that have printed a forbidden line. */
   get culprits(): readonly string[] {
-    const asked = this.#context.run.supervisor.processes.filter(({ spec: { name, port } }) =>
-      this.#failed.some(({ process, ports }) => process === name || (port !== null && ports.includes(port))),
+    const asked = this.#failed.flatMap((probe) => this.#processesOf(probe));
+    return [...asked, ...this.#watches.flatMap(({ culprit }) => culprit ?? [])];
+  }
+
+  #processesOf({ process, ports }: BoundProbe): readonly string[] {
+    return this.#context.run.supervisor.processes.flatMap(({ spec: { name, port } }) =>
+      process === name || (port !== null && ports.includes(port)) ? name : [],
     );
-    return [...asked.map(({ spec }) => spec.name), ...this.#watches.flatMap(({ culprit }) => culprit ?? [])];
   }
 
   /** Whether a probe reads the output of this process. */
@@ -63,7 +70,7 @@ export class Probes {
   }
 
   /** Begins to ask. Resolves when each probe has made one attempt, so that the first one shows how things are without any fault. */
-  async start(): Promise<void> {
+  async start(lingerMs = 0): Promise<void> {
     const { interrupted } = this.#context;
     this.#hasStarted = true;
     if (interrupted.aborted) this.#abort();
@@ -73,6 +80,8 @@ export class Probes {
       ending: this.#ending.signal,
       interrupted: this.#interrupted.signal,
       faults: () => this.#context.faults.periods,
+      idleGate: this.#context.idleGate,
+      lingerMs,
       isSettling: () => this.#isSettling,
     };
     const askOnce = (probe: BoundProbe) =>

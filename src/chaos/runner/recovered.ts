@@ -17,8 +17,7 @@ export function recoveredCheck(run: Run, caughtUp: ProblemOf, goodMs: ReadonlyMa
   let wholeMs: number | null = null;
   return (now) => {
     if (wholeMs === null) {
-      const readiness = readinessNow(run.supervisor.processes.filter((one) => one.spec.endpoint === null && !one.over));
-      const problem = caughtUp(now) ?? (readiness.type === 'ready' ? null : readiness.reason);
+      const problem = caughtUp(now) ?? readinessProblem(run);
       if (problem !== null) return problem;
       wholeMs = clockMs();
     }
@@ -27,4 +26,10 @@ export function recoveredCheck(run: Run, caughtUp: ProblemOf, goodMs: ReadonlyMa
     if (name !== undefined) return `the probe ${name} has no good answer yet`;
     return clockMs() < dueMs ? 'the processes have only just come back' : null;
   };
+}
+
+/** Returns why a running process other than an etcd is not ready, or null. */
+export function readinessProblem({ supervisor }: Run): string | null {
+  const readiness = readinessNow(supervisor.processes.filter(({ spec, over }) => spec.endpoint === null && !over));
+  return readiness.type === 'ready' ? null : readiness.reason;
 }

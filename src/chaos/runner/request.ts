@@ -14,6 +14,8 @@ export interface ScenarioRequest {
   readonly flags: ClusterFlags;
   /** Whether the steps end as soon as a check is certain to fail. */
   readonly failsFast?: boolean;
+  /** With `failsFast`: how long a probe that is not back in time after a heal is still watched. */
+  readonly lingerMs?: number;
   /** The existing folder that gets the evidence. */
   readonly folder: string;
   /** Whether the evidence is removed with everything else if this process is killed. */

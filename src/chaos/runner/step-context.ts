@@ -13,6 +13,7 @@ import type { Observation } from '../../supervisor/observe/model.ts';
 import { etcdHealth } from '../../supervisor/ready/attempt.ts';
 import { AssertionFiles } from './assertion-files.ts';
 import { FaultWatch } from './fault-watch.ts';
+import { IdleGate } from './idle-gate.ts';
 import { Program } from './program.ts';
 import { Stalls } from './stalls.ts';
 
@@ -44,6 +45,7 @@ export class StepContext {
   readonly run: Run;
   readonly faults: FaultWatch;
   readonly stalls = new Stalls();
+  readonly idleGate = new IdleGate();
   readonly assertions: AssertionFiles;
   readonly interrupted: AbortSignal;
   readonly isFair: boolean;

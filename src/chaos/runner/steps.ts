@@ -19,12 +19,13 @@ import {
   milestoneCheck,
   withClusters,
 } from '../../supervisor/observe/cluster-progress.ts';
-import { inTerm } from '../../supervisor/observe/event-text.ts';
+import { durationText, inTerm } from '../../supervisor/observe/event-text.ts';
 import { type FaultFacts, isMember, type Observation } from '../../supervisor/observe/model.ts';
 import { describeExit } from '../../supervisor/process/machine.ts';
 import type { CheckReport, StepResult } from '../evidence/result.ts';
 import { clockMs } from '../recording/recorder.ts';
 import { addresseesOf } from '../scenario/addressees.ts';
+import { recoveredWithinMs } from '../scenario/parse-steps.ts';
 import type { Addressee, Milestone } from '../scenario/scenario.ts';
 import type { PlannedStep, Task } from '../scenario/schedule.ts';
 import { sidesOf } from '../scenario/sides.ts';
@@ -33,7 +34,7 @@ import { judge } from './judge.ts';
 import type { AroundFault } from './loads/load.ts';
 import { lastWords } from './program.ts';
 import { Rechecks } from './rechecks.ts';
-import { recoveredCheck } from './recovered.ts';
+import { readinessProblem, recoveredCheck } from './recovered.ts';
 import type { ProgressListener } from './request.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -60,6 +61,7 @@ export class StepRunner {
   readonly #context: StepContext;
   readonly #progress: ProgressListener;
   readonly #aroundFault: AroundFault;
+  readonly #untilStarted: () => Promise<void>;
   readonly #rechecks: Rechecks;
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
@@ -72,7 +74,9 @@ export class StepRunner {
     context: StepContext,
     progress: ProgressListener,
     aroundFault: AroundFault = (_command, execute) => execute(),
+    untilStarted = async () => {},
   ) {
+    this.#untilStarted = untilStarted;
     this.#aroundFault = aroundFault;
     this.#context = context;
     this.#progress = progress;
@@ -154,7 +158,7 @@ export class StepRunner {
     this.#note({ text, name, line, ...action, startMs, endMs: clockMs(), ...withAnswers(done, answers) });
     const { faults = [], healsMs = Number.POSITIVE_INFINITY } = done;
     for (const id of faults) this.#follow(at, id);
-    if (task.type === 'fault' && verbOf(task.command).lasts && !this.#hasStopped)
+    if (task.type === 'fault' && verbOf(task.command).lasts && task.idleMs === undefined && !this.#hasStopped)
       this.#rechecks.add({ expect, answers, faults, healsMs, onBroken: (answer) => this.#revoke(at, done, answer) });
   }
 
@@ -198,7 +202,9 @@ export class StepRunner {
   async #do(task: Single): Promise<Done> {
     switch (task.type) {
       case 'fault':
-        return this.#inject(task);
+        await this.#context.untilBaseline();
+        if (this.#context.run.faults.faults().length === 0) await this.#untilStarted();
+        return task.idleMs === undefined ? this.#inject(task) : this.#injectWhileIdle(task, task.idleMs);
       case 'pause':
         await pause(task.ms, this.#context.interrupted);
         return { outcome: 'passed', detail: '' };
@@ -212,8 +218,22 @@ export class StepRunner {
     }
   }
 
+  #injectWhileIdle(task: Extract<Task, { type: 'fault' }>, idleMs: number): Promise<Done> {
+    const { idleGate, run, interrupted } = this.#context;
+    return idleGate.idle(async () => {
+      const { outcome, detail } = await this.#inject(task);
+      if (outcome !== 'passed') return { outcome, detail };
+      const startMs = clockMs();
+      const caughtUp = checkOf('caught-up');
+      const withinMs = recoveredWithinMs + this.#faultsLeftMs();
+      const ready = await this.#context.until(withinMs, (now) => caughtUp(now) ?? readinessProblem(run));
+      if (!ready.ok) return this.#late(startMs, `${detail}; not ready within ${withinMs} ms: ${ready.error}`);
+      await pause(idleMs, interrupted);
+      return { outcome, detail: `${detail}; then idle for ${durationText(idleMs)}` };
+    });
+  }
+
   async #inject({ command, order }: Extract<Task, { type: 'fault' }>): Promise<Done> {
-    await this.#context.untilBaseline();
     for (const cluster of ledClustersOf(command)) {
       const problemOf = (now: Observation) =>
         leaderProblem(withClusters(now, cluster === null ? undefined : [cluster]));

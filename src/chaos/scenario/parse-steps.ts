@@ -56,6 +56,7 @@ function countOf(steps: readonly Step[]): number {
 /** The verbs that each of the other keys belongs to. */
 const companions = {
   for: ['fault'],
+  idle: ['fault'],
   within: ['wait', 'run', 'etcdctl'],
   on: ['run', 'etcdctl'],
   repeat: ['do'],
@@ -102,7 +103,13 @@ class StepParser {
 
   #action(raw: RawStep, path: YamlPath): Action | null {
     const withinMs = raw.within === undefined ? null : timeMs(raw.within);
-    if (raw.fault !== undefined) return this.#fault(raw.fault, raw.for, [...path, 'fault']);
+    if (raw.fault !== undefined) {
+      const fault = this.#fault(raw.fault, raw.for, [...path, 'fault']);
+      if (fault?.type !== 'fault' || raw.idle === undefined) return fault;
+      if (fault.time === null && verbOf(fault.command).lasts)
+        return this.#complain([...path, 'idle'], 'idle requires a fault that ends', 'add a time, as in for: 1s');
+      return { ...fault, idleMs: timeMs(raw.idle) };
+    }
     if (raw.wait !== undefined) {
       const until = milestones.find((one) => one === raw.wait);
       if (until !== undefined) return waitFor(until, withinMs);

@@ -44,6 +44,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     seed: data.seed ?? null,
     cwd: data.cwd ?? '.',
     isFair: data.fair ?? false,
+    awaitCalls: data.awaitCalls ?? [],
     explore: exploreOf(data.explore ?? {}),
     cluster: clusterOf(data.cluster ?? {}),
     app: appOf(data),
@@ -115,8 +116,13 @@ function* endComplaints({ expect = {} }: RawScenario): Generator<Complaint> {
   yield { path: ['expect', 'minority'], target: 'key', message, hint: 'expect this in a step, while a fault lasts' };
 }
 
-function exploreOf({ only = [], except = [], hold }: NonNullable<RawScenario['explore']>): Scenario['explore'] {
-  return { only, except, holdMs: hold === undefined ? null : timeMs(hold) };
+function exploreOf({
+  only = [],
+  except = [],
+  notData = [],
+  hold,
+}: NonNullable<RawScenario['explore']>): Scenario['explore'] {
+  return { only, except, notData, holdMs: hold === undefined ? null : timeMs(hold) };
 }
 
 function clusterOf(raw: NonNullable<RawScenario['cluster']>): ClusterPlan {

@@ -18,6 +18,8 @@ export interface Scenario {
   readonly cwd: string;
   /** Whether probes are excused while faults take away what they need. */
   readonly isFair: boolean;
+  /** The processes without a ready check whose first call is awaited before a fault. `true` stands for all. */
+  readonly awaitCalls: true | readonly string[];
   readonly explore: ExplorePlan;
   readonly cluster: ClusterPlan;
   /** The application under test, or null if there is none. */
@@ -39,6 +41,8 @@ export interface ExplorePlan {
   /** Empty for all faults. */
   readonly only: readonly string[];
   readonly except: readonly string[];
+  /** The paths, services and addresses that trials may use at the same time. */
+  readonly notData: readonly string[];
   /** How long a fault lasts. Null leaves it to the limits of the scenario. */
   readonly holdMs: number | null;
 }
@@ -160,7 +164,14 @@ export interface Step {
 
 export type Action =
   /** `text` is the command as its author has written it, by which reports name the step. */
-  | { readonly type: 'fault'; readonly command: FaultCommand; readonly text: string; readonly time: TimeSpan | null }
+  | {
+      readonly type: 'fault';
+      readonly command: FaultCommand;
+      readonly text: string;
+      readonly time: TimeSpan | null;
+      /** Probes pause from before the fault until this long after all processes are ready again. */
+      readonly idleMs?: number;
+    }
   | { readonly type: 'pause'; readonly time: TimeSpan }
   /** With `afterFaults`, the time counts from the moment when the faults with `for` are due to heal. */
   | { readonly type: 'wait'; readonly until: Milestone; readonly withinMs: number; readonly afterFaults?: true }

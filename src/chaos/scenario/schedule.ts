@@ -36,6 +36,7 @@ export type Task =
       readonly command: FaultCommand;
       /** All members in the order in which `random` takes them. Those that do not run are passed over. Empty if nothing is random. */
       readonly order: readonly string[];
+      readonly idleMs?: number | undefined;
     }
   | { readonly type: 'pause'; readonly ms: number }
   | Extract<Action, { readonly type: 'wait' | 'run' | 'etcdctl' }>
@@ -62,13 +63,13 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
   });
   switch (action.type) {
     case 'fault': {
-      const { command, time } = action;
+      const { command, time, idleMs } = action;
       const forMs = time === null ? null : drawTime(time, random);
       const order = targetsOf(command).includes('random') ? shuffled(members, random) : [];
       const text = `fault ${action.text}`;
       if (forMs === null || time === null || command.forMs !== undefined)
-        return planned(text, { type: 'fault', command, order });
-      const task = { type: 'fault', command: { ...command, forMs }, order } as const;
+        return planned(text, { type: 'fault', command, order, idleMs });
+      const task = { type: 'fault', command: { ...command, forMs }, order, idleMs } as const;
       return planned(`${text} --for ${formatMs(forMs)}`, task, `${text} --for ${spanText(time)}`);
     }
     case 'pause': {

@@ -101,6 +101,7 @@ const stepKeys = {
     'expected the words of a fault, as in kill leader',
   ).optional(),
   for: span('With fault: how long it lasts. The next step does not wait for that').optional(),
+  idle: time('With fault: probes pause until this long after it, and their next attempt is not excused').optional(),
   wait: z
     .string({ error: `expected ${milestones.join(', ')}, or a time such as 2s` })
     .refine((text) => milestones.some((one) => one === text) || (spanPattern.test(text) && isSpan(text)), {
@@ -294,12 +295,17 @@ const probeName = z
   .regex(/^[A-Za-z0-9][\w.-]{0,59}$/, { error: 'expected a name of at most 60 letters, digits, dots and dashes' });
 
 const faultsError = 'expected faults or processes, as in [kill, redis, pause web]';
+const notDataError = 'expected paths, services or addresses, as in [tmp/thumbnails, mail]';
+const awaitCallsError = 'expected true, or processes as in [worker]';
 const faultPatterns = z.array(text(faultsError), { error: faultsError }).min(1, { error: faultsError });
 const exploreSchema = z
   .strictObject(
     {
       only: faultPatterns.describe('Tries only these faults, or those on these processes'),
       except: faultPatterns.describe('Leaves out these faults, or those on these processes'),
+      notData: z
+        .array(text(notDataError), { error: notDataError })
+        .describe('Paths, services and addresses that trials may use at the same time'),
       hold: time('How long each fault lasts (default: longer than all limits, and at least 6s)').refine(
         (value) => timeMs(value) >= 100 && timeMs(value) <= 3_600_000,
         { error: 'expected a time from 100ms to 1h' },
@@ -319,6 +325,10 @@ export const scenarioSchema = z
         .boolean({ error: flagError })
         .optional()
         .describe('Excuses a probe while faults take away what it needs. Its outage then counts from the heal'),
+      awaitCalls: z
+        .union([z.literal(true), z.array(text(awaitCallsError))], { error: awaitCallsError })
+        .optional()
+        .describe('With fair: faults wait until these processes without a ready check have made or received a call'),
       explore: exploreSchema.optional().describe('What chaos explore tries'),
       cluster: clusterSchema.optional().describe('What to start (default: three members)'),
       setup: stepList().optional().describe('Steps that run when the etcds are ready, before any other process starts'),

@@ -1,10 +1,13 @@
 /** `clusterctl chaos lint` prints the mistakes in scenarios. */
 
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { formatProblem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { errnoText } from '../../base/go/errno.ts';
 import { type Warning, warning } from '../../base/notice.ts';
 import { err, ok, type Result } from '../../base/result.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { lintScenario } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
 import { openFaults } from '../../chaos/scenario/ending.ts';
@@ -32,10 +35,11 @@ export const command = defineCommand({
   operands: [{ type: 'files' }],
   flags: { ...scenarioFlags, ...outputFlags },
   async run({ words, flags }) {
-    const read = await readScenarios(words, clusterFlags(flags));
+    const paths = words.flatMap(scenarioFilesAt);
+    const read = await readScenarios(paths, clusterFlags(flags));
     if (read.ok) reportAll(read.value.flatMap(openEndWarnings), complain);
-    const files = words.map((file, at) => ({ file, problems: read.ok ? [] : read.error[at] }));
-    printResult(flags, { version: 1, valid: read.ok, files }, read.ok ? words.map((file) => `${file}: ok`) : []);
+    const files = paths.map((file, at) => ({ file, problems: read.ok ? [] : read.error[at] }));
+    printResult(flags, { version: 1, valid: read.ok, files }, read.ok ? paths.map((file) => `${file}: ok`) : []);
     return read.ok ? exitCode.ok : exitCode.usage;
   },
 });
@@ -43,6 +47,13 @@ export const command = defineCommand({
 /** Returns what the flags say about the cluster of every scenario. */
 export function clusterFlags(flags: ClusterFlags & RemoteValues): ClusterFlags {
   return { ...flags, remote: remoteOptions(flags, process.cwd()) };
+}
+
+/** Returns the YAML files in a folder, sorted by name. Any other path, and a folder without them, is returned as it is. */
+export function scenarioFilesAt(path: string): readonly string[] {
+  const names = tryOr(() => readdirSync(path), []).filter((name) => /^(?!\.|clusterctl\.).*\.ya?ml$/.test(name));
+  names.sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  return names.length === 0 ? [path] : names.map((name) => join(path, name));
 }
 
 /** Reads all scenarios, or says what is wrong with them. The error has the problems of each file. */
@@ -85,6 +96,7 @@ function readScenario(file: string): Result<ScenarioFile, readonly string[]> {
     const scenario = parseScenario(file, text);
     return scenario.ok ? ok({ file, text, scenario: scenario.value }) : err(scenario.error.map(formatProblem));
   } catch (error) {
-    return err([`${file}: ${errnoText(error)}`]);
+    const isEmptyFolder = tryOr(() => statSync(file).isDirectory(), false) && scenarioFilesAt(file).includes(file);
+    return err([`${file}: ${errnoText(error)}${isEmptyFolder ? ', and has no scenarios (*.yaml)' : ''}`]);
   }
 }

@@ -12,14 +12,14 @@ import { type Outcome, type ScenarioResult, severest } from '../../chaos/evidenc
 import type { Signal } from '../../supervisor/process/machine.ts';
 import { ChaosScreen } from '../chaos-screen.ts';
 import { defineCommand } from '../command.ts';
-import { complain } from '../complain.ts';
+import { complain, misused } from '../complain.ts';
 import { exitCode, signalCode } from '../exit-codes.ts';
-import { numberFlag, switchFlag, textFlag, type Values } from '../flags.ts';
+import { durationFlag, numberFlag, switchFlag, textFlag, type Values } from '../flags.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { type Played, play } from '../scenario-play.ts';
 import { outputFlags, scenarioFlags, styleFlags } from '../shared-flags.ts';
 import { listenForSignals } from '../signals.ts';
-import { clusterFlags, readScenarios } from './chaos-lint.ts';
+import { clusterFlags, readScenarios, scenarioFilesAt } from './chaos-lint.ts';
 
 export const exitCodes: Readonly<Record<Outcome, number>> = {
   passed: exitCode.ok,
@@ -38,6 +38,7 @@ export const ownFlags = {
   repeat: numberFlag('Run so often, each time with the next seed', 1, 999_999, 'how often'),
   'until-fail': switchFlag('Repeat until a round fails'),
   'fail-fast': switchFlag('End the steps at the first violation'),
+  linger: durationFlag('With --fail-fast: watch a late probe this much longer'),
   ...scenarioFlags,
   report: textFlag('Keep all evidence in this folder', { type: 'folders' }),
   junit: textFlag('Write results for CI systems', { type: 'files' }),
@@ -57,8 +58,9 @@ export const command = defineCommand({
 });
 
 async function runScenarios(files: readonly string[], flags: OwnValues): Promise<number> {
+  if (flags.linger !== null && !flags['fail-fast']) return misused('--linger requires --fail-fast');
   const ofCluster = clusterFlags(flags);
-  const read = await readScenarios(files, ofCluster);
+  const read = await readScenarios(files.flatMap(scenarioFilesAt), ofCluster);
   if (!read.ok) return exitCode.usage;
   const stepless = read.value.filter(({ scenario }) => scenario.steps.length === 0);
   for (const { file } of stepless)
@@ -94,6 +96,7 @@ async function runScenarios(files: readonly string[], flags: OwnValues): Promise
         seed,
         flags: ofCluster,
         failsFast: flags['fail-fast'],
+        lingerMs: flags.linger ?? 0,
         keptIn,
         screen,
         interrupted: interrupted.signal,

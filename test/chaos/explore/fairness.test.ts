@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { healthyRunOf } from '../../../src/chaos/explore/aims.ts';
-import { Excuse, errorLatency, isExcused, withHarm } from '../../../src/chaos/runner/fairness.ts';
+import { backOffMs, Excuse, errorLatency, isExcused, withHarm } from '../../../src/chaos/runner/fairness.ts';
+import { ProbeTally } from '../../../src/chaos/runner/probe-tally.ts';
 import { parseFault } from '../../../src/faults/parse.ts';
 import { planFault } from '../../../src/faults/plan.ts';
 import { isInjection } from '../../../src/faults/table.ts';
@@ -77,8 +78,44 @@ describe('a probe in a fair scenario', () => {
     expect([excuse.weigh(bad(1_000)), excuse.weigh(bad(25_000))]).toEqual([null, null]);
     expect(excuse.weigh(bad(25_001))).toMatchObject({
       askedMs: 20_000,
-      result: { message: 'not back 5 s after the heal: refused' },
+      isOverdue: true,
     });
+  });
+
+  it("adds TCP's back-off to one comeback only", () => {
+    let healMs = 20_000;
+    const excuse = new Excuse({ outageMs: 5_000, goodPercent: null, latency: null }, () => healMs);
+    excuse.allowBackOff(40_000);
+    expect(excuse.weigh(bad(26_000))).toBeNull();
+    excuse.weigh({ ...bad(27_000), result: good });
+    healMs = 30_000;
+    expect(excuse.weigh(bad(36_000))).toMatchObject({ isOverdue: true });
+  });
+
+  it.each([
+    ['partition --link web=redis', 6_000],
+    ['partition --link web=redis --mode refuse', 0],
+    ['kill redis', 0],
+  ])('after 6 s of %s, allows a back-off of %i ms', (words, ms) => {
+    expect(backOffMs(factsOf(words), 6_000)).toBe(ms);
+  });
+
+  it('is not excused after an idle period', () => {
+    const excuse = healedAt(20_000);
+    excuse.expire(21_000);
+    expect(excuse.weigh(bad(21_001))).toEqual(bad(21_001));
+  });
+
+  it.each([
+    [{ ...bad(5_400), result: good }, 'back after 5.4 s, limit 5 s', 5_400],
+    [bad(5_400), 'not back after 5.4 s, limit 5 s', undefined],
+    [bad(11_000), 'never came back in 11 s, limit 5 s', undefined],
+  ])('tells a late comeback from none (%#)', (last, text, backAfterMs) => {
+    const tally = new ProbeTally({ everyMs: 100, limits: { outageMs: 5_000, goodPercent: null, latency: null } }, 0);
+    tally.add({ ...bad(5_100), askedMs: 0, isOverdue: true });
+    tally.add(last);
+    const verdict = tally.verdict([{ what: 'attempts', phase: 'run', required: 1, seen: 2, advice: '' }]);
+    expect([verdict.detail.slice(0, text.length), verdict.backAfterMs]).toEqual([text, backAfterMs]);
   });
 
   it('has no excuse before the first fault, or once it has come back', () => {
