@@ -218,6 +218,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   // Faults that change a cluster tell etcd's errors apart.
   'src/faults': [
     ...aboutMembers,
+    ...['frame', 'hpack-decoder'].map((file) => `src/server/http2/${file}.ts`),
     'src/server/restore/restore.ts',
     'src/supervisor',
     'src/etcd/client',

@@ -148,6 +148,12 @@ export class ActiveFaults {
     this.#options.onEvent({ type: 'fault-effective', atMs, id, afterMs: atMs - injectedMs });
   }
 
+  /** Adds to the text of a fault why it has had no effect. */
+  misfired(active: ActiveFault, reason: string): void {
+    active.facts = { ...active.facts, text: `${active.plan.text}; ${reason}` };
+    this.#note(active.facts, reason);
+  }
+
   /** Tells that a fault is about to be undone, which may take a while. */
   healing({ facts, over }: ActiveFault): void {
     over.abort();

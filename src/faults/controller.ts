@@ -14,16 +14,26 @@ import type { FaultFacts, RunEvent } from '../supervisor/observe/model.ts';
 import { type ActiveFault, ActiveFaults } from './active-faults.ts';
 import { planFaults } from './all-target.ts';
 import { composeLinks } from './compose.ts';
+import { faultProblem } from './dry-run.ts';
 import { settleLeftovers } from './leftovers.ts';
 import { lift, startAgain } from './lifting.ts';
 import { endsOf } from './links.ts';
 import type { LiveParticipant } from './live-state.ts';
+import { nestedFault } from './parse.ts';
 import type { FaultPlan } from './plan.ts';
 import type { Procedures } from './procedures.ts';
 import type { StandIns } from './stand-ins.ts';
 import { carrierOf, type FaultCommand, type Injection } from './table.ts';
 import { TargetResolver } from './target-resolver.ts';
-import { type FaultReport, type FaultTools, findProcess, firstFailure, type Outcome, success } from './tools.ts';
+import {
+  type FaultReport,
+  type FaultTools,
+  findProcess,
+  firstFailure,
+  type Outcome,
+  success,
+  type Trigger,
+} from './tools.ts';
 
 export interface FaultOptions extends FaultTools {
   readonly procedures: Pick<Procedures, 'begin' | 'end' | 'close'>;
@@ -190,8 +200,12 @@ export class FaultController {
   async #inject(command: Injection): Promise<Result<FaultOutcome, string>> {
     const begun = await this.#turns.take(async () => {
       if (this.#closing !== null) return err('everything is being stopped already');
-      const planned = planFaults(command, await this.#participants(), this.#options.random);
+      const participants = await this.#participants();
+      const planned = planFaults(command, participants, this.#options.random);
       if (!planned.ok) return planned;
+      const nested = nestedFault(command);
+      const problem = nested.ok ? nested.value && faultProblem(nested.value, participants) : nested.error;
+      if (problem !== null) return err(problem);
       const plans: FaultPlan[] = [];
       for (const plan of planned.value) {
         const admitted = this.#admit(plan);
@@ -298,7 +312,30 @@ export class FaultController {
 
   /** Carries out the steps of a fault that lasts. If they fail, what they have done is undone. */
   async #proceed(active: ActiveFault): Promise<Outcome> {
-    return this.#conclude(active, await this.#options.procedures.begin(active.plan));
+    const trigger = active.kind.isArmed && this.#triggerOf(active);
+    const begun = await this.#options.procedures.begin(active.plan, trigger);
+    return trigger !== undefined && begun.ok ? begun : this.#conclude(active, begun);
+  }
+
+  /** An armed fault whose nested fault has failed has no effect, and stays listed with the reason. */
+  #triggerOf(active: ActiveFault): Trigger {
+    return {
+      hit: async (caller) => {
+        const nested = nestedFault(active.plan.command, caller);
+        if (nested.ok && nested.value !== null) {
+          // A heal that is already queued must not leave a new fault behind.
+          await this.#turns.done;
+          if (active.over.signal.aborted) return;
+          const injected = await this.#inject(nested.value);
+          const reason = injected.ok ? (injected.value.doubt ?? injected.value.hint) : injected.error;
+          if (reason !== undefined) return this.#active.misfired(active, `${nested.value.type} failed: ${reason}`);
+        }
+        if (active.facts.effectiveMs === null) this.#active.markEffective(active);
+      },
+      spent: async () => {
+        if (active.facts.effectiveMs !== null) await this.#heal([active.facts.id]);
+      },
+    };
   }
 
   async #conclude(active: ActiveFault, done: Outcome): Promise<Outcome> {
@@ -415,5 +452,6 @@ export class FaultController {
 function unseen({ over, kind }: ActiveFault, hint: string | null): string {
   if (hint !== null) return `no effect observed: ${hint}`;
   if (over.signal.aborted) return 'healed before an effect was observed';
+  if (kind.isArmed) return 'armed';
   return 'whyUnseen' in kind ? `no effect observed yet: ${kind.whyUnseen}` : 'no effect observed yet';
 }

@@ -4,6 +4,7 @@ import { hasDataFolder, isEtcd, isInCluster, isRemoteMember, type Participant } 
 import { allTarget, planFaults } from './all-target.ts';
 import { namesOf, othersThan } from './links.ts';
 import type { LiveParticipant } from './live-state.ts';
+import { withNestedFaults } from './parse.ts';
 import { type FaultPlan, isOnDisk, isOnLinks, targetsOf } from './plan.ts';
 import { type FaultCommand, type Injection, isInjection } from './table.ts';
 import { TargetResolver, userIn } from './target-resolver.ts';
@@ -74,7 +75,9 @@ export function faultProblem(command: FaultCommand, participants: readonly Parti
   const isLocal = targets.length > 0 && targets.every((found) => found.ok && !found.value.some(isRemoteMember));
   if (!isInjection(command) || (participants.some(isRemoteMember) && !isLocal)) return null;
   const plans = possiblePlans(command, participants);
-  return plans.ok ? null : plans.error;
+  if (!plans.ok) return plans.error;
+  const [, nested] = withNestedFaults(command);
+  return nested === undefined ? null : faultProblem(nested, participants);
 }
 
 /** Returns the processes whose disks a run has to trace from its start for this command. */

@@ -41,6 +41,10 @@ export interface Verb<C extends Command> {
   readonly flags?: Flags;
   /** The fault stays until it is healed, and takes `--for`. Without this, it is over as soon as its steps are done. */
   readonly lasts?: true;
+  /** The fault waits for a call. Its command returns when it is armed, and its steps report the effect to a `Trigger`. */
+  readonly isArmed?: true;
+  /** Returns the words of the fault that this one injects when it hits a call. `caller` is absent before that. */
+  setsOff?(command: C, caller?: string): string | null;
   /** The fault takes `--flap`. Only the rules of links can come and go. */
   readonly flaps?: true;
   /** The error is a sentence that says what is possible. */

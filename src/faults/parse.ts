@@ -1,8 +1,8 @@
 /** Reads and writes the words of a fault, such as `partition --isolate leader`. Pure. */
 import { err, ok, type Result } from '../base/result.ts';
-import { shellWord } from '../base/shell-word.ts';
+import { shellWord, shellWords } from '../base/shell-word.ts';
 import type { Verb } from './kind.ts';
-import { type FaultCommand, faultVerbs, verbCalled, verbOf } from './table.ts';
+import { type FaultCommand, faultVerbs, type Injection, isInjection, kindOf, verbCalled, verbOf } from './table.ts';
 import { type Flags, flagValue, formatMs, milliseconds, splitWords } from './words.ts';
 
 /** The times that a fault can have, with the trait that allows each. Nothing would be seen of a fault that flaps faster. */
@@ -44,7 +44,27 @@ export function parseFault([first, ...rest]: readonly string[]): Result<FaultCom
     }
     command = { ...command, [field]: ms };
   }
-  return ok(command);
+  const nested = nestedFault(command);
+  return nested.ok ? ok(command) : nested;
+}
+
+/** Returns the fault that a command sets off at a call of `caller`, or null if it sets off none. */
+export function nestedFault(command: FaultCommand, caller?: string): Result<Injection | null, string> {
+  const text = verbOf(command).setsOff?.(command, caller) ?? null;
+  if (text === null) return ok(null);
+  const words = shellWords(text);
+  const parsed = words === null ? err(`unterminated quote in ${text}`) : parseFault(words);
+  if (!parsed.ok) return parsed;
+  const nested = parsed.value;
+  // A load has to be told of a restore in advance.
+  if (isInjection(nested) && kindOf(nested).goesBackTo === undefined) return ok(nested);
+  return err(`fault ${command.type} cannot set off ${nested.type}: name a fault such as kill leader`);
+}
+
+/** Returns a valid command, followed by the faults that it sets off. */
+export function withNestedFaults(command: Injection): readonly Injection[] {
+  const nested = nestedFault(command);
+  return nested.ok && nested.value !== null ? [command, ...withNestedFaults(nested.value)] : [command];
 }
 
 /** Returns the words that `parseFault` reads as this command. */

@@ -3,7 +3,7 @@ import { err } from '../base/result.ts';
 import { messageOf } from '../base/thrown.ts';
 import type { FaultPlan } from './plan.ts';
 import { carrierOf, kindOf } from './table.ts';
-import { type FaultTools, type Outcome, type Steps, success } from './tools.ts';
+import { type FaultTools, type Outcome, type Steps, success, type Trigger } from './tools.ts';
 
 interface Running {
   readonly steps: Steps;
@@ -36,7 +36,7 @@ export class Procedures {
   }
 
   /** Succeeds when the effect has been observed. Never rejects. */
-  async begin(plan: FaultPlan): Promise<Outcome> {
+  async begin(plan: FaultPlan, trigger?: Trigger): Promise<Outcome> {
     const kind = carrierOf(plan);
     if (!('steps' in kind)) return success;
     const rival = [...this.#running].find(([{ command }]) => kind.isExclusive && kindOf(command).isExclusive)?.[0];
@@ -46,7 +46,7 @@ export class Procedures {
     const subject = kind.subject?.(plan.command);
     // What is being undone would undo this one as well.
     const done = Promise.all(this.#about(subject).map(({ ending }) => ending))
-      .then(() => steps.begin(over.signal))
+      .then(() => steps.begin(over.signal, trigger))
       .catch(failure);
     this.#running.set(plan, { steps, subject, isShared: kind.isShared === true, over, done, ending: null });
     return done;

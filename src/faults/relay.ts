@@ -3,6 +3,7 @@
 import type { Address } from '../supervisor/participant.ts';
 import { localAddressesOf } from '../supervisor/services/network.ts';
 import type { Service } from '../supervisor/services/service.ts';
+import { RelayCalls } from './calls/relay-calls.ts';
 import { directlyConnected } from './direct-connections.ts';
 import type { Link, LinkRule } from './link-backend.ts';
 import { gapsOf, tcpAdvice } from './link-gaps.ts';
@@ -14,6 +15,7 @@ import type { Call } from './proxy/proxy.ts';
 import type { ProxyThread } from './proxy/thread.ts';
 
 export class Relay {
+  readonly calls: RelayCalls;
   /** The launcher and its first arguments. Null if processes get addresses of their own instead. */
   readonly tap: readonly string[] | null;
   /** The servers for which each caller has an address of its own. */
@@ -26,6 +28,7 @@ export class Relay {
   constructor(proxy: ProxyThread, tap: readonly string[] | null, whyNoDrop: string | null) {
     this.#proxy = proxy;
     this.tap = tap;
+    this.calls = new RelayCalls(proxy);
     this.#whyNoDrop = whyNoDrop;
   }
 
@@ -35,6 +38,13 @@ export class Relay {
     if (!port.ok) throw new Error(port.error);
     this.ownServers.set(call.caller, (this.ownServers.get(call.caller) ?? new Set<string>()).add(call.server));
     return port.value;
+  }
+
+  /** See `RelayBackend.silence`. */
+  async silence(links: readonly Link[]): Promise<boolean> {
+    const count = await this.#proxy.ask('silence', links);
+    if (!count.ok) throw new Error(count.error);
+    return count.value > 0;
   }
 
   /** Replaces the declared services. Open connections stay as they are. */

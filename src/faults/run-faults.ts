@@ -106,6 +106,7 @@ export function newRunFaults({
       whyUnused: (links) => relay?.whyUnused(links, tapped()) ?? null,
       gaps: async (rules) => relay?.gaps(rules, processes.all()) ?? [],
     }),
+    ...(relay !== null && { relay }),
     members: admin,
     diskOf,
     leaderOf,

@@ -2,6 +2,7 @@
 import { heal, list, resume } from './healing-verbs.ts';
 import type { FaultKind, Plan, Timed, Verb } from './kind.ts';
 import { alarm } from './kinds/alarm.ts';
+import { call } from './kinds/call.ts';
 import { clock } from './kinds/clock.ts';
 import { compact } from './kinds/compact.ts';
 import { cutAfter } from './kinds/cut-after.ts';
@@ -24,6 +25,7 @@ import { restart } from './kinds/restart.ts';
 import { restore, snapshot } from './kinds/restore.ts';
 import { rollingRestart } from './kinds/rolling-restart.ts';
 import { rotateCertificates } from './kinds/rotate-certificates.ts';
+import { silence } from './kinds/silence.ts';
 import { stop } from './kinds/stop.ts';
 import { throttle } from './kinds/throttle.ts';
 
@@ -40,6 +42,8 @@ const table = [
   loss,
   rate,
   cutAfter,
+  silence,
+  call,
   disk,
   clock,
   damage,

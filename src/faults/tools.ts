@@ -6,7 +6,8 @@ import type { EtcdClient } from '../etcd/client/etcd-client.ts';
 import type { MemberEndpoint } from '../etcd/member-endpoint.ts';
 import type { ReleaseName } from '../etcd/releases.ts';
 import type { RestoreOptions, RestoreProblem } from '../server/restore/restore.ts';
-import type { LinkBackend } from './link-backend.ts';
+import type { CallFault } from './calls/call.ts';
+import type { Link, LinkBackend } from './link-backend.ts';
 import type { FaultProcesses, GeneratedMember, ProcessHandle } from './processes.ts';
 
 /** The result of work that has no value. The error is a sentence for the user. */
@@ -32,6 +33,29 @@ export interface ProcessTools {
 export interface LinkTools {
   readonly processes: FaultProcesses;
   readonly links: LinkBackend;
+  /** Absent if the run has no relay. */
+  readonly relay?: RelayBackend;
+}
+
+/** Faults on single connections and calls, which the rules of links cannot express. */
+interface RelayBackend {
+  /** Silences the open connections on these links for good. Resolves to whether there was any. */
+  silence(links: readonly Link[]): Promise<boolean>;
+  readonly calls: { steps(fault: CallFault, links: readonly Link[]): Steps };
+}
+
+/** The fault must require `relayed-link`. */
+export function relayOf({ relay }: LinkTools): RelayBackend {
+  if (relay === undefined) throw new Error('the run has no relay');
+  return relay;
+}
+
+/** How an armed fault reports its progress. */
+export interface Trigger {
+  /** It has hit a call of this process. Resolves when the fault that it sets off, if any, has taken effect. */
+  hit(caller: string): Promise<void>;
+  /** Its last effect is over. */
+  spent(): Promise<void>;
 }
 
 /** All tools. Only faults on etcd get them. */
@@ -121,8 +145,8 @@ export interface MemberBackend {
 
 /** The steps of one fault. An error that they throw counts as their failure. */
 export interface Steps {
-  /** Succeeds when the effect has been observed. Ends soon after `over` is aborted. */
-  begin(over: AbortSignal): Promise<Outcome>;
+  /** Succeeds when the effect has been observed. Ends soon after `over` is aborted. Armed faults get a trigger. */
+  begin(over: AbortSignal, trigger?: Trigger): Promise<Outcome>;
   /**
    * Undoes what must not stay. Called after `begin` has ended, and again if it has failed. Nothing may be started once the run is closing,
    * but the next run of the cluster must find everything in order.

@@ -151,6 +151,13 @@ describe('the words of a fault', () => {
     ['alarm a', /^fault alarm: say which alarm; there are --nospace, --corrupt, --for$/],
     ['compact a', /^fault compact: it takes no names$/],
     ['elections --every 1ms', /^fault elections: --every 1ms: expected a time such as 2s, of 100 ms at least$/],
+    ['call --lose-request', /^fault call: name the caller and the server/],
+    ['call --link a=b', /^fault call: say what happens to the call: --lose-request, /],
+    ['call --link a=b --status 200', /^fault call: invalid --status 200: expected an integer from 400 to 599$/],
+    ['call --link a=b --late 1s --retry-after 1', /^fault call: --retry-after needs --status$/],
+    ['call --link a=b --late 1s --share 0.5', /^fault call: invalid --share 0.5: expected a percentage/],
+    ['call --link a=b --before kill', /^fault kill: say whom/],
+    ['call --link a=b --before restore', /^fault call cannot set off restore/],
     ['heal', /^fault heal: say which, as in heal f1, or heal --all$/],
     ['heal --all f1', /^fault heal: --all takes no ids$/],
     ['list all', /^fault list: it takes no words$/],
@@ -163,7 +170,7 @@ describe('the words of a fault', () => {
 
 /** Words for operands and for the values of flags. A flag that accepts none of them needs one more here. */
 const values = [
-  ...['a', 'leader', "it's", 'a,b', 'a>b', 'a=b,c<d', 'MsgApp,MsgVote', '0', '7', '2048K', '3G'],
+  ...['a', 'leader', "it's", 'a,b', 'a>b', 'a=b,c<d', 'MsgApp,MsgVote', '0', '7', '2048K', '3G', '503', 'kill a'],
   ...['1.5ms', '250us', '100ms', '59.999s', '-1h', '5ms±1us', '0.0001%', '12.3457%', '-10%', '100%'],
 ];
 
@@ -176,7 +183,8 @@ it.each(verbs.map((verb) => [verb.type, verb] as const))(
     });
     // Most words are no command, so each one grows from a valid one: operands and one flag at first, then more flags.
     const operands = [[], ...values.flatMap((value) => [[value], ['a', value]])];
-    const starts = operands.flatMap((some) => [[type, ...some], ...flags.flat().map((flag) => [type, ...some, flag])]);
+    const required = type === 'call' ? [['--link=a>b'], ['--link=a=b', '--status=429']] : operands;
+    const starts = required.flatMap((some) => [[type, ...some], ...flags.flat().map((flag) => [type, ...some, flag])]);
     const valid = starts.filter((start) => parseFault(start).ok);
     const more = fc.array(fc.constantFrom('', ...flags.flat()), { maxLength: 30, size: 'max' });
     const unused = new Set(Object.keys(flagsOf(verb)));

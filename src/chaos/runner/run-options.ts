@@ -2,6 +2,7 @@
 
 import { dirname, resolve } from 'node:path';
 import type { ReleaseName } from '../../etcd/releases.ts';
+import { withNestedFaults } from '../../faults/parse.ts';
 import { type Injection, isInjection } from '../../faults/table.ts';
 import type { RemoteOptions, RunOptions } from '../../run/options.ts';
 import type { Formation } from '../../supervisor/formation.ts';
@@ -67,6 +68,6 @@ function remoteOf(plan: RemotePlan, cwd: string, flags: RemoteOptions | undefine
 function faultsIn(steps: readonly Step[]): readonly Injection[] {
   return steps.flatMap(({ action }) => {
     if ('steps' in action) return faultsIn(action.steps);
-    return action.type === 'fault' && isInjection(action.command) ? [action.command] : [];
+    return action.type === 'fault' && isInjection(action.command) ? withNestedFaults(action.command) : [];
   });
 }

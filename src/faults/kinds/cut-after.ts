@@ -16,7 +16,7 @@ import { bytesMax, bytesOf, formatBytes, only } from '../words.ts';
 
 export const cutAfter = defineLinkFault<LinkScope & { readonly type: 'cut-after'; readonly bytes: number }>({
   type: 'cut-after',
-  usage: 'cut-after 100 (bytes; both need start --links)',
+  usage: 'cut-after 100 (bytes)',
   whyUnseen: 'no connection has carried that much since',
   flags: scopeFlags,
   fields: { ...scopeFields, bytes: integerFrom(0, bytesMax) },

@@ -2,6 +2,7 @@
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Address } from '../../supervisor/participant.ts';
 import type { OutsideCall } from '../../supervisor/services/undeclared.ts';
+import type { CallRule, TracedCall } from '../calls/call.ts';
 import type { Link, LinkObservation, LinkRule } from '../link-backend.ts';
 import type { LauncherFacts } from '../tap/launchers.ts';
 import type { Call, LinkProxy } from './proxy.ts';
@@ -12,6 +13,11 @@ export interface ProxyCommands {
   setRules(rules: readonly LinkRule[]): Promise<void>;
   probe(links: readonly Link[]): void;
   observed(): Promise<readonly LinkObservation[]>;
+  silence(links: readonly Link[]): number;
+  addCallRule(rule: CallRule): void;
+  removeCallRule(id: number): void;
+  startTrace(): void;
+  trace(): readonly TracedCall[];
   openCalls(): readonly Call[];
   /** Adds members to the fabric, and resolves to the port and the password of its SOCKS server. */
   addMembers(members: readonly FabricMember[]): Promise<{ readonly port: number; readonly password: string }>;
@@ -29,6 +35,9 @@ export interface ProxyCommands {
 
 export interface SupervisorCommands {
   warn(message: string): void;
+  /** The call is held until this resolves. */
+  callHit(ruleId: number, caller: string): Promise<void>;
+  callRuleSpent(ruleId: number): Promise<void>;
   updateCall(call: CallFacts): void;
   /** Only the supervisor's thread knows a process from the moment of its start. The search also takes too long to hold up bytes for it. */
   ownerOfSocket(inode: number, launchers: ReadonlyMap<number, string>): string | null;

@@ -2,6 +2,7 @@
 import type { Socket } from 'node:net';
 import { errnoCode } from '../../base/go/errno.ts';
 import type { Random } from '../../base/ports.ts';
+import type { CallInterceptor, Wire } from '../calls/interceptor.ts';
 import type { Gate } from './firewall.ts';
 import { Lane } from './lane.ts';
 import {
@@ -14,6 +15,7 @@ import {
   isCut,
   isDropping,
   isReset,
+  wholeLink,
 } from './link-policy.ts';
 import { RequestSniffer } from './rafthttp/request-sniffer.ts';
 import { StreamResponse } from './rafthttp/stream-response.ts';
@@ -26,6 +28,8 @@ export interface ConnectionOptions {
   rules(): ConnectionRules;
   /** Counts what went through untouched, or was hit by a rule: Raft messages if they are visible, otherwise chunks. */
   count(direction: Direction, fate: 'passed' | 'hit', amount: number): void;
+  /** Absent if the calls on the connection are never counted. */
+  readonly intercept?: ((wire: Wire) => CallInterceptor) | undefined;
   /** Called when both sockets have closed. */
   onClosed(): void;
 }
@@ -36,7 +40,11 @@ export type FarEnd = 'open' | 'closed' | 'gone';
 /** The share of lost messages is decided in steps of a millionth. */
 const lossSteps = 1_000_000;
 
+const dropAll = { ...wholeLink('', ''), cut: true, mode: 'drop' } as const;
+const silentRules: ConnectionRules = { up: dropAll, down: dropAll };
+
 export class Connection {
+  readonly interceptor: CallInterceptor | null;
   readonly #sockets: readonly [caller: Socket, server: Socket];
   readonly #options: ConnectionOptions;
   readonly #lanes: Readonly<Record<Direction, Lane>>;
@@ -47,6 +55,9 @@ export class Connection {
   #kind: ConnectionKind;
   /** How many bytes each direction has carried under a rule with `cutAfterBytes`. */
   readonly #counted = { up: 0, down: 0 };
+  /** Whether each direction ends with a reset. */
+  readonly #isBroken = { up: false, down: false };
+  #isSilent = false;
   #bytes = 0;
   #hasCallerEnded = false;
   #isHalfOpen = false;
@@ -61,6 +72,7 @@ export class Connection {
     this.#requests = options.readsRaftHttp ? new RequestSniffer() : null;
     this.#kind = options.readsRaftHttp ? 'unknown' : 'opaque';
     this.#lanes = { up: this.#newLane('up', caller, server), down: this.#newLane('down', server, caller) };
+    this.interceptor = options.intercept?.(this.#wire()) ?? null;
     for (const socket of this.#sockets) {
       socket.once('close', () => {
         if (!this.#sockets.every(({ closed }) => closed)) return;
@@ -78,7 +90,7 @@ export class Connection {
 
   /** Whether one side has left behind a cut, so that the other does not know it yet. */
   get isAbandoned(): boolean {
-    return this.#isHalfOpen || (this.#hasCallerEnded && this.#lanes.up.isHeld);
+    return this.#isSilent || this.#isHalfOpen || (this.#hasCallerEnded && this.#lanes.up.isHeld);
   }
 
   /** Whether the last bytes have come from the caller. */
@@ -86,10 +98,14 @@ export class Connection {
     return this.#awaitsAnswer;
   }
 
+  get #rules(): ConnectionRules {
+    return this.#isSilent ? silentRules : this.#options.rules();
+  }
+
   /** Which packets of its sockets the current rules drop. */
   get gates(): readonly [caller: Gate, server: Gate] {
     const [caller, server] = this.#sockets;
-    const rules = this.#options.rules();
+    const rules = this.#rules;
     const isLost = (direction: Direction) => isDropping(rules) && drops(rules[direction]);
     return [
       { socket: caller, isDeaf: isLost('up'), isMute: isLost('down') },
@@ -105,12 +121,13 @@ export class Connection {
     farEndOf: (socket: Socket, direction: Direction) => FarEnd,
     isUnheard: (direction: Direction) => boolean,
   ): void {
+    if (this.#isSilent) return;
     const [caller, server] = this.#sockets;
     for (const [direction, source] of [
       ['up', caller],
       ['down', server],
     ] as const) {
-      if (source.connecting || source.readableEnded || !drops(this.#options.rules()[direction])) continue;
+      if (source.connecting || source.readableEnded || !drops(this.#rules[direction])) continue;
       const end = farEndOf(source, direction);
       this.#isHalfOpen ||= end !== 'open';
       if (end === 'gone' && isUnheard(direction)) this.reset();
@@ -120,7 +137,7 @@ export class Connection {
   /** Applies the current rules. A delay applies to all bytes of its direction, as in a cable. */
   apply(): void {
     if (this.#lanes.up.isClosed) return;
-    const rules = this.#options.rules();
+    const rules = this.#rules;
     if (isReset(this.#kind, rules)) {
       for (const direction of directions) if (rules[direction].cut) this.#options.count(direction, 'hit', 1);
       this.reset();
@@ -142,6 +159,12 @@ export class Connection {
     else this.#pass('down', bytes, 1);
   }
 
+  /** From now on, nothing passes, whatever the rules of the link say. Its `gates` change. */
+  silence(): void {
+    this.#isSilent = true;
+    this.apply();
+  }
+
   /** Ends both sides at once. Bytes that wait are lost. */
   reset(): void {
     this.#closeLanes();
@@ -150,33 +173,34 @@ export class Connection {
 
   /** The end of `source` reaches `target` after its bytes, as an end or as a reset. A cut holds it back like them. */
   #newLane(direction: Direction, source: Socket, target: Socket): Lane {
-    let isBroken = false;
     const lane = new Lane(source, target, this.#options.random, () =>
-      isBroken ? this.reset() : this.#passEnd(direction, source, target),
+      this.#isBroken[direction] ? this.reset() : this.#passEnd(direction, source, target),
     );
     const end = () => {
       const incomplete = (direction === 'up' ? this.#requests : this.#response)?.end();
-      if (direction === 'up') this.#hasCallerEnded = true;
-      else this.#response = null;
+      if (direction === 'up') {
+        this.#hasCallerEnded = true;
+        this.interceptor?.endDelays();
+      } else this.#response = null;
       if (incomplete !== undefined && incomplete.length > 0) lane.push([incomplete]);
       lane.end();
     };
     source.on('data', (chunk: Buffer) => {
-      if (isBroken) return;
+      if (this.#isBroken[direction] || this.#isSilent) return;
       this.#bytes += chunk.length;
       this.#awaitsAnswer = direction === 'up';
       const allowed = this.#allowed(direction, chunk);
       if (allowed.length < chunk.length) {
         this.#options.count(direction, 'hit', 1);
         if (allowed.length > 0) lane.push([allowed]);
-        isBroken = true;
-        lane.end();
-      } else if (direction === 'up') this.#fromCaller(chunk);
+        this.#break(direction);
+      } else if (this.interceptor !== null) this.interceptor.push(direction, chunk);
+      else if (direction === 'up') this.#fromCaller(chunk);
       else this.#fromServer(chunk);
     });
     source.on('end', end);
     source.on('error', (error) => {
-      isBroken = true;
+      this.#isBroken[direction] = true;
       if (errnoCode(error) !== 'ECONNREFUSED') return end();
       this.#isRefused = true;
       this.#passRefusal();
@@ -184,9 +208,26 @@ export class Connection {
     return lane;
   }
 
+  #wire(): Wire {
+    return {
+      pass: (direction, bytes) => this.#pass(direction, [bytes], 1),
+      block: (direction) => this.#lanes[direction].block(),
+      reset: (direction) => this.#break(direction),
+      end: () => {
+        for (const direction of directions) this.#lanes[direction].end();
+      },
+    };
+  }
+
+  /** Resets the connection after the bytes that wait in this direction. */
+  #break(direction: Direction): void {
+    this.#isBroken[direction] = true;
+    this.#lanes[direction].end();
+  }
+
   /** Returns the part of a chunk that may pass before the connection is cut. */
   #allowed(direction: Direction, chunk: Buffer): Buffer {
-    const { cutAfterBytes } = this.#options.rules()[direction];
+    const { cutAfterBytes } = this.#rules[direction];
     if (cutAfterBytes === undefined) return chunk;
     const room = Math.max(0, cutAfterBytes - this.#counted[direction]);
     this.#counted[direction] += chunk.length;
@@ -216,7 +257,7 @@ export class Connection {
   }
 
   #losesMessage(): boolean {
-    const { loss } = this.#options.rules().down;
+    const { loss } = this.#rules.down;
     return loss > 0 && this.#options.random.below(lossSteps) < loss * lossSteps;
   }
 
@@ -231,7 +272,7 @@ export class Connection {
   #passEnd(direction: Direction, source: Socket, target: Socket): void {
     target.end();
     // Members do not half-close. One that gives up on held messages tries again, so its old connections must not pile up.
-    const awaitsAnswer = direction === 'up' && !isCut(this.#kind, 'down', this.#options.rules());
+    const awaitsAnswer = direction === 'up' && !isCut(this.#kind, 'down', this.#rules);
     if (this.#requests === null || awaitsAnswer) return;
     this.#closeLanes();
     target.destroySoon();
@@ -244,6 +285,7 @@ export class Connection {
 
   #closeLanes(): void {
     for (const direction of directions) this.#lanes[direction].close();
+    this.interceptor?.endDelays();
   }
 }
 

@@ -26,6 +26,8 @@ interface Waiting {
   readonly bytes: Buffer;
   /** When the bytes are to be sent, in milliseconds on the monotonic clock. */
   readonly dueMs: number;
+  /** While this is closed, neither this entry nor a later one is sent. */
+  readonly barrier?: { isClosed: boolean };
 }
 
 export class Lane {
@@ -81,6 +83,16 @@ export class Lane {
     this.#drain(nowMs);
   }
 
+  /** Holds all later bytes, and the end, until the returned function is called. */
+  block(): () => void {
+    const barrier = { isClosed: true };
+    this.#waiting.push({ bytes: Buffer.alloc(0), dueMs: this.#waiting.at(-1)?.dueMs ?? 0, barrier });
+    return () => {
+      barrier.isClosed = false;
+      if (!this.#isClosed) this.#drain(performance.now());
+    };
+  }
+
   /** Call this when the source has ended. */
   end(): void {
     this.#ended = true;
@@ -91,7 +103,7 @@ export class Lane {
     this.#settings = settings;
     const nowMs = performance.now();
     const latestMs = nowMs + settings.delayMs + settings.jitterMs;
-    this.#waiting = this.#waiting.map(({ bytes, dueMs }) => ({ bytes, dueMs: Math.min(dueMs, latestMs) }));
+    this.#waiting = this.#waiting.map((entry) => ({ ...entry, dueMs: Math.min(entry.dueMs, latestMs) }));
     this.#drain(nowMs);
   }
 
@@ -127,7 +139,7 @@ export class Lane {
     this.#send(due.map((one) => one.bytes));
     const [next] = this.#waiting;
     // A timer fires at most a millisecond early. It is then set again.
-    if (next !== undefined) {
+    if (next !== undefined && !next.barrier?.isClosed) {
       const waitMs = next.dueMs > nowMs ? Math.ceil(next.dueMs - nowMs) : rateStepMs;
       this.#timer = setTimeout(() => this.#drain(performance.now()), waitMs);
     }
@@ -144,14 +156,14 @@ export class Lane {
   /** Removes what is due from the queue, but no more than `bytesMax`. */
   #take(nowMs: number, bytesMax: number): Waiting[] {
     let [count, room] = [0, bytesMax];
-    for (const { bytes, dueMs } of this.#waiting) {
-      if (dueMs > nowMs || bytes.length > room) break;
+    for (const { bytes, dueMs, barrier } of this.#waiting) {
+      if (dueMs > nowMs || bytes.length > room || barrier?.isClosed) break;
       room -= bytes.length;
       count++;
     }
     const due = this.#waiting.splice(0, count);
     const [next] = this.#waiting;
-    if (next === undefined || next.dueMs > nowMs || room <= 0) return due;
+    if (next === undefined || next.dueMs > nowMs || room <= 0 || next.barrier?.isClosed) return due;
     this.#waiting[0] = { ...next, bytes: next.bytes.subarray(room) };
     return [...due, { ...next, bytes: next.bytes.subarray(0, room) }];
   }

@@ -10,6 +10,7 @@ import { ok, type Result } from '../../base/result.ts';
 import { tcpSockets } from '../../base/system/proc.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import type { Participant } from '../../supervisor/participant.ts';
+import { type CallHooks, CallInterceptor } from '../calls/interceptor.ts';
 import type { Link, LinkObservation, LinkRule } from '../link-backend.ts';
 import { Connection, type FarEnd } from './connection.ts';
 import type { Firewall, Gate } from './firewall.ts';
@@ -65,6 +66,8 @@ export class LinkProxy {
   readonly #listeners = new Map<Server, Call>();
   /** While this is null, a cut that should drop packets only holds bytes. */
   dropping: Dropping | null = null;
+  /** While this is null, the calls on new connections cannot be counted. */
+  callHooks: CallHooks | null = null;
   /** The declared services, each with those of its addresses that are on this machine, as IP addresses. */
   services: readonly Pick<Participant, 'name' | 'addresses'>[] = [];
 
@@ -161,11 +164,13 @@ export class LinkProxy {
   carry(call: Call, caller: Socket, server: Socket): void {
     const route = this.#routeOf(call);
     const { connections, counters } = route;
+    const hooks = call.isOnFabric ? null : this.callHooks;
     const connection: Connection = new Connection(caller, server, {
       readsRaftHttp: call.isOnFabric === true,
       random: this.#random,
       rules: () => route.rules,
       count: (direction, fate, amount) => (counters[direction][fate] += amount),
+      intercept: hooks === null ? undefined : (wire) => new CallInterceptor(call, wire, hooks),
       onClosed: () => connections.delete(connection) && this.#report(route),
     });
     connections.add(connection);
@@ -180,6 +185,24 @@ export class LinkProxy {
       if (this.dropsPackets(call)) this.#setNewGates(this.#gates());
     });
     this.#report(route);
+  }
+
+  /** Silences the open connections between the ends of these links, whoever has opened them. Returns their number. */
+  silence(links: readonly Link[]): number {
+    const keys = new Set(links.flatMap(({ from, to }) => [keyOf(from, to), keyOf(to, from)]));
+    const open = [...keys]
+      .flatMap((key) => [...(this.#routes.get(key)?.connections ?? [])])
+      .filter(({ isAbandoned }) => !isAbandoned);
+    for (const connection of open) connection.silence();
+    this.#setNewGates(open.flatMap(({ gates }) => gates));
+    return open.length;
+  }
+
+  /** Responses that the rule has delayed are sent at once. */
+  removeCallRule(id: number): void {
+    this.callHooks?.ledger.remove(id);
+    for (const { connections } of this.#routes.values())
+      for (const { interceptor } of connections) interceptor?.endDelays(id);
   }
 
   /** See `LinkBackend.probe`. Nothing can be added under TLS, but members send their own heartbeat every 1.7 s. */

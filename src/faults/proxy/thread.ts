@@ -4,6 +4,7 @@ import { type Notice, warning } from '../../base/notice.ts';
 import { startThread } from '../../base/own-files.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
 import { ownerOfSocket } from '../tap/socket-owner.ts';
+import type { Trigger } from '../tools.ts';
 import { type Answer, Channel } from './channel.ts';
 import type { ProxyCommands, SupervisorCommands } from './commands.ts';
 
@@ -15,6 +16,8 @@ interface Started {
 export class ProxyThread {
   /** The running processes by name, among which the tap looks for servers. */
   readonly pids = new Map<string, number>();
+  /** The armed faults, by the id of their rule. */
+  readonly triggers = new Map<number, Trigger>();
   readonly #script: string;
   readonly #report: (notice: Notice) => void;
   readonly #calls = new Map<string, CallFacts>();
@@ -56,6 +59,8 @@ export class ProxyThread {
     const worker = startThread(this.#script, { name: 'link-proxy' });
     const channel = new Channel<SupervisorCommands, ProxyCommands>(worker, {
       warn: (text) => this.#report(warning(text)),
+      callHit: async (id, caller) => this.triggers.get(id)?.hit(caller),
+      callRuleSpent: async (id) => this.triggers.get(id)?.spent(),
       updateCall: (call) => void this.#calls.set(`${call.caller}>${call.server}`, call),
       ownerOfSocket: (inode, launchers) =>
         ownerOfSocket(inode, new Map([...launchers, ...[...this.pids].map(([name, pid]) => [pid, name] as const)])),

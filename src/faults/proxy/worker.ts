@@ -3,6 +3,7 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { parentPort } from 'node:worker_threads';
 import { invariant } from '../../base/assert.ts';
 import type { CallFacts } from '../../supervisor/observe/model.ts';
+import { CallLedger } from '../calls/ledger.ts';
 import { isComplete } from '../tap/launchers.ts';
 import { Tap } from '../tap/tap.ts';
 import { Channel } from './channel.ts';
@@ -38,7 +39,14 @@ function onCall(call: CallFacts): void {
 }
 
 const password = randomBytes(16).toString('hex');
-const proxy = new LinkProxy({ below: (bound) => randomInt(bound) }, onCall);
+const random = { below: (bound: number) => randomInt(bound) };
+const ledger = new CallLedger(random, () => performance.now());
+const proxy = new LinkProxy(random, onCall);
+proxy.callHooks = {
+  ledger,
+  onHit: ({ id }, caller) => supervisor.ask('callHit', id, caller),
+  onSpent: ({ id }) => void supervisor.ask('callRuleSpent', id),
+};
 const socks = new SocksServer(proxy, password);
 const ports = new OwnPorts(proxy, warn);
 const tap = new Tap(proxy, ownerOfSocket, warn);
@@ -60,6 +68,11 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
       for (const link of await tap.launchers.hitCuts()) proxy.countDatagrams(link);
       return proxy.observed();
     },
+    silence: (links) => proxy.silence(links),
+    addCallRule: (rule) => ledger.add(rule),
+    removeCallRule: (id) => proxy.removeCallRule(id),
+    startTrace: () => ledger.startTrace(),
+    trace: () => ledger.trace(),
     openCalls: () => proxy.openCalls(),
     addMembers: async (members) => ({ port: await socks.addMembers(members), password }),
     portFor: (call, address) => ports.portFor(call, address),

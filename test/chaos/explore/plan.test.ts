@@ -18,7 +18,9 @@ describe('the faults that are tried', () => {
       ...shop,
       participants: [...shop.participants, liveMember('etcd4'), liveMember('etcd5')],
     });
-    expect(new Set(five.map(({ verb }) => verb))).toEqual(new Set(faultKinds.map(({ type }) => type)));
+    expect(new Set(five.map(({ verb }) => verb))).toEqual(
+      new Set(faultKinds.flatMap(({ type, isArmed }) => (isArmed ? [] : type))),
+    );
     for (const { type, samples = [] } of faultKinds)
       for (const [, sample] of samples) expect(five.map((one) => one.sample)).toContain(`${type} ${sample}`.trim());
   });

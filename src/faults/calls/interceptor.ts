@@ -1,0 +1,155 @@
+/** Finds the calls on one connection of the relay, and carries out the effects of the rules that hit them. */
+import type { Direction } from '../proxy/link-policy.ts';
+import type { CallEffect, CallHead, CallRecord, CallRule } from './call.ts';
+import type { CallDecoder, Mark } from './decoder.ts';
+import { Http1Decoder, isHttp1 } from './http1-decoder.ts';
+import { Http2Decoder, isHttp2 } from './http2-decoder.ts';
+import type { CallLedger } from './ledger.ts';
+import { TurnDecoder } from './turn-decoder.ts';
+
+/** What an interceptor can do to its connection. Each operation takes effect after the bytes passed so far. */
+export interface Wire {
+  pass(direction: Direction, bytes: Buffer): void;
+  /** Holds later bytes until the returned function is called. */
+  block(direction: Direction): () => void;
+  /** Resets both sides. */
+  reset(direction: Direction): void;
+  /** Ends both directions in good order. */
+  end(): void;
+}
+
+export interface CallHooks {
+  readonly ledger: CallLedger;
+  /** Resolves when the fault that the rule sets off, if any, has taken effect. Never rejects. */
+  onHit(rule: CallRule, caller: string): Promise<unknown>;
+  /** Called when the last effect of a rule is over. */
+  onSpent(rule: CallRule): void;
+}
+
+/** The first request on a TLS 1.3 connection waits this long, so that session tickets arrive before it is sent. */
+const ticketWaitMs = 30;
+
+export class CallInterceptor {
+  readonly #ends: Pick<CallRecord, 'caller' | 'server'>;
+  readonly #wire: Wire;
+  readonly #hooks: CallHooks;
+  #decoder: CallDecoder | null = null;
+  readonly #records = new WeakMap<CallHead, CallRecord>();
+  #previous: string | null = null;
+  #lastDirection: Direction | null = null;
+  #hasCallerSent = false;
+  #awaitsTickets = false;
+  readonly #isDiscarding = { up: false, down: false };
+  /** A response of the relay that waits for those to earlier, pipelined requests. */
+  #response: { readonly call: CallHead; readonly bytes: Buffer } | null = null;
+  /** The functions that end each delay, with the id of its rule. */
+  readonly #delays = new Map<() => void, number>();
+
+  constructor({ caller, server }: Pick<CallRecord, 'caller' | 'server'>, wire: Wire, hooks: CallHooks) {
+    this.#ends = { caller, server };
+    this.#wire = wire;
+    this.#hooks = hooks;
+  }
+
+  push(direction: Direction, chunk: Buffer): void {
+    if (this.#isDiscarding[direction]) return;
+    this.#decoder = this.#decoderFor(direction, chunk);
+    this.#lastDirection = direction;
+    this.#hasCallerSent ||= direction === 'up';
+    let start = 0;
+    const isTicket = direction === 'down' && this.#awaitsTickets;
+    for (const mark of this.#decoder === null || isTicket ? [] : this.#decoder[direction](chunk)) {
+      const rule = mark.type === 'handshake' ? null : this.#count(mark);
+      if (rule === null && mark.type !== 'handshake') continue;
+      if (mark.offset > start) this.#wire.pass(direction, chunk.subarray(start, mark.offset));
+      start = mark.offset;
+      if (mark.type === 'handshake') this.#awaitTickets();
+      else if (rule !== null) void this.#hit(rule, mark.call, direction);
+      if (this.#isDiscarding[direction]) return;
+    }
+    if (start < chunk.length) this.#wire.pass(direction, start === 0 ? chunk : chunk.subarray(start));
+    this.#respondIfNext();
+  }
+
+  /** Sends the late responses of one rule now, or those of all rules. */
+  endDelays(ruleId?: number): void {
+    for (const [end, id] of this.#delays) if (id === (ruleId ?? id)) end();
+  }
+
+  /** HTTP/2 compresses headers against earlier ones, so it cannot be joined later. The other decoders can. */
+  #decoderFor(direction: Direction, chunk: Buffer): CallDecoder | null {
+    const current = this.#decoder?.hasFailed ? null : this.#decoder;
+    if (current instanceof Http2Decoder || this.#response !== null) return current;
+    if (direction === 'up' && !this.#hasCallerSent && isHttp2(chunk)) return new Http2Decoder(() => this.#isCounted());
+    if (!this.#isCounted()) return null;
+    if (direction === 'down' || current instanceof Http1Decoder) return current;
+    const isMidRequest = this.#lastDirection === 'up';
+    return !isMidRequest && isHttp1(chunk) ? new Http1Decoder() : (current ?? new TurnDecoder(isMidRequest));
+  }
+
+  #isCounted(): boolean {
+    return this.#hooks.ledger.isCounted(this.#ends.caller, this.#ends.server);
+  }
+
+  #count(mark: Exclude<Mark, { type: 'handshake' }>): CallRule | null {
+    const { call, type } = mark;
+    const record = this.#records.get(call) ?? { ...call, ...this.#ends, previous: this.#previous, responseBytes: null };
+    this.#records.set(call, record);
+    if (type === 'response') record.responseBytes = mark.bytes;
+    else this.#previous = call.label;
+    return this.#hooks.ledger.count(record, type);
+  }
+
+  /** Acts on the connection before its first `await`, so no byte of the message has passed. */
+  async #hit(rule: CallRule, call: CallHead, direction: Direction): Promise<void> {
+    const { effect } = rule;
+    const release = this.#wire.block(effect.type === 'status' ? 'down' : direction);
+    if (effect.type === 'status') {
+      this.#isDiscarding.up = true;
+      this.#response = { call, bytes: statusResponse(effect) };
+      this.#respondIfNext();
+    } else if (effect.type === 'lose-request' || effect.type === 'lose-response' || effect.type === 'kill-caller') {
+      this.#isDiscarding[direction] = true;
+      this.#wire.reset(direction);
+    }
+    const delay = effect.type === 'late' ? this.#delay(rule.id, effect.delayMs) : null;
+    await Promise.all([this.#hooks.onHit(rule, this.#ends.caller), delay]);
+    release();
+    if (this.#hooks.ledger.finish(rule)) this.#hooks.onSpent(rule);
+  }
+
+  #delay(ruleId: number, delayMs: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = () => {
+        clearTimeout(timer);
+        this.#delays.delete(end);
+        resolve();
+      };
+      const timer = setTimeout(end, delayMs);
+      this.#delays.set(end, ruleId);
+    });
+  }
+
+  #respondIfNext(): void {
+    if (this.#response === null || this.#decoder?.isNext?.(this.#response.call) === false) return;
+    this.#isDiscarding.down = true;
+    this.#wire.pass('down', this.#response.bytes);
+    this.#wire.end();
+  }
+
+  #awaitTickets(): void {
+    const release = this.#wire.block('up');
+    this.#awaitsTickets = true;
+    setTimeout(() => {
+      this.#awaitsTickets = false;
+      release();
+    }, ticketWaitMs);
+  }
+}
+
+/** The connection is closed afterwards, because the server may have received the start of the request. */
+function statusResponse({ status, retryAfterSeconds }: Extract<CallEffect, { type: 'status' }>): Buffer {
+  const reason = process.getBuiltinModule('node:http').STATUS_CODES[status] ?? 'Error';
+  const retryAfter = retryAfterSeconds === null ? '' : `Retry-After: ${retryAfterSeconds}\r\n`;
+  return Buffer.from(`HTTP/1.1 ${status} ${reason}\r\n${retryAfter}Content-Length: 0\r\nConnection: close\r\n\r\n`);
+}

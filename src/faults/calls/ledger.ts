@@ -1,0 +1,84 @@
+/** Counts the calls on all links, decides which of them a rule hits, and keeps a trace. Pure. */
+import type { Random } from '../../base/ports.ts';
+import { type CallPhase, type CallRecord, type CallRule, matchesCall, phaseOf, type TracedCall } from './call.ts';
+
+/** A trace ignores further calls. */
+export const tracedCallsMax = 20_000;
+const shareSteps = 1_000_000;
+
+interface Counter {
+  readonly rule: CallRule;
+  matched: number;
+  hit: number;
+  finished: number;
+}
+
+export class CallLedger {
+  readonly #random: Random;
+  readonly #nowMs: () => number;
+  readonly #counters = new Map<number, Counter>();
+  #trace: Map<CallRecord, Pick<TracedCall, 'atMs' | 'wasPending'>> | null = null;
+  #traceStartMs = 0;
+
+  constructor(random: Random, nowMs: () => number) {
+    this.#random = random;
+    this.#nowMs = nowMs;
+  }
+
+  add(rule: CallRule): void {
+    this.#counters.set(rule.id, { rule, matched: 0, hit: 0, finished: 0 });
+  }
+
+  remove(id: number): void {
+    this.#counters.delete(id);
+  }
+
+  /** Whether the calls on this link have to be decoded. Hot path: asked for every chunk. */
+  isCounted(caller: string, server: string): boolean {
+    if (this.#trace !== null) return true;
+    return this.#counters.size > 0 && [...this.#counters.values()].some(({ rule }) => isOnLink(rule, caller, server));
+  }
+
+  /** Discards the previous trace. From now on, all links are counted. */
+  startTrace(): void {
+    this.#trace = new Map();
+    this.#traceStartMs = this.#nowMs();
+  }
+
+  trace(): readonly TracedCall[] {
+    return [...(this.#trace ?? [])].map(([call, entry]) => ({ ...call, ...entry }));
+  }
+
+  /** Returns the rule that hits this request or response. Of several, the oldest wins, and the others stay armed. */
+  count(call: CallRecord, phase: CallPhase): CallRule | null {
+    if (this.#trace?.has(call) === false && this.#trace.size < tracedCallsMax)
+      this.#trace.set(call, { atMs: this.#nowMs() - this.#traceStartMs, wasPending: phase === 'response' });
+    let winner: CallRule | null = null;
+    for (const counter of this.#counters.values()) {
+      const { rule } = counter;
+      if (!appliesTo(rule, call, phase)) continue;
+      counter.matched++;
+      if (winner !== null || counter.matched < rule.nth || counter.hit === rule.times) continue;
+      if (this.#random.below(shareSteps) >= rule.share * shareSteps) continue;
+      counter.hit++;
+      call.effect = rule.effect;
+      winner = rule;
+    }
+    return winner;
+  }
+
+  /** Call this when the effect of a hit is over. Returns whether it was the last hit of the rule. */
+  finish({ id, times }: CallRule): boolean {
+    const counter = this.#counters.get(id);
+    return counter !== undefined && ++counter.finished === times;
+  }
+}
+
+function appliesTo(rule: CallRule, call: CallRecord, phase: CallPhase): boolean {
+  if (phaseOf(rule.effect) !== phase || (rule.effect.type === 'status' && !call.isHttp1)) return false;
+  return isOnLink(rule, call.caller, call.server) && matchesCall(rule, call);
+}
+
+function isOnLink({ links }: CallRule, caller: string, server: string): boolean {
+  return links.some(({ from, to }) => from === caller && to === server);
+}

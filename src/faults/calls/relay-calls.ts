@@ -1,0 +1,43 @@
+/** The supervisor's handle on the calls in the relay: it arms faults, passes on their hits, and reads traces. */
+import type { Result } from '../../base/result.ts';
+import type { Link } from '../link-backend.ts';
+import type { ProxyThread } from '../proxy/thread.ts';
+import type { Steps } from '../tools.ts';
+import type { CallFault, TracedCall } from './call.ts';
+
+export class RelayCalls {
+  readonly #proxy: ProxyThread;
+  #lastId = 0;
+
+  constructor(proxy: ProxyThread) {
+    this.#proxy = proxy;
+  }
+
+  /** Returns the steps that arm and disarm a fault. */
+  steps(fault: CallFault, links: readonly Link[]): Steps {
+    const id = ++this.#lastId;
+    const proxy = this.#proxy;
+    return {
+      begin(_signal, trigger) {
+        if (trigger !== undefined) proxy.triggers.set(id, trigger);
+        return proxy.ask('addCallRule', { ...fault, id, links });
+      },
+      end: () => proxy.ask('removeCallRule', id).finally(() => proxy.triggers.delete(id)),
+    };
+  }
+
+  /** Discards the previous trace. Rejects if the relay has failed. */
+  async startTrace(): Promise<void> {
+    valueOrThrow(await this.#proxy.ask('startTrace'));
+  }
+
+  /** Resolves to the calls since `startTrace`. Rejects if the relay has failed. */
+  async trace(): Promise<readonly TracedCall[]> {
+    return valueOrThrow(await this.#proxy.ask('trace'));
+  }
+}
+
+function valueOrThrow<T>(result: Result<T, string>): T {
+  if (!result.ok) throw new Error(result.error);
+  return result.value;
+}

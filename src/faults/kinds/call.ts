@@ -1,0 +1,42 @@
+/** Fails single calls on links of the relay. The fault waits for its calls, and is over when it has hit them. */
+import { ok } from '../../base/result.ts';
+import { shellWord } from '../../base/shell-word.ts';
+import { type CallCommand, callFields, callFlags, callText, callWords, parseCall } from '../calls/call-words.ts';
+import type { FaultKind } from '../kind.ts';
+import { retargetLinks } from '../link-words.ts';
+import { hitBy, rulesOn, specifiedLinks } from '../links.ts';
+import { relayOf } from '../tools.ts';
+
+export const call: FaultKind<CallCommand> = {
+  type: 'call',
+  family: 'link',
+  usage: 'call --link A=B [--match TEXT] --lose-response, --status 503, --late 5s, …',
+  operands: 'flags',
+  flags: callFlags,
+  fields: callFields,
+  lasts: true,
+  isArmed: true,
+  parse: parseCall,
+  format: callWords,
+  retarget: (command, replace) => ({ ...command, links: retargetLinks(command.links, replace) }),
+  setsOff({ effect }, caller) {
+    if (effect.type === 'kill-caller') return caller === undefined ? null : `kill ${shellWord(caller)} --for 100ms`;
+    return 'fault' in effect ? effect.fault : null;
+  },
+  // The sweep aims these at the calls of actions.
+  samples: [],
+  harm: ({ effect }) => (effect.type === 'late' ? 'slows' : 'resets'),
+  requires: ['relayed-link'],
+  plan(command, resolver) {
+    const chosen = specifiedLinks(command.links, resolver);
+    if (!chosen.ok) return chosen;
+    const { links, choice, where } = chosen.value;
+    return ok({
+      command: { ...command, links: choice.links },
+      text: `${where}: ${callText(command)}`,
+      targets: hitBy(links, resolver),
+      links: rulesOn(links, {}, null),
+    });
+  },
+  steps: ({ command, links = [] }, tools) => relayOf(tools).calls.steps(command, links),
+};

@@ -1,0 +1,45 @@
+/** Makes the open connections on links drop all packets for good, as after a fail-over or a NAT timeout. */
+import { pollUntil } from '../../base/poll-until.ts';
+import { err } from '../../base/result.ts';
+import type { FaultKind } from '../kind.ts';
+import {
+  type LinkScope,
+  messagesRequirement,
+  retargetScope,
+  scopeFields,
+  scopeFlags,
+  scopeWords,
+  withScope,
+} from '../link-words.ts';
+import { planInScope } from '../links.ts';
+import { relayOf, success } from '../tools.ts';
+
+const connectionTimeoutMs = 3_000;
+
+export const silence: FaultKind<LinkScope & { readonly type: 'silence' }> = {
+  type: 'silence',
+  family: 'link',
+  usage: 'silence (open connections)',
+  operands: 'flags',
+  flags: { link: scopeFlags.link, member: scopeFlags.member },
+  fields: scopeFields,
+  parse: (words) =>
+    words.operands.length > 0
+      ? err(`unexpected argument ${words.operands[0]}: name the links, as in --link web=db`)
+      : withScope(words, { type: 'silence' }),
+  format: scopeWords,
+  retarget: retargetScope,
+  samples: [[1, '--link CALLER=SERVER', "CALLER's open connections to SERVER go silent"]],
+  harm: () => 'resets',
+  requires: ['relayed-link', messagesRequirement],
+  plan: (command, resolver) => planInScope(command, resolver, {}, 'open connections go silent for good'),
+  steps: ({ links = [] }, tools) => ({
+    async begin(signal) {
+      const bypass = tools.links.bypass?.(links) ?? null;
+      if (bypass !== null) return err(bypass);
+      const isHit = await pollUntil(() => relayOf(tools).silence(links), { timeoutMs: connectionTimeoutMs, signal });
+      const reason = tools.links.whyUnused?.(links) ?? 'the processes keep none open on these links';
+      return isHit ? success : err(`no open connection: ${reason}`);
+    },
+  }),
+};
