@@ -1,8 +1,17 @@
-/** Sends a GET request over a new connection. It does without node:http and fetch, which would add an eighth to the supervisor's memory. */
+/** Sends a request, by default a GET, over a new connection. It does without node:http and fetch, which would add an eighth to the supervisor's memory. */
 import { createConnection, isIP, type Socket } from 'node:net';
 import { type PartialAnswer, readAnswer } from './http-answer.ts';
 
+export interface RequestContent {
+  readonly method: string;
+  /** They replace default headers of the same name. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: string;
+}
+
 export interface GetOptions {
+  /** Replaces the plain GET. Do not combine it with `followsRedirects`. */
+  readonly request?: RequestContent | undefined;
   readonly signal: AbortSignal;
   /** The longest body. Without it, the body is not read, so it may be endless. */
   readonly bodyBytesMax?: number;
@@ -67,7 +76,7 @@ function connectTo({ protocol, hostname, port }: URL, tls = {}): Socket {
 function getOnce(url: URL, options: GetOptions, isEnough: (answer: PartialAnswer) => boolean): Promise<PartialAnswer> {
   const { signal, bodyBytesMax, connect = connectTo } = options;
   signal.throwIfAborted();
-  const request = requestFor(url);
+  const request = requestFor(url, options.request ?? { method: 'GET', headers: {}, body: '' });
   const socket = connect(url);
   const abort = () => socket.destroy(signal.reason);
   signal.addEventListener('abort', abort);
@@ -104,11 +113,24 @@ function getOnce(url: URL, options: GetOptions, isEnough: (answer: PartialAnswer
   });
 }
 
-function requestFor({ pathname, search, host, username, password }: URL): string {
+function requestFor(
+  { pathname, search, host, username, password }: URL,
+  { method, headers, body }: RequestContent,
+): string {
   const user = Buffer.from(`${decodeURIComponent(username)}:${decodeURIComponent(password)}`).toString('base64');
-  const login = username === '' && password === '' ? '' : `Authorization: Basic ${user}\r\n`;
-  const usual = 'User-Agent: clusterctl\r\nAccept: */*\r\nConnection: close\r\n';
-  return `GET ${pathname}${search} HTTP/1.1\r\nHost: ${host}\r\n${login}${usual}\r\n`;
+  const fields = Object.entries({
+    Host: host,
+    ...((username !== '' || password !== '') && { Authorization: `Basic ${user}` }),
+    'User-Agent': 'clusterctl',
+    Accept: '*/*',
+    ...headers,
+    ...((method !== 'GET' || body !== '') && { 'Content-Length': String(Buffer.byteLength(body)) }),
+    Connection: 'close',
+  });
+  const lines = new Map(
+    fields.map(([name, value]) => [name.toLowerCase(), `${name}: ${value.replace(/[\r\n]/g, ' ')}\r\n`]),
+  );
+  return `${method} ${pathname}${search} HTTP/1.1\r\n${[...lines.values()].join('')}\r\n${body}`;
 }
 
 /** Reads the rest of an answer for a moment, because some servers log an error if they cannot send it. Nothing waits for that. */

@@ -21,6 +21,10 @@ pre{margin:.5rem 0;padding:.75rem 1rem;background:var(--panel);border-radius:.4r
 .passed,.failed,.inconclusive{font-weight:650;white-space:nowrap}
 .passed{color:var(--good)}.failed{color:var(--bad)}.inconclusive{color:var(--warn)}
 figure{margin:1rem 0 0}
+.calls{overflow-x:auto}.calls text{fill:var(--ink);font:12px ui-monospace,Menlo,Consolas,monospace}
+.calls .name{font-weight:700;text-anchor:middle}.calls .gap{fill:var(--soft)}.calls text.hit{fill:var(--bad);font-weight:700}
+.calls path{fill:none;stroke:var(--ink)}.calls .life{stroke:var(--line);stroke-width:2}.calls .response path{stroke:var(--soft)}
+.calls .response path:first-child{stroke-dasharray:4 3}.calls .hit path{stroke:var(--bad);stroke-width:2}
 .run{position:relative;padding:0}
 .row{display:grid;grid-template-columns:var(--label) minmax(0,1fr);align-items:center;min-height:1.6rem}
 .row>span{padding-right:.6rem;color:var(--soft);font-size:.8rem;line-height:1.2;overflow:hidden;text-overflow:ellipsis;white-space:nowrap}

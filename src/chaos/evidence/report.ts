@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto';
 import { counted } from '../../base/english.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
 import type { WitnessEntry } from '../check/verdict.ts';
+import { callDiagram } from './call-diagram.ts';
 import { type Cause, causesOf, faultsAround, outputTitle, rerunCommand } from './causes.ts';
 import type { Election } from './elections.ts';
 import type { LoadSeries } from './load-series.ts';
@@ -64,6 +65,7 @@ ${heading(result, blamed)}
 </header>
 <main>
 ${blamed.length === 0 ? null : html`<section aria-labelledby="why"><h2 id="why">What did not pass</h2>${blamed.slice(0, 1).map((check) => failure(check, result))}${output.map(lastLines)}${blamed.slice(1).map((check) => failure(check, result))}</section>`}
+${result.calls === undefined ? null : section('calls', 'Calls', callDiagram(result.calls))}
 ${
   hasRun
     ? html`<section aria-labelledby="run"><h2 id="run">The run</h2>

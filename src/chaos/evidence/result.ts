@@ -5,6 +5,7 @@ import { type Count, type Coverage, countsText } from '../check/coverage.ts';
 import type { FailureCode, WitnessEntry } from '../check/verdict.ts';
 import type { Milestone } from '../scenario/scenario.ts';
 import type { ReportedTopology } from '../topology.ts';
+import type { CallSequence } from './call-diagram.ts';
 import type { WrongAnswers } from './wrong-answers.ts';
 
 export type Outcome =
@@ -42,6 +43,8 @@ export interface ScenarioResult {
   readonly output?: readonly ProcessOutput[];
   /** The words of the flags that choose the cluster, as far as they were given. */
   readonly flags?: readonly string[];
+  /** The calls of the last action that ran `under` faults. */
+  readonly calls?: CallSequence;
   /** The warnings of the run. Absent if there were none. */
   readonly warnings?: readonly string[];
   /** Who has called whom. Only a scenario with `fair: true` has it. */
@@ -89,7 +92,7 @@ export interface StepResult {
   /** The line of the scenario that it comes from. */
   readonly line: number;
   /** `pause` is a wait for a time. Absent for a group of steps. */
-  readonly action?: 'fault' | 'pause' | 'wait' | 'run' | 'etcdctl';
+  readonly action?: 'fault' | 'pause' | 'wait' | 'run' | 'etcdctl' | 'action';
   /** What a `wait` waited for. */
   readonly until?: Milestone;
   /** On the clock of the history. */
@@ -115,6 +118,7 @@ export type CheckKind =
   | 'trial'
   // What is watched throughout a run.
   | 'probe'
+  | 'action'
   | 'process'
   | 'application'
   | 'assertion'
@@ -139,6 +143,7 @@ export type CheckCode =
   // Failed.
   | FailureCode
   | 'crashed'
+  | 'hangs'
   | 'crash-loop'
   | 'not-recovered'
   | 'assertion-failed'

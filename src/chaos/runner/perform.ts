@@ -18,6 +18,7 @@ import { holdMs } from '../scenario/ending.ts';
 import type { Step } from '../scenario/scenario.ts';
 import { scheduleOf } from '../scenario/schedule.ts';
 import type { ReportedTopology } from '../topology.ts';
+import { Actions } from './actions/actions.ts';
 import { checkAnswers } from './answers.ts';
 import { callWaiter } from './await-calls.ts';
 import { Crashes, type Stability } from './crashes.ts';
@@ -83,6 +84,7 @@ class ScenarioRun {
   readonly #startMs: number;
   readonly #context: StepContext;
   readonly #steps: StepRunner;
+  readonly #actions: Actions;
   readonly #crashes: Crashes;
   readonly #probes: Probes;
   readonly #checks: CheckResult[] = [];
@@ -112,7 +114,14 @@ class ScenarioRun {
     this.#load = new ScenarioLoad(request, this.#context);
     this.#untilStarted = callWaiter(request.scenario.awaitCalls, this.#context);
     this.#stateDir = stateDir;
-    this.#steps = new StepRunner(this.#context, request.progress, this.#load.aroundFault, this.#untilStarted);
+    this.#actions = new Actions(request.scenario, this.#context);
+    this.#steps = new StepRunner(
+      this.#context,
+      request.progress,
+      this.#load.aroundFault,
+      this.#untilStarted,
+      this.#actions,
+    );
     this.#startup = new Startup(request, this.#context, {
       run: () => this.#carryOut(request.scenario.setup),
       hasFailed: () => this.#steps.hasStopped,
@@ -169,13 +178,14 @@ class ScenarioRun {
 
   async #runSteps(): Promise<void> {
     const { scenario, progress, interrupted } = this.#request;
+    await this.#actions.prepare();
     if (!(await this.#start())) return;
     if (scenario.probes.length > 0) progress.begin('ask the probes for the first time', 0);
     await this.#probes.start(this.#request.lingerMs);
     this.#leaders.start();
     this.#crashes.start();
     await this.#untilStarted();
-    await this.#carryOut(scenario.steps);
+    await (this.#request.drive?.(this.#actions) ?? this.#carryOut(scenario.steps));
     await this.#holdLastFault();
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
@@ -244,6 +254,7 @@ class ScenarioRun {
       faults: this.#context.faults.periods,
       output: outcome === 'passed' ? [] : this.#output(),
       flags: flagWords(flags),
+      ...(this.#actions.sequence && { calls: this.#actions.sequence }),
       ...(this.#topology !== null && { topology: this.#topology }),
     };
   }
@@ -287,15 +298,19 @@ class ScenarioRun {
   async #judge(watchers: Watchers): Promise<void> {
     const { scenario, progress } = this.#request;
     const { expect } = scenario;
-    if (this.#request.failsFast && this.#context.interrupted.aborted) {
+    const { violation } = this.#actions;
+    if (violation !== null) this.#check(violation);
+    if (this.#request.failsFast && this.#actions.hasEnded) {
       for (const check of await this.#probes.judgeAnswers()) this.#check(check);
       return;
     }
     this.#check(await checkRecovery(this.#request, this.#context, watchers));
-    if (!this.#context.interrupted.aborted) {
+    if (!this.#actions.hasEnded) {
       const nowMs = clockMs();
       const answers = await checkAnswers(expect, this.#context, nowMs + answerMs, nowMs + commandMs);
       for (const answer of answers) this.#check(answer);
+      if (answers.every(({ outcome }) => outcome === 'passed'))
+        for (const check of await this.#actions.checkRecovery()) this.#check(check);
     }
     // Probes end before the history is checked, because that keeps this thread busy and would look like an outage.
     if (scenario.probes.length > 0) progress.begin('ask the probes once more', 0);

@@ -4,6 +4,7 @@ import type { Report } from '../../run/report.ts';
 import type { CheckResult, StepResult } from '../evidence/result.ts';
 import { remoteProgram } from '../evidence/result.ts';
 import type { Scenario } from '../scenario/scenario.ts';
+import type { Actions } from './actions/actions.ts';
 import type { ClusterFlags } from './run-options.ts';
 
 export interface ScenarioRequest {
@@ -16,6 +17,8 @@ export interface ScenarioRequest {
   readonly failsFast?: boolean;
   /** With `failsFast`: how long a probe that is not back in time after a heal is still watched. */
   readonly lingerMs?: number;
+  /** Replaces the steps, for a search that chooses each trial from the results of the earlier ones. */
+  readonly drive?: ((actions: Actions) => Promise<void>) | undefined;
   /** The existing folder that gets the evidence. */
   readonly folder: string;
   /** Whether the evidence is removed with everything else if this process is killed. */

@@ -68,6 +68,7 @@ function remoteOf(plan: RemotePlan, cwd: string, flags: RemoteOptions | undefine
 function faultsIn(steps: readonly Step[]): readonly Injection[] {
   return steps.flatMap(({ action }) => {
     if ('steps' in action) return faultsIn(action.steps);
+    if (action.type === 'action') return action.faults.flatMap(withNestedFaults);
     return action.type === 'fault' && isInjection(action.command) ? withNestedFaults(action.command) : [];
   });
 }

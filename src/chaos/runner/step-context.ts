@@ -53,6 +53,8 @@ export class StepContext {
   readonly goodMs = new Map<string, number | null>();
   /** The probes that have had no good answer yet, and have not failed. */
   readonly unprovenProbes = new Set<string>();
+  /** What commands and URLs are told about the last action. */
+  actionVariables: Readonly<Record<string, string>> = {};
   readonly #violated = new AbortController();
   readonly #options: StepContextOptions;
   readonly #programs = new Set<Program>();
@@ -100,6 +102,7 @@ export class StepContext {
     return {
       ...besideRunEnv(specs, stateDir),
       CLUSTERCTL_STATE_DIR: stateDir,
+      ...this.actionVariables,
       // The login of the run wins over one in `.env`, whose user the setup may have yet to add.
       ...(user !== undefined && { ETCDCTL_USER: user }),
       ...(port !== null && { PORT: String(port) }),

@@ -1,7 +1,7 @@
 /** Carries out the steps of a scenario, and records the result of each. */
 
 import { join } from 'node:path';
-import { unreachable } from '../../base/assert.ts';
+import { invariant, unreachable } from '../../base/assert.ts';
 import { deferred } from '../../base/deferred.ts';
 import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
@@ -29,6 +29,7 @@ import { recoveredWithinMs } from '../scenario/parse-steps.ts';
 import type { Addressee, Milestone } from '../scenario/scenario.ts';
 import type { PlannedStep, Task } from '../scenario/schedule.ts';
 import { sidesOf } from '../scenario/sides.ts';
+import type { Actions } from './actions/actions.ts';
 import { checkAnswers, expectWithinMs } from './answers.ts';
 import { judge } from './judge.ts';
 import type { AroundFault } from './loads/load.ts';
@@ -62,6 +63,7 @@ export class StepRunner {
   readonly #progress: ProgressListener;
   readonly #aroundFault: AroundFault;
   readonly #untilStarted: () => Promise<void>;
+  readonly #actions: Actions | undefined;
   readonly #rechecks: Rechecks;
   readonly #results: StepResult[] = [];
   /** Resolve when the faults that last longer than their step are healed. */
@@ -75,8 +77,10 @@ export class StepRunner {
     progress: ProgressListener,
     aroundFault: AroundFault = (_command, execute) => execute(),
     untilStarted = async () => {},
+    actions?: Actions,
   ) {
     this.#untilStarted = untilStarted;
+    this.#actions = actions;
     this.#aroundFault = aroundFault;
     this.#context = context;
     this.#progress = progress;
@@ -90,7 +94,7 @@ export class StepRunner {
 
   /** True once a step has not passed. */
   get hasStopped(): boolean {
-    return this.#hasStopped;
+    return this.#hasStopped || this.#actions?.violation != null;
   }
 
   /** Carries out the steps one after the other. After one that fails, no other begins. */
@@ -191,9 +195,13 @@ export class StepRunner {
 
   /** Completes the result of a fault when it is over. */
   #follow(at: number, id: string): void {
-    const over = this.#context.faults.healed(id).then(() => {
+    const over = this.#context.faults.healed(id).then(async () => {
+      const hadEffect = (await this.#context.faults.effect(id)) !== null;
       const result = this.#results[at];
       if (result !== undefined) this.#results[at] = { ...result, endMs: clockMs() };
+      // Only an armed fault passes its step before it has had an effect.
+      if (!hadEffect && result?.outcome === 'passed' && !this.#context.interrupted.aborted)
+        this.#note({ ...result, outcome: 'inconclusive', detail: `no call was hit: ${result.detail}` }, at);
       this.#lasting.delete(over);
     });
     this.#lasting.add(over);
@@ -205,6 +213,9 @@ export class StepRunner {
         await this.#context.untilBaseline();
         if (this.#context.run.faults.faults().length === 0) await this.#untilStarted();
         return task.idleMs === undefined ? this.#inject(task) : this.#injectWhileIdle(task, task.idleMs);
+      case 'action':
+        invariant(this.#actions !== undefined, 'a scenario with actions passes them to its steps');
+        return this.#actions.step(task.name, task.faults);
       case 'pause':
         await pause(task.ms, this.#context.interrupted);
         return { outcome: 'passed', detail: '' };
@@ -257,6 +268,8 @@ export class StepRunner {
     const { faults, text, hint, doubt } = done.value;
     if (doubt !== undefined) return { outcome: 'inconclusive', detail: doubt };
     if (faults.length === 0 || !isInjection(command)) return { outcome: 'passed', detail: text.replaceAll('\n', '; ') };
+    if (verbOf(command).isArmed)
+      return { outcome: 'passed', detail: text, faults: faults.map(({ id }) => id), ...healsMs };
     const effects = await Promise.all(faults.map((fault) => this.#effectOf(fault)));
     const unseen = faults[effects.indexOf(null)];
     if (unseen !== undefined)

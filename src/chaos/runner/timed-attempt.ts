@@ -1,6 +1,6 @@
 /** Makes one attempt at a check within a scenario: responses are read to their end, and commands have a log file. */
 import { invariant } from '../../base/assert.ts';
-import { attempt, defaultBodyBytesMax } from '../../supervisor/ready/attempt.ts';
+import { type AttemptContext, attempt, defaultBodyBytesMax } from '../../supervisor/ready/attempt.ts';
 import type { AttemptResult, Check } from '../../supervisor/ready/check.ts';
 import type { CommandRunner } from '../../supervisor/ready/command.ts';
 import { clockMs } from '../recording/recorder.ts';
@@ -15,7 +15,7 @@ export interface TimedAttempt {
   readonly result: AttemptResult;
 }
 
-interface AttemptOptions {
+interface AttemptOptions extends Pick<AttemptContext, 'acceptsStatus'> {
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
   start(command: string): Program;
@@ -25,7 +25,7 @@ interface AttemptOptions {
 export async function timedAttempt(
   written: Check<string | number>,
   context: Pick<StepContext, 'expand' | 'end'>,
-  { timeoutMs, signal, start }: AttemptOptions,
+  { timeoutMs, signal, start, ...options }: AttemptOptions,
 ): Promise<TimedAttempt> {
   const check = expandCheck(written, context);
   const askedMs = clockMs();
@@ -39,7 +39,7 @@ export async function timedAttempt(
     await context.end(program);
     return { exit, output: lastWords(program) };
   };
-  const result = await attempt(check, { timeoutMs, signal, run, bodyBytesMax: defaultBodyBytesMax });
+  const result = await attempt(check, { ...options, timeoutMs, signal, run, bodyBytesMax: defaultBodyBytesMax });
   return { askedMs, answeredMs: exitedMs ?? clockMs(), result };
 }
 

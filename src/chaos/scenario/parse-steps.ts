@@ -3,6 +3,7 @@
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { shellWord, shellWords } from '../../base/shell-word.ts';
+import type { CallCommand } from '../../faults/calls/call-words.ts';
 import { parseFault } from '../../faults/parse.ts';
 import { verbOf } from '../../faults/table.ts';
 import { scenarioChecks } from './parse-probes.ts';
@@ -60,6 +61,7 @@ const companions = {
   within: ['wait', 'run', 'etcdctl'],
   on: ['run', 'etcdctl'],
   repeat: ['do'],
+  under: ['action'],
 } as const;
 
 class StepParser {
@@ -110,6 +112,7 @@ class StepParser {
         return this.#complain([...path, 'idle'], 'idle requires a fault that ends', 'add a time, as in for: 1s');
       return { ...fault, idleMs: timeMs(raw.idle) };
     }
+    if (raw.action !== undefined) return this.#actionStep(raw.action, [raw.under ?? []].flat(), [...path, 'under']);
     if (raw.wait !== undefined) {
       const until = milestones.find((one) => one === raw.wait);
       if (until !== undefined) return waitFor(until, withinMs);
@@ -127,6 +130,22 @@ class StepParser {
     if (steps !== undefined) return { type: 'repeat', times, steps: this.list(steps, [...path, 'do']) };
     if (random !== undefined) return { type: 'random', steps: this.list(random, [...path, 'random']) };
     return { type: 'parallel', steps: this.list(parallel ?? [], [...path, 'parallel']) };
+  }
+
+  #actionStep(name: string, texts: readonly string[], path: YamlPath): Action | null {
+    const faults: CallCommand[] = [];
+    for (const text of texts) {
+      const step = this.#fault(text, undefined, path);
+      if (step?.type !== 'fault') return null;
+      if (step.command.type !== 'call')
+        return this.#complain(
+          path,
+          'under takes only the fault call',
+          `inject ${step.command.type} in a step before the action, or with call --before`,
+        );
+      faults.push(step.command);
+    }
+    return { type: 'action', name, faults };
   }
 
   #fault(text: string, time: string | undefined, path: YamlPath): Action | null {

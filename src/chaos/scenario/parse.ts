@@ -9,6 +9,7 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { releaseNames } from '../../etcd/releases.ts';
 import { commandKeysAt } from '../../faults/remote/read-commands.ts';
+import { actionOf } from './parse-action.ts';
 import { loadComplaints, loadOf } from './parse-load.ts';
 import { probeComplaints, probeOf } from './parse-probes.ts';
 import { parseSteps, stepExpectationsOf } from './parse-steps.ts';
@@ -51,6 +52,7 @@ export function parseScenario(file: string, text: string): Result<Scenario, read
     load: loadOf(data),
     setup: setup.steps,
     probes: probes.map(([name, probe]) => probeOf(name, probe)),
+    actions: Object.entries(data.actions ?? {}).map(([name, action]) => actionOf(name, action)),
     steps,
     settleMs: data.settle === undefined ? null : timeMs(data.settle),
     expect: expectationsOf(data.expect ?? {}),
@@ -69,7 +71,9 @@ function nameOfFile(file: string): string {
 
 /** Reads variables, passwords and required texts as they are in the file: VERSION: 1.10 must not become 1.1. */
 const readScalar: ReadScalar = ({ value, source }, path) =>
-  /^(?:run\.env\.|cluster\.auth\.|probes\..*\.contains$)|\bexpect\.contains$/.test(path.join('.')) &&
+  /^(?:run\.env\.|cluster\.auth\.|actions\.[^.]+\.(?:headers\.|contains$)|probes\..*\.contains$)|\bexpect\.contains$/.test(
+    path.join('.'),
+  ) &&
   (path[0] !== 'probes' || path.length === 3) &&
   value !== null
     ? (source ?? value)
@@ -80,6 +84,7 @@ function keysAt(path: YamlPath): readonly string[] {
   if (path.length === 0) return knownKeys.file;
   if (path.join('.') === 'explore') return knownKeys.explore;
   if (path.length === 2 && path[0] === 'probes') return knownKeys.probe;
+  if (path.length === 2 && path[0] === 'actions') return knownKeys.action;
   if (path.length === 3 && path[0] === 'load') return knownKeys.request;
   if (path.join('.') === 'cluster.auth') return knownKeys.auth;
   if (path[0] === 'cluster' && path[1] === 'faults') return commandKeysAt(path.slice(2));
@@ -99,8 +104,8 @@ function nameOf(path: YamlPath): string {
 }
 
 /** A file without steps is for `chaos explore`, if it says what to explore. */
-function* emptyComplaints({ steps, cluster, run, probes, load, explore }: RawScenario): Generator<Complaint> {
-  if ((steps ?? cluster ?? run ?? probes ?? load ?? explore) === undefined)
+function* emptyComplaints({ steps, cluster, run, probes, load, explore, actions }: RawScenario): Generator<Complaint> {
+  if ((steps ?? cluster ?? run ?? probes ?? load ?? explore ?? actions) === undefined)
     yield { path: ['steps'], target: 'value', message: `steps: ${stepsError}` };
 }
 

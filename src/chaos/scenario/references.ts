@@ -7,6 +7,7 @@ import { clusterNames, isEtcd, type Participant, selectorsOf } from '../../super
 import { targetOf } from '../../supervisor/ready/check.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
 import {
+  actionVariables,
   type Expectations,
   isInstanceOf,
   type Probe,
@@ -38,17 +39,20 @@ const operationsOf: Readonly<Partial<Record<PromiseName | 'writeGap', readonly (
 };
 
 /** Returns a complaint for each such place. */
-export function referenceComplaints(scenario: Scenario, run: Scope): readonly Complaint[] {
-  const { app, setup, steps, expect } = scenario;
+export function referenceComplaints(scenario: Scenario, scope: Scope): readonly Complaint[] {
+  const { app, setup, steps, expect, actions } = scenario;
+  const run =
+    actions.length === 0 ? scope : { ...scope, variables: [...scope.variables, ...Object.keys(actionVariables())] };
   return [
-    ...Object.entries(app?.env ?? {}).flatMap(([name, value]) => unknownVariables(value, ['run', 'env', name], run)),
-    ...unknownVariables(app?.ready ?? '', ['run', 'ready'], run),
-    ...scenario.probes.flatMap((probe) => probeReferences(probe, run)),
+    ...Object.entries(app?.env ?? {}).flatMap(([name, value]) => unknownVariables(value, ['run', 'env', name], scope)),
+    ...unknownVariables(app?.ready ?? '', ['run', 'ready'], scope),
+    ...scenario.probes.flatMap((probe) => probeReferences(probe, scope)),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
     ...faultComplaints(scenario, run),
+    ...actionComplaints(scenario, run),
     ...needsComplaints(scenario, run),
     ...(scenario.load.type === 'workload'
-      ? workloadReferences(scenario.load.plan, run.participants, run.variables)
+      ? workloadReferences(scenario.load.plan, run.participants, scope.variables)
       : []),
     ...restoreComplaints(scenario, run),
     ...expectComplaints(expect, ['expect'], run),
@@ -70,6 +74,23 @@ function probeReferences(probe: Probe, run: Scope): readonly Complaint[] {
   if (logged.some(({ name, etcd }) => isInstanceOf(name, process) || etcd?.name === process)) return [];
   const hint = `there are ${logged.map(({ name }) => name).join(', ')}`;
   return [{ path: [...path, 'in'], target: 'value', message: `there is no process ${process}`, hint }];
+}
+
+function* actionComplaints({ actions, setup, steps }: Scenario, run: Scope): Generator<Complaint> {
+  for (const { name, check } of actions)
+    if (check.type === 'http')
+      yield* unknownVariables(JSON.stringify([check.url, check.request]), ['actions', name, 'http'], run);
+  const names = actions.map(({ name }) => name);
+  const hint = names.length === 0 ? 'define it under actions' : `there are ${names.join(', ')}`;
+  for (const { action, path } of leavesOf([...setup, ...steps])) {
+    if (action.type !== 'action') continue;
+    const at = { path: [...path, 'action'], target: 'value' } as const;
+    if (!names.includes(action.name)) yield { ...at, message: `there is no action ${action.name}`, hint };
+    if (path[0] === 'setup')
+      yield { ...at, message: 'setup runs before the application starts', hint: 'move the action to steps' };
+    for (const message of action.faults.flatMap((fault) => faultProblem(fault, run.participants) ?? []))
+      yield { path: [...path, 'under'], target: 'value', message };
+  }
 }
 
 function* needsComplaints({ probes, isFair, steps }: Scenario, run: Scope): Generator<Complaint> {

@@ -4,6 +4,7 @@ import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { Problem } from '../../base/files/problem.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import type { ReleaseName } from '../../etcd/releases.ts';
+import type { CallCommand } from '../../faults/calls/call-words.ts';
 import type { WrittenCommands } from '../../faults/remote/read-commands.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import type { Check, Timing } from '../../supervisor/ready/check.ts';
@@ -28,6 +29,7 @@ export interface Scenario {
   /** These steps run when the etcds are ready, before any other process starts. */
   readonly setup: readonly Step[];
   readonly probes: readonly Probe[];
+  readonly actions: readonly ActionPlan[];
   readonly steps: readonly Step[];
   /** How long the application is watched after the last fault is over. Null leaves it to the faults. */
   readonly settleMs: number | null;
@@ -97,6 +99,30 @@ export type LoadChoice =
   | { readonly type: 'workload'; readonly plan: WorkloadPlan }
   /** A program of the user, which writes its own history. */
   | { readonly type: 'command'; readonly command: string };
+
+/** A request or a command that makes the application do one piece of work. */
+export interface ActionPlan {
+  readonly name: string;
+  /** It passes if the action reports success. */
+  readonly check: Check<string>;
+  /** If false, any status below 400 is a success. */
+  readonly hasStatus: boolean;
+  readonly timeoutMs: number;
+  readonly settleWithinMs: number;
+}
+
+/** Returns the variables that tell checks about the last run of an action. The default is for the time before the first. */
+export function actionVariables(
+  last = { name: '', id: 0, outcome: 'none', successes: 0, failures: 0 },
+): Readonly<Record<string, string>> {
+  return {
+    CLUSTERCTL_ACTION: last.name,
+    CLUSTERCTL_ACTION_ID: String(last.id),
+    CLUSTERCTL_ACTION_OUTCOME: last.outcome,
+    CLUSTERCTL_ACTION_SUCCESSES: String(last.successes),
+    CLUSTERCTL_ACTION_FAILURES: String(last.failures),
+  };
+}
 
 /** Something that must hold during the whole run. */
 export type Probe = PolledProbe | LogProbe;
@@ -179,6 +205,8 @@ export type Action =
   | { readonly type: 'run'; readonly command: string; readonly withinMs: number; readonly on?: Addressee }
   /** `line` has the words after `etcdctl`, as for the shell. */
   | { readonly type: 'etcdctl'; readonly line: string; readonly withinMs: number; readonly on?: Addressee }
+  /** Runs an entry of `actions`. The faults last only for this step. */
+  | { readonly type: 'action'; readonly name: string; readonly faults: readonly CallCommand[] }
   | { readonly type: 'repeat'; readonly times: number; readonly steps: readonly Step[] }
   /** One of the steps. */
   | { readonly type: 'random'; readonly steps: readonly Step[] }

@@ -5,6 +5,7 @@
 import { unreachable } from '../../base/assert.ts';
 import type { Random } from '../../base/ports.ts';
 import { seededRandom } from '../../base/prng.ts';
+import { formatFault } from '../../faults/parse.ts';
 import { targetsOf } from '../../faults/plan.ts';
 import type { FaultCommand } from '../../faults/table.ts';
 import { formatMs } from '../../faults/words.ts';
@@ -39,7 +40,7 @@ export type Task =
       readonly idleMs?: number | undefined;
     }
   | { readonly type: 'pause'; readonly ms: number }
-  | Extract<Action, { readonly type: 'wait' | 'run' | 'etcdctl' }>
+  | Extract<Action, { readonly type: 'wait' | 'run' | 'etcdctl' | 'action' }>
   | { readonly type: 'sequence'; readonly steps: readonly PlannedStep[] }
   | { readonly type: 'parallel'; readonly steps: readonly PlannedStep[] };
 
@@ -82,6 +83,8 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
       return planned(`run ${action.command}${onText(action)}`, action);
     case 'etcdctl':
       return planned(`etcdctl ${action.line}${onText(action)}`, action);
+    case 'action':
+      return planned(actionText(action.name, action.faults.map(formatFault)), action);
     case 'repeat': {
       const rounds = Array.from({ length: action.times }, (_, at) => {
         const round = planned(`round ${at + 1} of ${action.times}`, { type: 'sequence', steps: planAll(action.steps) });
@@ -102,6 +105,10 @@ function plan(step: Step, random: Random, members: readonly string[], isChoice: 
     default:
       return unreachable(action);
   }
+}
+
+export function actionText(name: string, faults: readonly string[]): string {
+  return `action ${name}${faults.length === 0 ? '' : ` under ${faults.join(' and ')}`}`;
 }
 
 function onText({ on }: { readonly on?: Addressee }): string {

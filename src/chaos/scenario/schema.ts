@@ -13,6 +13,7 @@ import {
   timingKeys,
   urlSchema,
 } from '../../supervisor/ready/check-schema.ts';
+import { actionSchema } from './action-schema.ts';
 import { guaranteeKeys, loadSchema, requestSchema } from './load-schema.ts';
 import { addressees, milestones } from './scenario.ts';
 import { commandError, text, time, timeMaxMs, timeMs, timePattern, whole, words } from './value-schemas.ts';
@@ -95,6 +96,8 @@ const finalExpectations = {
 
 const expectError = 'expected what must hold, as in { majority: accepts }';
 
+const underError = 'expected one or more faults, as in call --link web=db --lose-response';
+
 const stepKeys = {
   fault: words(
     'Breaks the cluster: the words after `clusterctl fault`',
@@ -111,6 +114,11 @@ const stepKeys = {
     .describe(`Waits for this time, or until the cluster has come so far: ${milestones.join(', ')}`),
   run: words('Runs a command, which has to exit with 0', commandError).optional(),
   etcdctl: words('Runs the bundled etcdctl with these words', 'expected the words of etcdctl').optional(),
+  action: words('Runs this entry of actions', 'expected the name of an action').optional(),
+  under: z
+    .union([text(underError), z.array(text(underError)).min(1, { error: underError })], { error: underError })
+    .optional()
+    .describe('With action: faults at its calls. Afterwards expect must hold, and the action must work again'),
   within: time('How long a wait, run or etcdctl may take').optional(),
   on: z
     .enum(addressees, { error: 'expected majority, minority or leader' })
@@ -126,7 +134,7 @@ const stepKeys = {
 };
 
 /** What a step does. Each has exactly one of these, and `repeat` only with `do`. */
-export const verbs = ['fault', 'wait', 'run', 'etcdctl', 'do', 'random', 'parallel'] as const;
+export const verbs = ['fault', 'wait', 'run', 'etcdctl', 'action', 'do', 'random', 'parallel'] as const;
 
 export const stepsError = 'expected a list of steps, as in [{ fault: kill leader }]';
 function stepList() {
@@ -336,6 +344,12 @@ export const scenarioSchema = z
         .optional()
         .describe('The application under test: the process app. It gets PORT and CLUSTERCTL_ENDPOINTS'),
       load: loadSchema.optional().describe('What clients do meanwhile (default: some reads and writes)'),
+      actions: z
+        .record(probeName, actionSchema, {
+          error: 'expected actions by name, as in { order: { command: ./order.sh } }',
+        })
+        .optional()
+        .describe('Requests or commands that steps can run. chaos explore fails each of their calls in turn'),
       probes: z
         .record(probeName, probeSchema, { error: 'expected probes by name, as in { audit: { command: ./audit.sh } }' })
         .optional()
@@ -370,6 +384,7 @@ export const knownKeys = {
   auth: ['password'],
   request: Object.keys(requestSchema.shape),
   run: ['command', 'env', 'ready', 'readyWithin'],
+  action: Object.keys(actionSchema.shape),
   probe: Object.keys(probeSchema.shape),
   step: Object.keys(stepSchema.shape),
   stepExpect: Object.keys(stepExpectations),

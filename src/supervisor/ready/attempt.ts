@@ -86,7 +86,8 @@ async function get(check: HttpCheck, context: AttemptContext, signal: AbortSigna
   const { status, body } = await httpGet(check.url, {
     signal,
     connect: connectUnverified,
-    followsRedirects: check.status < 300 || check.status >= 400,
+    request: check.request,
+    followsRedirects: check.request === undefined && (check.status < 300 || check.status >= 400),
     staysOnOrigin,
     ...(readsBody && { bodyBytesMax }),
   });

@@ -1,5 +1,6 @@
 /** The check that ready checks, probes, `expect` and clusters share, and the result of one attempt. Pure. */
 
+import type { RequestContent } from '../../base/http-get.ts';
 import { shownUrl } from '../../base/shown-url.ts';
 import type { MemberEndpoint } from '../../etcd/member-endpoint.ts';
 
@@ -15,6 +16,8 @@ export type Check<Port = number> =
 export interface HttpCheck {
   readonly type: 'http';
   readonly url: string;
+  /** Replaces the GET. Redirects are then not followed. */
+  readonly request?: RequestContent;
   /** Redirects are followed unless this is a 3xx status. */
   readonly status: number;
   readonly contains?: string;

@@ -1,0 +1,117 @@
+/** Tells the calls of an action from heartbeats and polling, and names each so that a later run finds it again. Pure. */
+import { groupBy } from '../base/group-by.ts';
+import { type CallFilter, type CallPhase, matchesCall, sizesOf, type TracedCall } from '../faults/calls/call.ts';
+import { groupOf, type Participant } from '../supervisor/participant.ts';
+
+export type Trace = readonly TracedCall[];
+
+export interface CallSite {
+  /** Equal for the same call in two runs of the action. */
+  readonly id: string;
+  /** The position among the calls of its run, from 1. */
+  readonly number: number;
+  readonly call: TracedCall;
+  readonly filter: CallFilter;
+  /** The position among the requests and the responses that match the filter. Null if no fault can aim at that phase. */
+  readonly nth: Readonly<Record<CallPhase, number | null>>;
+}
+
+/** What runs without faults have shown about an action. */
+export interface Profile {
+  /** The calls that the processes make by themselves. */
+  readonly idle: Trace;
+  /** The calls that most runs have made. */
+  readonly sites: readonly CallSite[];
+  /** The calls that only one run has made. */
+  readonly irregular: readonly CallSite[];
+  /** How long after its end the action has caused calls, as through a worker. 0 if it has not. */
+  readonly tailMs: number;
+  /** How long to wait for a call that may still come. */
+  readonly windowMs: number;
+}
+
+const transactionEnd = /^(?:commit|end|rollback|exec)$/i;
+
+/** Names both ends by their entry or cluster, because the instance may differ between runs. Drops replication. */
+export function betweenGroups(trace: Trace, participants: readonly Participant[]): Trace {
+  const byName = new Map(participants.map((participant) => [participant.name, participant]));
+  return trace.flatMap((call) => {
+    const [caller, server] = [byName.get(call.caller), byName.get(call.server)];
+    if (caller === undefined || server === undefined) return [];
+    if (groupOf(caller) === groupOf(server)) return caller.cluster === undefined ? call : [];
+    return { ...call, caller: groupOf(caller), server: groupOf(server) };
+  });
+}
+
+/** Returns the calls of a trace that differ from the idle ones. */
+export function sitesOf(trace: Trace, idle: Trace): readonly CallSite[] {
+  const background = groupBy(new Map(idle.map((call) => [callName(call) + sizesOf(call), call])).values(), callName);
+  const namesakes = groupBy(trace, callName);
+  const positions = new Map<string, ReadonlyMap<TracedCall, CallSite['nth']>>();
+  const sites: CallSite[] = [];
+  for (const call of trace) {
+    const aim = aimAt(call, background);
+    if (aim === null) continue;
+    const { filter, isByResponse } = aim;
+    const key = callName(call) + JSON.stringify(filter);
+    if (!positions.has(key)) positions.set(key, positionsIn(namesakes.get(callName(call)) ?? [], filter));
+    const { request = null, response = null } = positions.get(key)?.get(call) ?? {};
+    const nth = { request: isByResponse ? null : request, response };
+    sites.push({ id: `${key} ${nth.request ?? `response ${response}`}`, number: sites.length + 1, call, filter, nth });
+  }
+  return sites;
+}
+
+/** Returns a filter that matches the call but no idle one, or null if there is none. */
+function aimAt(
+  call: TracedCall,
+  background: ReadonlyMap<string, Trace>,
+): { filter: CallFilter; isByResponse?: true } | null {
+  const { label, previous, requestBytes, responseBytes } = call;
+  const idle = background.get(callName(call));
+  if (idle === undefined) return { filter: { label } };
+  const sameSize = idle.filter((other) => other.requestBytes === requestBytes);
+  if (sameSize.length === 0)
+    return { filter: { label, exceptSizes: [...new Set(idle.map((other) => String(other.requestBytes)))] } };
+  // A worker that polls in a transaction commits whether it has found work or not.
+  if (transactionEnd.test(label) && previous !== null && !background.has(callName({ ...call, label: previous })))
+    return { filter: { label, follows: previous } };
+  // The poll that fetches a job differs only in its response.
+  const hasResponse = (other: TracedCall) => other.responseBytes !== null;
+  const [empty, another] = sameSize.filter(hasResponse);
+  if (empty === undefined || another !== undefined || responseBytes === null || responseBytes === empty.responseBytes)
+    return null;
+  return { filter: { label, exceptSizes: idle.filter(hasResponse).map(sizesOf) }, isByResponse: true };
+}
+
+function positionsIn(calls: Trace, filter: CallFilter): ReadonlyMap<TracedCall, CallSite['nth']> {
+  let [requests, responses] = [0, 0];
+  const next = ({ wasPending, responseBytes }: TracedCall) => ({
+    request: wasPending ? null : ++requests,
+    response: responseBytes === null ? null : ++responses,
+  });
+  return new Map(calls.filter((call) => matchesCall(filter, call)).map((call) => [call, next(call)]));
+}
+
+/** A call that only one run has made may be a slow heartbeat. */
+export function regularSites(runs: readonly (readonly CallSite[])[]): Pick<Profile, 'sites' | 'irregular'> {
+  const longestFirst = runs.toSorted((a, b) => b.length - a.length).flat();
+  const groups = [...groupBy(longestFirst, ({ id }) => id).values()];
+  const regular = groups.flatMap((group) => (group.length > 1 ? group.slice(0, 1) : []));
+  return {
+    sites: regular.map((site, at) => ({ ...site, number: at + 1 })),
+    irregular: groups.filter((group) => group.length === 1).flat(),
+  };
+}
+
+/** Returns a text such as `web>db "commit"`. */
+export function callName({ caller, server, label }: Pick<TracedCall, 'caller' | 'server' | 'label'>): string {
+  return `${caller}>${server} "${label}"`;
+}
+
+/** Lists the first few different calls. */
+export function callNames(calls: Trace): string {
+  const shownMax = 8;
+  const names = [...new Set(calls.map(callName))];
+  return names.slice(0, shownMax).join(', ') + (names.length > shownMax ? `, and ${names.length - shownMax} more` : '');
+}

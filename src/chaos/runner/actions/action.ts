@@ -1,0 +1,149 @@
+/** Runs one action of a scenario, tells the checks its outcome, and traces its calls. */
+import { randomInt } from 'node:crypto';
+import { invariant } from '../../../base/assert.ts';
+import { expand } from '../../../base/expand.ts';
+import { pause } from '../../../base/pause.ts';
+import { pollUntil } from '../../../base/poll-until.ts';
+import { quoted } from '../../../base/shortened.ts';
+import { durationText } from '../../../supervisor/observe/event-text.ts';
+import { stillListens } from '../../../supervisor/ready/attempt.ts';
+import { type AttemptResult, type Check, defaultTiming } from '../../../supervisor/ready/check.ts';
+import { betweenGroups, type Trace } from '../../call-sites.ts';
+import type { CheckReport } from '../../evidence/result.ts';
+import { clockMs } from '../../recording/recorder.ts';
+import { type ActionPlan, actionVariables, nothingExpected } from '../../scenario/scenario.ts';
+import { checkAnswers } from '../answers.ts';
+import type { StepContext } from '../step-context.ts';
+import { timedAttempt } from '../timed-attempt.ts';
+
+const retryMs = 100;
+const expectTimeoutMs = 60_000;
+
+export interface ActionResult {
+  readonly attempt: AttemptResult;
+  readonly tookMs: number;
+  /** The failed check if the action has timed out, or null. */
+  readonly hang: CheckReport | null;
+}
+
+export class ScenarioAction {
+  readonly plan: ActionPlan;
+  readonly context: StepContext;
+  successes = 0;
+  failures = 0;
+  /** When the last successful run began. */
+  succeededMs = Number.NEGATIVE_INFINITY;
+  readonly #expect: readonly Check<string>[];
+  /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
+  #lastId = randomInt(100_000_000, 900_000_000);
+
+  constructor(plan: ActionPlan, expect: readonly Check<string>[], context: StepContext) {
+    this.plan = plan;
+    this.#expect = expect;
+    this.context = context;
+  }
+
+  /** Runs the action once. `extraMs` is added to its timeout. */
+  async run(extraMs = 0): Promise<ActionResult> {
+    const { context, plan } = this;
+    const id = ++this.#lastId;
+    this.#announce(id, 'none');
+    const timeoutMs = plan.timeoutMs + extraMs;
+    const { askedMs, answeredMs, result } = await timedAttempt(this.#expandedCheck(), context, {
+      timeoutMs,
+      signal: context.interrupted,
+      start: (command) => context.startAppending(command, `action-${plan.name}`),
+      acceptsStatus: (status) => !plan.hasStatus && status < 400,
+    });
+    if (result.type === 'passed') {
+      this.successes++;
+      this.succeededMs = askedMs;
+    } else this.failures++;
+    this.#announce(id, result.type === 'passed' ? 'succeeded' : 'failed');
+    const isHanging = result.type !== 'passed' && result.code === 'timeout';
+    const detail = `hangs: not done within ${durationText(timeoutMs)} (actions.${plan.name}.timeout sets the limit)`;
+    return {
+      attempt: result,
+      tookMs: answeredMs - askedMs,
+      hang: isHanging ? this.failure('hangs', detail, askedMs) : null,
+    };
+  }
+
+  /** Like `run`, but the first request of a run waits for its port: a process without a ready check may not listen yet. */
+  async runWhenListening(): Promise<ActionResult> {
+    const { context, plan } = this;
+    const isFirst = this.successes + this.failures === 0 && context.faults.periods.length === 0;
+    if (isFirst && plan.check.type === 'http') {
+      const check = { ...plan.check, ...defaultTiming, url: context.expand(plan.check.url) };
+      const signal = context.interrupted;
+      await pollUntil(() => stillListens(check, signal), { timeoutMs: plan.timeoutMs, signal });
+    }
+    return this.run();
+  }
+
+  /** Repeats the action until it succeeds, because a pool may hold broken connections. Resolves to the failed check, or null. */
+  async runUntilSuccess(): Promise<CheckReport | null> {
+    const fromMs = clockMs();
+    const signal = this.context.interrupted;
+    const { attempt, hang } = await pollUntil(
+      () => this.run().then((result) => ({ ...result, ok: result.attempt.type === 'passed' || result.hang !== null })),
+      { timeoutMs: this.plan.settleWithinMs, signal, pause: () => pause(retryMs, signal) },
+    );
+    if (attempt.type === 'passed') return null;
+    const detail = `does not work again within ${durationText(this.plan.settleWithinMs)}: ${outcomeText(attempt)}`;
+    return hang ?? this.failure('not-recovered', detail, fromMs);
+  }
+
+  /** Repeats the checks of the scenario's `expect` until they hold, or `settleWithin` is over. */
+  checkExpectations(): Promise<readonly CheckReport[]> {
+    const endMs = clockMs() + this.plan.settleWithinMs;
+    return checkAnswers({ ...nothingExpected, checks: this.#expect }, this.context, endMs, endMs + expectTimeoutMs);
+  }
+
+  async unmetExpectation(): Promise<CheckReport | null> {
+    return (await this.checkExpectations()).find(({ outcome }) => outcome !== 'passed') ?? null;
+  }
+
+  failure(code: 'hangs' | 'not-recovered', detail: string, fromMs: number): CheckReport {
+    const when = { fromMs, toMs: clockMs() };
+    return this.context.stalls.excuse<CheckReport>({
+      kind: 'action',
+      subject: this.plan.name,
+      outcome: 'failed',
+      code,
+      detail,
+      when,
+    });
+  }
+
+  /** Resolves to a function that reads the calls on all links from now on, until the next trace starts. */
+  async startTrace(): Promise<() => Promise<Trace>> {
+    const { relay, participants } = this.context.run;
+    invariant(relay !== null, 'a scenario with faults at calls has the relay');
+    await relay.calls.startTrace();
+    return async () => betweenGroups(await relay.calls.trace(), participants);
+  }
+
+  #announce(id: number, outcome: 'none' | 'succeeded' | 'failed'): void {
+    const { plan, successes, failures } = this;
+    this.context.actionVariables = actionVariables({ name: plan.name, id, outcome, successes, failures });
+  }
+
+  /** Headers can use the whole environment, so that a token need not be in the file. */
+  #expandedCheck(): Check<string> {
+    const {
+      context,
+      plan: { check },
+    } = this;
+    if (check.type !== 'http' || check.request === undefined) return check;
+    const { method, headers, body } = check.request;
+    const env = context.run.sharedEnvironment(context.place.variables);
+    const expanded = Object.entries(headers).map(([name, value]) => [name, expand(value, (variable) => env[variable])]);
+    return { ...check, request: { method, headers: Object.fromEntries(expanded), body: context.expand(body) } };
+  }
+}
+
+export function outcomeText(attempt: AttemptResult): string {
+  if (attempt.type === 'passed') return 'succeeded';
+  return `failed (${attempt.code === 'status' ? `status ${attempt.status}${attempt.body ? `: ${quoted(attempt.body)}` : ''}` : attempt.message})`;
+}

@@ -1,0 +1,139 @@
+/** The actions of one run: carries out their steps and trials, and judges them in the end. */
+import { invariant } from '../../../base/assert.ts';
+import type { Result } from '../../../base/result.ts';
+import { Turns } from '../../../base/turns.ts';
+import type { CallCommand } from '../../../faults/calls/call-words.ts';
+import type { Participant } from '../../../supervisor/participant.ts';
+import type { Profile } from '../../call-sites.ts';
+import { type CallSequence, sequenceOf } from '../../evidence/call-diagram.ts';
+import type { CheckReport, StepResult } from '../../evidence/result.ts';
+import { clockMs } from '../../recording/recorder.ts';
+import { actionVariables, type Scenario } from '../../scenario/scenario.ts';
+import { judge } from '../judge.ts';
+import type { StepContext } from '../step-context.ts';
+import { outcomeText, ScenarioAction } from './action.ts';
+import { learnProfile } from './learn.ts';
+import { runTrial, type TrialReport } from './trial.ts';
+
+type StepVerdict = Pick<StepResult, 'outcome' | 'detail' | 'when'>;
+
+export class Actions {
+  /** The check that has ended the steps, if any. It makes the final checks needless. */
+  violation: CheckReport | null = null;
+  /** The calls of the last trial. */
+  sequence: CallSequence | undefined;
+  readonly #context: StepContext;
+  readonly #actions: ReadonlyMap<string, ScenarioAction>;
+  readonly #profiles = new Map<string, Result<Profile, string>>();
+  /** The relay keeps one trace, so trials cannot overlap. */
+  readonly #turns = new Turns();
+
+  constructor({ actions, expect }: Pick<Scenario, 'actions' | 'expect'>, context: StepContext) {
+    this.#context = context;
+    this.#actions = new Map(actions.map((plan) => [plan.name, new ScenarioAction(plan, expect.checks, context)]));
+    if (actions.length > 0) context.actionVariables = actionVariables();
+  }
+
+  get participants(): readonly Participant[] {
+    return this.#context.run.participants;
+  }
+
+  /** Whether a violation, a crash or the user has ended the steps. */
+  get hasEnded(): boolean {
+    return this.violation !== null || this.#context.interrupted.aborted;
+  }
+
+  /** Call this before any process starts, so that the relay sees each statement being prepared. */
+  async prepare(): Promise<void> {
+    if (this.#actions.size > 0) await this.#context.run.relay?.calls.startTrace();
+  }
+
+  step(name: string, faults: readonly CallCommand[]): Promise<StepVerdict> {
+    return faults.length === 0 ? this.#plainStep(name) : this.#turns.take(() => this.#trialStep(name, faults));
+  }
+
+  /** Learns the calls of an action, once in a run. */
+  async profile(name: string): Promise<Result<Profile, string>> {
+    const profile = this.#profiles.get(name) ?? (await learnProfile(this.#named(name)));
+    this.#profiles.set(name, profile);
+    if (!profile.ok)
+      this.#record({
+        kind: 'action',
+        subject: name,
+        outcome: 'inconclusive',
+        code: 'undecided',
+        detail: profile.error,
+      });
+    return profile;
+  }
+
+  async trial(name: string, profile: Profile, faults: readonly CallCommand[]): Promise<TrialReport> {
+    await this.#context.untilBaseline();
+    const report = await runTrial(this.#named(name), profile, faults);
+    this.sequence = sequenceOf(name, report.sites, report.reported);
+    this.#record(report.violation);
+    return report;
+  }
+
+  /** Call this after the final `expect`, which is about the last step. Each action that has run must work again. */
+  async checkRecovery(): Promise<readonly CheckReport[]> {
+    const healMs = this.#context.faults.periods.reduce((ms, { toMs }) => Math.max(ms, toMs), 0);
+    const reports: CheckReport[] = [];
+    for (const action of this.#actions.values()) {
+      if (action.successes + action.failures === 0 || healMs === 0) continue;
+      const failure =
+        action.succeededMs >= healMs ? null : ((await action.runUntilSuccess()) ?? (await action.unmetExpectation()));
+      if (this.#context.interrupted.aborted) break;
+      const coverage = [
+        { what: 'successes', phase: 'run', required: 1, seen: action.successes, advice: 'run the action' },
+      ] as const;
+      reports.push(
+        failure ?? { kind: 'action', subject: action.plan.name, outcome: 'passed', detail: 'works again', coverage },
+      );
+    }
+    return reports;
+  }
+
+  async #plainStep(name: string): Promise<StepVerdict> {
+    const action = this.#named(name);
+    const startMs = clockMs();
+    const { attempt, hang } = await action.runWhenListening();
+    const { periods } = this.#context.faults;
+    const detail = outcomeText(attempt);
+    if (attempt.type !== 'passed' && periods.length === 0)
+      return { outcome: 'failed', detail: `${detail} without any fault` };
+    const isAcceptable = attempt.type === 'passed' || periods.some(({ toMs }) => toMs >= startMs);
+    const violation = hang ?? (isAcceptable ? null : await action.runUntilSuccess());
+    this.#record(violation);
+    return (
+      violation ?? {
+        outcome: 'passed',
+        detail: isAcceptable ? detail : `${detail}, and succeeded when it was repeated`,
+      }
+    );
+  }
+
+  async #trialStep(name: string, faults: readonly CallCommand[]): Promise<StepVerdict> {
+    const profile = await this.profile(name);
+    if (!profile.ok) return { outcome: 'inconclusive', detail: `not tried: ${profile.error}` };
+    const { reported, miss, violation } = await this.trial(name, profile.value, faults);
+    if (violation !== null) {
+      const { outcome, when, name: check } = judge(violation);
+      return { outcome, when, detail: `${name} ${reported}, and the check "${check}" did not pass` };
+    }
+    return miss === null
+      ? { outcome: 'passed', detail: `${name} ${reported}, and works again` }
+      : { outcome: 'inconclusive', detail: `not tried: ${miss}` };
+  }
+
+  /** An attempt that an interruption has cut short says nothing. */
+  #record(violation: CheckReport | null): void {
+    if (!this.hasEnded) this.violation = violation;
+  }
+
+  #named(name: string): ScenarioAction {
+    const action = this.#actions.get(name);
+    invariant(action !== undefined, 'a step names an action of its scenario');
+    return action;
+  }
+}

@@ -1,0 +1,74 @@
+/** Learns the calls of an action from a few runs without faults. */
+import { pause } from '../../../base/pause.ts';
+import { err, ok, type Result } from '../../../base/result.ts';
+import { type Profile, regularSites, sitesOf, type Trace } from '../../call-sites.ts';
+import type { CheckReport } from '../../evidence/result.ts';
+import { clockMs } from '../../recording/recorder.ts';
+import { judge } from '../judge.ts';
+import { outcomeText, type ScenarioAction } from './action.ts';
+
+const cleanRuns = 3;
+/** Long enough to see a poll or a heartbeat that comes once a second. */
+const longWindowMs = 1_100;
+const shortWindowMs = 50;
+
+interface CleanRun {
+  readonly trace: Trace;
+  /** When the action ended, on the clock of the trace. */
+  readonly endMs: number;
+}
+
+/** Fails if the action or `expect` does not pass even without a fault. */
+export async function learnProfile(action: ScenarioAction): Promise<Result<Profile, string>> {
+  // The first run opens connections and fills caches, so its calls are not typical.
+  const first = await cleanRun(action, longWindowMs);
+  if (!first.ok) return first;
+  const checkedMs = clockMs();
+  const checks = await action.checkExpectations();
+  const unmet = checks.find(({ outcome }) => outcome !== 'passed');
+  if (unmet !== undefined) return brokenBaseline(unmet);
+  // A check that had to be repeated has waited for a slow worker.
+  const lagMs = Math.max(0, ...checks.map(({ when }) => (when?.fromMs ?? 0) - checkedMs));
+  const isSlow = lagMs > shortWindowMs;
+  const idleMs = longWindowMs + (isSlow ? lagMs + longWindowMs : 0);
+  const idle = isSlow || tailOf(first.value, []) > 0 ? await idleCalls(action, idleMs) : [];
+  const hasPollingWorker = idle.length > 0 && new Set(first.value.trace.map(({ caller }) => caller)).size > 1;
+  const windowMs = isSlow || hasPollingWorker || tailOf(first.value, idle) > 0 ? idleMs : shortWindowMs;
+
+  const runs: CleanRun[] = [];
+  while (runs.length < cleanRuns) {
+    const run = await cleanRun(action, windowMs);
+    if (!run.ok) return err(`${run.error}; it must be repeatable, and $CLUSTERCTL_ACTION_ID is unique to each run`);
+    runs.push(run.value);
+  }
+  const unmetLater = await action.unmetExpectation();
+  if (unmetLater !== null) return brokenBaseline(unmetLater);
+  const tailMs = Math.max(...runs.map((run) => tailOf(run, idle)));
+  return ok({ ...regularSites(runs.map(({ trace }) => sitesOf(trace, idle))), idle, tailMs, windowMs: idleMs });
+}
+
+async function cleanRun(action: ScenarioAction, windowMs: number): Promise<Result<CleanRun, string>> {
+  const read = await action.startTrace();
+  const { attempt, tookMs } = await action.runWhenListening();
+  if (attempt.type !== 'passed') return err(`${action.plan.name} ${outcomeText(attempt)} without any fault`);
+  const endMs = Math.max(tookMs, (await read()).at(-1)?.atMs ?? 0);
+  await pause(windowMs, action.context.interrupted);
+  return ok({ trace: await read(), endMs });
+}
+
+async function idleCalls(action: ScenarioAction, windowMs: number): Promise<Trace> {
+  const read = await action.startTrace();
+  await pause(windowMs, action.context.interrupted);
+  return read();
+}
+
+function tailOf({ trace, endMs }: CleanRun, idle: Trace): number {
+  return Math.max(0, (sitesOf(trace, idle).at(-1)?.call.atMs ?? 0) - endMs);
+}
+
+function brokenBaseline(report: CheckReport): Result<never, string> {
+  const { name, detail } = judge(report);
+  return err(
+    `${name} fails without any fault (${detail}): if a service or a file keeps data of an earlier run, reset it in setup`,
+  );
+}

@@ -1,0 +1,131 @@
+/** Runs an action under faults at its calls, heals them, and checks what must hold afterwards. */
+import { pause } from '../../../base/pause.ts';
+import { pollUntil } from '../../../base/poll-until.ts';
+import { err, ok } from '../../../base/result.ts';
+import type { CallCommand } from '../../../faults/calls/call-words.ts';
+import { withNestedFaults } from '../../../faults/parse.ts';
+import { readinessNow } from '../../../run/ready.ts';
+import { type CallSite, callNames, type Profile, sitesOf, type Trace } from '../../call-sites.ts';
+import type { CheckReport } from '../../evidence/result.ts';
+import { clockMs } from '../../recording/recorder.ts';
+import type { StepContext } from '../step-context.ts';
+import { outcomeText, type ScenarioAction } from './action.ts';
+
+/** A clean-up may follow the response of the action by this much. */
+const cleanUpMs = 10;
+const nestedFaultTimeoutMs = 10_000;
+const readyTimeoutMs = 60_000;
+
+export interface TrialReport {
+  /** What the action has reported under the faults, such as `succeeded`. */
+  readonly reported: string;
+  /** The calls that it has made under them. */
+  readonly sites: readonly CallSite[];
+  /** Why a fault has had no effect, or null if all have. */
+  readonly miss: string | null;
+  /** The first check that has not passed, or null. */
+  readonly violation: CheckReport | null;
+}
+
+export async function runTrial(
+  action: ScenarioAction,
+  profile: Profile,
+  faults: readonly CallCommand[],
+): Promise<TrialReport> {
+  const { context } = action;
+  const controller = context.run.faults;
+  const activeIds = () => controller.faults().map(({ id }) => id);
+  const older = activeIds();
+  const read = await action.startTrace();
+  const armed = await Promise.all(faults.map((fault) => controller.execute(fault)));
+  const ids = armed.flatMap((result) => (result.ok ? result.value.faults.map(({ id }) => id) : []));
+  const addedMs = faults
+    .flatMap(withNestedFaults)
+    .reduce((sum, fault) => sum + (fault.type === 'call' ? lateMs([fault]) : (fault.forMs ?? 0)), 0);
+
+  const { attempt, hang, tookMs } = await action.run(addedMs);
+  await untilHit(context, ids, read, profile.windowMs, lateMs(faults));
+  // A worker retries when it likes, and nothing tells when it is done.
+  const hasHitWorker = profile.tailMs > 0 && (await read()).some(({ effect, atMs }) => effect && atMs > tookMs);
+  await pause(hasHitWorker ? profile.windowMs : cleanUpMs, context.interrupted);
+  await untilAllCalls(context, profile, read, Math.min(profile.windowMs, 2 * profile.tailMs));
+  const trace = await read();
+  const unhit = controller.faults();
+  const healed = await controller.execute({ type: 'heal', ids: activeIds().filter((id) => !older.includes(id)) });
+
+  const effects = healed.ok ? await Promise.all(ids.map((id) => context.faults.effect(id))) : [];
+  const missedId = ids[effects.indexOf(null)];
+  const missed = unhit.find(({ id }) => id === missedId)?.text ?? missedId;
+  const refusal = [...armed, healed].find((result) => !result.ok)?.error;
+  return {
+    reported: outcomeText(attempt),
+    sites: sitesOf(trace, profile.idle),
+    miss:
+      refusal ??
+      (missed === undefined ? null : `no call was hit (${missed}); the calls were: ${callNames(trace) || 'none'}`),
+    violation: hang ?? (await checkAftermath(action, profile)),
+  };
+}
+
+/** `expect` is checked twice: the next run can repair the damage, or commit a transaction that was left open. */
+async function checkAftermath(action: ScenarioAction, profile: Profile): Promise<CheckReport | null> {
+  const violation = (await untilReady(action)) ?? (await action.unmetExpectation());
+  if (violation !== null) return violation;
+  const read = await action.startTrace();
+  const failure = await action.runUntilSuccess();
+  if (failure !== null) return failure;
+  // The calls of a worker must not reach into the next trial.
+  await untilAllCalls(action.context, profile, read, profile.tailMs > 0 ? profile.windowMs : cleanUpMs);
+  return action.unmetExpectation();
+}
+
+async function untilHit(
+  { run, interrupted: signal }: StepContext,
+  ids: readonly string[],
+  read: () => Promise<Trace>,
+  windowMs: number,
+  delayMs: number,
+): Promise<void> {
+  const active = () => run.faults.faults().filter(({ id }) => ids.includes(id));
+  const areEffective = () => active().every(({ effectiveMs }) => effectiveMs !== null);
+  if (!(await pollUntil(areEffective, { timeoutMs: windowMs, signal }))) {
+    const hits = (await read()).filter(({ effect }) => effect !== undefined);
+    if (hits.length < ids.length) return;
+    await pollUntil(areEffective, { timeoutMs: nestedFaultTimeoutMs, signal });
+  }
+  await pollUntil(() => active().length === 0, { timeoutMs: delayMs, signal });
+}
+
+async function untilAllCalls(
+  { interrupted: signal }: StepContext,
+  { sites, idle }: Profile,
+  read: () => Promise<Trace>,
+  timeoutMs: number,
+): Promise<void> {
+  const areComplete = async () => {
+    const seen = new Map(sitesOf(await read(), idle).map(({ id, nth }) => [id, nth]));
+    return sites.every(({ id, nth }) => (nth.response === null ? seen.has(id) : seen.get(id)?.response != null));
+  };
+  await pollUntil(areComplete, { timeoutMs, signal });
+}
+
+async function untilReady(action: ScenarioAction): Promise<CheckReport | null> {
+  const { run, interrupted: signal } = action.context;
+  const fromMs = clockMs();
+  const poll = () => {
+    const underFault = run.faults.faults().flatMap(({ targets }) => targets);
+    const readiness = readinessNow(
+      run.supervisor.processes.filter(({ over, spec }) => !over && !underFault.includes(spec.name)),
+    );
+    return readiness.type === 'ready' ? ok(undefined) : err(readiness.reason);
+  };
+  const ready = await pollUntil(poll, { timeoutMs: readyTimeoutMs, signal });
+  return ready.ok ? null : action.failure('not-recovered', `cannot run again: ${ready.error}`, fromMs);
+}
+
+function lateMs(faults: readonly CallCommand[]): number {
+  return faults.reduce(
+    (sum, { effect, times }) => sum + (effect.type === 'late' ? effect.delayMs * (times ?? 1) : 0),
+    0,
+  );
+}

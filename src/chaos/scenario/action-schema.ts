@@ -1,0 +1,40 @@
+/** The schema of one entry of `actions`. */
+import * as z from 'zod';
+import { checkKeys, commandKeys, refineCheck, statusSchema } from '../../supervisor/ready/check-schema.ts';
+import { requestSchema } from './load-schema.ts';
+import { time, timeMs } from './value-schemas.ts';
+
+const httpError = 'expected a method and a URL, as in POST http://localhost:$CLUSTERCTL_PORT_WEB/order';
+const { contains, json } = checkKeys('PORT');
+const positiveTime = (description: string) =>
+  time(description).refine((text) => timeMs(text) >= 100, { error: 'expected a time of at least 100ms' });
+
+export const actionSchema = z
+  .strictObject(
+    {
+      http: z
+        .string({ error: httpError })
+        .regex(/^(?:(?!HEAD)[A-Z]+ +)?(?:https?:\/\/[^/\s]|\/)\S*$/, { error: httpError })
+        .describe('The method (default GET) and the URL'),
+      headers: requestSchema.shape.headers,
+      body: requestSchema.shape.body,
+      status: statusSchema.describe('With http: the status that means success (default: any below 400)'),
+      contains,
+      json,
+      ...commandKeys('A command, such as a test. It reports success by exiting with 0'),
+      timeout: positiveTime('An action that takes longer hangs (default 10s, or 1m for a command)'),
+      settleWithin: positiveTime('How soon after a fault expect must hold, and the action work again (default 10s)'),
+    },
+    { error: 'expected an action, as in { http: POST http://localhost:$PORT/order } or { command: ./order.sh }' },
+  )
+  .partial()
+  .superRefine((raw, context) => {
+    refineCheck(raw, context);
+    if ((raw.http === undefined) === ((raw.command ?? raw.exec) === undefined))
+      context.addIssue({ code: 'custom', message: 'an action needs either http or command' });
+    for (const key of ['headers', 'body'] as const)
+      if (raw[key] !== undefined && raw.http === undefined)
+        context.addIssue({ code: 'custom', path: [key], message: 'this needs http' });
+  });
+
+export type RawAction = z.output<typeof actionSchema>;

@@ -1,0 +1,24 @@
+/** Turns a valid entry of `actions` into its plan. */
+import { invariant } from '../../base/assert.ts';
+import type { RawAction } from './action-schema.ts';
+import { scenarioChecks } from './parse-probes.ts';
+import type { ActionPlan } from './scenario.ts';
+import { timeMs } from './value-schemas.ts';
+
+export function actionOf(name: string, raw: RawAction): ActionPlan {
+  const { http, headers, body = '', status, timeout = http === undefined ? '1m' : '10s', settleWithin = '10s' } = raw;
+  const [url, method = 'GET'] = http?.split(/ +/).reverse() ?? [];
+  const [check] = scenarioChecks({ ...raw, http: url });
+  invariant(check !== undefined, 'an action has http or command');
+  const request =
+    typeof body === 'string'
+      ? { method, body, headers: { ...headers } }
+      : { method, body: JSON.stringify(body), headers: { 'Content-Type': 'application/json', ...headers } };
+  return {
+    name,
+    check: check.type === 'http' ? { ...check, request } : check,
+    hasStatus: status !== undefined,
+    timeoutMs: timeMs(timeout),
+    settleWithinMs: timeMs(settleWithin),
+  };
+}
