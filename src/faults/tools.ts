@@ -107,6 +107,11 @@ export interface DiskRule {
   readonly isFull: boolean;
 }
 
+/** Whether a rule fails calls, so that the process may exit. */
+export function failsCalls(rule: DiskRule | null): boolean {
+  return rule !== null && (rule.error !== null || rule.isFull);
+}
+
 /** What applying a fault has revealed. Both clauses become a part of its text. */
 export interface FaultReport {
   readonly summary?: string;
@@ -121,8 +126,8 @@ export interface Disk {
   admitDamage(isForced: boolean): Outcome;
   /** Null makes the disk healthy. */
   setRule(rule: DiskRule | null): Promise<Outcome>;
-  /** Resolves to a function that tells whether a rule has hit a call since. `isFatal`: the rule fails calls. */
-  watchHits(isFatal: boolean): Promise<() => Promise<boolean>>;
+  /** Resolves to a function that tells whether this rule has hit a call since. */
+  watchHits(rule: DiskRule): Promise<() => Promise<boolean>>;
   /** Kills the process, and takes back its unsynced writes. After an error, the process is still alive. */
   cutPower(isStrict: boolean): Promise<Applied>;
 }

@@ -69,18 +69,23 @@ static bool inspect(const Call *call, Link link, struct stat *status) {
   return false;
 }
 
-static int inject(int error) {
-  disk.hits++;
-  return error;
+static int refuse_space(void) {
+  disk.refused_writes++;
+  return ENOSPC;
 }
 
 /* Applies the faults to a sync in the data folder. */
 static int admit_sync(const Call *call) {
   disk.calls++;
   if (disk.holds_syncs) return HOLD;
-  if (disk.rule.delay_ms > 0 && !call->was_delayed) return inject(HOLD);
+  if (disk.rule.delay_ms > 0 && !call->was_delayed) {
+    disk.delayed_syncs++;
+    return HOLD;
+  }
   /* sync() cannot report an error. */
-  return disk.rule.sync_error != 0 && call->number != SYS_sync ? inject(disk.rule.sync_error) : PROCEED;
+  if (disk.rule.sync_error == 0 || call->number == SYS_sync) return PROCEED;
+  disk.failed_syncs++;
+  return disk.rule.sync_error;
 }
 
 /* The log goes by inode, so a sync counts through any descriptor, and through a name outside the folder. */
@@ -162,7 +167,7 @@ static int write_file(Call *call, int descriptor, off_t start, uint64_t length, 
   bool is_invalid = (flags & O_ACCMODE) == O_RDONLY || start < 0 || __builtin_add_overflow(start, length, &end);
   if (is_invalid || length == 0) return PROCEED;
   disk.calls++;
-  if (disk.rule.is_full && needs_space(link, &status, start, end)) return inject(ENOSPC);
+  if (disk.rule.is_full && needs_space(link, &status, start, end)) return refuse_space();
   /* O_SYNC includes the bit of O_DSYNC. */
   if ((flags & O_DSYNC) || (options & (RWF_DSYNC | RWF_SYNC))) {
     int decision = admit_sync(call);
@@ -192,7 +197,7 @@ static int truncate_path(Call *call, int folder, uint64_t path, off_t length) {
 static int allocate(Call *call, Link link, int mode, off_t start, off_t end) {
   struct stat status;
   bool may_fail = disk.rule.is_full && (mode & ~FALLOC_FL_KEEP_SIZE) == 0 && is_in_folder(link);
-  if (may_fail && inspect(call, link, &status) && needs_space(link, &status, start, end)) return inject(ENOSPC);
+  if (may_fail && inspect(call, link, &status) && needs_space(link, &status, start, end)) return refuse_space();
   return reshape_file(call, link, false);
 }
 

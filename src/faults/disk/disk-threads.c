@@ -148,7 +148,7 @@ bool collect_events(void) {
   return false;
 }
 
-/* Handles the collected stops, and the held syncs that are due. Returns the time until the next one, at most `max_ms`. */
+/* Handles the collected stops and the due syncs. Returns the time until the next sync is due, at most `max_ms`. */
 int resume_threads(int max_ms) {
   for (Thread *thread = threads; thread != NULL; thread = thread->next) {
     if (thread->stop != 0) handle_stop(thread);
@@ -161,7 +161,7 @@ int resume_threads(int max_ms) {
   return max_ms;
 }
 
-/* Returns when all threads are dead. One that is born meanwhile stops before it runs, and is killed in the next round. */
+/* Returns when all threads are dead. A new thread stops before it runs, and is killed in the next round. */
 void kill_threads(void) {
   while (collect_events()) {
     for (const Thread *thread = threads; thread != NULL; thread = thread->next) kill(thread->id, SIGKILL);

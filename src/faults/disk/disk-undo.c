@@ -6,8 +6,11 @@
 
 #include <search.h>
 
-/* The limits of the log: 256 MiB of images, and one descriptor for each file. */
-enum { PAGE_BYTES = 4096, PAGES_MAX = 65536, FILES_MAX = 4000 };
+enum { PAGE_BYTES = 4096 };
+/* The limits of the log: 256 MiB of images, and one descriptor for each file. Tests define smaller ones. */
+#ifndef PAGES_MAX
+enum { PAGES_MAX = 65536, FILES_MAX = 4000 };
+#endif
 /* The log leaves this many descriptors for inspecting calls. */
 enum { SPARE_DESCRIPTORS = 64 };
 

@@ -71,8 +71,8 @@ typedef struct {
   Rule rule;
   /* A power failure is imminent, so no sync completes. */
   bool holds_syncs;
-  /* Counts the writes and syncs in the folder, and those that the rule has delayed or failed. */
-  unsigned long calls, hits;
+  /* Counts the writes and syncs in the folder, and those that each part of the rule has hit. */
+  unsigned long calls, delayed_syncs, failed_syncs, refused_writes;
   /* Why a sync may have gone unseen, or NULL. */
   const char *blindness;
 } Disk;

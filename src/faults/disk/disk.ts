@@ -3,7 +3,15 @@ import { pause } from '../../base/pause.ts';
 import { pollUntil } from '../../base/poll-until.ts';
 import { err, ok } from '../../base/result.ts';
 import type { FaultProcesses } from '../processes.ts';
-import { type Disk, findProcess, type MemberBackend, type Outcome, success } from '../tools.ts';
+import {
+  type Disk,
+  type DiskRule,
+  failsCalls,
+  findProcess,
+  type MemberBackend,
+  type Outcome,
+  success,
+} from '../tools.ts';
 import { findUntracedWriter, locateDataFolder } from './folder.ts';
 import { blindBecause, describeFailures, describeLoss, fileName } from './report.ts';
 import type { DiskTracer } from './tracer.ts';
@@ -17,11 +25,11 @@ export function memberDisk(name: string, members: MemberBackend, processes: Faul
   return {
     admitDamage: () => success,
     setRule: (rule) => members.setDisk(name, rule),
-    async watchHits(isFatal) {
+    async watchHits(rule) {
       const hits = async () => (await members.syncsHit(name)) ?? 0;
       const before = await hits();
       // A member that has exited cannot report the error.
-      return async () => (isFatal && !isRunning(name, processes)) || (await hits()) > before;
+      return async () => (failsCalls(rule) && !isRunning(name, processes)) || (await hits()) > before;
     },
     async cutPower(isStrict) {
       if (isStrict) return err(`--strict works only on traced processes, and ${name} is not traced: leave it out`);
@@ -37,10 +45,13 @@ export function memberDisk(name: string, members: MemberBackend, processes: Faul
 export function tracedDisk(name: string, tracer: DiskTracer, stateDir: string, processes: FaultProcesses): Disk {
   const { realPath, isInStateDir } = locateDataFolder(tracer.folder, stateDir);
   const unseenSyncs = (reason: string) => `cannot see every sync of ${name}, because ${reason}`;
-  const hits = async () => {
+
+  async function hitsOf({ slowMs, error, isFull }: DiskRule): Promise<number> {
     const status = await tracer.status();
-    return status.ok ? status.value.hits : 0;
-  };
+    if (!status.ok) return 0;
+    const { delayedSyncs, failedSyncs, refusedWrites } = status.value;
+    return (slowMs > 0 ? delayedSyncs : 0) + (error === null ? 0 : failedSyncs) + (isFull ? refusedWrites : 0);
+  }
 
   async function checkVisible(): Promise<Outcome> {
     const status = await tracer.status();
@@ -56,16 +67,16 @@ export function tracedDisk(name: string, tracer: DiskTracer, stateDir: string, p
       return err(`the data folder of ${name} leads out of the state folder, to ${realPath}: add --force`);
     },
     async setRule(rule) {
-      const mayBeExiting = tracer.rule !== null && (tracer.rule.error !== null || tracer.rule.isFull);
+      const endsErrors = failsCalls(tracer.rule) && !failsCalls(rule);
       const reply = await tracer.setRule(rule);
       if (!reply.ok) return reply;
-      if (mayBeExiting && reply.value.hits > 0)
+      if (endsErrors && reply.value.failedSyncs + reply.value.refusedWrites > 0)
         await pollUntil(() => !isRunning(name, processes), { timeoutMs: exitMs });
       return success;
     },
-    async watchHits() {
-      const before = await hits();
-      return async () => (await hits()) > before;
+    async watchHits(rule) {
+      const before = await hitsOf(rule);
+      return async () => (await hitsOf(rule)) > before;
     },
     async cutPower(isStrict) {
       const writer = findUntracedWriter(realPath, tracer.pid);

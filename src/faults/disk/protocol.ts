@@ -19,8 +19,10 @@ export type KeptReason = (typeof keptReasons)[number];
 export interface TracerResponse {
   /** Rises with each write and sync in the data folder. */
   readonly calls: number;
-  /** Rises with each call that a rule has delayed or failed. */
-  readonly hits: number;
+  readonly delayedSyncs: number;
+  readonly failedSyncs: number;
+  /** The calls that a full disk has refused. */
+  readonly refusedWrites: number;
   readonly blindness: Blindness | null;
   readonly lost: readonly { readonly file: string; readonly bytes: number }[];
   /** An empty name stands for all files that did not fit into the undo log. */
@@ -40,7 +42,7 @@ export function endsResponse(record: string): boolean {
 }
 
 export function decodeResponse(records: readonly string[]): TracerResponse {
-  const [, calls, hits, blindness] = records.at(-1)?.split(' ') ?? [];
+  const [, calls, delayed, failed, refused, blindness] = records.at(-1)?.split(' ') ?? [];
   const filesOf = (type: string) =>
     records.flatMap((record) => {
       const [found, value, ...name] = record.split(' ');
@@ -48,7 +50,9 @@ export function decodeResponse(records: readonly string[]): TracerResponse {
     });
   return {
     calls: Number(calls),
-    hits: Number(hits),
+    delayedSyncs: Number(delayed),
+    failedSyncs: Number(failed),
+    refusedWrites: Number(refused),
     blindness: blindnesses.find((known) => known === blindness) ?? null,
     lost: filesOf('lost').map(({ file, value }) => ({ file, bytes: Number(value) })),
     kept: filesOf('kept').flatMap(({ file, value }) =>

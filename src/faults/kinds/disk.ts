@@ -2,7 +2,7 @@
 import { flag, numberFrom, object, oneOf, orElse, orNull, where } from '../../base/json-check.ts';
 import { err, ok } from '../../base/result.ts';
 import { alike, type CommandOn, defineProcessFault, type Plan, planOn } from '../kind.ts';
-import { type DiskRule, findProcess, type Outcome, type ProcessTools, success } from '../tools.ts';
+import { type DiskRule, failsCalls, findProcess, type Outcome, type ProcessTools, success } from '../tools.ts';
 import {
   delayMaxMs,
   flagValue,
@@ -110,7 +110,7 @@ export const disk = defineProcessFault<DiskCommand>({
   whyUnseen: 'nothing was written since',
   async watch({ command }, tools) {
     const found = tools.diskOf(command.target);
-    return found.ok ? found.value.watchHits(isFatal(command)) : () => false;
+    return found.ok ? found.value.watchHits(command.rule) : () => false;
   },
   hint({ command: { target, rule } }, tools) {
     if (findProcess(target, tools)?.adminSocket !== null) return null;
@@ -121,7 +121,7 @@ export const disk = defineProcessFault<DiskCommand>({
 });
 
 function isFatal({ rule }: Pick<DiskCommand, 'rule'>): boolean {
-  return rule.error !== null || rule.isFull;
+  return failsCalls(rule);
 }
 
 /** Combines the active faults of the disk. Delays add up, and the first error counts. */

@@ -85,6 +85,13 @@ describe.skipIf(whyNoTap !== null)(`disk faults on any process${whyNoTap ?? ''}`
     expect(await run('chaos run disk.yaml', 3)).toContain('db has not written to');
   });
 
+  it('are not reported as effective because another disk fault is', async () => {
+    const { run, start } = project(`db: ${command}`, { db: settings });
+    await start();
+    await run('fault disk db --slow 1ms');
+    expect(await run('fault disk db --full')).toContain('db has not needed more space');
+  });
+
   it('need --disks', async () => {
     const { run, start } = project(`db: ${command}`, { db: settings });
     await start('');

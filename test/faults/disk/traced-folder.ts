@@ -33,7 +33,8 @@ export async function buildTracer(): Promise<readonly [string, () => void]> {
   const folder = publicFolder();
   const files = readdirSync(sources).filter((file) => file.endsWith('.c'));
   const flags = ['-g', '-Wall', '-Wextra', '-Werror', '-fsanitize=address,undefined', '-fno-sanitize-recover=all'];
-  await execa('cc', [...flags, '-o', join(folder, 'sanitized'), ...files], { cwd: sources });
+  const limits = ['-DPAGES_MAX=256', '-DFILES_MAX=50'];
+  await execa('cc', [...flags, ...limits, '-o', join(folder, 'sanitized'), ...files], { cwd: sources });
   const script = `#!/bin/sh\nexec ${unprivileged} ${folder}/sanitized "$@"\n`;
   writeFileSync(join(folder, 'tracer'), script, { mode: 0o755 });
   return [join(folder, 'tracer'), () => rmSync(folder, { recursive: true })];

@@ -13,7 +13,6 @@ const untraced = { isTraced: false };
 describe.skipIf(whyNoTap !== null)(`the disk tracer${whyNoTap ?? ''}`, { timeout: 60_000 }, () => {
   let program: string;
   let folder: TracedFolder;
-  const hits = async () => (await responseOf(folder.tracer.status())).hits;
   beforeAll(async () => {
     const [path, remove] = await buildTracer();
     program = path;
@@ -63,7 +62,7 @@ threading.Thread(target=os.execv, args=['echo', ['echo', 'executed']]).start(); 
     it('shows a pause as a suspension, and a held sync as none', async () => {
       await folder.tracer.setRule({ ...healthy, slowMs: 600_000 });
       const running = await folder.start(`synced('f', b'x'); print('synced'); time.sleep(600)`);
-      await until(async () => (await hits()) > 0);
+      await until(async () => (await responseOf(folder.tracer.status())).delayedSyncs > 0);
       expect(readProc(`${running.pid}/stat`)).toContain(') t ');
       expect(readStatus(running.pid)?.isSuspended).toBe(false);
       await folder.tracer.setRule(null);
@@ -181,13 +180,18 @@ for slot in range(3):
       expect(await folder.cutPower()).toMatchObject({ blindness: null, lost: [{ file: 'g' }] });
     });
 
+    it('takes nothing back after a call of a 32-bit ABI', async () => {
+      await folder.run(`libc.syscall(0x40000027); os.write(opened('f'), b'new')`);
+      expect(await folder.cutPower()).toMatchObject({ blindness: '32-bit', lost: [] });
+    });
+
     it('keeps and reports what exceeds the limits of the undo log', async () => {
       await folder.run(`
-fd = opened('large'); os.ftruncate(fd, 300 << 20); os.sendfile(fd, synced('../source', b'x'), 0, 300 << 20)
-for name in range(4010): fd = opened(str(name)); os.write(fd, b'x'); os.close(fd)`);
+fd = opened('large'); os.ftruncate(fd, 2 << 20); os.write(fd, b'x' * (2 << 20))
+for name in range(60): fd = opened(str(name)); os.write(fd, b'x'); os.close(fd)`);
       const { lost, kept } = await folder.cutPower();
       expect(kept).toEqual(['large', ''].map((file) => ({ file, reason: 'limit' })));
-      expect(lost).toHaveLength(3999);
+      expect(lost).toHaveLength(49);
     });
   });
 
@@ -200,7 +204,7 @@ attempt(lambda: os.fsync(fd)); attempt(lambda: os.fdatasync(fd)); attempt(lambda
 attempt(mmap.mmap(fd, 0).flush); attempt(lambda: checked(libc.syncfs(fd)))
 attempt(lambda: os.write(opened('f', os.O_DSYNC), b'x')); attempt(lambda: os.fsync(opened('../outside')))`);
       expect(output).toEqual([...Array<string>(6).fill('EROFS'), 'None']);
-      expect(await folder.cutPower()).toMatchObject({ hits: 6, lost: [{ file: 'f', bytes: 3 }] });
+      expect(await folder.cutPower()).toMatchObject({ failedSyncs: 6, lost: [{ file: 'f', bytes: 3 }] });
     });
 
     it('refuses only writes that need space on a full disk', async () => {
@@ -219,7 +223,7 @@ attempt(lambda: os.posix_fallocate(opened('new'), 0, 10))`);
         `start = time.monotonic(); synced('f', b'x'); print(time.monotonic() - start)`,
       );
       expect(Number(seconds)).toBeGreaterThanOrEqual(0.1);
-      expect(await folder.cutPower()).toMatchObject({ hits: 1, lost: [] });
+      expect(await folder.cutPower()).toMatchObject({ delayedSyncs: 1, lost: [] });
     });
   });
 });

@@ -127,3 +127,9 @@ it('offers only the faults that have commands if the cluster runs elsewhere', ()
   expect(intentOf('stop', first, now)).toMatchObject({ choice: { action: { words: ['fault', 'stop', first?.name] } } });
   expect(intentOf('pause', first, now)).toMatchObject({ type: 'nothing' });
 });
+
+it('offers disk faults and a power failure for a process with a data folder', () => {
+  const intent = intentOf('disk', facts(3, { name: 'db', hasData: true }), calm);
+  const commands = intent.type === 'choose' ? intent.choices.map(({ action }) => action.words.join(' ')) : [];
+  expect(commands).toEqual(expect.arrayContaining(['fault disk --full db', 'fault kill db --lose-unsynced']));
+});
