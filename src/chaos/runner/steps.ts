@@ -161,7 +161,7 @@ export class StepRunner {
     const action = { action: task.type, ...(task.type === 'wait' && { until: task.until }) };
     this.#note({ text, name, line, ...action, startMs, endMs: clockMs(), ...withAnswers(done, answers) });
     const { faults = [], healsMs = Number.POSITIVE_INFINITY } = done;
-    for (const id of faults) this.#follow(at, id);
+    for (const id of faults) this.#follow(at, id, task.type === 'fault' && verbOf(task.command).isArmed);
     if (task.type === 'fault' && verbOf(task.command).lasts && task.idleMs === undefined && !this.#hasStopped)
       this.#rechecks.add({ expect, answers, faults, healsMs, onBroken: (answer) => this.#revoke(at, done, answer) });
   }
@@ -194,12 +194,12 @@ export class StepRunner {
   }
 
   /** Completes the result of a fault when it is over. */
-  #follow(at: number, id: string): void {
+  #follow(at: number, id: string, isArmed = false): void {
     const over = this.#context.faults.healed(id).then(async () => {
-      const hadEffect = (await this.#context.faults.effect(id)) !== null;
+      const hadEffect = !isArmed || (await this.#context.faults.effect(id)) !== null;
       const result = this.#results[at];
       if (result !== undefined) this.#results[at] = { ...result, endMs: clockMs() };
-      // Only an armed fault passes its step before it has had an effect.
+      // An armed fault passes its step before it has had an effect.
       if (!hadEffect && result?.outcome === 'passed' && !this.#context.interrupted.aborted)
         this.#note({ ...result, outcome: 'inconclusive', detail: `no call was hit: ${result.detail}` }, at);
       this.#lasting.delete(over);
