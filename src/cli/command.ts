@@ -10,8 +10,12 @@ export interface Command<F extends Flags = Flags> {
   readonly usage?: string;
   /** A command line that works as it stands. */
   readonly example?: string;
-  /** The whole text of `--help`, if it needs more than a list of flags. It fits a screen of 80 by 24. */
-  readonly help?: string;
+  /** Follows the summary in the help. Lines have at most 80 characters. */
+  readonly details?: string;
+  /** Tables that the help shows before the flags. */
+  readonly sections?: readonly HelpSection[];
+  /** Returns the help for a word after the command, as in `help fault kill`, or null if the word has none. */
+  helpFor?(word: string): string | null;
   /** The flags that the command reads. Those of other commands get a warning. */
   readonly flags: F;
   /** What completes the words after the command, in order. The last kind applies to all further words. */
@@ -30,6 +34,11 @@ export interface Command<F extends Flags = Flags> {
   complete?(words: readonly string[], current: string, commands: CommandTable): Wanted | null;
   /** Returns the exit code. */
   run(invocation: Invocation<F>): number | Promise<number>;
+}
+
+export interface HelpSection {
+  readonly title: string;
+  readonly rows: readonly (readonly [term: string, description: string])[];
 }
 
 export interface Ignored<Name> {

@@ -6,10 +6,25 @@ import { parseGoBool } from '../base/go/number.ts';
 import { err, ok, type Result } from '../base/result.ts';
 import { anything, type Kind, oneOf } from './completion/wanted.ts';
 
+/** The headings of the help, in order. */
+export const flagGroups = [
+  'Project',
+  'etcd',
+  'Faults',
+  'Stopping',
+  'Output',
+  'Remote cluster',
+  'Remote control',
+] as const;
+
 export interface Flag<T> extends GoFlag<T> {
   /** At most 60 characters. */
   readonly summary: string;
   readonly value: Kind;
+  /** What the help calls the value, such as TIME. */
+  readonly valueName?: string;
+  /** Its heading in the help. Common flags have none, and come first. */
+  readonly group?: (typeof flagGroups)[number];
   /** Other spellings, without dashes. */
   readonly aliases?: readonly string[];
   /** Spellings that mean this flag only in commands that declare it. There they win, as `-f` for `--follow` does over `--procfile`. */
@@ -46,9 +61,18 @@ export function valuesOf<F extends Flags>(
 
 /** Returns the same flags, left out of help and completion. */
 export function unlisted<F extends Flags>(flags: F): F {
+  return withFields(flags, { isUnlisted: true });
+}
+
+/** Returns the same flags, under a heading of the help. */
+export function grouped<F extends Flags>(group: (typeof flagGroups)[number], flags: F): F {
+  return withFields(flags, { group });
+}
+
+function withFields<F extends Flags>(flags: F, fields: Partial<Flag<unknown>>): F {
   return {
     ...flags,
-    ...Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { ...flag, isUnlisted: true }])),
+    ...Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { ...flag, ...fields }])),
   };
 }
 
@@ -97,19 +121,21 @@ export function numberFlag(
   max: number,
   expected = `a number from ${min} to ${max}`,
 ): Flag<number | null> {
-  return valueFlag(summary, (text) => {
+  const flag = valueFlag(summary, (text) => {
     const number = Number(text);
     return /^\d+$/.test(text) && number >= min && number <= max ? ok(number) : err(`expected ${expected}`);
   });
+  return { ...flag, valueName: 'N' };
 }
 
 /** A duration in milliseconds. It is written as in Go, or in seconds as in foreman. */
 export function durationFlag(summary: string): Flag<number | null> {
-  return valueFlag(summary, (text) => {
+  const flag = valueFlag(summary, (text) => {
     const ms = durationMs(/^\d+(?:\.\d+)?$/.test(text) ? `${text}s` : text);
     if (ms === null) return err('expected a duration such as 10s, 500ms or 1m');
     return ms >= 0 && ms <= durationMaxMs ? ok(ms) : err('expected between 0s and 24h');
   });
+  return { ...flag, valueName: 'TIME' };
 }
 
 /** Returns the milliseconds of a duration as Go writes it, or with weeks and days, as in `1d12h`. Null if the text is none. */

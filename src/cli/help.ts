@@ -1,45 +1,53 @@
-/** Writes the texts of `clusterctl help` from what the commands declare. Pure. */
-import type { Command } from './command.ts';
+/** Generates the texts of `clusterctl help` from the declarations of commands and flags. Pure. */
+import type { Command, HelpSection } from './command.ts';
 import type { Kind } from './completion/wanted.ts';
-import type { Flag, Flags } from './flags.ts';
+import { type Flag, type Flags, flagGroups } from './flags.ts';
 
 const columnsMax = 80;
-const columnOfSummary = 32;
-/** So many commands get a line of their own, so that the overview fits a screen of 80 by 24. */
-const describedMax = 16;
+/** A longer term gets its description on the next line. */
+const termLengthMax = 29;
+/** This many commands get a line of their own, so that the overview fits a screen of 80 by 24. */
+const describedMax = 17;
 
-/** Returns the overview of these commands. */
-export function overview(commands: readonly (readonly [string, Command])[]): string {
-  const lines = commands
-    .slice(0, describedMax)
-    .map(([name, { usage = '', summary }]) => `  ${`${name} ${usage}`.padEnd(21)}${summary}`);
+type NamedCommands = readonly (readonly [string, Command])[];
+
+export function overview(commands: NamedCommands): string {
   const others = commands.slice(describedMax).map(([name]) => name);
-  return `Usage: clusterctl [flags] COMMAND [names] [flags]
+  return `Usage: clusterctl COMMAND [names] [flags]
 Runs the processes of a Procfile, or a whole etcd cluster, in one terminal.
-Commands (clusterctl help COMMAND shows the flags of one)
-${[...lines, ...wrapped(`Also ${others.join(', ')}`).map((line) => `  ${line}`)].join('\n')}
-Common flags: -f FILE (another Procfile), -m web=2 (two instances of web),
-  --members 3 (an etcd cluster, without a Procfile), --etcd PATH (a real etcd)
+${rowLines(commandRows(commands.slice(0, describedMax))).join('\n')}
+${wrap(`Also ${others.join(', ')}`, columnsMax).join('\n')}
+More: clusterctl help COMMAND, clusterctl help variables
 Example: clusterctl start --members 3     New to etcd? clusterctl tour
 `;
 }
 
-/** Returns the help of one command. `name` is what people type, such as `chaos run`. */
-export function commandHelp(name: string, command: Command): string {
-  if (command.help !== undefined) return command.help;
-  const { usage = '', summary, example, operands: [first] = [] } = command;
-  const listed = listedFlags(command.flags);
-  const flags = listed.length === 0 ? '' : '[flags]';
+/** `name` is what users type, such as `chaos run`. */
+export function commandHelp(name: string, command: Command, subcommands: NamedCommands = []): string {
+  const { usage = '', summary, details, sections = [], example, operands: [first] = [] } = command;
+  const flags = listedFlags(command.flags).length === 0 ? '' : '[flags]';
   // Flags after the user's own command belong to that command.
   const rest = command.isVerbatim?.('') === true ? [flags, usage] : [usage, flags];
-  return [
-    ['Usage: clusterctl', name, ...rest].filter((part) => part !== '').join(' '),
-    `${summary}.`,
-    ...(first?.type === 'words' && usage.startsWith('WORD') ? [`WORD: ${first.words.join(', ')}`] : []),
-    ...listed.map(([spelling, flag]) => flagLine(spelling, flag, command.flags)),
-    ...(example === undefined ? [] : [`Example: ${example}`]),
-    '',
-  ].join('\n');
+  const choices = first?.type === 'words' && usage.startsWith('WORD') ? `WORD: ${first.words.join(', ')}` : undefined;
+  return helpPage(
+    [name, ...rest].filter((part) => part !== '').join(' '),
+    [`${summary}.`, details, choices, example && `Example: ${example}`],
+    [{ title: 'Commands', rows: commandRows(subcommands) }, ...sections, ...flagSections(command.flags)],
+  );
+}
+
+/** Lays out one page. Missing paragraphs and sections without rows are left out. */
+export function helpPage(
+  usage: string,
+  paragraphs: readonly (string | undefined)[],
+  sections: readonly HelpSection[],
+): string {
+  const head = [`Usage: clusterctl ${usage}`, ...paragraphs.filter((text) => text !== undefined)];
+  return `${[head.join('\n'), ...sections.filter(({ rows }) => rows.length > 0).map(sectionText)].join('\n\n')}\n`;
+}
+
+export function sectionText({ title, rows }: HelpSection): string {
+  return [`${title}:`, ...rowLines(rows)].join('\n');
 }
 
 /** Returns the flags that help and completion offer, each with the spelling to offer. */
@@ -49,34 +57,51 @@ export function listedFlags(flags: Flags): (readonly [string, Flag<unknown>])[] 
   );
 }
 
-function flagLine(
-  spelling: string,
-  { summary, value, standsAlone, aliases = [], localAliases = [] }: Flag<unknown>,
-  all: Flags,
-): string {
-  const taken = Object.values(all).flatMap((flag) => flag.localAliases ?? []);
-  const short = [...localAliases, ...aliases.filter((one) => !taken.includes(one))].find((one) => one.length === 1);
-  const text = `  ${short === undefined ? '    ' : `-${short}, `}--${spelling}${standsAlone ? '' : ` ${valueWord(value)}`}`;
-  const line = `${text.padEnd(columnOfSummary)}${summary}`;
-  if (standsAlone || !isChoice(value)) return line;
-  const choices = value.words.join(', ');
-  const fits = line.length + choices.length + 2 <= columnsMax;
-  return `${line}:${fits ? ' ' : `\n${' '.repeat(columnOfSummary)}`}${choices}`;
+function commandRows(commands: NamedCommands): HelpSection['rows'] {
+  return commands.map(([name, { usage = '', summary }]) => [`${name} ${usage}`.trimEnd(), summary]);
 }
 
-/** Whether the words are all that is allowed. Numbers are only examples. */
+function flagSections(flags: Flags): readonly HelpSection[] {
+  return [undefined, ...flagGroups].map((group) => ({
+    title: group ?? 'Flags',
+    rows: listedFlags(flags)
+      .filter(([, flag]) => flag.group === group)
+      .map(([spelling, flag]) => flagRow(spelling, flag, flags)),
+  }));
+}
+
+function flagRow(spelling: string, flag: Flag<unknown>, all: Flags): readonly [string, string] {
+  const { summary, value, valueName = nameOfValue(value), standsAlone, aliases = [], localAliases = [] } = flag;
+  const taken = Object.values(all).flatMap((other) => other.localAliases ?? []);
+  const short = [...localAliases, ...aliases.filter((alias) => !taken.includes(alias))].find(
+    ({ length }) => length === 1,
+  );
+  const optionalValue = isChoice(value) ? `[=${valueName}]` : '';
+  return [
+    `${short === undefined ? '    ' : `-${short}, `}--${spelling}${standsAlone ? optionalValue : ` ${valueName}`}`,
+    isChoice(value) ? `${summary}: ${value.words.join(', ')}` : summary,
+  ];
+}
+
+/** Whether the flag accepts only the listed values. Numbers are only examples. */
 function isChoice(kind: Kind): kind is Extract<Kind, { readonly type: 'words' }> {
   return kind.type === 'words' && kind.words.every((word) => !/^\d+$/.test(word));
 }
 
-function valueWord(kind: Kind): string {
-  if (kind.type === 'files') return 'FILE';
-  if (kind.type === 'folders') return 'DIR';
-  if (kind.type !== 'words') return 'VALUE';
-  return isChoice(kind) ? 'WHICH' : 'N';
+function nameOfValue({ type }: Kind): string {
+  if (type === 'files') return 'FILE';
+  return type === 'folders' ? 'DIR' : 'VALUE';
 }
 
-/** Breaks a text at blanks into lines that fit after an indent of two. */
-function wrapped(text: string): string[] {
-  return text.match(new RegExp(`\\S.{0,${columnsMax - 3}}(?= |$)`, 'g')) ?? [];
+function rowLines(rows: HelpSection['rows']): readonly string[] {
+  const width = Math.max(0, ...rows.map(([term]) => term.length).filter((length) => length <= termLengthMax));
+  return rows.flatMap(([term, description]) => {
+    const lines = [...(term.length > width ? [''] : []), ...wrap(description, columnsMax - width - 4)];
+    return lines.map((line, index) => `  ${(index === 0 ? term : '').padEnd(width)}  ${line}`.trimEnd());
+  });
+}
+
+/** Breaks a text at spaces. */
+function wrap(text: string, columns: number): readonly string[] {
+  return text.match(new RegExp(`\\S.{0,${columns - 1}}(?= |$)|\\S+`, 'g')) ?? [];
 }

@@ -28,7 +28,13 @@ async function redirected(line: CommandLine): Promise<CommandLine> {
   const { help, version } = valuesOf(commonFlags, line.given);
   if (!help && !version && line.path.length > 0) return line;
   const name = version && !help ? 'version' : 'help';
-  return { ...line, path: [name], command: await loadCommand(commands, name), words: line.path, typed: new Map() };
+  return {
+    ...line,
+    path: [name],
+    command: await loadCommand(commands, name),
+    words: [...line.path, ...line.words],
+    typed: new Map(),
+  };
 }
 
 async function execute(command: Command, line: CommandLine): Promise<number> {

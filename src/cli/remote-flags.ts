@@ -2,29 +2,29 @@
 import { err, ok, type Result } from '../base/result.ts';
 import type { RemoteOptions } from '../run/options.ts';
 import { files } from './completion/wanted.ts';
-import { switchFlag, textFlag, unlisted, type Values, valueFlag } from './flags.ts';
+import { grouped, switchFlag, textFlag, type Values, valueFlag } from './flags.ts';
 
 /** How to reach the cluster. */
-export const reachFlags = {
+export const reachFlags = grouped('Remote cluster', {
   endpoints: valueFlag('URLs of a cluster that runs elsewhere', parseEndpoints),
-  cacert: textFlag('Its authority, or --insecure-skip-tls-verify', files),
-  cert: textFlag('The client certificate for it', files),
-  key: textFlag('The key of that certificate', files),
-  ...unlisted({ 'insecure-skip-tls-verify': switchFlag('Accept any certificate of it') }),
+  cacert: textFlag('CA certificate that verifies the members', files),
+  cert: textFlag('Client certificate', files),
+  key: textFlag('Key of the client certificate', files),
+  'insecure-skip-tls-verify': switchFlag('Do not verify the certificates of the members'),
   // `user` is the account of `export`, which `.foreman` can set.
-  login: { ...textFlag('Log in there: NAME or NAME:PASSWORD'), localAliases: ['user'], spelling: 'user' },
-  password: textFlag('For --user; ETCDCTL_PASSWORD is safer'),
-};
+  login: { ...textFlag('Log in as NAME or NAME:PASSWORD'), localAliases: ['user'], spelling: 'user' },
+  password: textFlag('Password of --user; ETCDCTL_PASSWORD is safer'),
+});
 
 /** The same, and what may be done to it. */
-export const remoteFlags = {
+export const remoteFlags = grouped('Remote cluster', {
   ...reachFlags,
-  'write-prefix': textFlag('Allow a load there, below this prefix'),
-  faults: textFlag('Commands of faults: kubectl, compose, FILE', {
+  'write-prefix': textFlag('Allow a load to write below this key prefix'),
+  faults: textFlag('How to inject faults: kubectl, compose or a file', {
     type: 'wordsOrFiles',
     words: ['kubectl', 'compose'],
   }),
-};
+});
 
 export type RemoteValues = Partial<Omit<Values<typeof remoteFlags>, 'fileDefaults'>>;
 

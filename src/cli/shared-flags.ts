@@ -11,11 +11,11 @@ import {
   durationFlag,
   durationMs,
   type Flag,
+  grouped,
   numberFlag,
   optional,
   switchFlag,
   textFlag,
-  unlisted,
   valueFlag,
 } from './flags.ts';
 import { remoteFlags } from './remote-flags.ts';
@@ -35,47 +35,62 @@ export const commonFlags = {
 
 /** Which Procfile or generated cluster is meant. A command that takes `basedir` also reads `.goreman` and `.foreman`. */
 export const projectFlags = {
-  procfile: { ...textFlag('The Procfile (default Procfile)', files), aliases: ['f'] },
+  procfile: { ...textFlag('The Procfile (default Procfile; - reads stdin)', files), aliases: ['f'] },
   members: { ...numberFlag('A generated cluster of N etcd members', 1, membersMax), value: oneOf('1', '3', '5') },
-  basedir: { ...textFlag('Change to this folder first', folders), aliases: ['d', 'root'] },
+  ...grouped('Project', {
+    basedir: { ...textFlag('Change to this folder first', folders), aliases: ['d', 'root'] },
+  }),
 };
 
 /** The files that give processes their settings and variables. */
 export const fileFlags = {
   ...projectFlags,
-  config: textFlag('Settings of processes (default clusterctl.yaml)', files),
-  env: { ...textFlag('Env files, separated by commas (default .env)', files), aliases: ['e'] },
-  'env-rules': choiceFlag('How env files are read', 'goreman', 'foreman', 'overmind'),
+  ...grouped('Project', {
+    config: textFlag('Settings of processes (default clusterctl.yaml)', files),
+    env: { ...textFlag('Env files, separated by commas (default .env)', files), aliases: ['e'] },
+    'env-rules': choiceFlag('How env files are read', 'goreman', 'foreman', 'overmind'),
+  }),
 };
 
 /** How many instances there are, and which PORT each gets. */
 export const formationFlags = {
   formation: {
-    ...valueFlag('Instances of each entry, such as web=2', parseFormation, { type: 'formation' }),
+    ...valueFlag('Instances: web=2 (and no others), or all=1,web=2', parseFormation, { type: 'formation' }),
     aliases: ['m'],
   },
   'base-port': {
     ...valueFlag('PORT of the first entry (default 5000), or auto', parseBasePort),
     aliases: ['b', 'p', 'port'],
   },
-  'set-ports': { ...switchFlag('Do not set PORT', true), spelling: 'set-ports=false' },
+  ...grouped('Project', {
+    'set-ports': { ...switchFlag('Do not set PORT', true), spelling: 'set-ports=false' },
+  }),
 };
 
 /** Everything that describes the processes, whoever supervises them. */
 export const processFlags = {
   ...fileFlags,
   ...formationFlags,
-  'client-port': portFlag('Client port of the first generated member'),
-  'etcd-flags': textFlag('Flags of etcd for generated members'),
-  etcd: textFlag('Etcd to run: bundled, system, or a path', { type: 'wordsOrFiles', words: ['bundled', 'system'] }),
-  'etcd-version': valueFlag("Bundled etcd's version (default 3.6)", parseReleaseName, oneOf(...releaseNames)),
-  'state-dir': textFlag('Data of generated clusters (default .clusterctl)', folders),
-  grace: { ...durationFlag('Time from the stop signal to SIGKILL (default 10s)'), aliases: ['t', 'timeout'] },
-  'stop-signal': valueFlag(
-    'Signal that asks processes to end',
-    parseStopSignal,
-    oneOf('TERM', 'INT', 'HUP', 'QUIT', 'same'),
-  ),
+  ...grouped('etcd', {
+    'client-port': portFlag('Client port of the first generated member'),
+    'etcd-flags': textFlag('Flags of etcd for generated members'),
+    etcd: textFlag('The etcd to run: bundled (default), system, or a path', {
+      type: 'wordsOrFiles',
+      words: ['bundled', 'system'],
+    }),
+    'etcd-version': valueFlag("Bundled etcd's version (default 3.6)", parseReleaseName, oneOf(...releaseNames)),
+  }),
+  ...grouped('Project', {
+    'state-dir': textFlag('Data and logs of the run (default .clusterctl)', folders),
+  }),
+  ...grouped('Stopping', {
+    grace: { ...durationFlag('Time from the stop signal to SIGKILL (default 10s)'), aliases: ['t', 'timeout'] },
+    'stop-signal': valueFlag(
+      'Signal that stops processes (default same)',
+      parseStopSignal,
+      oneOf('TERM', 'INT', 'HUP', 'QUIT', 'same'),
+    ),
+  }),
 };
 
 /** What wins over the `cluster` of a chaos scenario. */
@@ -86,34 +101,42 @@ export const scenarioFlags = {
   procfile: { ...projectFlags.procfile, summary: 'Run the processes of this Procfile' },
   formation: formationFlags.formation,
   ...remoteFlags,
-  // The help has no room for it.
-  ...unlisted({ password: remoteFlags.password }),
 };
 
 /** The options of a run. `run-options.ts` turns their values into `RunOptions`. */
 export const runFlags = {
   ...processFlags,
-  fresh: switchFlag('Delete the data of generated clusters first'),
-  tls: switchFlag('Give generated clusters certificates'),
-  snapshot: textFlag('Snapshot with which generated clusters begin', files),
-  fabric: choiceFlag('Proxy between real members, for faults of their links', 'auto', 'off', 'socks'),
-  disks: switchFlag('Trace data folders, for disk faults on any process'),
-  links: switchFlag('Relay between all processes, for faults of their links'),
-  'exit-on-any': switchFlag('Stop everything when one process ends, even with 0'),
-  'exit-on-error': switchFlag('Stop everything when a process fails'),
-  'exit-on-stop': { ...switchFlag('Keep running when no process is left', true), spelling: 'exit-on-stop=false' },
-  // goreman's RPC port. Nothing listens on it here.
-  'rpc-port': portFlag('Number that identifies the supervisor'),
-  'rpc-server': {
-    ...switchFlag('No remote control: run, status… cannot reach this run', true),
-    aliases: ['control'],
-    spelling: 'control=false',
-  },
-  'control-tcp': valueFlag('Loopback port of the remote control', parseLoopback),
-  'control-token-file': textFlag('File with the token for that port', files),
-  history: { ...switchFlag('Keep no logs', true), spelling: 'history=false' },
-  'history-files': numberFlag('Log files kept for each process (default 2)', 1, historyFilesMax),
-  'history-size': valueFlag('Largest size of a log file (default 16M)', parseSize),
+  ...grouped('etcd', {
+    fresh: switchFlag('Delete the data of generated clusters first'),
+    tls: switchFlag('Use TLS in generated clusters'),
+    snapshot: textFlag('Restore generated clusters from this snapshot', files),
+  }),
+  ...grouped('Faults', {
+    fabric: choiceFlag('Proxy between real members, for link faults', 'auto', 'off', 'socks'),
+    disks: switchFlag('Trace data folders, for disk faults on any process'),
+    links: switchFlag('Relay between all processes, for link faults'),
+  }),
+  ...grouped('Stopping', {
+    'exit-on-any': switchFlag('Stop everything when one process ends, even with 0'),
+    'exit-on-error': switchFlag('Stop everything when a process fails'),
+    'exit-on-stop': { ...switchFlag('Keep running when no process is left', true), spelling: 'exit-on-stop=false' },
+  }),
+  ...grouped('Remote control', {
+    // goreman's RPC port. Nothing listens on it here.
+    'rpc-port': portFlag('Number that identifies the supervisor'),
+    'rpc-server': {
+      ...switchFlag('No remote control: run, status… cannot reach this run', true),
+      aliases: ['control'],
+      spelling: 'control=false',
+    },
+    'control-tcp': valueFlag('Loopback port of the remote control', parseLoopback),
+    'control-token-file': textFlag('File with the token for that port', files),
+  }),
+  ...grouped('Output', {
+    history: { ...switchFlag('Keep no logs', true), spelling: 'history=false' },
+    'history-files': numberFlag('Log files kept for each process (default 2)', 1, historyFilesMax),
+    'history-size': valueFlag('Largest size of a log file (default 16M)', parseSize),
+  }),
 };
 
 /** Which supervisor is meant, for `control-target.ts`. */
@@ -126,13 +149,14 @@ export const targetFlags = {
 };
 
 /** Text or JSON, for `output.ts`. */
-export const outputFlags = {
+export const outputFlags = grouped('Output', {
   json: switchFlag('Print JSON'),
-  output: { ...optional(choiceFlag('What to print', 'text', 'json', 'ndjson')), aliases: ['findings'] },
-};
+  output: { ...optional(choiceFlag('Output format', 'text', 'json', 'ndjson')), aliases: ['findings'] },
+});
 
 const color: Flag<ColourChoice> = {
   ...choiceFlag('When to use colours', 'auto', 'always', 'never'),
+  group: 'Output',
   aliases: ['c', 'colour'],
   standsAlone: true,
   parse(text) {
@@ -146,25 +170,31 @@ const color: Flag<ColourChoice> = {
 export const styleFlags = {
   ...outputFlags,
   color,
-  timestamps: {
-    ...optional(switchFlag('No time before each line')),
-    aliases: ['logtime', 'timestamp'],
-    spelling: 'logtime=false',
-  },
-  prefix: { ...switchFlag('Print lines as they are, without time and name', true), spelling: 'prefix=false' },
+  ...grouped('Output', {
+    timestamps: {
+      ...optional(switchFlag('Print lines without timestamps')),
+      aliases: ['logtime', 'timestamp'],
+      spelling: 'timestamps=false',
+    },
+    prefix: { ...switchFlag('Print lines as they are, without time and name', true), spelling: 'prefix=false' },
+  }),
 };
 
 /** How a run in this terminal is shown, and how it ends. */
 export const screenFlags = {
   ...styleFlags,
-  tui: { ...optional(switchFlag('Print lines instead of the dashboard')), spelling: 'tui=false' },
-  'exit-code': choiceFlag('Which exit code to return', 'goreman', 'first', 'max'),
+  ...grouped('Output', {
+    tui: { ...optional(switchFlag('Print lines instead of the dashboard')), spelling: 'tui=false' },
+  }),
+  ...grouped('Stopping', {
+    'exit-code': choiceFlag('Exit with 0 (goreman), or with a code of the processes', 'goreman', 'first', 'max'),
+  }),
 };
 
 /** Which lines of the log history are printed. */
 export const lineFlags = {
   lines: { ...numberFlag('How many past lines to print', 0, 999_999_999, 'a number of lines'), localAliases: ['n'] },
-  since: valueFlag('Only what came in this time, such as 5m', parseAge),
+  since: valueFlag('Only lines newer than this, such as 5m', parseAge),
   grep: valueFlag('Only lines that match this pattern', parsePattern),
 };
 
@@ -180,8 +210,8 @@ export const deadlineFlags = {
 /** What `export` calls the application, and how it is run. `.foreman` may set these. */
 export const applicationFlags = {
   app: textFlag('Name of the application (default app)'),
-  user: textFlag('User that runs the processes (default the application)'),
-  log: textFlag('Folder for logs', folders),
+  user: textFlag('User of the processes (default --app; empty for none)'),
+  log: textFlag('Log folder (default the journal, or /var/log/APP)', folders),
 };
 
 /** The flags that `.goreman`, `.foreman` and the variables of overmind can set. */

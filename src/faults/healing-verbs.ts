@@ -7,6 +7,7 @@ import { targetField, whom, withTarget } from './words.ts';
 export const resume: Verb<CommandOn<'resume'>> = {
   type: 'resume',
   usage: 'resume NAME',
+  summary: 'Continue a paused process',
   operands: 'targets',
   takesAll: true,
   fields: { target: targetField },
@@ -16,7 +17,9 @@ export const resume: Verb<CommandOn<'resume'>> = {
 
 export const heal: Verb<{ readonly type: 'heal'; readonly ids: readonly string[] | 'all' }> = {
   type: 'heal',
-  usage: 'heal ID…, heal --all',
+  usage: 'heal ID…',
+  summary: 'End active faults',
+  example: 'heal --all',
   operands: 'faults',
   flags: { all: { summary: 'All active faults' } },
   fields: { ids: (value, at) => (value === 'all' ? ok(value) : listOf(text(/./, 'the id of a fault'))(value, at)) },
@@ -31,7 +34,8 @@ export const heal: Verb<{ readonly type: 'heal'; readonly ids: readonly string[]
 
 export const list: Verb<{ readonly type: 'list' }> = {
   type: 'list',
-  usage: 'list (the active faults)',
+  usage: 'list',
+  summary: 'List the active faults',
   fields: {},
   parse: ({ operands }) => (operands.length > 0 ? err('it takes no words') : ok({ type: 'list' })),
   format: () => [],

@@ -32,8 +32,11 @@ export interface CommandOn<Type extends string> {
 /** A word after `clusterctl fault`, and what follows it. */
 export interface Verb<C extends Command> {
   readonly type: C['type'];
-  /** Its entry in the help. */
+  /** The verb and its operands, as in `kill NAME`. */
   readonly usage: string;
+  readonly summary: string;
+  /** Valid words for the help. By default, `usage` with a member's name. */
+  readonly example?: string;
   /** What completion offers after the verb: what a fault can hit, the ids of active faults, or the flags. Nothing if absent. */
   readonly operands?: 'targets' | 'faults' | 'flags';
   /** The operand may be `all`. */

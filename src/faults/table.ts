@@ -93,8 +93,8 @@ export function kindOf(command: Injection): FaultKind<Injection> {
 export function carrierOf({ command, isRemote }: Plan<Injection>): FaultKind<Injection> {
   const kind = kindOf(command);
   if (isRemote !== true) return kind;
-  const { type, usage, fields, parse, format, plan, family, requires, lasts } = kind;
-  const words = { type, usage, fields, parse, format, plan, family, requires };
+  const { type, usage, summary, fields, parse, format, plan, family, requires, lasts } = kind;
+  const words = { type, usage, summary, fields, parse, format, plan, family, requires };
   return {
     ...words,
     ...(lasts && { lasts }),

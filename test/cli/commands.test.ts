@@ -103,11 +103,12 @@ describe('help', () => {
   it('names every command, on one screen', async () => {
     const listed = await listCommands(commands);
     const text = overview(listed);
+    expect(text.trimEnd().split('\n').length).toBeLessThanOrEqual(24);
     expectToFit(text);
-    for (const [name] of listed) expect(text).toMatch(new RegExp(`(^ |Also|,) ${name}\\b`, 'm'));
+    for (const [name] of listed) expect(text).toMatch(new RegExp(`(^ *|Also |, )${name}\\b`, 'm'));
   });
 
-  it.each(all)('on %s fits a screen, and offers only flags and values that it takes', async (name, command) => {
+  it.each(all)('on %s fits 80 columns, and offers only flags and values that it takes', async (name, command) => {
     const text = commandHelp(name, command);
     expect(text).toMatch(new RegExp(`^Usage: clusterctl ${name}`));
     expectToFit(text);
@@ -131,6 +132,5 @@ describe('help', () => {
 
 function expectToFit(text: string): void {
   const lines = text.trimEnd().split('\n');
-  expect(lines.length).toBeLessThanOrEqual(24);
   for (const line of lines) expect(line.length, line).toBeLessThanOrEqual(80);
 }

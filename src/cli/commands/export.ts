@@ -40,29 +40,9 @@ import { printResult } from '../output.ts';
 import { runOptions } from '../run-options.ts';
 import { applicationFlags, outputFlags, processFlags } from '../shared-flags.ts';
 
-const help = `Usage: clusterctl export FORMAT DIR [NAME…] [flags]
-Writes files for systemd, upstart, supervisord, launchd, compose or kubernetes,
-which then run the Procfile as start does: commands, PORT, env files, order.
-      --app NAME         The files' names begin with it (default app)
-      --user USER        Runs the processes (default the app; '' for none)
-      --log DIR          Folder for logs (default the journal, or /var/log/APP)
-      --image IMAGE      Containers: runs every entry but etcd
-      --etcd-image IMAGE Containers: runs the members (default etcd's own)
-      --snapshot FILE    Containers: the cluster begins with these data
-      --force            Replace others' files, or change a cluster's members
-  -f, --procfile FILE    The Procfile (default Procfile)
-  -d, --basedir DIR      Change to this folder first; DIR above is not in it
-  -e, --env FILES        Env files, separated by commas (default .env)
-  -m, --formation F      Instances: web=2 (no others), or all=1,web=2
-  -p, --base-port N      PORT of the first entry; +100 for each (default 5000)
-      --members N        No Procfile, but a cluster of N etcd members
-      --etcd WHICH       bundled (default), system or a path; --etcd-version 3.7
-  -t, --grace TIME       From the stop signal to SIGKILL (default 10s)
-      --stop-signal SIG  TERM (default), INT, HUP or QUIT
-      --json             Print the paths of the files as JSON
-Files of an earlier export that are no longer needed are removed.
-Example: clusterctl export systemd /etc/systemd/system --app shop -m web=2
-`;
+const details = `FORMAT is systemd, upstart, supervisord, launchd, compose or kubernetes. Names
+after DIR export only those entries. DIR is not relative to --basedir. Files of
+an earlier export that are no longer needed are removed.`;
 
 const ownFlags = {
   ...processFlags,
@@ -83,7 +63,8 @@ const etcdImages = 'gcr.io/etcd-development/etcd';
 export const command = defineCommand({
   summary: 'Write files for an init system, Compose or Kubernetes',
   usage: 'FORMAT DIR',
-  help,
+  details,
+  example: 'clusterctl export systemd /etc/systemd/system --app shop -m web=2',
   operands: [oneOf(...formats), { type: 'folders' }, { type: 'entries' }],
   flags: ownFlags,
   ignores: ([format = '']) => ({

@@ -3,7 +3,7 @@
 import { exactTimeOfDay } from '../../base/time-of-day.ts';
 import { bareShareWarning } from '../../faults/bare-share.ts';
 import { flagsOf, parseFault } from '../../faults/parse.ts';
-import { faultVerbs, verbCalled, verbs } from '../../faults/table.ts';
+import { faultVerbs, verbCalled } from '../../faults/table.ts';
 import { askSupervisor } from '../../supervisor/control/client.ts';
 import type { FaultReply } from '../../supervisor/control/protocol.ts';
 import type { FaultFacts } from '../../supervisor/observe/model.ts';
@@ -12,29 +12,25 @@ import { complain, failed, misused } from '../complain.ts';
 import { wantedOfFault } from '../completion/fault-words.ts';
 import { oneOf } from '../completion/wanted.ts';
 import { findSupervisor } from '../control-target.ts';
+import { faultSections, verbHelp } from '../fault-help.ts';
 import type { Values } from '../flags.ts';
 import { printResult } from '../output.ts';
 import { outputFlags, targetFlags } from '../shared-flags.ts';
 import { tableLines } from '../table.ts';
 
-const helpWidth = 80;
-
-const help = `Usage: clusterctl fault VERB … [--json]
-Breaks the running cluster, and waits until the effect shows. heal ends it.
-${usageLines().join('\n')}
-NAME is a process, or leader, follower, random, all or used-by:PROCESS.
---for 5s heals the fault after 5 s. --flap 2s makes a link fault come and go,
-and --messages MsgApp,MsgVote limits it to these Raft messages.
-Example: clusterctl fault partition --isolate leader
-`;
+const details = `NAME is a process, or leader, follower, random, all or used-by:PROCESS.
+clusterctl help fault VERB shows the flags of a fault.`;
 
 const ownFlags = { ...targetFlags, ...outputFlags };
 type OwnValues = Values<typeof ownFlags>;
 
 export const command = defineCommand({
-  summary: 'Kill, pause, delay or cut off members, and heal them',
+  summary: 'Inject a fault and wait for its effect, or heal it',
   usage: 'VERB …',
-  help,
+  details,
+  sections: faultSections,
+  helpFor: verbHelp,
+  example: 'clusterctl fault partition --isolate leader --for 5s',
   operands: [oneOf(...faultVerbs), { type: 'processes' }],
   flags: ownFlags,
   ownsFlag(name, [word]) {
@@ -45,17 +41,6 @@ export const command = defineCommand({
   complete: wantedOfFault,
   run: ({ words, flags }) => fault(words, flags),
 });
-
-/** Returns the usage of all verbs. They share lines where they can, so that the help fits a screen. */
-function usageLines(): readonly string[] {
-  const lines: string[] = [];
-  for (const { usage } of verbs) {
-    const joined = `${lines.at(-1)}; ${usage}`;
-    if (lines.length > 0 && joined.length <= helpWidth) lines[lines.length - 1] = joined;
-    else lines.push(`  ${usage.replaceAll('\n', '\n  ')}`);
-  }
-  return lines;
-}
 
 /** Carries out a fault command. `words` begin with the verb. */
 async function fault(words: readonly string[], flags: OwnValues): Promise<number> {

@@ -1,8 +1,9 @@
 /** `clusterctl help` and `--help` print the overview, or the help of one command. */
 
 import { defineCommand, listCommands, loadCommand, namesIn } from '../command.ts';
-import { commandHelp, overview } from '../help.ts';
+import { commandHelp, overview, sectionText } from '../help.ts';
 import { print } from '../output.ts';
+import { variableSections } from '../variable-table.ts';
 
 export const command = defineCommand({
   summary: 'Print help',
@@ -12,10 +13,13 @@ export const command = defineCommand({
     type: 'candidates',
     candidates: words.length > 0 ? [] : namesIn(commands).map((word) => ({ word, summary: '' })),
   }),
-  async run({ words: [name = '', second], commands }) {
+  async run({ words: [name = '', word = ''], commands }) {
+    if (name === 'variables') return print(`${variableSections.map(sectionText).join('\n\n')}\n`);
     const named = await loadCommand(commands, name);
     if (named === null) return print(overview(await listCommands(commands)));
-    const below = second === undefined ? null : await loadCommand((await named.subcommands?.()) ?? {}, second);
-    return print(below === null ? commandHelp(name, named) : commandHelp(`${name} ${second}`, below));
+    const subcommands = (await named.subcommands?.()) ?? {};
+    const subcommand = await loadCommand(subcommands, word);
+    if (subcommand !== null) return print(commandHelp(`${name} ${word}`, subcommand));
+    return print(named.helpFor?.(word) ?? commandHelp(name, named, await listCommands(subcommands)));
   },
 });

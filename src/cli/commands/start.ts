@@ -18,31 +18,8 @@ import { dashboardScreen, lineScreen, noScreen, type RunScreen } from '../run-sc
 import { runFlags, screenFlags } from '../shared-flags.ts';
 import { wantsDashboard } from '../terminal-use.ts';
 
-const help = `Usage: clusterctl start [NAME… [--with-deps]] [flags]
-Starts the Procfile, in a dashboard. Ctrl-C stops everything; twice kills it.
-  -f, --procfile FILE    The Procfile (default Procfile; - reads stdin)
-      --config FILE      Settings of the processes (default clusterctl.yaml)
-  -d, --basedir DIR      Change to this folder first
-  -e, --env FILES        Env files (default .env); --env-rules foreman|overmind
-  -m, --formation F      Instances: web=2 (no others), or all=1,web=2
-  -b, --base-port N      First PORT (default 5000) or auto; --set-ports=false
-      --members N        No Procfile, but N etcds; --client-port N, --etcd-flags
-      --tls              Give them certificates; --snapshot FILE: begin with it
-      --etcd WHICH       bundled (default), system or a path; --etcd-version 3.7
-      --state-dir DIR    Cluster data (default .clusterctl); --fresh deletes it
-      --endpoints URLS   Watch a cluster elsewhere; --faults, --write-prefix
-      --links, --disks   Link and disk faults on any process; also --fabric F
-      --detach           Return when all is ready, or fail at --deadline TIME
-  -t, --grace TIME       From the stop signal to SIGKILL (default 10s)
-      --stop-signal SIG  TERM, INT, HUP or QUIT (default: the one received)
-      --exit-on-error    Stop all when one fails; --exit-on-any: when one ends
-      --exit-on-stop=false  Keep running when no process is left
-      --exit-code P      goreman (default: 0), or first or max of the processes'
-      --control=false    No control; --control-tcp PORT, --control-token-file F
-      --history=false    No logs; their size: --history-size, --history-files
-      --tui=false        Lines, no dashboard; --logtime=false, --prefix=false
-  -c, --color[=WHEN]     auto, always, never; --json: lines as JSON
-`;
+const details = `On a terminal, it opens the dashboard. Ctrl-C stops all processes, and a second
+Ctrl-C kills them.`;
 
 const ownFlags = {
   ...runFlags,
@@ -57,7 +34,8 @@ type OwnValues = Values<typeof ownFlags>;
 export const command = defineCommand({
   summary: 'Start the Procfile, or only these entries',
   usage: '[NAME…]',
-  help,
+  details,
+  example: 'clusterctl start --members 3',
   operands: [{ type: 'entries' }],
   flags: ownFlags,
   supervises: true,

@@ -25,25 +25,9 @@ import { deadlineFlags, runFlags, screenFlags } from '../shared-flags.ts';
 import { removeOnSignal } from '../signals.ts';
 import { hasTerminal } from '../terminal-use.ts';
 
-const help = `Usage: clusterctl test [flags] [--] CMD…
-Starts the Procfile or a cluster, runs CMD when everything is ready, then stops
-everything and exits with the code of CMD (128 + N after signal N).
-      --members N        No Procfile, but a cluster of N etcd members
-  -f, --procfile FILE    The Procfile (default Procfile)
-  -m, --formation F      Instances: web=2 (no others), or all=1,web=2
-      --timeout TIME     For everything to be ready (default 5m); then exit 124
-      --keep             Keep data and logs, and print where they are
-      --fsync=false      Members do not wait for the disk: faster, not durable
-      --state-dir DIR    Keep the data there for the next run
-      --base-port N      PORT of the first entry (default: free ports)
-Also the flags of start: --config, --env, --etcd, --tls, --snapshot, --links…
-CMD gets these variables:
-  CLUSTERCTL_ENDPOINTS   Client URLs of the etcds, separated by commas
-  CLUSTERCTL_PORT_WEB    PORT of the entry web
-  CLUSTERCTL_RUN         Makes clusterctl fault, status… in CMD act on this run
-Any number can run at once in one folder: each has its own ports and data.
-Example: clusterctl test --members 3 -- npm test
-`;
+const details = `Runs CMD when all processes are ready, and exits with the code of CMD, or with
+124 if they are not ready within --timeout (default 5m). Each run has its own
+data and free ports, which CMD finds in variables: clusterctl help variables.`;
 
 /** The run is named by its own state folder, and lasts as long as the command. */
 const { 'rpc-port': _, 'exit-on-stop': __, ...ofRun } = runFlags;
@@ -51,14 +35,15 @@ const ownFlags = {
   ...ofRun,
   ...deadlineFlags,
   keep: switchFlag('Keep data and logs'),
-  fsync: { ...switchFlag('Members do not wait for the disk', true), spelling: 'fsync=false' },
+  fsync: { ...switchFlag('Members skip fsync: faster, but not durable', true), spelling: 'fsync=false' },
 };
 type OwnValues = Values<typeof ownFlags>;
 
 export const command = defineCommand({
   summary: 'Start everything, run a command, and stop everything',
   usage: '-- CMD…',
-  help,
+  details,
+  example: 'clusterctl test --members 3 -- npm test',
   operands: [{ type: 'files' }],
   flags: ownFlags,
   supervises: true,

@@ -21,7 +21,9 @@ const disarmTimeoutMs = 3_000;
 
 export const alarm = defineEtcdFault<AlarmCommand>({
   type: 'alarm',
-  usage: 'alarm NAME --nospace, --corrupt',
+  usage: 'alarm NAME FLAG',
+  summary: 'Raise an alarm',
+  example: 'alarm leader --nospace',
   operands: 'targets',
   flags: {
     nospace: { summary: 'Raise NOSPACE: the cluster refuses writes' },

@@ -10,7 +10,9 @@ import { relayOf } from '../tools.ts';
 export const call: FaultKind<CallCommand> = {
   type: 'call',
   family: 'link',
-  usage: 'call --link A=B [--match TEXT] --lose-response, --status 503, --late 5s, …',
+  usage: 'call FLAGS',
+  summary: 'Fail single calls on a link',
+  example: "call --link 'web>db' --match commit --lose-response",
   operands: 'flags',
   flags: callFlags,
   fields: callFields,

@@ -26,7 +26,9 @@ const jumpField = numberFrom(-jumpMaxMs, jumpMaxMs);
 
 export const clock = defineEtcdFault<ClockCommand>({
   type: 'clock',
-  usage: 'clock NAME --jump 1h, --strobe 1h, --drift 10%',
+  usage: 'clock NAME FLAG',
+  summary: "Change a member's clock",
+  example: 'clock leader --jump 1h',
   operands: 'targets',
   takesAll: true,
   flags: {

@@ -7,6 +7,7 @@ import { type FaultTools, type Outcome, success } from '../tools.ts';
 export const compact = defineEtcdFault<{ readonly type: 'compact' }>({
   type: 'compact',
   usage: 'compact',
+  summary: 'Delete all earlier revisions',
   fields: {},
   parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'compact' }) : err('it takes no names')),
   format: () => [],

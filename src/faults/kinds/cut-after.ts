@@ -16,7 +16,9 @@ import { bytesMax, bytesOf, formatBytes, only } from '../words.ts';
 
 export const cutAfter = defineLinkFault<LinkScope & { readonly type: 'cut-after'; readonly bytes: number }>({
   type: 'cut-after',
-  usage: 'cut-after 100 (bytes)',
+  usage: 'cut-after BYTES',
+  summary: 'Reset each connection after this many bytes',
+  example: 'cut-after 100 --link web=db',
   whyUnseen: 'no connection has carried that much since',
   flags: scopeFlags,
   fields: { ...scopeFields, bytes: integerFrom(0, bytesMax) },

@@ -30,7 +30,9 @@ const texts: Readonly<Record<Damage, string>> = {
 
 export const damage = defineEtcdFault<DamageCommand>({
   type: 'damage',
-  usage: 'damage NAME --wal, --database, --snapshot, --wipe',
+  usage: 'damage NAME FLAG',
+  summary: 'Restart a member with damaged data',
+  example: 'damage follower --wal',
   operands: 'targets',
   flags: {
     wal: { summary: 'A changed record in the log' },

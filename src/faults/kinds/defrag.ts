@@ -8,6 +8,7 @@ import { targetField, whichMember, withTarget } from '../words.ts';
 export const defrag = defineEtcdFault<CommandOn<'defrag'>>({
   type: 'defrag',
   usage: 'defrag NAME',
+  summary: "Defragment a member's database",
   operands: 'targets',
   takesAll: true,
   fields: { target: targetField },

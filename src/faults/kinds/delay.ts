@@ -23,7 +23,9 @@ interface DelayCommand extends LinkScope {
 
 export const delay = defineLinkFault<DelayCommand>({
   type: 'delay',
-  usage: 'delay 50ms±20ms',
+  usage: 'delay TIME[±JITTER]',
+  summary: 'Delay every message',
+  example: 'delay 50ms±20ms --member leader',
   flags: scopeFlags,
   // Words cannot name less than a microsecond.
   fields: { ...scopeFields, delayMs: numberFrom(0.001, delayMaxMs), jitterMs: numberFrom(0, delayMaxMs) },

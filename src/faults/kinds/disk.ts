@@ -24,7 +24,9 @@ const errors = ['EIO', 'ENOSPC', 'EDQUOT', 'EROFS'];
 
 export const disk = defineProcessFault<DiskCommand>({
   type: 'disk',
-  usage: 'disk NAME --slow 200ms, --fail EIO, --full',
+  usage: 'disk NAME FLAG',
+  summary: 'Make the disk slow, failing or full',
+  example: 'disk leader --slow 200ms',
   operands: 'targets',
   takesAll: true,
   flags: {

@@ -16,7 +16,9 @@ const timeoutMs = 10_000;
 
 export const elections = defineEtcdFault<{ readonly type: 'elections'; readonly everyMs: number }>({
   type: 'elections',
-  usage: 'elections --every 2s',
+  usage: 'elections',
+  summary: 'Transfer the leadership repeatedly',
+  example: 'elections --every 2s',
   flags: { every: { takes: 'value', summary: 'How often leadership moves' } },
   lasts: true,
   fields: { everyMs: numberFrom(everyMinMs, delayMaxMs) },

@@ -21,7 +21,9 @@ interface KillCommand extends CommandOn<'kill'> {
 
 export const kill = defineProcessFault<KillCommand>({
   type: 'kill',
-  usage: 'kill NAME; with --lose-unsynced or --tear-wal as if the power had failed',
+  usage: 'kill NAME',
+  summary: 'Send SIGKILL, optionally as a power failure',
+  example: 'kill leader --for 5s',
   operands: 'targets',
   takesAll: true,
   flags: {

@@ -36,7 +36,9 @@ const limitsByRun = new WeakMap<ProcessTools, SoftLimits>();
 
 export const limit = defineProcessFault<LimitCommand>({
   type: 'limit',
-  usage: 'limit NAME --files, --memory 100M',
+  usage: 'limit NAME FLAG',
+  summary: 'Limit open files or memory',
+  example: 'limit web --memory 100M',
   operands: 'targets',
   takesAll: true,
   flags: {

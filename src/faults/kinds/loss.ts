@@ -15,7 +15,9 @@ import { formatShare, only, shareField, shareOf } from '../words.ts';
 
 export const loss = defineLinkFault<LinkScope & { readonly type: 'loss'; readonly share: number }>({
   type: 'loss',
-  usage: 'loss 5% (both on --link, on --member NAME, or on all links)',
+  usage: 'loss PERCENT',
+  summary: 'Drop a share of the Raft messages',
+  example: 'loss 5%',
   flags: scopeFlags,
   fields: { ...scopeFields, share: shareField },
   parse(words) {

@@ -10,6 +10,7 @@ import { targetField } from '../words.ts';
 export const moveLeader = defineEtcdFault<{ readonly type: 'move-leader'; readonly to: Target | null }>({
   type: 'move-leader',
   usage: 'move-leader [NAME]',
+  summary: 'Transfer the leadership',
   operands: 'targets',
   fields: { to: orNull(targetField) },
   parse: ({ operands }) =>

@@ -26,7 +26,8 @@ const snapshotCount = /^etcd_debugging_snap_save_total_duration_seconds_count (\
 
 export const outdate = defineEtcdFault<CommandOn<'outdate'>>({
   type: 'outdate',
-  usage: 'outdate NAME (down until it needs a snapshot to catch up)',
+  usage: 'outdate NAME',
+  summary: 'Stop a member until it needs a snapshot',
   operands: 'targets',
   lasts: true,
   fields: { target: targetField },

@@ -77,9 +77,9 @@ const shapeFlags: Flags = {
 
 export const partition = defineLinkFault<PartitionCommand>({
   type: 'partition',
-  usage: `partition --isolate NAME, --halves [A,B], --bridge NAME, --ring, --majority,
-          --minority, --leader-outbound, --leader-inbound, --link 'A>B,C=D';
-          --mode hold, drop, reset or refuse (default: like a firewall)`,
+  usage: 'partition FLAG',
+  summary: 'Cut links',
+  example: 'partition --isolate leader --for 5s',
   operands: 'flags',
   flags: {
     ...shapeFlags,

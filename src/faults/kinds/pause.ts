@@ -7,6 +7,7 @@ import { targetField, whom, withTarget } from '../words.ts';
 export const pause = defineProcessFault<CommandOn<'pause'>>({
   type: 'pause',
   usage: 'pause NAME',
+  summary: 'Suspend a process with SIGSTOP',
   operands: 'targets',
   takesAll: true,
   lasts: true,

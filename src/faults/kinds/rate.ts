@@ -16,7 +16,9 @@ import { bytesMax, bytesOf, formatBytes, only } from '../words.ts';
 
 export const rate = defineLinkFault<LinkScope & { readonly type: 'rate'; readonly bytesPerSecond: number }>({
   type: 'rate',
-  usage: 'rate 64K (bytes a second)',
+  usage: 'rate BYTES',
+  summary: 'Limit each connection to this many bytes a second',
+  example: 'rate 64K --link web=db',
   flags: scopeFlags,
   fields: { ...scopeFields, bytesPerSecond: integerFrom(1, bytesMax) },
   parse(words) {

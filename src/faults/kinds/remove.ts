@@ -16,6 +16,7 @@ import { addMember, forceFlag, membershipOf, notReplaced, removeMember, startRep
 export const remove = defineEtcdFault<CommandOn<'remove'> & { readonly isForced: boolean }>({
   type: 'remove',
   usage: 'remove NAME',
+  summary: 'Remove a member from the cluster',
   operands: 'targets',
   flags: { force: forceFlag },
   lasts: true,

@@ -31,7 +31,8 @@ export const forceFlag: Flag = { summary: 'Even if no quorum is left' };
 
 export const replace = defineEtcdFault<ReplaceCommand>({
   type: 'replace',
-  usage: 'replace NAME [--learner] [--new-address]',
+  usage: 'replace NAME',
+  summary: 'Replace a member with a new, empty one',
   operands: 'targets',
   flags: {
     learner: { summary: 'The new member joins as a learner' },

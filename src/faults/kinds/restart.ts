@@ -17,6 +17,7 @@ import { targetField, whom, withTarget } from '../words.ts';
 export const restart = defineProcessFault<CommandOn<'restart'> & ReleaseChange>({
   type: 'restart',
   usage: 'restart NAME',
+  summary: 'Stop a process and start it again',
   operands: 'targets',
   takesAll: true,
   flags: releaseFlags,

@@ -42,6 +42,7 @@ const conflicts: readonly string[] = ['alarm', 'damage', 'remove'];
 export const snapshot = defineEtcdFault<{ readonly type: 'snapshot' }>({
   type: 'snapshot',
   usage: 'snapshot',
+  summary: 'Save a snapshot for restore',
   fields: {},
   parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'snapshot' }) : err('it takes no names')),
   format: () => [],
@@ -55,7 +56,8 @@ export const snapshot = defineEtcdFault<{ readonly type: 'snapshot' }>({
 
 export const restore = defineEtcdFault<RestoreCommand>({
   type: 'restore',
-  usage: 'restore [--bump-revision N] (back to that snapshot)',
+  usage: 'restore',
+  summary: 'Restart all members from the saved snapshot',
   operands: 'flags',
   flags: {
     'bump-revision': { takes: 'value', summary: 'Raise the revision by this much, and mark it compacted' },

@@ -15,6 +15,7 @@ import {
 export const rollingRestart = defineProcessFault<{ readonly type: 'rolling-restart' } & ReleaseChange>({
   type: 'rolling-restart',
   usage: 'rolling-restart',
+  summary: 'Restart one member or process after the other',
   flags: releaseFlags,
   fields: releaseFields,
   parse(words) {

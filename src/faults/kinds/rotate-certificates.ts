@@ -14,6 +14,7 @@ import { type FaultTools, type FileText, type Outcome, processCalled, success } 
 export const rotateCertificates = defineEtcdFault<{ readonly type: 'rotate-certificates' }>({
   type: 'rotate-certificates',
   usage: 'rotate-certificates',
+  summary: 'Replace the CA and all certificates',
   fields: {},
   parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'rotate-certificates' }) : err('it takes no names')),
   format: () => [],

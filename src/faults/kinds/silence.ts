@@ -19,7 +19,9 @@ const connectionTimeoutMs = 3_000;
 export const silence: FaultKind<LinkScope & { readonly type: 'silence' }> = {
   type: 'silence',
   family: 'link',
-  usage: 'silence (open connections)',
+  usage: 'silence',
+  summary: 'Silence open connections, while new ones work',
+  example: 'silence --link web=db',
   operands: 'flags',
   flags: { link: scopeFlags.link, member: scopeFlags.member },
   fields: scopeFields,

@@ -7,6 +7,7 @@ import { targetField, whom, withTarget } from '../words.ts';
 export const stop = defineProcessFault<CommandOn<'stop'>>({
   type: 'stop',
   usage: 'stop NAME',
+  summary: 'Stop a process gracefully',
   operands: 'targets',
   takesAll: true,
   lasts: true,

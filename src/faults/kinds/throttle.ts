@@ -22,7 +22,9 @@ const timeoutMs = 5000;
 
 export const throttle = defineProcessFault<ThrottleCommand>({
   type: 'throttle',
-  usage: 'throttle NAME 20%',
+  usage: 'throttle NAME PERCENT',
+  summary: 'Let a process run only a share of the time',
+  example: 'throttle web 20%',
   operands: 'targets',
   takesAll: true,
   lasts: true,

@@ -41,7 +41,7 @@ export const restart = z
     [
       when,
       z.strictObject({
-        when: when.optional(),
+        when: when.optional().describe('After which exits it restarts (default on-failure)'),
         initial: duration('Before the first restart (default 100ms)').optional(),
         max: duration('The longest delay (default 30s)').optional(),
         factor: z
@@ -169,7 +169,7 @@ export const watch = z
       z.literal(false),
       watchedPaths,
       z.strictObject({
-        paths: watchedPaths,
+        paths: watchedPaths.describe('Files, folders or patterns to watch'),
         ignore: oneOrMore(glob, globError).optional().describe('Changes of these do not count'),
         debounce: duration('How long nothing must have changed (default 200ms)').optional(),
       }),

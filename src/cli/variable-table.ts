@@ -1,0 +1,44 @@
+/** The environment variables that clusterctl sets and reads, for `clusterctl help variables` and the reference. Pure. */
+import type { HelpSection } from './command.ts';
+
+export const variableSections: readonly HelpSection[] = [
+  {
+    title: 'Set for processes, checks and commands of a run',
+    rows: [
+      ['PORT', 'The port of this process'],
+      ['PORT_<NAME>', 'One of its named ports, such as PORT_ADMIN'],
+      ['PS', 'Its entry and instance, such as web.1'],
+      ['CLUSTERCTL_PORT_<NAME>', 'A port of another process, such as CLUSTERCTL_PORT_WEB, _WEB_2 or _WEB_ADMIN'],
+      ['CLUSTERCTL_ENDPOINTS', 'The client URLs of the etcd members, separated by commas'],
+      ['CLUSTERCTL_STATE_DIR', 'The folder for the data of this run'],
+      ['CLUSTERCTL_RUN', 'In tests and scenarios: makes clusterctl commands act on this run'],
+      ['CLUSTERCTL_PROCESS', 'In the role check of a cluster: the name of the member'],
+      ['CLUSTERCTL_HISTORY', 'For load.command: the file to write the history to'],
+      ['CLUSTERCTL_HOST_<NAME>', 'In exported containers: the host of another entry'],
+      ['CLUSTERCTL_INSTANCE', 'Identifies the children of a process; keep it in their environment'],
+    ],
+  },
+  {
+    title: 'Set for actions, and for the checks that follow them',
+    rows: [
+      ['CLUSTERCTL_ACTION', 'The name of the latest action'],
+      ['CLUSTERCTL_ACTION_ID', 'A number that is new each time an action runs'],
+      ['CLUSTERCTL_ACTION_OUTCOME', 'succeeded or failed; none before an action has ended'],
+      ['CLUSTERCTL_ACTION_SUCCESSES', 'How often the action has reported success since the stack started'],
+      ['CLUSTERCTL_ACTION_FAILURES', 'How often it has reported failure'],
+    ],
+  },
+  {
+    title: 'Read by clusterctl',
+    rows: [
+      ['CLUSTERCTL_ETCD_VERSION', 'The default of --etcd-version'],
+      ['CLUSTERCTL_TAP', 'Whether the tap redirects connections: auto (default), on or off'],
+      ['CLUSTERCTL_TOKEN', 'The token for --control-tcp'],
+      ['CLUSTERCTL_TRUST', 'Other users whose project files are trusted, separated by commas, or *'],
+      ['CLUSTERCTL_NODE', 'The Node executable that runs the bundled programs'],
+      ['CLUSTERCTL_PROGRAM', 'The clusterctl executable that the Go and Python packages start'],
+      ['ETCDCTL_PASSWORD', 'The password for --user'],
+      ['NO_COLOR', 'Turns colours off'],
+    ],
+  },
+];

@@ -1,0 +1,60 @@
+/** Turns a JSON Schema into Markdown tables of its keys. */
+
+export interface JsonSchema {
+  readonly type?: string;
+  readonly description?: string;
+  readonly const?: unknown;
+  readonly enum?: readonly unknown[];
+  readonly pattern?: string;
+  readonly properties?: Readonly<Record<string, JsonSchema>>;
+  readonly additionalProperties?: JsonSchema | boolean;
+  readonly items?: JsonSchema;
+  readonly anyOf?: readonly JsonSchema[];
+  readonly oneOf?: readonly JsonSchema[];
+  readonly allOf?: readonly JsonSchema[];
+  readonly $ref?: string;
+  readonly $defs?: Readonly<Record<string, JsonSchema>>;
+}
+
+/** Returns one section for each mapping. A mapping with the same keys as an earlier one refers to it. */
+export function keyTables(root: JsonSchema): string {
+  const alternatives = (schema: JsonSchema): readonly JsonSchema[] => {
+    const target = root.$defs?.[schema.$ref?.split('/').at(-1) ?? ''];
+    return [
+      schema,
+      ...[target ?? [], schema.anyOf ?? [], schema.oneOf ?? [], schema.allOf ?? []].flat().flatMap(alternatives),
+    ];
+  };
+  const seen = new Map<string, string>();
+  const sections = (path: string, schemas: readonly JsonSchema[]): readonly string[] => {
+    const forms = schemas.flatMap(alternatives);
+    const keys = new Map<string, JsonSchema[]>();
+    for (const [key, value] of forms.flatMap(({ properties = {} }) => Object.entries(properties)))
+      keys.set(key, [...(keys.get(key) ?? []), value]);
+    const rows = [...keys].map(([key, values]) => row(key, values.flatMap(alternatives))).join('\n');
+    const heading = path === '' ? '## Top level' : `## \`${path}\``;
+    if (keys.size > 0 && seen.has(rows)) return [`${heading}\nThe same keys as \`${seen.get(rows)}\`.`];
+    seen.set(rows, path);
+    const items = forms.flatMap((form) => form.items ?? []);
+    const values = forms.flatMap(({ additionalProperties: value }) => (typeof value === 'object' ? value : []));
+    return [
+      ...(keys.size === 0 ? [] : [`${heading}\n| key | value | meaning |\n|---|---|---|\n${rows}`]),
+      ...[...keys].flatMap(([key, children]) => sections(path === '' ? key : `${path}.${key}`, children)),
+      ...(items.length === 0 ? [] : sections(`${path}[]`, items)),
+      ...(values.length === 0 ? [] : sections(`${path}.NAME`, values)),
+    ];
+  };
+  return sections('', [root]).join('\n\n');
+}
+
+function row(key: string, forms: readonly JsonSchema[]): string {
+  const description = forms.find((form) => form.description !== undefined)?.description ?? '';
+  return `| \`${key}\` | ${[...new Set(forms.flatMap(typeNames))].join(', ')} | ${description.replace(/[|<*$]/g, '\\$&')} |`;
+}
+
+function typeNames({ type, pattern, const: constant, enum: values }: JsonSchema): readonly string[] {
+  if (constant !== undefined || values !== undefined) return (values ?? [constant]).map((value) => `\`${value}\``);
+  const matches = (text: string) => pattern !== undefined && new RegExp(pattern).test(text);
+  if (matches('2s') && !matches('2x')) return ['duration'];
+  return type === undefined ? [] : [{ object: 'mapping', array: 'list' }[type] ?? type];
+}
