@@ -91,7 +91,7 @@ function getOnce(url: URL, options: GetOptions, isEnough: (answer: PartialAnswer
       if (bodyBytesMax === undefined ? answer === null && text.length > extraBytesMax : bytes > bodyBytesMax)
         socket.destroy(new Error(`the answer is longer than ${bodyBytesMax ?? extraBytesMax} bytes`));
       else if (answer !== null && isEnough(answer)) resolve(answer);
-      else if (answer !== null && isClosed) reject(new Error(`the answer from ${url.host} breaks off`));
+      else if (answer !== null && isClosed) reject(new Error(`truncated response from ${url.host}`));
     };
     socket.on('data', (chunk: Buffer) => {
       text += chunk.toString('latin1');
@@ -103,7 +103,7 @@ function getOnce(url: URL, options: GetOptions, isEnough: (answer: PartialAnswer
     socket.on('error', reject);
     // Node's own client gives this code to a connection that ends without an answer.
     socket.on('close', () =>
-      reject(Object.assign(new Error(`no HTTP answer from ${url.host}`), text === '' && { code: 'ECONNRESET' })),
+      reject(Object.assign(new Error(`no HTTP response from ${url.host}`), text === '' && { code: 'ECONNRESET' })),
     );
     socket.write(request);
   }).finally(() => {

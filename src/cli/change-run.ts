@@ -82,7 +82,7 @@ export async function changeRun(
   if (!target.ok) return failed(target.error);
   const supervisor = `the supervisor (process ${target.value.status.pid})`;
   const reply = await askSupervisor(target.value.address, request);
-  if (reply === null) return failed(`${supervisor} ended without an answer`);
+  if (reply === null) return failed(`${supervisor} exited without a response`);
   if (reply.ok) {
     const { status, warnings = [] } = reply;
     printResult(flags, status, []);

@@ -85,7 +85,7 @@ async function search(flags: TargetValues): Promise<Search> {
   const all = await Promise.all(filesIn(folder.value, '.sock').map(targetAt));
   const others = all.filter((target) => target !== null);
   const list = others.map(({ status }) => `\n  ${wordsFor(status.source)}   (process ${status.pid})`).join('');
-  const advice = others.length === 0 ? '' : `; to mean one that runs elsewhere, add:${list}`;
+  const advice = others.length === 0 ? '' : `; to select a run in another folder, add:${list}`;
   return missing(`no supervisor runs ${sourcesHere(flags).slice(0, 1).map(sourceText)}${advice}`, others);
 }
 
@@ -93,7 +93,7 @@ async function search(flags: TargetValues): Promise<Search> {
 export async function severalRunsProblem(flags: RunName): Promise<string | null> {
   const origins = await livingOrigins(flags);
   const list = origins.map(({ source, pid }) => `\n  ${wordsFor(nearby(sourceText(source)))}   (process ${pid})`);
-  return origins.length < 2 ? null : `several runs were started from this folder; to mean one, add:${list.join('')}`;
+  return origins.length < 2 ? null : `several runs were started from this folder; to select one, add:${list.join('')}`;
 }
 
 /** Returns the words that choose a run on the command line. `source` is what its status reports. */
@@ -220,7 +220,7 @@ function clientToken(flags: TargetValues): Result<string, string> {
     .filter((file) => existsSync(file))
     .sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs);
   return file === undefined
-    ? err('--control-tcp: the run is not one of this folder: add --control-token-file, as `start` printed it')
+    ? err('--control-tcp: the run was not started in this folder: add --control-token-file, as `start` printed it')
     : readToken(file);
 }
 

@@ -43,7 +43,7 @@ export class RunLoad implements DashboardLoad {
     const prefix = this.#run.writePrefix;
     if (prefix === null) return 'This cluster runs elsewhere: --write-prefix PREFIX allows a load.';
     const members = await this.#members();
-    if (members.length === 0) return 'No etcd runs here that could be written to.';
+    if (members.length === 0) return 'This run has no etcd member to write to.';
     // The client is loaded when somebody wants it.
     const { GentleLoad, gentleKey, writesPerSecond } = await import('../chaos/load/gentle-load.ts');
     const key = prefix + gentleKey;

@@ -50,7 +50,7 @@ const progressIntervalMs = 2_000;
 /** Starts the other process and waits for it. `from` is the folder in which the command was given. */
 export async function startDetached(flags: StartValues, from: string): Promise<number> {
   if (!flags['rpc-server'] && flags['control-tcp'] === null)
-    return misused('--detach: without its control, nothing could stop the run: leave out --control=false');
+    return misused('--detach needs the control socket to stop the run: leave out --control=false');
   const folder = controlFolder();
   if (!folder.ok) return failed(folder.error);
   const source = sourceOf(runOptions(flags));

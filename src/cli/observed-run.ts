@@ -41,10 +41,10 @@ async function observedRun(flags: TargetValues): Promise<Result<ObservedRun, str
   const target = await findSupervisorToShow(flags);
   if (!target.ok) return target;
   const reply = await askSupervisor(target.value.address, { command: 'observation' });
-  if (reply === null) return err(`the supervisor (process ${target.value.status.pid}) ended without an answer`);
+  if (reply === null) return err(`the supervisor (process ${target.value.status.pid}) exited without a response`);
   if (!reply.ok) return err(reply.error);
   return reply.observation === undefined
-    ? err(`the supervisor (process ${reply.status.pid}) is of another version`)
+    ? err(`the supervisor (process ${reply.status.pid}) runs another version of clusterctl: restart the run`)
     : ok({ status: reply.status, observation: reply.observation });
 }
 

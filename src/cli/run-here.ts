@@ -66,7 +66,7 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
   }
   const run = opened.value;
   output.onClosed = (error) => {
-    if (isFull(error)) complain(warning(`standard output ends here: ${messageOf(error)}`));
+    if (isFull(error)) complain(warning(`cannot write to standard output: ${messageOf(error)}`));
     else run.stop();
   };
   process.stderr.on('error', (error) => {
@@ -123,7 +123,7 @@ export async function runHere({ options, flags, task, screenFor }: RunHere): Pro
     const isLimited = isInterrupted || result.wasOrdered || isatty(1);
     const flushed = isLimited ? output.flush(flushTimeoutMs) : flushToReader(output, process.stdout, readerTimeoutMs);
     await Promise.race([flushed, givenUp]);
-    if (task === null && startedNothing(result)) complain('nothing could be started');
+    if (task === null && startedNothing(result)) complain('no process could be started');
     if (result.failure !== null) complain(`${result.failure.name} ${describeExit(result.failure.exit)}`);
     await Promise.race([screen.flush(flushTimeoutMs), givenUp]);
     if (run.remote?.faults.unhealed.length) return exitCode.failed;

@@ -141,9 +141,7 @@ export async function dashboardScreen(settings: DashboardSettings, tour: Languag
           dashboard = null;
           hasFailed = true;
           const why = error instanceof Error ? (error.stack ?? error.message) : String(error);
-          errors.add(
-            `clusterctl: the dashboard has closed itself (a bug: please report it); the run goes on\n${why}\n`,
-          );
+          errors.add(`clusterctl: the dashboard crashed (please report this bug); the run continues\n${why}\n`);
           close();
         },
       });

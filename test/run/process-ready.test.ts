@@ -15,5 +15,8 @@ it('a ready check asks at the PORT that the process gets, also if the supervisor
   const check = (env: Record<string, string>) =>
     readyCheckOf('web', env, processSettings(spec, config, options), options);
   expect(await check({ PORT: '3000' })).toMatchObject({ ok: true, value: { ready: { type: 'port', port: 3000 } } });
-  expect(await check({})).toEqual({ ok: false, error: 'ready: there is no PORT to ask at: name the port' });
+  expect(await check({})).toEqual({
+    ok: false,
+    error: 'ready: PORT is not set: write a port number, or set port for this process',
+  });
 });

@@ -37,7 +37,7 @@ describe("an env file by goreman's rules", () => {
 
   it('says which quote is open, where goreman drops the whole file', () => {
     expect(readCase('08-env', 'goreman').problems).toEqual([
-      '.env:10:3: the quote of I is never closed (add a ")',
+      '.env:10:3: unterminated string in the value of I (add a ")',
       expect.stringContaining('$HOME has no value'),
     ]);
   });
@@ -101,7 +101,7 @@ describe("an env file by goreman's rules", () => {
     const doubling = Array.from({ length: 40 }, (_, at) => `A${at + 1}=$A${at}$A${at}`);
     const { problems } = parseEnvFile('.env', `A0=x\n${doubling.join('\n')}`, 'goreman');
     expect(problems.map(formatProblem)).toEqual([
-      '.env:23:1: the values up to A22, with all that they refer to, are longer than 4 MiB (no process could be given them: let fewer values refer to each other)',
+      '.env:23:1: the values up to A22, with all that they refer to, are longer than 4 MiB (that exceeds the size of an environment: use fewer references between values)',
     ]);
   });
 

@@ -86,9 +86,9 @@ describe('the Procfile grammar', () => {
     expect(entries.map((entry) => entry.name)).toEqual(['get', 'win', 'web']);
     const hint = '(a Procfile has no continuation lines: put the command on one line, or in a script)';
     expect(problems.map(formatProblem)).toEqual([
-      `Procfile:2:3: warning: ignored: the rest of the line before it ${hint}`,
-      `Procfile:3:1: warning: ignored: the rest of the line before it ${hint}`,
-      `Procfile:4:1: warning: ignored: the rest of the line before it ${hint}`,
+      `Procfile:2:3: warning: ignored: continuation of the previous line ${hint}`,
+      `Procfile:3:1: warning: ignored: continuation of the previous line ${hint}`,
+      `Procfile:4:1: warning: ignored: continuation of the previous line ${hint}`,
     ]);
   });
 

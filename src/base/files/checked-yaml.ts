@@ -61,7 +61,7 @@ export function readYaml<T>(
   // Text copied from web pages can contain these. They look like spaces, so people cannot see why such a line is not a setting.
   const blank = text.search(/(?<=\w:)\u00a0/);
   if (blank >= 0) {
-    const hint = 'type an ordinary one';
+    const hint = 'replace it with a plain space';
     return err([problemAt('yaml', { offset: blank, message: 'a no-break space after the colon', hint })]);
   }
   return err(problemsOf(checked.error.issues.flatMap((issue) => complaintsOf(issue, [], format))));

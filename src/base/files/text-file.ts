@@ -36,6 +36,6 @@ export function readBytes(file: string | number, bytesMax = textBytesMax): Buffe
 
 /** Returns an error with the same fields as one of node:fs. */
 function tooLong(file: string | number, bytesMax: number): Error {
-  const message = `longer than ${bytesMax / 1024 / 1024} MiB, the most that is read: is it the file you mean?`;
+  const message = `longer than ${bytesMax / 1024 / 1024} MiB, which is the limit: check the file name`;
   return Object.assign(new Error(message), { syscall: 'read', path: String(file) });
 }

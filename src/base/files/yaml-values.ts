@@ -67,7 +67,7 @@ export class ValueReader {
 
   #count(node: unknown): void {
     if (this.#aliases === 0 || ++this.#repeated <= repeatedMax) return;
-    throw new Unreadable(node, `aliases repeat more than ${repeatedMax} values`, 'nest fewer of them');
+    throw new Unreadable(node, `aliases repeat more than ${repeatedMax} values`, 'use fewer nested aliases');
   }
 
   #valueAt(key: PropertyKey, node: unknown): unknown {
@@ -92,7 +92,7 @@ export class ValueReader {
       const name = keyText(key);
       if (isScalar(key) && key.type === 'PLAIN' && name === '<<') this.#merge(value, entries);
       else if (written.has(name) && !this.#lenient)
-        throw new Unreadable(key, `${name} is there twice`, 'put both into one');
+        throw new Unreadable(key, `${name} is there twice`, 'merge the two entries');
       else if (!merged || !entries.has(name)) entries.set(name, this.#valueAt(name, value));
       written.add(name);
     }

@@ -110,7 +110,7 @@ function parseDocuments(
       yield* parser.next(lexeme);
       // The stack holds everything that the parser is in the middle of: the document, and each list and map.
       if (parser.stack.length <= depthMax + 1) continue;
-      const message = `more than ${depthMax} lists and maps within each other`;
+      const message = `more than ${depthMax} levels of nested lists and maps`;
       tooDeep = { offset: parser.offset - lexeme.length, message, hint: 'this is not a settings file' };
       return;
     }
@@ -131,7 +131,14 @@ function problemsOf(
     first?.errors.filter(({ message }) => !lenient || !message.startsWith('Comments must be separated')) ?? [];
   const problems: YamlProblem[] = errors.map(({ pos, message }) => ({ offset: pos[0], message }));
   if (second === undefined || lenient) return problems;
-  return [...problems, { offset: second.range[0], message: 'a second document begins here', hint: 'only one is read' }];
+  return [
+    ...problems,
+    {
+      offset: second.range[0],
+      message: 'a second document begins here',
+      hint: 'remove the --- line, or split the file',
+    },
+  ];
 }
 
 /** Returns the node that each alias stands for, which is the last one before it with the same anchor. */

@@ -98,10 +98,11 @@ async function attachLive(
     if (!known.includes(line.name)) known.push(line.name);
     printLines([line], known, styleOf(known, flags));
   });
-  if (!followed.ok) return failed(`process ${status.pid} keeps no log history to follow, and says: ${followed.error}`);
+  if (!followed.ok)
+    return failed(`process ${status.pid} keeps no log history, and refused to stream its output: ${followed.error}`);
   return (await hasEnded(status.pid))
     ? exitCode.ok
-    : failed('cut off: the lines came faster than they were printed; with a log history they would wait');
+    : failed('disconnected: lines arrived faster than they were printed; start the run without --history=false');
 }
 
 /** Parses a record of `start --output ndjson` into a line of a process or a note of the supervisor. Returns null for other records. */

@@ -46,8 +46,8 @@ interface Report {
 
 const checkFlags = {
   'write-gap': durationFlag('Fail if no write was acknowledged for this long'),
-  consistency: optional(choiceFlag('What the store of a workload promises', ...consistencies)),
-  allow: valueFlag('What it does not rule out', parseAnomalies, oneOf(...anomalies)),
+  consistency: optional(choiceFlag('The consistency model to check', ...consistencies)),
+  allow: valueFlag('Anomalies to allow', parseAnomalies, oneOf(...anomalies)),
   workload: optional(choiceFlag('The workload of a Jepsen history', ...workloads)),
   initial: textFlag('The value of a register before its first write'),
   to: optional(choiceFlag("Print in Jepsen's format", 'edn', 'json', 'elle-edn', 'elle-json')),

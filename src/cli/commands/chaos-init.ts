@@ -31,7 +31,7 @@ export const command = defineCommand({
     const applications = [...new Set(files.flatMap((file) => /^([^/]+)\//.exec(file)?.[1] ?? []))];
     const isApplication = applications.includes(name);
     const [path = isApplication ? name : `${name}.yaml`, ...others] = words;
-    if (others.length > 0) return misused('one file at a time');
+    if (others.length > 0) return misused('chaos init writes one file: pass at most one file name');
     if (!isApplication && !scenarios.includes(name))
       return misused(
         `there is no example ${name}; there are ${scenarios.join(', ')}, and with an application ${applications.join(', ')}`,

@@ -61,7 +61,7 @@ export async function readScenarios(
   files: readonly string[],
   flags: ClusterFlags,
 ): Promise<Result<readonly ScenarioFile[], readonly (readonly string[])[]>> {
-  if (files.length === 0) complain('name the files of scenarios; clusterctl chaos init writes one');
+  if (files.length === 0) complain('missing scenario file: pass one, or create one with clusterctl chaos init');
   const read = await Promise.all(files.map((file) => checkScenario(file, flags)));
   const problems = read.map((one) => (one.ok ? [] : one.error));
   for (const ofFile of problems) reportAll(ofFile, complain);

@@ -36,7 +36,7 @@ async function record({ words: [file, ...others], flags, from }: Invocation<type
   const ended = followSupervisor(address, 0, (event) => {
     if (event.atMs >= startMs || event.type === 'leader-changed') events.push(event);
   });
-  complain(`recording what is done to ${status.source} until Ctrl-C`);
+  complain(`recording the faults of ${status.source} until Ctrl-C`);
   const interrupted = new Promise<null>((done) => {
     for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => done(null));
   });
@@ -45,7 +45,7 @@ async function record({ words: [file, ...others], flags, from }: Invocation<type
   for (const fault of leftOut(events, members))
     complain(`left out, because a recorded scenario runs only etcds: ${fault}`);
   const scenario = recordedScenario(events, members);
-  if (scenario === null) return failed('nothing was done, so nothing is written');
+  if (scenario === null) return failed('no fault was injected, so no scenario was written');
   if (file === undefined) return printResult(flags, { version: 1, file: null, scenario }, [scenario.trimEnd()]);
   try {
     writeFileSync(resolve(from, file), scenario);

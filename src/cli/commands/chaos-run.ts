@@ -35,7 +35,7 @@ const missesMax = 20;
 
 export const ownFlags = {
   seed: numberFlag('Make the random choices of an earlier run', 0, 10 ** 15 - 1, 'a number of 15 digits at most'),
-  repeat: numberFlag('Run so often, each time with the next seed', 1, 999_999, 'how often'),
+  repeat: numberFlag('Run N times, each time with the next seed', 1, 999_999, 'how often'),
   'until-fail': switchFlag('Repeat until a round fails'),
   'fail-fast': switchFlag('End the steps at the first violation'),
   linger: durationFlag('With --fail-fast: watch a late probe this much longer'),

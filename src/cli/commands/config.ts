@@ -12,7 +12,7 @@ export const command = defineCommand({
   operands: [oneOf('schema')],
   flags: outputFlags,
   async run({ words, flags }) {
-    if (words.join(' ') !== 'schema') return misused('config needs the word schema: clusterctl config schema');
+    if (words.join(' ') !== 'schema') return misused('config needs a subcommand: clusterctl config schema');
     const { configJsonSchema } = await import('../../supervisor/config/parse.ts');
     // The schema is JSON anyway, and people read it too. Only `ndjson` asks for a single line.
     return print(`${JSON.stringify(configJsonSchema(), null, flags.output === 'ndjson' ? 0 : 2)}\n`);

@@ -43,5 +43,5 @@ async function events(flags: OwnValues): Promise<number> {
   });
   if (!followed.ok) return failed(followed.error);
   if (await hasEnded(target.value.status.pid)) return exitCode.ok;
-  return failed('cut off: events came faster than they were printed; --since shows what is missing');
+  return failed('disconnected: events arrived faster than they were printed; use --since to print the missed events');
 }

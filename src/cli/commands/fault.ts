@@ -52,9 +52,10 @@ async function fault(words: readonly string[], flags: OwnValues): Promise<number
   if (!target.ok) return failed(target.error);
   const { pid } = target.value.status;
   const reply = await askSupervisor(target.value.address, { command: 'fault', fault: parsed.value, words });
-  if (reply === null) return failed(`the supervisor (process ${pid}) ended without an answer`);
+  if (reply === null) return failed(`the supervisor (process ${pid}) exited without a response`);
   if (!reply.ok) return failed(`fault ${parsed.value.type}: ${reply.error}`);
-  if (reply.fault === undefined) return failed(`the supervisor (process ${pid}) is of another version`);
+  if (reply.fault === undefined)
+    return failed(`the supervisor (process ${pid}) runs another version of clusterctl: restart the run`);
   return printResult(flags, reply.fault, linesOf(reply.fault, parsed.value.type === 'list'));
 }
 

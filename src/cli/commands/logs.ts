@@ -152,6 +152,6 @@ function folderOf(run: ControlTarget): Result<HistoryFolder, string> {
     accessSync(history, constants.R_OK | constants.X_OK);
     return ok({ folder: history, run });
   } catch {
-    return err(`${history}: the log history of process ${pid} is not yours to read`);
+    return err(`${history}: the log history of process ${pid} belongs to another user`);
   }
 }

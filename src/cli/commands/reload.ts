@@ -10,6 +10,6 @@ export const command = defineCommand({
   flags: { ...targetFlags, ...outputFlags },
   run: ({ words, flags }) =>
     words.length > 0
-      ? misused(`reload is for the whole run: clusterctl restart ${words.join(' ')} restarts what you name`)
+      ? misused(`reload takes no names: clusterctl restart ${words.join(' ')} restarts single processes`)
       : changeRun({ command: 'reload', names: [], watchMs: defaultWatchMs }, flags),
 });

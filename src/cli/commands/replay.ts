@@ -58,7 +58,7 @@ function show(run: Replay, title: string, settings: DashboardSettings): Promise<
     subscribe: () => () => {},
     past: { observationAt: (atMs) => run.observationAt(run.clockOf(atMs)) },
     history: null,
-    act: async () => err('this is a recording: nothing can be done to it'),
+    act: async () => err('a recording is read-only'),
   };
   return showDashboard(source, settings);
 }

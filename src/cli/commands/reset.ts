@@ -15,7 +15,7 @@ export const command = defineCommand({
     ...targetFlags,
     ...outputFlags,
     ...deadlineFlags,
-    'root-password': textFlag('Needed if authentication is on'),
+    'root-password': textFlag('Password of root, if authentication is enabled'),
   },
   run({ words: [word], flags }) {
     if (word !== undefined) return misused(`reset empties the whole cluster, and takes only flags, not ${word}`);

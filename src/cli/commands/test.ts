@@ -56,7 +56,7 @@ async function test(words: readonly string[], flags: OwnValues): Promise<number>
   if (words.length === 0) return misused('test needs a command: clusterctl test --members 3 -- npm test');
   const options = { ...runOptions(flags), fsync: flags.fsync };
   if (procfileOf(options) === '-')
-    return misused('test: standard input is for the command: name the file of the Procfile with -f');
+    return misused('test cannot read the Procfile from stdin, which belongs to the command: pass a file to -f');
   const { runInForeground } = await import('../foreground.ts');
   const [program = '', ...args] = words;
   // A single word is a line for the shell, as with exec.
@@ -69,7 +69,7 @@ async function test(words: readonly string[], flags: OwnValues): Promise<number>
     const code = await runHere({ options: run.options, flags: valuesOf(screenFlags, new Map()), task, screenFor });
     if (flags.keep) complain(`kept: clusterctl logs --state-dir ${shellWord(run.stateDir)}`);
     else if (task.hasFailed && run.folders.length > 0)
-      complain('--keep leaves data and logs for a look at what has failed');
+      complain('run again with --keep to keep the data and logs of a failure');
     return code;
   } finally {
     if (!flags.keep) run.removeFolders();
@@ -127,7 +127,7 @@ class CommandTask implements RunTask {
     });
     this.#command = child;
     const end = () => {
-      complain('everything is being stopped, and so is the command');
+      complain('the run is stopping, so the command is terminated');
       this.#isAbandoned = true;
       this.#endCommand('SIGTERM');
     };

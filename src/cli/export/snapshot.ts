@@ -12,7 +12,7 @@ const packedMebibytesMax = 16;
 /** Resolves to the file, gzipped and in base64. The error says why it is no snapshot, or too large. */
 export async function packSnapshot(file: string): Promise<Result<string, string>> {
   const tooLarge = err(
-    `it may have ${snapshotMebibytesMax} MiB, and ${packedMebibytesMax} MiB when gzipped: ` +
+    `too large: the limit is ${snapshotMebibytesMax} MiB, and ${packedMebibytesMax} MiB when gzipped: ` +
       'compact and defragment first, or copy the keys later with etcdctl make-mirror',
   );
   const found = await stat(file).catch(() => null); // the next step gives the reason

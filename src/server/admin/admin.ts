@@ -195,7 +195,7 @@ export class Admin {
 
   async #moveLeader(to: string): Promise<Result<void, string>> {
     const peer = parseId(to);
-    if (peer === null) return { ok: false, error: `${to} is no id of a member` };
+    if (peer === null) return { ok: false, error: `${to} is not a member id` };
     if (this.#subject === null) return notStarted;
     const moved = await this.#subject.member.moveLeader(peer);
     return moved.ok ? moved : { ok: false, error: `cannot hand leadership to ${to}: ${moved.error.message}` };

@@ -59,7 +59,7 @@ export class LinkFaults implements PeerFaults {
       const one = parseRule(rule);
       if (!one.ok) return one;
       const peer = parseId(rule.peer);
-      if (peer === null) return err(`${rule.peer} is no id of a member`);
+      if (peer === null) return err(`${rule.peer} is not a member id`);
       const side = parsed[rule.direction];
       side.set(peer, [...(side.get(peer) ?? []), one.value]);
     }
@@ -168,7 +168,7 @@ function parseRule(rule: AdminLinkRule): Result<Rule, string> {
   const types = new Set<MessageType>();
   for (const name of messages) {
     const type = typesByName.get(name);
-    if (type === undefined) return err(`${name} is no type of Raft message such as MsgApp`);
+    if (type === undefined) return err(`${name} is not a Raft message type such as MsgApp`);
     types.add(type);
   }
   return ok({ cut, delayMs, jitterMs, loss: Math.round(loss * lossScale), types });
@@ -191,7 +191,7 @@ export function parsePeers(texts: readonly string[]): Result<readonly bigint[], 
   const ids: bigint[] = [];
   for (const text of texts) {
     const id = parseId(text);
-    if (id === null) return err(`${text} is no id of a member`);
+    if (id === null) return err(`${text} is not a member id`);
     ids.push(id);
   }
   return ok(ids);

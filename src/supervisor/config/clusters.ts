@@ -63,7 +63,7 @@ export function membershipOf(
   if (declared === undefined) return ok(null);
   const { name: cluster, question, patterns } = declared;
   const refuse = (reason: string) => err(`cluster ${cluster}: ${reason}`);
-  if (process.isEtcd) return refuse('an etcd reports its role by itself: take it out of the members');
+  if (process.isEtcd) return refuse('an etcd member needs no role check: remove it from members');
   const env: EnvironmentVariables = { ...process.env, [processVariable]: process.name };
   const missing = new Set<string>();
   const fill = (text: string, quote: (value: string) => string) =>

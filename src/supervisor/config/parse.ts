@@ -158,7 +158,12 @@ function* sharedMembers({ clusters }: Config, { specs }: KnownProcesses): Genera
     const [first, second] = clustersWith(clusters, spec);
     if (first === undefined || second === undefined) continue;
     const message = `clusters.${second.name}.members: ${spec.name} is a member of ${first.name} already`;
-    yield { path: ['clusters', second.name, 'members'], target: 'value', message, hint: 'a process has one role' };
+    yield {
+      path: ['clusters', second.name, 'members'],
+      target: 'value',
+      message,
+      hint: 'a process can belong to only one cluster',
+    };
   }
 }
 
@@ -170,8 +175,8 @@ function* cycles(config: Config, { specs }: KnownProcesses): Generator<Complaint
     const owner = (config.processes.get(first)?.dependsOn.length ?? 0) > 0 ? first : entry;
     const path = ['processes', owner, 'dependsOn'];
     const chain = [...cycle, first].join(' waits for ');
-    const message = `${owner}.dependsOn: none of them could start: ${chain}`;
-    yield { path, target: 'value', message, hint: 'take one of these out' };
+    const message = `${owner}.dependsOn: dependency cycle: ${chain}`;
+    yield { path, target: 'value', message, hint: 'remove one of these dependencies' };
   }
 }
 

@@ -60,7 +60,8 @@ export function* portProblems(config: Config, specs: readonly Instance[]): Gener
   for (const spec of specs) {
     const { ports } = portsOf(config, spec);
     const lacking = Object.keys(ownSettings(config, spec).ports).find((name) => !Object.hasOwn(ports, name));
-    if (lacking !== undefined) yield `${spec.name}.ports: there is no PORT to count from: give ${lacking} a number`;
+    if (lacking !== undefined)
+      yield `${spec.name}.ports: cannot derive a port, because PORT is not set: give ${lacking} a number`;
     for (const [variable, port] of Object.entries(declaredPorts(config, spec))) {
       const [owner, other] = [`${variable} of ${spec.name}`, owners.get(port)];
       if (Number(port) > portMax) yield `${owner} would be ${port}: choose a smaller port`;

@@ -28,7 +28,7 @@ const defaultsSchema = z.strictObject(
 );
 
 function rolePattern(description: string) {
-  const error = 'expected a regular expression as JavaScript has them';
+  const error = 'expected a regular expression in JavaScript syntax';
   return z.string({ error }).min(1, { error, abort: true }).refine(isRolePattern, { error }).describe(description);
 }
 
@@ -43,18 +43,18 @@ function jsonPath(description: string) {
 const roleLog = z
   .strictObject(
     {
-      leader: rolePattern('A line that contains this says that the member leads; a group (?<term>\\d+) is its term'),
-      follower: rolePattern('A line that contains this says that it does not'),
-      candidate: rolePattern('A line that contains this says that it asks for votes').optional(),
+      leader: rolePattern('Matches the log line of a new leader; a group (?<term>\\d+) is its term'),
+      follower: rolePattern('Matches the log line of a new follower'),
+      candidate: rolePattern('Matches the log line of a new candidate').optional(),
     },
     { error: 'expected patterns, as in { leader: became leader, follower: became follower }' },
   )
   .describe('Reads the role of each member from its output');
 
 const answerKeys = {
-  path: jsonPath('Where the role is, if the answer is JSON').optional(),
-  term: jsonPath('Where the term is in that JSON').optional(),
-  leader: rolePattern('Matches a whole line of the answer of a member that leads').optional(),
+  path: jsonPath('The path of the role in a JSON response').optional(),
+  term: jsonPath('The path of the term in a JSON response').optional(),
+  leader: rolePattern('Matches a whole line of the response of a leader').optional(),
   follower: rolePattern('The same for a follower (default: any other answer)').optional(),
   candidate: rolePattern('The same for a member that asks for votes').optional(),
   ...timingKeys('250ms, or 500ms for a command', '2s'),
@@ -86,10 +86,10 @@ const clusterSchema = z
       complain(`expected exactly one of ${roleSources.join(', ')}`);
     else if (cluster.log !== undefined)
       for (const key of Object.keys(answerKeys).filter((one) => one in cluster))
-        complain('only exec and http have this', key);
-    else if (cluster.leader === undefined) complain('say what a leader answers, as in leader: primary');
+        complain('this key requires exec or http', key);
+    else if (cluster.leader === undefined) complain('missing the response of a leader, as in leader: primary');
     else if (cluster.term !== undefined && cluster.path === undefined)
-      complain('this needs a path; in plain text, use a group: (?<term>\\d+)', 'term');
+      complain('term requires path; for a plain-text response, use a group: (?<term>\\d+)', 'term');
   })
   .meta({ oneOf: roleSources.map((source) => ({ required: [source] })) });
 
@@ -97,7 +97,7 @@ const shortName = z
   .string()
   .regex(/^[A-Za-z][\w-]{0,39}$/, { error: 'expected a name of at most 40 letters, digits and dashes' });
 const clusterName = shortName.refine((name) => name !== etcdCluster, {
-  error: `${etcdCluster} means the etcds of a run: choose another name`,
+  error: `${etcdCluster} is reserved for the etcd members of a run: choose another name`,
 });
 
 const keysError = 'expected a key or a list of keys, as in { kill: k, quit: [q, ctrl-c] }';
@@ -170,7 +170,7 @@ export const configSchema = z
       clusters: z
         .record(clusterName, clusterSchema, { error: 'expected clusters by their names' })
         .optional()
-        .describe('Processes that elect a leader and are no etcds, and how to ask one for its role'),
+        .describe('Processes that elect a leader and are not etcd members, with a check that returns the role of each'),
       ...dashboard,
     },
     { error: 'expected settings, as in { processes: { web: { restart: on-failure } } }' },

@@ -84,7 +84,7 @@ export const stopSignal = z
 export const env = z
   .record(
     z.string().regex(/^[^=\0]+$/, { error: 'expected the name of a variable' }),
-    z.union([z.string(), z.number(), z.boolean()], { error: 'expected a text, a number, true or false' }),
+    z.union([z.string(), z.number(), z.boolean()], { error: 'expected a string, a number, true or false' }),
     { error: 'expected variables, as in { LOG: debug }' },
   )
   .describe('Variables for the process, over those of env files and of the supervisor; PATH: ./tools:$PATH extends one')
@@ -131,7 +131,7 @@ export const envFiles = oneOrMore(envFile, envFileError)
 const namedPortsMax = 9;
 const fixedPort = wholeNumber(65_535, 'expected a port from 1 to 65535');
 export const port = fixedPort.describe('Its PORT; each further instance gets the next one');
-const portNameError = 'expected a name of small letters, digits and _, such as peer';
+const portNameError = 'expected a name of lower-case letters, digits and _, such as peer';
 const portName = z.string({ error: portNameError }).regex(/^[a-z][a-z0-9_]{0,39}$/, { error: portNameError });
 /** Null leaves the number to the supervisor. */
 export const namedPorts = z
@@ -159,7 +159,7 @@ const glob = z
   .string({ error: globError })
   .regex(/^!?[^!\0][^\0]*$/, { error: globError })
   .max(globLengthMax, { error: `expected at most ${globLengthMax} characters` });
-const watchError = 'expected what to watch, as in ["src/**"], or false';
+const watchError = 'expected paths to watch, as in ["src/**"], or false';
 const watchedPaths = oneOrMore(glob, watchError).refine((given) => [given].flat().some((one) => !one.startsWith('!')), {
   error: 'expected at least one pattern without !',
 });
@@ -171,7 +171,7 @@ export const watch = z
       z.strictObject({
         paths: watchedPaths.describe('Files, folders or patterns to watch'),
         ignore: oneOrMore(glob, globError).optional().describe('Changes of these do not count'),
-        debounce: duration('How long nothing must have changed (default 200ms)').optional(),
+        debounce: duration('The quiet time before a restart (default 200ms)').optional(),
       }),
     ],
     { error: watchError },
@@ -195,17 +195,14 @@ function toEtcd({ endpoint, cacert, cert, key }: { [Key in keyof EtcdSettings]?:
   return { endpoint: endpoint ?? null, cacert: cacert ?? null, cert: cert ?? null, key: key ?? null };
 }
 
-const pairError = 'cert and key belong together';
+const pairError = 'cert and key must be set together';
 const pairRule = { dependentRequired: { cert: ['key'], key: ['cert'] } };
 function isPair({ cert, key }: { readonly cert?: string | undefined; readonly key?: string | undefined }): boolean {
   return (cert === undefined) === (key === undefined);
 }
 
 export const etcdFiles = {
-  cacert: words(
-    'PEM file: the member has to have a certificate of this authority (default: whose it is is not checked)',
-    'expected a file',
-  ).optional(),
+  cacert: words('PEM file: the CA that verifies the member (default: no verification)', 'expected a file').optional(),
   cert: words('PEM file: the client certificate for members that ask for one', 'expected a file').optional(),
   key: words('PEM file: the key of that certificate', 'expected a file').optional(),
 };
@@ -216,7 +213,7 @@ const endpoint = z
   .regex(/^(?:https?|unixs?):\/\/[^/\s,]+\/?$/, { error: endpointError })
   .describe('Where clients reach it, if its command line does not say; makes any process an etcd');
 
-const etcdError = 'expected how to ask it, as in { cert: client.crt, key: client.key }';
+const etcdError = 'expected connection settings, as in { cert: client.crt, key: client.key }';
 export const defaultEtcd = z
   .strictObject(etcdFiles, { error: etcdError })
   .refine(isPair, { error: pairError })

@@ -72,7 +72,7 @@ export function dependenciesOf(config: Config, spec: Named, specs: readonly Name
 export function resolveEndpoint({ endpoint }: EtcdSettings, port: number | null): Result<string | null, string> {
   if (endpoint === null) return ok(null);
   if (port === null && referencedVariables(endpoint).includes('PORT'))
-    return err('etcd.endpoint: there is no PORT: name the port');
+    return err('etcd.endpoint: PORT is not set: write a port number');
   return ok(expand(endpoint, (name) => (name === 'PORT' ? String(port) : undefined)));
 }
 

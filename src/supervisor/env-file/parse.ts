@@ -113,7 +113,12 @@ class GoremanParser {
     this.#length += value.length;
     if (this.#length > valuesLengthMax) {
       const message = `the values up to ${key}, with all that they refer to, are longer than ${valuesLengthMax / 1024 / 1024} MiB`;
-      this.#report(start, 'too-long', message, 'no process could be given them: let fewer values refer to each other');
+      this.#report(
+        start,
+        'too-long',
+        message,
+        'that exceeds the size of an environment: use fewer references between values',
+      );
       return;
     }
     this.#templates.set(key, template);
@@ -140,7 +145,7 @@ class GoremanParser {
     const start = this.#at + raw.length - text.length;
     const end = this.#closingQuote(quote, start);
     if (end < 0) {
-      this.#report(start, 'unterminated', `the quote of ${key} is never closed`, `add a ${quote}`);
+      this.#report(start, 'unterminated', `unterminated string in the value of ${key}`, `add a ${quote}`);
       this.#skipLine();
       return null;
     }
@@ -271,7 +276,7 @@ function parseForeman(file: string, text: string, isDeferred: IsDeferred): EnvFi
       assignments.push(assignment(key, template, index + 1, isDeferred));
       continue;
     }
-    const message = 'ignored: not KEY=value from the start of the line on';
+    const message = 'line ignored: expected KEY=value at the start of the line';
     problems.push({ file, line: index + 1, column: 1, severity: 'warning', code: 'not-an-assignment', message });
   }
   return { file, assignments, problems };

@@ -33,7 +33,7 @@ export async function allocateFrom(
       if (problem !== null) return err(`port ${port} for ${name} is ${problem}: choose another --client-port`);
     }
     if (!(await claimPort(clientPort)))
-      return err(`port ${clientPort} for ${name} is kept for a cluster that runs: choose another --client-port`);
+      return err(`port ${clientPort} for ${name} is reserved by a running cluster: choose another --client-port`);
   }
   return ok(members);
 }
@@ -95,7 +95,9 @@ export async function claimProblem({ members }: GeneratedCluster): Promise<strin
   const isOurs = await Promise.all(ports.map(claimPort));
   await Promise.all(ports.map((port, at) => (isOurs[at] === true ? releasePort(port) : null)));
   const taken = ports.find((_, at) => isOurs[at] === false);
-  return taken === undefined ? null : `port ${taken} is kept for a cluster whose supervisor runs, probably this one`;
+  return taken === undefined
+    ? null
+    : `port ${taken} is reserved by a running cluster: stop that run, or choose another --state-dir`;
 }
 
 /** True if a member can have the port on the loopback address right now. */

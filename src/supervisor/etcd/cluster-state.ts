@@ -148,7 +148,7 @@ export async function withNewMember(
   const known = readClusters(stateDir);
   if (!known.ok) return known;
   const { kept, others } = oneOf(known.value, cluster);
-  if (kept === undefined) return err(`${stateDir} has lost the cluster ${cluster}`);
+  if (kept === undefined) return err(`${stateDir} no longer contains the cluster ${cluster}: restart the run`);
   const old = recordsOf(stateDir, name).find((folder) => existsSync(folder));
   if (old !== undefined) return err(`${old} has the data of another ${name}: move it away`);
   const taken = portsOf(known.value);
@@ -170,7 +170,8 @@ export async function dropLastMember(stateDir: string, cluster: string): Promise
   if (!known.ok) return known;
   const { kept, others } = oneOf(known.value, cluster);
   const last = kept?.members.at(-1);
-  if (kept === undefined || last === undefined) return err(`${stateDir} has lost the cluster ${cluster}`);
+  if (kept === undefined || last === undefined)
+    return err(`${stateDir} no longer contains the cluster ${cluster}: restart the run`);
   const dataDir = memberDataDir(stateDir, last.name);
   for (const folder of recordsOf(stateDir, last.name)) rmSync(folder, { recursive: true, force: true });
   removeIfEmpty(dataDir);

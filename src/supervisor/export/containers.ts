@@ -197,16 +197,17 @@ function differences(workload: Cluster | Service, group: readonly Unit[]): strin
     local.length > 0 &&
       `localhost (in ${local.map(([key]) => key).join(', ')}) will be its own container: ` +
         'listen on 0.0.0.0, and reach others at $CLUSTERCTL_HOST_NAME',
-    replicas > 1 && /\$\{?PS\b/.test(unit.command) && 'replicas are alike, so they get no PS: use $HOSTNAME',
+    replicas > 1 && /\$\{?PS\b/.test(unit.command) && 'replicas are identical, so they get no PS: use $HOSTNAME',
     /\$\{?CLUSTERCTL_PORT_\w+_\d+(?:_|\b)/.test(unit.command) &&
-      'replicas are alike, so it cannot reach a single one by its port: give each an entry of its own',
+      'replicas are identical, so it cannot reach a single one by its port: give each an entry of its own',
     usesStateDir(workload) &&
       `CLUSTERCTL_STATE_DIR will be ${stateDir} of its own container, and be lost with it: mount a volume there`,
     'PATH' in unit.env && 'its PATH replaces that of the image',
     workload.ready.type === 'http' &&
       (workload.ready.contains ?? workload.ready.json) !== undefined &&
       'the engine checks only the status of its ready check, not the body: use exec',
-    workload.ready.type === 'log' && 'no engine reads log lines, so it counts as ready at once: check a port or a URL',
+    workload.ready.type === 'log' &&
+      'containers have no log check, so it counts as ready at once: check a port or a URL',
     !unit.finishes && withExec(unit.command) === null && 'only its shell will get the stop signal: use a script',
   ];
   return [...unlike, ...found.filter((text) => text !== false)];

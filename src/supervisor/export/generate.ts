@@ -43,7 +43,8 @@ export function generate(format: ExportFormat, app: Application): Result<readonl
   const { files, impossible } = exporters[format];
   const errors = new Set<string>();
   for (const folder of new Set([app.log ?? '', ...app.units.map((unit) => unit.cwd)])) {
-    if (control.test(folder)) errors.add(`${JSON.stringify(folder)}: a folder with a control character in its name`);
+    if (control.test(folder))
+      errors.add(`${JSON.stringify(folder)}: a folder name must not contain a control character`);
   }
   for (const { entry, command, env, stopSignal } of app.units) {
     if (format === 'launchd' && stopSignal !== 'SIGTERM')
@@ -59,7 +60,7 @@ export function generate(format: ExportFormat, app: Application): Result<readonl
   const generated = files(app);
   const ids = app.units.map((unit) => `${fileSafe(unit.entry)}.${unit.instance}`);
   for (const name of repeated([...generated.map((file) => file.name), ...ids])) {
-    errors.add(`two things would be called ${name}: rename an entry`);
+    errors.add(`two exported objects would be named ${name}: rename an entry`);
   }
   return errors.size > 0 ? err([...errors]) : ok(generated);
 }
@@ -74,7 +75,7 @@ export function leftOut(format: ExportFormat, { units }: Application): string[] 
   const left: string[] = [];
   const dependent = units.filter((unit) => unit.dependsOn.length > 0).map((unit) => unit.entry);
   if (dependent.length > 0 && format === 'launchd') {
-    left.push(`launchd starts all at once: ${[...new Set(dependent)].join(', ')} waits for nothing`);
+    left.push(`launchd starts all at once: ${[...new Set(dependent)].join(', ')} will not wait for dependencies`);
   }
   if (dependent.length > 0 && format === 'supervisord') {
     left.push(`supervisord starts in order, but waits for nothing to be ready: ${[...new Set(dependent)].join(', ')}`);

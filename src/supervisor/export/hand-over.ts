@@ -35,7 +35,7 @@ export function handOver(
   if (snapshot !== null && clusters.length !== 1)
     errors.add(`--snapshot needs one etcd cluster, and there are ${clusters.length}: try -m all=1,etcd=3`);
   for (const name of [names(deployment), [...clusters, ...services].map((one) => one.name)].flatMap(repeated))
-    errors.add(`two things would be called ${name}: rename an entry`);
+    errors.add(`two exported objects would be named ${name}: rename an entry`);
   for (const name of names(deployment).filter(({ length }) => length > nameMax))
     errors.add(`${name} has more than ${nameMax} characters: shorten the entry's name, or --app`);
   for (const { entry, command, env } of units) {

@@ -49,12 +49,12 @@ export function answerReader(
   if (path === null) return (answer) => roleIn(answer.trim());
   return (answer) => {
     const json = parseJson(answer);
-    if (json === undefined) return err(`the answer is no JSON: ${quoted(answer)}`);
+    if (json === undefined) return err(`the response is not JSON: ${quoted(answer)}`);
     const text = textAt(json, path);
-    const role = text === null ? ok(noRole(`the answer has no value at ${path}`)) : roleIn(text);
+    const role = text === null ? ok(noRole(`the response has no value at ${path}`)) : roleIn(text);
     if (termPath === null || !role.ok) return role;
     const term = termOf(textAt(json, termPath));
-    const problem = role.value.problem ?? (term === null ? `the answer has no term at ${termPath}` : null);
+    const problem = role.value.problem ?? (term === null ? `the response has no term at ${termPath}` : null);
     return ok({ ...role.value, term, problem });
   };
 }

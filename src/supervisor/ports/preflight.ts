@@ -45,7 +45,7 @@ async function busyUrls(command: string, env: ProcessSpec['env']): Promise<reado
   const busy = await Promise.all(urls.map(async (url) => ((await staysTaken(url)) ? [url] : [])));
   return busy.flat().map(({ port, flag, isDefault }) => {
     const of = isDefault ? `, etcd's default for --${flag},` : ` of --${flag}`;
-    return `port ${port}${of} is in use${holderText(port)}: stop that, or choose another port`;
+    return `port ${port}${of} is in use${holderText(port)}: stop that process, or choose another port`;
   });
 }
 

@@ -21,7 +21,7 @@ import type { ProcessSpec } from './spec.ts';
 
 /** The explanation of the system error E2BIG. */
 const tooLong =
-  'its command and variables are longer than the system takes (on Linux 128 KiB each, 2 MiB together): put long values into files';
+  'its command and variables exceed the limit of the system (on Linux 128 KiB each, 2 MiB together): put long values into files';
 
 /** A pause looks this often for processes that were started while it was suspending the others. */
 const pauseRoundsMax = 10;
@@ -75,7 +75,7 @@ export function startGroup(
 function exitOf(error: unknown, cwd: string): Exit {
   if (!existsSync(cwd)) return { code: 127, signal: null, failure: `there is no folder ${cwd}` };
   const code = errnoCode(error);
-  if (code === 'ENOENT') return { code: 127, signal: null, failure: 'its program or the interpreter of it is missing' };
+  if (code === 'ENOENT') return { code: 127, signal: null, failure: 'its executable or interpreter was not found' };
   return { code: 126, signal: null, failure: code === 'E2BIG' ? tooLong : reasonOf(error) };
 }
 

@@ -451,7 +451,9 @@ export class SupervisedProcess {
       const state = this.#state;
       const isFirstAfterSuccess = state.type === 'sweeping' && !state.told && !state.graced && state.exit.code === 0;
       if (isFirstAfterSuccess && (group || strays.length > 0) && this.#daemon === null)
-        this.#log.note('ending what it has left running; to keep a daemon, set pidFile or stop in clusterctl.yaml');
+        this.#log.note(
+          'terminating its remaining child processes; to keep a daemon, set pidFile or stop in clusterctl.yaml',
+        );
       this.#feed({ type: 'surveyed', group, strays: strays.length > 0 });
     });
   }

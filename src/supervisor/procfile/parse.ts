@@ -58,7 +58,7 @@ export function parseProcfile(file: string, text: string): Procfile {
     if (line.type === 'pair' && (isRest || isColonOfCommand(line))) {
       index++; // goreman counts it as an entry, so later ones keep their ports
       if (isRest)
-        report('warning', line.name.column, 'continued', 'ignored: the rest of the line before it', noContinuation);
+        report('warning', line.name.column, 'continued', 'ignored: continuation of the previous line', noContinuation);
       else
         report(
           'warning',

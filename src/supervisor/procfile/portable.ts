@@ -112,8 +112,8 @@ function verdict(tool: Tool, reading: Reading, entry: Entry | null): string | nu
       // The command is blank. goreman runs it as we do, and it succeeds at once.
       if (entry.command !== '' || tool === 'goreman') return null;
       return tool === 'foreman'
-        ? 'it is an unknown command, which the end of all waits for'
-        : 'it ends at once, and all end with it';
+        ? 'it fails as an unknown command, and shutdown waits for it'
+        : 'it exits at once, which stops all processes';
     default:
       return unreachable(reading);
   }
@@ -175,7 +175,7 @@ function* commandDifferences(line: Extract<Line, { type: 'pair' }>, env: Setting
   const { word, end, operator } = firstCommand(command.text);
   if (isNoProgram(word)) {
     const hint = "put it into a script, or into sh -c '…'";
-    const message = `it does not run: exec is put before it, and ${word} is no program`;
+    const message = `it does not run: exec is put before it, and ${word} is not a program`;
     yield { ...at(0), code: 'exec', tools: ['forego'], message, hint };
   } else if (operator === ';' || operator === '&&' || operator === '||') {
     const hint = "put the command into a script, or into sh -c '…'";

@@ -8,7 +8,7 @@ import { isPortVariable, type ReadySetting } from './setting.ts';
 const log = z
   .string({ error: 'expected a regular expression' })
   .min(1, { error: 'expected a regular expression', abort: true })
-  .refine(isPattern, { error: 'expected a regular expression as JavaScript has them' })
+  .refine(isPattern, { error: 'expected a regular expression in JavaScript syntax' })
   .describe('Ready when a line of its output matches this regular expression');
 
 const readyObject = z

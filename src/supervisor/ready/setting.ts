@@ -32,7 +32,7 @@ export function resolveReady(
   const written = `${isPath ? 'http://127.0.0.1:$PORT' : ''}${targetOf(setting)}`;
   const ports: EnvironmentVariables = { ...env, PORT: port?.toString() };
   const missing = referencedVariables(written).find((name) => isPortVariable(name) && ports[name] === undefined);
-  if (missing === 'PORT') return err('ready: there is no PORT to ask at: name the port');
+  if (missing === 'PORT') return err('ready: PORT is not set: write a port number, or set port for this process');
   if (missing !== undefined) return err(`ready: $${missing} has no value: add its name to ports`);
   const target = expand(written, (name) => (isPortVariable(name) ? ports[name] : undefined));
   if (setting.type === 'port') {

@@ -46,7 +46,7 @@ export function watchFiles(settings: WatchSettings, sinceMs: number, events: Fil
     if (files.length === 0) return;
     const [restless] = burst.restless;
     if (restless !== undefined)
-      events.onNote(`${shown(restless)} keeps changing, so it counts again only when it rests: ${advice}`);
+      events.onNote(`${shown(restless)} keeps changing, and is ignored until it stops changing: ${advice}`);
     if (loops.begins(burst, performance.now()))
       events.onNote(`${files[0]} is written after each restart: if the process does that itself, ${advice}`);
     events.onChanged(files);

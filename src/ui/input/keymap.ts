@@ -97,7 +97,7 @@ function givenKeys(settings: KeySettings): Result<Keys, readonly KeyProblem[]> {
         name,
         index: null,
         target: 'key',
-        message: `there is nothing called ${name}`,
+        message: `unknown action ${name}`,
         hint: known(name),
       });
       continue;
@@ -109,7 +109,7 @@ function givenKeys(settings: KeySettings): Result<Keys, readonly KeyProblem[]> {
       if (!isKey(key)) problems.push({ ...at, ...noKey(name, key) });
       else if (other !== undefined) problems.push({ ...at, message: `${key} cannot be both ${other} and ${name}` });
       else if ((binding.startsWith('text-') || binding === 'type-end') && typesText(key)) {
-        const message = `${name}: ${key} is needed to be typed`;
+        const message = `${name}: ${key} is reserved for text input`;
         problems.push({ ...at, message, hint: 'give it one such as ctrl-k or f5' });
       }
     }
@@ -167,9 +167,9 @@ function hasLetters(text: string, part: string): boolean {
 function noKey(name: string, key: string): { readonly message: string; readonly hint: string } {
   const sent = sentAs[key];
   if (sent !== undefined)
-    return { message: `${name}: ${key} is no key of its own`, hint: `terminals send ${sent} for it` };
+    return { message: `${name}: ${key} is not a distinct key`, hint: `terminals send ${sent} for it` };
   return {
-    message: `${name}: ${JSON.stringify(key)} is no key`,
+    message: `${name}: ${JSON.stringify(key)} is not a key`,
     hint: 'expected one such as x, ctrl-k, f5 or page-up',
   };
 }

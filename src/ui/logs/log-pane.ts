@@ -195,7 +195,7 @@ export class LogPane implements Pane {
 
   #goToTime(text: string): void {
     const timeMs = parseTime(text, this.#options.now());
-    if (timeMs !== null && !this.#view.viewport.jumpToTime(timeMs)) this.#note = 'no line is so late';
+    if (timeMs !== null && !this.#view.viewport.jumpToTime(timeMs)) this.#note = 'no line at or after that time';
   }
 
   #enterPattern(kind: 'search' | 'filter', text: string, ignoreCase: boolean): void {

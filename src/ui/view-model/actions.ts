@@ -114,7 +114,7 @@ function runIntent(binding: RunBinding, observation: Observation): Intent {
       return leaderOf(observation) === null ? noLeader : at(kill('Kill the leader', 'leader'));
     case 'move-leader': {
       const choices = moves(observation);
-      if (choices.length === 0) return { type: 'nothing', reason: 'There is nobody to hand leadership to.' };
+      if (choices.length === 0) return { type: 'nothing', reason: 'No other member can take over the leadership.' };
       return { type: 'choose', title: 'Hand leadership to', choices };
     }
     case 'heal': {
@@ -201,7 +201,7 @@ function withCommands(choices: readonly Choice[], remote: RemoteFacts | undefine
 }
 
 const noFaults: Intent = { type: 'nothing', reason: 'No fault is active.' };
-const noLeader: Intent = { type: 'nothing', reason: 'Nobody leads at the moment.' };
+const noLeader: Intent = { type: 'nothing', reason: 'The cluster has no leader.' };
 const healAll = fault('Heal all faults', { type: 'heal', ids: 'all' });
 const isolateLeader = partition('Isolate the leader', { type: 'isolate', target: 'leader' });
 

@@ -34,7 +34,7 @@ export function linksView(
 ): LinksView {
   const members = observation.processes.filter(isEtcd);
   if (members.length === 0 && observation.calls === undefined)
-    return { lines: [[span('No etcd members run here: links are theirs.', 'dim')]] };
+    return { lines: [[span('This view shows links of etcd members, and the run has none.', 'dim')]] };
   const matrix = members.length === 0 ? [] : matrixLines(members, observation, width);
   const room = height - matrix.length;
   const faults = room > 0 ? faultLines(observation, width, room) : [];

@@ -264,8 +264,7 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
     case 'wider':
       return only(zoomBy(state, 1));
     case 'copy': {
-      if (state.lastAction === null)
-        return only(withNotice(state, 'Nothing to copy yet: the command of what you do comes here.'));
+      if (state.lastAction === null) return only(withNotice(state, 'No command to copy: perform an action first.'));
       const text = commandText(state.lastAction, around.named);
       return { state: withNotice(state, `copied: ${text}`), effects: [{ type: 'copy', text }] };
     }
@@ -298,7 +297,7 @@ function perform(state: UiState, binding: Binding, around: Context): UiTransitio
 function typeInto(state: UiState, around: Context): UiTransition {
   const { newest, layout, isOver, keymap } = around;
   const process = newest.processes.find((one) => one.name === state.selected);
-  if (process === undefined || isOver) return only(withNotice(state, 'Nothing runs here that you could type into.'));
+  if (process === undefined || isOver) return only(withNotice(state, 'No running process accepts input.'));
   const { name, pid, tty } = process;
   if (pid === null) return only(withNotice(state, `${name} does not run.`));
   if (!tty) {
@@ -318,7 +317,7 @@ function typeInto(state: UiState, around: Context): UiTransition {
 function openAddress(state: UiState, { newest, isOver }: Context): UiTransition {
   const process = newest.processes.find((one) => one.name === state.selected);
   if (process === undefined || isOver || process.pid === null)
-    return only(withNotice(state, 'Nothing runs here that has an address.'));
+    return only(withNotice(state, 'No running process has an address.'));
   const { name, member, listening } = process;
   // The last scan may be a minute old, and a server often opens its main port last.
   if (listening !== undefined && !member?.clientUrl) return { state, effects: [{ type: 'open-process', name }] };

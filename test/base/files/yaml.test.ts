@@ -44,12 +44,12 @@ describe('a YAML file', () => {
     ['maps', 'a: {'],
     ['lists of blocks', '- '],
   ])('with endless %s within each other is refused, not a full stack', (_, piece) => {
-    expect(read(piece.repeat(100_000))).toMatch(/^1:\d+: more than 100 lists and maps within each other$/);
+    expect(read(piece.repeat(100_000))).toMatch(/^1:\d+: more than 100 levels of nested lists and maps$/);
   });
 
   it('with a hundred lists within each other is read', () => {
     expect(read('['.repeat(100) + ']'.repeat(100))).toBeInstanceOf(Array);
-    expect(read('['.repeat(101) + ']'.repeat(101))).toBe('1:101: more than 100 lists and maps within each other');
+    expect(read('['.repeat(101) + ']'.repeat(101))).toBe('1:101: more than 100 levels of nested lists and maps');
   });
 
   it('whose aliases double each time is refused', () => {

@@ -61,7 +61,7 @@ describe('a cluster', () => {
     await memberAt(port);
     expect((await clusterctl('run stop etcd1')).exitCode).toBe(0);
     const second = await clusterctl(`start --members 1 --client-port ${port} --state-dir other`);
-    expect(second.stderr).toContain(`port ${port} for etcd1 is kept for a cluster that runs`);
+    expect(second.stderr).toContain(`port ${port} for etcd1 is reserved by a running cluster`);
   });
 
   it('does not take the connections of a server that listens on all addresses', async () => {

@@ -33,7 +33,7 @@ describe('clusterctl check --portable', () => {
       code: 1,
       stdout:
         'Procfile:1:5: in overmind and hivemind, this line is ignored (put a blank after the colon)\n' +
-        'Procfile:2:5: in forego, it does not run: exec is put before it, and cd is no program ' +
+        'Procfile:2:5: in forego, it does not run: exec is put before it, and cd is not a program ' +
         "(put it into a script, or into sh -c '…')\n" +
         'not portable: 2 differences in 2 lines\n',
       stderr: '',

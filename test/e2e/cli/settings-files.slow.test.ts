@@ -97,12 +97,12 @@ describe.skipIf(process.getuid?.() !== 0)('files that somebody else has put into
 it('files without an end are refused, whoever reads them', async () => {
   writeFileSync(join(cwd, 'Procfile'), 'a: true\n');
   writeFileSync(join(cwd, 'deep.yaml'), '['.repeat(100_000));
-  const endless = 'longer than \\d MiB, the most that is read: is it the file you mean\\?';
+  const endless = 'longer than \\d MiB, which is the limit: check the file name';
   const cases: readonly (readonly [args: readonly string[], code: number, output: string])[] = [
     [['check', '-f', '/dev/zero'], 1, `/dev/zero: cannot be read: ${endless}`],
     [['env', '-e', '/dev/zero'], 1, `/dev/zero: cannot read this env file: ${endless}`],
     [['check', '--config', '/dev/zero'], 1, `/dev/zero: cannot read this config file: ${endless}`],
-    [['check', '--config', 'deep.yaml'], 2, 'deep.yaml:1:101: more than 100 lists and maps within each other'],
+    [['check', '--config', 'deep.yaml'], 2, 'deep.yaml:1:101: more than 100 levels of nested lists and maps'],
   ];
   for (const [args, code, output] of cases) {
     const refused = await clusterctl(...args);
@@ -125,5 +125,5 @@ it('a variable that is too long for the system is the reason why nothing starts'
   writeFileSync(join(cwd, 'Procfile'), 'a: true\n');
   writeFileSync(join(cwd, '.env'), `A=${'x'.repeat(3 * 1024 * 1024)}\n`);
   const { lines } = await clusterctl('start');
-  expect(lines.join('\n')).toContain('cannot start: its command and variables are longer than the system takes');
+  expect(lines.join('\n')).toContain('cannot start: its command and variables exceed the limit of the system');
 });

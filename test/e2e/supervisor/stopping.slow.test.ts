@@ -100,7 +100,7 @@ until [ -e id ]; do sleep 0.01; done`;
     skip(!isLinux, 'only Linux finds a daemon without its environment');
     write({ 'launch.sh': launcher, Procfile: 'db: sh launch.sh\n' });
     expect((await command('start'))[0]).toContain(
-      'ending what it has left running; to keep a daemon, set pidFile or stop',
+      'terminating its remaining child processes; to keep a daemon, set pidFile or stop',
     );
     expect(isAlive(Number(read('id')))).toBe(false);
   });

@@ -110,12 +110,15 @@ describe('clusterctl.yaml', () => {
   });
 
   it('is refused by check if start would ask at a PORT that does not exist, also by a default', async () => {
-    const noPort = 'there is no PORT';
+    const noPort = 'PORT is not set';
     const cases = [
-      ['defaults: { ready: { port: $PORT } }\n', `clusterctl: web.ready: ${noPort} to ask at: name the port\n`],
+      [
+        'defaults: { ready: { port: $PORT } }\n',
+        `clusterctl: web.ready: ${noPort}: write a port number, or set port for this process\n`,
+      ],
       [
         'processes: { web: { etcd: { endpoint: "http://127.0.0.1:$PORT" } } }\n',
-        `clusterctl: web.etcd.endpoint: ${noPort}: name the port\n`,
+        `clusterctl: web.etcd.endpoint: ${noPort}: write a port number\n`,
       ],
     ] as const;
     for (const [config, complaint] of cases) {

@@ -283,7 +283,7 @@ describe('clusterctl start', () => {
     writeFileSync(join(cwd, '.env'), 'A="open\n');
     const broken = clusterctl('start');
     expect(await broken.ended).toMatchObject({ code: 2 });
-    expect(broken.stderr).toBe('clusterctl: .env:1:3: the quote of A is never closed (add a ")\n');
+    expect(broken.stderr).toBe('clusterctl: .env:1:3: unterminated string in the value of A (add a ")\n');
     const missing = clusterctl('start', '-env', 'nosuch');
     expect(await missing.ended).toMatchObject({ code: 1 });
     expect(missing.stderr).toContain('clusterctl: nosuch: cannot read this env file');
@@ -329,7 +329,7 @@ describe('clusterctl start', () => {
     const env = { PATH: process.env['PATH'], XDG_RUNTIME_DIR: cwd, XDG_STATE_HOME: join(cwd, 'state') };
     const options = { cwd, env, extendEnv: false };
     const output = execaSync('/bin/sh', ['-c', '"$0" start 2>&1 >/dev/full', place.installation.bin], options);
-    expect(output.stdout).toContain('clusterctl: warning: standard output ends here: no space left on device');
+    expect(output.stdout).toContain('clusterctl: warning: cannot write to standard output: no space left on device');
     expect(readFileSync(join(cwd, 'went'), 'utf8')).toBe('on\n');
     const program = 'rm went; "$0" start >/dev/full 2>&1; test -e went';
     execaSync('/bin/sh', ['-c', program, place.installation.bin], options);
@@ -434,7 +434,7 @@ describe('clusterctl start', () => {
     writeFileSync(join(cwd, 'clusterctl.yaml'), 'processes: { b: { ready: { log: up } } }\n');
     const run = clusterctl('start', '--set-ports=false');
     expect((await run.ended).code).toBe(1);
-    expect(run.stderr).toBe('clusterctl: nothing could be started\n');
+    expect(run.stderr).toBe('clusterctl: no process could be started\n');
   });
 });
 

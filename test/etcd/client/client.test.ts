@@ -225,7 +225,7 @@ describe('getPage', () => {
   it('says why there is no answer', async () => {
     expect(await getPage(plainEndpoint(await httpServer('SSH-2.0\r\n')), '/', 5_000)).toEqual({
       ok: false,
-      error: expect.stringContaining('no HTTP answer from 127.0.0.1:'),
+      error: expect.stringContaining('no HTTP response from 127.0.0.1:'),
     });
     expect(await getPage(plainEndpoint(await httpServer(null)), '/', 50)).toEqual({
       ok: false,

@@ -89,12 +89,12 @@ describe('link rules', () => {
   it('are replaced all at once, or not at all', () => {
     const links = faults({ cut: 'drop' });
     for (const [rule, error] of [
-      [{ peer: 'etcd1' }, 'etcd1 is no id of a member'],
+      [{ peer: 'etcd1' }, 'etcd1 is not a member id'],
       [{ delayMs: 60_001 }, 'a message is late by 0 to 60000 ms'],
       [{ delayMs: Number.NaN }, 'a message is late by 0 to 60000 ms'],
       [{ delayMs: 10, jitterMs: 11 }, 'jitter is not more than the delay'],
       [{ loss: 1.1 }, 'loss is a share from 0 to 1'],
-      [{ messages: ['MsgNothing'] }, 'MsgNothing is no type of Raft message such as MsgApp'],
+      [{ messages: ['MsgNothing'] }, 'MsgNothing is not a Raft message type such as MsgApp'],
     ] as const) {
       expect(links.setRules([{ ...whole }, { ...whole, ...rule }])).toEqual({ ok: false, error });
     }
@@ -152,6 +152,6 @@ describe('the counters of a link', () => {
     expect(links.counters(peer)).toMatchObject({ inPassed: 1, inProbes: 1 });
     expect(faults({ cut: 'drop', messages: ['MsgVote'] }).outgoing(probeMessage(self, peer))).toBe('drop');
     expect(parsePeers(['ab', 'C'])).toEqual({ ok: true, value: [0xabn, 0xcn] });
-    expect(parsePeers(['x'])).toEqual({ ok: false, error: 'x is no id of a member' });
+    expect(parsePeers(['x'])).toEqual({ ok: false, error: 'x is not a member id' });
   });
 });

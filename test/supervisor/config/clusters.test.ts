@@ -33,14 +33,17 @@ it('fills in the variables of a member, and reads patterns as they are written',
 
 it.each([
   ['x: { members: [db], leader: a }', 'clusters.x: expected exactly one of exec, http, log'],
-  ['x: { members: [db], exec: a }', 'clusters.x: say what a leader answers'],
+  ['x: { members: [db], exec: a }', 'clusters.x: missing the response of a leader'],
   ['x: { members: [db], exec: a, leader: "(" }', 'clusters.x.leader: expected a regular expression'],
-  ['x: { members: [db], exec: a, leader: a, term: t }', 'clusters.x.term: this needs a path'],
+  ['x: { members: [db], exec: a, leader: a, term: t }', 'clusters.x.term: term requires path'],
   ['x: { members: [db], exec: a, leader: a, path: $.role }', 'clusters.x.path: expected keys with dots'],
   ['x: { members: [db], log: { leader: a } }', 'clusters.x.log.follower: expected'],
-  ['x: { members: [db], log: { leader: a, follower: b }, interval: 1s }', 'clusters.x.interval: only exec and http'],
+  [
+    'x: { members: [db], log: { leader: a, follower: b }, interval: 1s }',
+    'clusters.x.interval: this key requires exec or http',
+  ],
   ['x: { members: [web], exec: a, leader: a }', 'clusters.x.members: there is no process web'],
-  ['etcd: { members: [db], exec: a, leader: a }', 'etcd means the etcds of a run'],
+  ['etcd: { members: [db], exec: a, leader: a }', 'etcd is reserved for the etcd members'],
   [
     'x: { members: [db], exec: a, leader: a }, y: { members: [db.2], exec: a, leader: a }',
     'db.2 is a member of x already',
@@ -49,5 +52,5 @@ it.each([
 ])('refuses %s', (clusters, message) => expect(membership(clusters)).toContain(message));
 
 it('refuses an etcd as a member', () => {
-  expect(membership('x: { members: [db], exec: a, leader: a }', true)).toContain('an etcd reports its role by itself');
+  expect(membership('x: { members: [db], exec: a, leader: a }', true)).toContain('needs no role check');
 });

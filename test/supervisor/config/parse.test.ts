@@ -160,11 +160,11 @@ processes:
     ],
     [
       'processes:\n  web: {ready: {log: "("}}',
-      '2:22: web.ready.log: expected a regular expression as JavaScript has them',
+      '2:22: web.ready.log: expected a regular expression in JavaScript syntax',
     ],
     ['processes:\n  web: {stopSignal: STOP}', '2:21: web.stopSignal: expected TERM, INT, HUP, QUIT, USR1 or USR2'],
-    ['processes:\n  web: {env: {A: [1]}}', '2:18: web.env.A: expected a text, a number, true or false'],
-    ['processes:\n  etcd: {etcd: {cert: a.crt}}', '2:16: etcd.etcd: cert and key belong together'],
+    ['processes:\n  web: {env: {A: [1]}}', '2:18: web.env.A: expected a string, a number, true or false'],
+    ['processes:\n  etcd: {etcd: {cert: a.crt}}', '2:16: etcd.etcd: cert and key must be set together'],
     [
       'processes:\n  etcd: {etcd: {endpoint: "localhost:2379"}}',
       '2:27: etcd.etcd.endpoint: expected an address such as https://127.0.0.1:2379, or unix://localhost:2379',
@@ -173,7 +173,7 @@ processes:
       'defaults: {etcd: {endpoint: "http://a:1"}}',
       '1:19: defaults.etcd: unknown key endpoint (known are cacert, cert, key)',
     ],
-    ['defaults:\n  grace:\u00a05s', '2:9: a no-break space after the colon (type an ordinary one)'],
+    ['defaults:\n  grace:\u00a05s', '2:9: a no-break space after the colon (replace it with a plain space)'],
     ['- web', '1:1: expected settings, as in { processes: { web: { restart: on-failure } } }'],
     ['processes:\n  web:\n', '2:3: web: expected settings, as in { restart: on-failure }'],
     [
@@ -199,7 +199,7 @@ processes:
   it('has no processes that wait for each other', () => {
     const text = 'processes:\n  web: {dependsOn: [api]}\n  api:\n    dependsOn: [etcd2]\n  etcd: {dependsOn: [web]}\n';
     expect(problems(text)).toEqual([
-      'clusterctl.yaml:2:20: web.dependsOn: none of them could start: web waits for api waits for etcd2 waits for web (take one of these out)',
+      'clusterctl.yaml:2:20: web.dependsOn: dependency cycle: web waits for api waits for etcd2 waits for web (remove one of these dependencies)',
     ]);
   });
 
@@ -325,14 +325,14 @@ describe('keys of the dashboard', () => {
     const { config, problems } = parseConfig('clusterctl.yaml', text, known, (keys) => {
       expect(keys).toEqual({ kil: 'x', pause: ['p', 'y'], stop: 'z' });
       return [
-        { name: 'kil', index: null, target: 'key', message: 'there is nothing called kil', hint: 'known are kill' },
+        { name: 'kil', index: null, target: 'key', message: 'unknown action kil', hint: 'known are kill' },
         { name: 'pause', index: 1, target: 'value', message: 'y is taken' },
         { name: 'stop', index: null, target: 'value', message: 'z is no key' },
       ];
     });
     expect(config.dashboard.keys).toEqual({});
     expect(problems.map(formatProblem)).toEqual([
-      'clusterctl.yaml:3:3: keys: there is nothing called kil (known are kill)',
+      'clusterctl.yaml:3:3: keys: unknown action kil (known are kill)',
       'clusterctl.yaml:4:14: keys: y is taken',
       'clusterctl.yaml:5:9: keys: z is no key',
     ]);

@@ -12,8 +12,8 @@ it('extends a variable through all levels, and leaves other dollars alone', () =
 });
 
 it.each([
-  ['watch: []', 'a.watch: expected what to watch'],
-  ['watch: true', 'a.watch: expected what to watch'],
+  ['watch: []', 'a.watch: expected paths to watch'],
+  ['watch: true', 'a.watch: expected paths to watch'],
   ['watch: ["!src"]', 'a.watch: expected at least one pattern without !'],
   ['watch: { paths: src, debounce: 5 }', 'a.watch.debounce: expected a duration'],
   ['watch: { paths: src, ignores: x }', 'a.watch: unknown key ignores'],

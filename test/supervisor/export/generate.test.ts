@@ -116,7 +116,7 @@ describe.each(exportFormats)('export to %s', (format) => {
 
   it('refuses two instances under one name', () => {
     const clash = generate(format, application([unit({ entry: 'a b' }), unit({ entry: 'a_b' })]));
-    expect(clash.ok ? [] : clash.error).toContain('two things would be called a_b.1: rename an entry');
+    expect(clash.ok ? [] : clash.error).toContain('two exported objects would be named a_b.1: rename an entry');
   });
 
   it('names no user, and logs to a folder, if told to', () => {

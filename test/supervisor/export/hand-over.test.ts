@@ -64,7 +64,7 @@ describe.each(engineNames)('%s', (engine) => {
 
   it.each<[string, Partial<Unit>[], Partial<HandOver>?]>([
     ['name the image that runs web with --image', [{}], { image: null }],
-    ['two things would be called', [{ entry: 'a_b' }, { entry: 'A-B' }]],
+    ['two exported objects would be named', [{ entry: 'a_b' }, { entry: 'A-B' }]],
     ['has more than', [{ entry: 'a'.repeat(64) }]],
     ['is not below /srv/app', [{ cwd: '/srv/other' }]],
     ['is not a variable name', [{ env: { 'A=\nB': '' } }]],

@@ -19,9 +19,13 @@ describe('an answer', () => {
     ['\n', {}, [null, null, 'the answer is empty']],
     ['loading', { follower: 'replica' }, [null, null, 'no pattern matches "loading"']],
     ['{"a":[{"is":true}],"t":"3"}', { path: 'a.0.is', termPath: 't' }, ['leader', 3, null]],
-    ['{"a":{}}', { path: 'a.constructor' }, [null, null, 'the answer has no value at a.constructor']],
-    ['{"a":true,"t":9007199254740993}', { path: 'a', termPath: 't' }, ['leader', null, 'the answer has no term at t']],
-    ['<html>', { path: 'a' }, 'the answer is no JSON: "<html>"'],
+    ['{"a":{}}', { path: 'a.constructor' }, [null, null, 'the response has no value at a.constructor']],
+    [
+      '{"a":true,"t":9007199254740993}',
+      { path: 'a', termPath: 't' },
+      ['leader', null, 'the response has no term at t'],
+    ],
+    ['<html>', { path: 'a' }, 'the response is not JSON: "<html>"'],
   ])('%j with %j', (answer, changes, expected) => expect(read(answer, changes)).toEqual(expected));
 
   it('tells nothing if a pattern takes too long', () => {

@@ -70,7 +70,7 @@ describe.each(Object.entries(goldens))('%s', (name, seenBy) => {
 
   it('names every command that forego could not run', () => {
     const failed = readings.get('forego')?.lines.flatMap((line, at) => {
-      const found = differences.some((one) => one.line === at + 1 && one.message.includes('is no program'));
+      const found = differences.some((one) => one.line === at + 1 && one.message.includes('is not a program'));
       return line.type === 'entry' && found ? [line.name] : [];
     });
     // When a process ended only because another one did, it had no time to report the missing program.
@@ -100,8 +100,8 @@ describe('the comparison', () => {
       `9:1 no-name node-foreman: ${refusal}`,
       `10:7 empty-command ${others}: ${ignored}`,
       `10:7 empty-command node-foreman: ${refusal}`,
-      '11:8 empty-command foreman: it is an unknown command, which the end of all waits for',
-      '11:8 empty-command forego,overmind,hivemind: it ends at once, and all end with it',
+      '11:8 empty-command foreman: it fails as an unknown command, and shutdown waits for it',
+      '11:8 empty-command forego,overmind,hivemind: it exits at once, which stops all processes',
       `11:8 empty-command node-foreman: ${refusal}`,
       `16:1 no-colon node-foreman: ${refusal}`,
       `17:1 name ${others}: ${ignored}`,

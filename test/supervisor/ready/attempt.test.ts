@@ -147,7 +147,9 @@ describe('an attempt', () => {
   it('is not deceived by what is no HTTP', async () => {
     const port = await listen(createServer((socket) => socket.resume().end('SSH-2.0-x\r\n')));
     const url = `http://127.0.0.1:${port}/`;
-    expect(await errorOf({ type: 'http', url, status: 200, ...timing })).toBe(`no HTTP answer from 127.0.0.1:${port}`);
+    expect(await errorOf({ type: 'http', url, status: 200, ...timing })).toBe(
+      `no HTTP response from 127.0.0.1:${port}`,
+    );
   });
 
   it('at what cannot be asked has a reason', async () => {

@@ -62,9 +62,9 @@ describe('the keymap', () => {
   });
 
   it.each<[KeySettings, object]>([
-    [{ kil: 'x' }, { name: 'kil', index: null, target: 'key', message: 'there is nothing called kil' }],
-    [{ kill: 'xx' }, { name: 'kill', index: null, target: 'value', message: 'kill: "xx" is no key' }],
-    [{ kill: ['a', 'ctrl-i'] }, { name: 'kill', index: 1, message: 'kill: ctrl-i is no key of its own' }],
+    [{ kil: 'x' }, { name: 'kil', index: null, target: 'key', message: 'unknown action kil' }],
+    [{ kill: 'xx' }, { name: 'kill', index: null, target: 'value', message: 'kill: "xx" is not a key' }],
+    [{ kill: ['a', 'ctrl-i'] }, { name: 'kill', index: 1, message: 'kill: ctrl-i is not a distinct key' }],
     [
       { kill: 'x', pause: ['p', 'x'] },
       { name: 'pause', index: 1, message: 'x cannot be both kill and pause' },
@@ -77,7 +77,7 @@ describe('the keymap', () => {
       { help: 'x', 'log-mark': 'x' },
       { name: 'log-mark', message: 'x cannot be both help and log-mark' },
     ],
-    [{ 'text-erase': 'x' }, { name: 'text-erase', message: 'text-erase: x is needed to be typed' }],
+    [{ 'text-erase': 'x' }, { name: 'text-erase', message: 'text-erase: x is reserved for text input' }],
     [{ quit: [] }, { name: 'quit', message: 'nothing would quit any more', hint: 'give quit a key' }],
     [{ kill: ['q', 'ctrl-c'] }, { name: 'kill', message: 'nothing would quit any more' }],
     [{ 'dialog-close': [] }, { name: 'dialog-close', message: 'nothing would close a dialog any more' }],

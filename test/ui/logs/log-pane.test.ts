@@ -351,7 +351,7 @@ describe('the log pane', () => {
       driver.key('T', 'T');
       driver.type('-0s');
       driver.key('enter');
-      expect(driver.status).toContain('no line is so late');
+      expect(driver.status).toContain('no line at or after that time');
     });
   });
 

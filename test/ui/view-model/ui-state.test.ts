@@ -162,7 +162,7 @@ describe('opening an address', () => {
     const notice = (changes: Partial<typeof web>) =>
       press({ ...calm, processes: [{ ...web, ...changes }] }, 'o').state.notice?.text;
     expect(notice({ port: null })).toBe('web has no PORT, so its address is not known.');
-    expect(notice({ pid: null })).toBe('Nothing runs here that has an address.');
+    expect(notice({ pid: null })).toBe('No running process has an address.');
   });
 });
 
