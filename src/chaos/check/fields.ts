@@ -56,7 +56,7 @@ export class Fields {
     const value = this.raw(name);
     if (typeof value === 'string') return value;
     if (typeof value === 'number' && Number.isSafeInteger(value)) return String(value);
-    this.#expected(name, 'text, or a whole number below 2^53', value);
+    this.#expected(name, 'a string, or an integer below 2^53', value);
     return '';
   }
 
@@ -116,7 +116,7 @@ export class Fields {
   texts(name: string): readonly string[] {
     const value = this.raw(name) ?? [];
     if (Array.isArray(value) && value.every((one) => typeof one === 'string')) return value;
-    this.#expected(name, 'a list of texts', value);
+    this.#expected(name, 'a list of strings', value);
     return [];
   }
 
@@ -136,10 +136,7 @@ export class Fields {
     for (const name in this.#object) {
       if (this.#known.includes(name)) continue;
       const others = [...new Set(this.#known)].filter((one) => this.#object[one] === undefined);
-      this.wrong(
-        name,
-        `there is no such field here${others.length === 0 ? '' : ` (there are also ${others.join(', ')})`}`,
-      );
+      this.wrong(name, `unknown field${others.length === 0 ? '' : ` (other valid fields: ${others.join(', ')})`}`);
     }
   }
 

@@ -34,15 +34,15 @@ export function junitXml(results: readonly ScenarioResult[]): string {
 
 /** Returns a name that no earlier suite has, because GitLab keeps only one of the cases with the same names. It does not depend on the seed. */
 function suiteName({ name, file }: ScenarioResult, earlier: readonly ScenarioResult[]): string {
-  const namesakes = earlier.filter((one) => one.name === name);
-  const round = namesakes.filter((one) => one.file === file).length + 1;
+  const namesakes = earlier.filter((result) => result.name === name);
+  const round = namesakes.filter((result) => result.file === file).length + 1;
   const marks = [...((namesakes[0]?.file ?? file) === file ? [] : [file]), ...(round === 1 ? [] : [`round ${round}`])];
   return marks.length === 0 ? name : `${name} (${marks.join(', ')})`;
 }
 
 function suiteXml(result: ScenarioResult, name: string, index: number): readonly string[] {
   const cases = [...result.checks.map((check) => caseOfCheck(check, result)), ...casesOfSteps(result.steps)];
-  const count = (outcome: Outcome) => cases.filter((one) => one.outcome === outcome).length;
+  const count = (outcome: Outcome) => cases.filter((testCase) => testCase.outcome === outcome).length;
   const { durationMs, startedAt, seed, etcd, file, output = [] } = result;
   // The schema of Ant's JUnit allows output only on a suite, and some readers take any child of a case for a failure.
   const printed = [
@@ -69,7 +69,7 @@ function suiteXml(result: ScenarioResult, name: string, index: number): readonly
     '    <properties>',
     ...Object.entries(properties).map(([key, value]) => `      <property${attributesOf({ name: key, value })}/>`),
     '    </properties>',
-    ...cases.map((one) => caseXml(name, one, rerunCommand(result))),
+    ...cases.map((testCase) => caseXml(name, testCase, rerunCommand(result))),
     printed === '' ? '    <system-out/>' : `    <system-out>${xmlText(printed)}</system-out>`,
     '    <system-err/>',
     '  </testsuite>',

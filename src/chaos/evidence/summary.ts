@@ -28,7 +28,7 @@ export function summaryMarkdown(result: ScenarioResult, story: Story | null): st
     `### ${marks[outcome]} ${inline(name)}: ${outcome}`,
     ...blamed.slice(0, failuresMax).map((check) => failureText(check, result)),
     ...(blamed.length > failuresMax ? [`${blamed.length - failuresMax} more did not pass: see report.html.`] : []),
-    ...output.flatMap((one) => [`${inline(outputTitle(one))}:`, fenced(one.lines.join('\n'), 'text')]),
+    ...output.flatMap((process) => [`${inline(outputTitle(process))}:`, fenced(process.lines.join('\n'), 'text')]),
     ...(excused.length === 0 ? [] : [fenced(excused.join('\n'), 'text')]),
     inline(facts.join(' · ')),
     ...(story === null ? [] : storyBlocks(story)),

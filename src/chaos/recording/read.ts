@@ -63,9 +63,9 @@ class RecordingReader {
 
   #readHeading(line: string): void {
     const heading = headingSchema.safeParse(parsed(line));
-    if (!heading.success) this.#problem = 'is no recording: its first line has to be {"type":"recording",…}';
+    if (!heading.success) this.#problem = 'is not a recording: its first line must be {"type":"recording",…}';
     else if (heading.data.version !== recordingVersion)
-      this.#problem = `version ${heading.data.version} is not known (this clusterctl reads version ${recordingVersion})`;
+      this.#problem = `version ${heading.data.version} is not supported (this clusterctl reads version ${recordingVersion})`;
     else this.#heading = heading.data;
   }
 
@@ -73,7 +73,7 @@ class RecordingReader {
     const value = parsed(line);
     const record = recordSchema.safeParse(value);
     if (record.success) this.#records.push(record.data);
-    else if (typeof value === 'string') this.#problem = `it breaks off in line ${this.#line}`;
+    else if (typeof value === 'string') this.#problem = `it is truncated at line ${this.#line}`;
     // Later versions may have records of other types, or events that this one does not know.
   }
 }

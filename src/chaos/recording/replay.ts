@@ -191,5 +191,5 @@ function present<T extends object>(fields: T): { [K in keyof T]: Exclude<T[K], u
 }
 
 function faultsOn({ from, to }: LinkFacts, faults: readonly FaultFacts[]): string[] {
-  return faults.filter(({ links }) => links.some((one) => one.from === from && one.to === to)).map(({ id }) => id);
+  return faults.filter(({ links }) => links.some((link) => link.from === from && link.to === to)).map(({ id }) => id);
 }

@@ -33,7 +33,7 @@ const cutShortMs = 20;
 const commandAgainMs = 500;
 /** Stalls of the machine explain wrong answers only if they last this long, and for most of the wait. */
 const harmfulStallMs = 1_000;
-const tooSoon = 'the fault is over too soon to tell';
+const tooSoon = 'the fault ended before this could be checked: increase its `for`';
 
 type Asked = Pick<StepContext, 'interrupted' | 'members' | 'prefix' | 'expand' | 'poll' | 'start' | 'end' | 'stalls'>;
 
@@ -92,7 +92,7 @@ async function checkSide(
     }),
   );
   interrupted.removeEventListener('abort', stop);
-  const problem = problems.find((one) => one !== null);
+  const problem = problems.find((found) => found !== null);
   if (problem != null && agreeing.size < enough) {
     const result = failures.resultOf(title, problem, '');
     // No stall excuses a write that was acknowledged.
@@ -205,7 +205,7 @@ async function untilMet(
     if (answer === null && clockMs() < lastMs) return null;
     const isCutShort = signal.aborted || lastMs - clockMs() < cutShortMs;
     if (problem.outcome === 'failed' && isCutShort) return problem;
-    problem = answer ?? { outcome: 'failed', text: 'not in time' };
+    problem = answer ?? { outcome: 'failed', text: 'succeeded only after the deadline' };
     if (!isCutShort) failures.add(problem.text);
     await pause(pauseMs, signal);
   }

@@ -36,7 +36,7 @@ export async function enableAuth(
   try {
     for (const call of calls) {
       const answer = await call();
-      if (!answer.ok) return err(`cluster.auth: authentication cannot be turned on: ${errorText(answer.error)}`);
+      if (!answer.ok) return err(`cluster.auth: cannot enable authentication: ${errorText(answer.error)}`);
     }
     return ok(undefined);
   } finally {

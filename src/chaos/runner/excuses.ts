@@ -92,7 +92,9 @@ class Condition {
 /** Whether a process that the fault has ended is not ready yet, or an etcd that it has hit knows no leader. */
 function isStarting({ targets, injectedMs }: FaultFacts, { observer }: Run): boolean {
   const unready = observer.observation().processes.filter(({ name, ready }) => !ready && targets.includes(name));
-  return unready.some((one) => one.state !== 'running' || (one.startedMs ?? 0) >= injectedMs || isEtcd(one));
+  return unready.some(
+    (process) => process.state !== 'running' || (process.startedMs ?? 0) >= injectedMs || isEtcd(process),
+  );
 }
 
 export function topologyOf({ participants, supervisor, observer }: Run): ReportedTopology {

@@ -79,7 +79,10 @@ export function historyChecks(
     ...findings
       .filter(({ check }) => !unwanted.includes(check))
       .map((finding) => reportOf(finding, source?.coverage(finding.check) ?? coverage)),
-    ...missing.map((subject) => ({ ...inconclusive('history', 'the load did nothing that tests this'), subject })),
+    ...missing.map((subject) => ({
+      ...inconclusive('history', 'the load had no operations that test this: add them, or remove it from expect'),
+      subject,
+    })),
   ];
 }
 

@@ -71,7 +71,7 @@ export class LeaderChecks {
     // A restore gives a cluster another id if one of its members has a new address.
     const isOurs = (leader: string) => this.#members(cluster).some(({ name }) => name === leader);
     if (this.#timeline.periods.some((period) => isOurs(period.leader) && !ids.includes(period.cluster)))
-      return inconclusive('leaderless', 'the cluster has got another id, so its downtime is not known');
+      return inconclusive('leaderless', 'the cluster ID changed, so the time without a leader cannot be measured');
     const longestMs = this.#timeline.longestLeaderlessMs(Date.now(), ids);
     const detail = `at most ${Math.round(longestMs)} ms without a leader`;
     if (longestMs <= limitMs) {

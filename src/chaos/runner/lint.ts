@@ -57,7 +57,7 @@ export async function scenarioProblems(
     return scenario.problemsOf([about(['cwd'], `there is no folder ${folder}`)]);
   if (scenario.isFair && options.remote !== null)
     return scenario.problemsOf([
-      about(['fair'], 'nobody sees who calls a cluster that runs elsewhere: leave this out'),
+      about(['fair'], 'not supported with endpoints, because calls to a remote cluster cannot be observed: remove it'),
     ]);
   if (options.procfile === null && options.formation !== null)
     return [ofFlag('-m needs a Procfile: name one with -f or cluster.procfile, or use --members')];
@@ -105,8 +105,8 @@ function* placeComplaints({ cluster }: Scenario, flags: ClusterFlags, isRemote: 
     ? { members, etcd, etcdVersion, flags: cluster.flags, fsync: !cluster.fsync, tls, auth }
     : remote;
   const why = isRemote
-    ? 'the cluster runs elsewhere: leave this out'
-    : 'this is for a cluster that runs elsewhere: add endpoints';
+    ? 'does not apply to a remote cluster: remove it, or remove endpoints'
+    : 'applies only to a remote cluster: add endpoints';
   for (const [key, value] of Object.entries(settings)) if (value) yield about(['cluster', key], why);
   const words = flagWords(
     isRemote ? { ...flags, procfile: null, formation: null, remote: undefined } : { ...noFlags, remote: flags.remote },

@@ -82,7 +82,7 @@ export class LogWatch {
           outcome: 'failed',
           code: 'forbidden-line',
           line,
-          detail: `${process} printed as it was stopped in the end${more}: ${line}`,
+          detail: `${process} printed during shutdown${more}: ${line}`,
         },
       };
     const detail = `${process} printed at ${clockText(atMs - this.#startMs)}${more}: ${line}`;

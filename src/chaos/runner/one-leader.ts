@@ -42,7 +42,7 @@ export class OneLeaderTally {
       detail,
       when: moment(heardMs),
     });
-    const rivals = this.#claims.rivalsOf(cluster).map((one) => `${one.process}${inTerm(one.term)}`);
+    const rivals = this.#claims.rivalsOf(cluster).map((rival) => `${rival.process}${inTerm(rival.term)}`);
     if (rivals.length > 0) this.#together ??= failure(`${rivals.join(' and ')} claimed to lead at the same time`);
     if (term === null) this.#termless ??= process;
     else {
@@ -85,15 +85,16 @@ export class OneLeaderTally {
   /** Returns why two leaders could not have been seen, or null. */
   #doubt(rule: OneLeader, awake: readonly string[]): string | null {
     const unheard = awake.find((name) => !this.#heardMs.has(name) || !this.#heard.has(name));
-    if (unheard !== undefined) return `${unheard} has not told its role, so it may lead unseen`;
-    if (!this.#hasLed) return 'nobody ever claimed to lead';
-    if (rule === 'per-term' && this.#termless !== null) return `${this.#termless} claimed to lead, and named no term`;
+    if (unheard !== undefined) return `${unheard} has not reported its role, so a second leader cannot be ruled out`;
+    if (!this.#hasLed) return 'no member ever claimed to lead';
+    if (rule === 'per-term' && this.#termless !== null)
+      return `${this.#termless} claimed to lead without a term: configure term, or use oneLeader: always`;
     return this.#silence;
   }
 
   #noteSilence(process: string, atMs: number): void {
     const ms = atMs - (this.#heardMs.get(process) ?? atMs);
     if (ms > silenceMaxMs)
-      this.#silence ??= `${process} did not tell its role for ${durationText(ms)}, so it may have led unseen`;
+      this.#silence ??= `${process} did not report its role for ${durationText(ms)}, so a second leader cannot be ruled out`;
   }
 }

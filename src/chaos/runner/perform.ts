@@ -156,7 +156,7 @@ class ScenarioRun {
   async #judgeOutput(): Promise<void> {
     const { assertions } = this.#context;
     const stopMs = clockMs();
-    await this.#stop((one) => one === this.#run.application);
+    await this.#stop((process) => process === this.#run.application);
     // The others stay for now, so that these have no reason to complain.
     await this.#stop(({ spec }) => this.#probes.reads(spec.name));
     for (const check of this.#probes.judgeOutput(stopMs)) this.#check(check);
@@ -169,7 +169,9 @@ class ScenarioRun {
   /** Stops the chosen processes, but no etcd. Resolves when all of their output has been read. */
   async #stop(isChosen: (process: SupervisedProcess) => boolean): Promise<void> {
     const { supervisor } = this.#run;
-    const chosen = supervisor.processes.filter((one) => one.spec.endpoint === null && !one.over && isChosen(one));
+    const chosen = supervisor.processes.filter(
+      (process) => process.spec.endpoint === null && !process.over && isChosen(process),
+    );
     if (chosen.length === 0) return;
     const names = chosen.map(({ spec }) => spec.name);
     this.#request.progress.begin(`stop ${names.join(', ')}`, 0);
@@ -190,7 +192,8 @@ class ScenarioRun {
     progress.begin('heal', 0);
     const healed = await this.#steps.heal(interrupted);
     if (interrupted.aborted) return;
-    if (this.#run.ending.aborted) return this.#check(inconclusive('cluster', 'somebody else has stopped the cluster'));
+    if (this.#run.ending.aborted)
+      return this.#check(inconclusive('cluster', 'the cluster was stopped from outside the scenario'));
     if (!healed.ok) this.#check(inconclusive('heal', healed.error));
     const watchers = { crashes: this.#crashes, probes: this.#probes, steps: this.#steps };
     await this.#judge(watchers);
@@ -236,7 +239,7 @@ class ScenarioRun {
     const { results: steps } = this.#steps;
     const { processes } = this.#run.observer.observation();
     const version = processes.find(({ member }) => member?.version != null)?.member?.version ?? 'unknown';
-    const outcome = severest([...steps, ...this.#checks].map((one) => one.outcome));
+    const outcome = severest([...steps, ...this.#checks].map((result) => result.outcome));
     return {
       version: 1,
       name: scenario.name,

@@ -105,7 +105,7 @@ export async function pollProbe(
       await (endMs === null ? pause(nextMs, ending) : pause(Math.min(nextMs, lastEveryMaxMs), interrupted));
     }
   } catch (error) {
-    cutShort = `cannot be asked: ${messageOf(error)}`;
+    cutShort = `cannot run the probe: ${messageOf(error)}`;
   }
   const result = { name, fromMs, toMs: clockMs(), bad: tally.bad, excused: tally.excusedWrongAnswers };
   const coverage = observed.coverage(faults(), fromMs, idleGate.periods);

@@ -166,7 +166,7 @@ export class ProbeTally {
       return { outcome: 'failed', code: 'wrong-answer', detail, when, failure };
     }
     if (this.#attempts + this.#excused === 0)
-      return { outcome: 'inconclusive', code: 'undecided', detail: 'was never asked' };
+      return { outcome: 'inconclusive', code: 'undecided', detail: 'no attempt was made' };
     const problems = [this.#outageProblem(), this.#shareProblem(), this.#latencyProblem()].filter(
       (problem) => problem !== null,
     );
@@ -243,7 +243,9 @@ export class ProbeTally {
     if (latency === null || slow === 0 || percent >= latency.percentile) return null;
     const slowest = `the slowest answer took ${durationText(lengthOf(this.#slowest))}`;
     const error =
-      this.#slowestFailure === undefined ? '' : `: ${this.#slowestFailure.message} (an error must come in time too)`;
+      this.#slowestFailure === undefined
+        ? ''
+        : `: ${this.#slowestFailure.message} (latency also limits errors while a dependency is unreachable)`;
     const when = `from ${clockText(this.#slowest.fromMs - this.#startMs)}${error}`;
     return latency.percentile === 100
       ? `${slowest}, more than ${durationText(latency.ms)}, ${when}`

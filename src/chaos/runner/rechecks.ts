@@ -83,13 +83,15 @@ export class Rechecks {
   }
 
   async beforeHeal(): Promise<void> {
-    await Promise.all([...this.#pending].map((one) => this.#ask(one)));
+    await Promise.all([...this.#pending].map((pending) => this.#ask(pending)));
   }
 
   /** This may be the last chance, because nothing is asked while a later fault is active. A refusal takes too long to wait for. */
   async beforeFault(): Promise<void> {
-    const due = [...this.#pending].filter((one) => one.wanted !== 'refuses' && clockMs() - one.answeredMs > freshMs);
-    await Promise.all(due.map((one) => this.#ask(one)));
+    const due = [...this.#pending].filter(
+      (pending) => pending.wanted !== 'refuses' && clockMs() - pending.answeredMs > freshMs,
+    );
+    await Promise.all(due.map((pending) => this.#ask(pending)));
   }
 
   /** Resolves when no question is on its way any more. */

@@ -54,7 +54,7 @@ function keepData(stateDir: string, { folder, report }: ScenarioRequest): void {
       throw error;
     }
   } catch (error) {
-    report(warning(`the data of the members is not kept: ${messageOf(error)}`));
+    report(warning(`cannot copy the data directories into the evidence: ${messageOf(error)}`));
   }
 }
 

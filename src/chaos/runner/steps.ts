@@ -108,7 +108,7 @@ export class StepRunner {
       const { task } = step;
       if ('steps' in task) this.#rechecks.replace(step.expect);
       if (task.type === 'sequence') await this.carryOut(task.steps);
-      else if (task.type === 'parallel') await Promise.all(task.steps.map((one) => this.carryOut([one])));
+      else if (task.type === 'parallel') await Promise.all(task.steps.map((branch) => this.carryOut([branch])));
       else {
         await this.#single(step, task);
         continue;
@@ -253,9 +253,9 @@ export class StepRunner {
     }
     const { run } = this.#context;
     const running = run.everybody
-      .map((one) => one.status(new Date()))
+      .map((process) => process.status(new Date()))
       .filter(({ state, paused }) => state === 'running' && !paused);
-    const able = order.filter((name) => running.some((one) => one.name === name));
+    const able = order.filter((name) => running.some((process) => process.name === name));
     const names = [...able.filter((name) => !this.#chosen.has(name)), ...able.filter((name) => this.#chosen.has(name))];
     const healsMs = command.forMs === undefined ? {} : { healsMs: clockMs() + command.forMs };
     const chosen = names.slice(0, targetsOf(command).filter((target) => target === 'random').length);
@@ -367,7 +367,8 @@ function withAnswers(done: Verdict, reports: readonly CheckReport[]): Verdict {
 
 /** Returns a function that says why the cluster has not reached this state, or null once it has. Use each function for one wait. */
 export function checkOf(until: Exclude<Milestone, 'recovered'>): (now: Observation) => string | null {
-  if (until === 'healed') return ({ faults: [fault] }) => (fault === undefined ? null : `${fault.text} still`);
+  if (until === 'healed')
+    return ({ faults: [fault] }) => (fault === undefined ? null : `a fault is still active: ${fault.text}`);
   const problemOf = milestoneCheck(until);
   if (until !== 'caught-up') return problemOf;
   return (now) => absentProblem(now) ?? (hasCluster(now) ? problemOf(now) : null);
@@ -384,7 +385,7 @@ function hasCluster({ processes }: Observation): boolean {
 function absentProblem(now: Observation): string | null {
   const { processes, faults } = now;
   const timed = faults.find(({ healsMs }) => healsMs !== null);
-  if (timed !== undefined) return `${timed.text} still`;
+  if (timed !== undefined) return `a fault is still active: ${timed.text}`;
   const awaited = processes.filter(({ member, state, exit }) =>
     hasCluster(now) ? member !== null : state !== 'stopped' || (exit !== null && exit.code !== 0),
   );

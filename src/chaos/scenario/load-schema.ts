@@ -17,23 +17,23 @@ function rate(description: string) {
       error: rateError,
     })
     .optional()
-    .describe(`${description}, as in 50/s`);
+    .describe(`${description}. A rate: 50/s, 5/m, or a number per second`);
 }
 
 const etcdLoadSchema = z.strictObject({
   puts: rate('Writes of one key'),
   gets: rate('Reads'),
   deletes: rate('Deletes'),
-  swaps: rate('Writes on condition that nobody else has written meanwhile'),
+  swaps: rate('Compare-and-swap transactions'),
   txns: rate('Transactions on several keys'),
   leases: rate('Leases that are granted, renewed for a while, and revoked or left to end'),
   locks: rate('Locks that are taken, held and released'),
   compactions: rate('Compactions, which remove all but the last few hundred revisions'),
-  watchers: whole(0, 1_000).optional().describe('Clients that watch all the time'),
+  watchers: whole(0, 1_000).optional().describe('The number of clients that watch throughout the run'),
   clients: whole(1, 1_000).optional().describe('Connections that share the operations (default 8)'),
-  keys: whole(1, 100_000).optional().describe('Keys that the operations share (default 20)'),
-  valueBytes: whole(1, 1_000_000).optional().describe('Length of values (default 16)'),
-  timeout: time('When a client gives up on an answer (default 2s)').optional(),
+  keys: whole(1, 100_000).optional().describe('The number of keys, whose names begin with load/ (default 20)'),
+  valueBytes: whole(1, 1_000_000).optional().describe('The size of a value in bytes (default 16)'),
+  timeout: time('The timeout of one operation (default 2s)').optional(),
 });
 
 const commandLoadSchema = z.strictObject({
@@ -41,14 +41,14 @@ const commandLoadSchema = z.strictObject({
 });
 
 const operation = oneOf([...new Set(Object.values(operationsOf).flat())]);
-const requestError = 'expected a method and an address, as in GET http://localhost:$NODE_PORT/kv/$KEY';
+const requestError = 'expected a method and a URL, as in GET http://localhost:$NODE_PORT/kv/$KEY';
 const requestLine = z.string({ error: requestError }).regex(/^[A-Z]+ +https?:\/\/[^/\s]+\S*$/, { error: requestError });
 const headersError = 'expected headers, as in { If-Match: $EXPECTED }';
 const statusError = { error: 'expected statuses from 300 to 599, as in [421]' };
 const nodesError = 'expected the name of a cluster, or a list of processes';
 
 export const requestSchema = z.strictObject({
-  request: requestLine.describe('The method and the address'),
+  request: requestLine.describe('The method and the URL'),
   body: z
     .union([z.string(), z.record(z.string(), z.unknown()), z.array(z.unknown())], {
       error: 'expected text in quotes, or a map or list to send as JSON',
@@ -61,14 +61,17 @@ export const requestSchema = z.strictObject({
       z.string({ error: headersError }).regex(/^[ -~]*$/, { error: headersError }),
       { error: headersError },
     )
-    .optional(),
+    .optional()
+    .describe('Request headers by name; values can contain variables'),
   path: text('expected keys with dots between them, as in node.value')
     .optional()
-    .describe('Where the result is if the answer is JSON, as in node.value'),
+    .describe(
+      'The result in a JSON response, as in node.value; missing means null or false. For a write: a field that confirms it',
+    ),
   failed: z
     .array(z.int(statusError).min(300, statusError).max(599, statusError), statusError)
     .optional()
-    .describe('The statuses with which a node says that it has certainly done nothing'),
+    .describe('Statuses that mean the operation certainly had no effect, such as the rejection by a follower'),
 });
 
 const workloadSchema = z.strictObject({
@@ -76,7 +79,7 @@ const workloadSchema = z.strictObject({
   nodes: z
     .union([text(nodesError), z.array(text(nodesError)).min(1, { error: nodesError })], { error: nodesError })
     .optional()
-    .describe('The cluster or the processes that clients are spread over'),
+    .describe('The clusters, entries or processes that the clients use (default: the only declared cluster)'),
   http: z
     .record(z.string(), z.union([requestLine, requestSchema], { error: requestError }), {
       error: 'expected a request for each operation, as in { read: GET http://localhost:$NODE_PORT/kv/$KEY }',
@@ -89,13 +92,15 @@ const workloadSchema = z.strictObject({
   operations: z
     .array(operation, { error: 'expected a list, as in [read, write, cas]' })
     .optional()
-    .describe('With client: the operations that it knows (default: all but remove)'),
+    .describe('With client: the operations that it implements (default: all but remove)'),
   from: oneOf(['outside', 'inside', 'both'])
     .optional()
     .describe('Whether clients are inside the partitions, beside their nodes (default outside)'),
   clients: whole(1, 1_000).optional().describe('The number of clients (default: two for each node and side)'),
-  keys: whole(1, 100_000).optional().describe('The number of keys that the operations share'),
-  rate: rate('The operations of all clients (default 100/s)'),
+  keys: whole(1, 100_000)
+    .optional()
+    .describe('A fixed number of keys (default 1; a lock uses up to 2, and a register keeps moving to new keys)'),
+  rate: rate('Operations of all clients together, if the store keeps up (default 100/s)'),
   timeout: etcdLoadSchema.shape.timeout,
   hold: time(
     'For a lock that expires: the longest time that a client holds it (default: across each fault)',
@@ -157,9 +162,11 @@ export function rateOf(rate: string | number | undefined): number {
 }
 
 export const guaranteeKeys = {
-  consistency: oneOf(consistencies).optional().describe('With a workload: what reads return (default linearizable)'),
+  consistency: oneOf(consistencies)
+    .optional()
+    .describe('With a workload: the consistency model (default linearizable)'),
   allow: z
     .array(oneOf(anomalies), { error: 'expected a list, as in [repeated]' })
     .optional()
-    .describe('With a workload: what the store does not rule out'),
+    .describe('With a workload: the anomalies to accept'),
 };

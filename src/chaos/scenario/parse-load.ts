@@ -27,9 +27,9 @@ export function* loadComplaints({ load, expect = {} }: RawScenario): Generator<C
     if (key in expect) yield keyComplaint(['expect', key], 'this requires load.workload');
   const untested = [...promises, 'writeGap' as const].find((key) => (expect[key] ?? false) !== false);
   if (load === false && untested !== undefined)
-    yield keyComplaint(['expect', untested], 'only a load can test this', `leave out ${untested}, or load: false`);
+    yield keyComplaint(['expect', untested], 'this requires a load', `remove either ${untested} or load: false`);
   if (load && !('command' in load) && operations.every((key) => rateOf(load[key]) === 0)) {
     const hint = 'name operations, as in { puts: 50/s }, or write load: false';
-    yield { path: ['load'], target: 'value', message: 'load: nothing to do', hint };
+    yield { path: ['load'], target: 'value', message: 'load: no operation has a rate above 0', hint };
   }
 }

@@ -32,7 +32,7 @@ export function* probeComplaints(name: string, raw: RawProbe): Generator<Complai
     };
     return;
   }
-  if (another !== undefined) yield about(another, `${kind} and ${another} are two probes`);
+  if (another !== undefined) yield about(another, `${kind} and ${another} cannot be combined in one probe`);
   for (const key of kind === 'never' ? pollingKeys : (['in'] as const))
     if (raw[key] !== undefined) yield about(key, `${key} does not apply to ${kind}`);
   if (raw.invariant !== undefined && (raw.http ?? raw.command ?? raw.exec) === undefined)

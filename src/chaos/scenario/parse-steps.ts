@@ -84,7 +84,7 @@ class StepParser {
     if (another !== undefined)
       return this.#complain(
         [...path, another],
-        `${verb} and ${another} are two steps`,
+        `${verb} and ${another} cannot be combined in one step`,
         'begin the second one with a dash',
       );
     for (const [key, owners] of Object.entries(companions)) {
@@ -114,12 +114,12 @@ class StepParser {
     }
     if (raw.action !== undefined) return this.#actionStep(raw.action, [raw.under ?? []].flat(), [...path, 'under']);
     if (raw.wait !== undefined) {
-      const until = milestones.find((one) => one === raw.wait);
+      const until = milestones.find((milestone) => milestone === raw.wait);
       if (until !== undefined) return waitFor(until, withinMs);
       if (withinMs === null) return { type: 'pause', time: spanOf(raw.wait) };
       return this.#complain(
         [...path, 'within'],
-        'within belongs to a wait for something',
+        'within applies to a wait for a state, not for a duration',
         `as in wait: ${milestones[1]}`,
       );
     }
@@ -150,7 +150,7 @@ class StepParser {
 
   #fault(text: string, time: string | undefined, path: YamlPath): Action | null {
     const words = shellWords(text);
-    if (words === null) return this.#complain(path, 'a quote has no end');
+    if (words === null) return this.#complain(path, 'unterminated quote');
     // Word processors and web pages turn two hyphens into one of these.
     const dashed = words.find((word) => /^[–—]/.test(word));
     if (dashed !== undefined)
@@ -162,12 +162,16 @@ class StepParser {
     const parsed = parseFault(words);
     if (!parsed.ok) return this.#complain(path, parsed.error);
     const { type, forMs } = parsed.value;
-    if (type === 'list') return this.#complain(path, 'fault list changes nothing');
+    if (type === 'list') return this.#complain(path, 'fault list cannot be a step');
     if (time !== undefined && !verbOf(parsed.value).lasts)
-      return this.#complain([...path.slice(0, -1), 'for'], `fault ${type} does not last`, 'leave out for');
+      return this.#complain(
+        [...path.slice(0, -1), 'for'],
+        `fault ${type} is instantaneous and takes no duration`,
+        'leave out for',
+      );
     const fault = { type: 'fault', command: parsed.value, text: words.map(shellWord).join(' ') } as const;
     if (forMs === undefined) return { ...fault, time: time === undefined ? null : spanOf(time) };
-    if (time !== undefined) return this.#complain(path, 'the time is given twice', 'leave out --for');
+    if (time !== undefined) return this.#complain(path, 'the duration is set by both for and --for', 'leave out --for');
     return { ...fault, time: { minMs: forMs, maxMs: forMs } };
   }
 

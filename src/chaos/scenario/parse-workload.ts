@@ -55,10 +55,14 @@ export function* workloadComplaints(load: RawWorkload, expect: RawExpect): Gener
     yield keyComplaint(
       ['load', 'workload'],
       'expected either http or client',
-      'one of them says how to do an operation',
+      'set exactly one, to define how operations are sent',
     );
   else if (load.http !== undefined && load.operations !== undefined)
-    yield keyComplaint(['load', 'operations'], 'http names the operations already', 'leave this out');
+    yield keyComplaint(
+      ['load', 'operations'],
+      'not allowed with http, whose keys are the operations',
+      'leave this out',
+    );
   else if (load.http !== undefined) yield* operationComplaints(workload, Object.keys(load.http), 'http');
   else if (load.operations !== undefined) yield* operationComplaints(workload, load.operations, 'operations');
   yield* requestComplaints(load);
@@ -70,7 +74,7 @@ function* promiseComplaints(expect: RawExpect): Generator<Complaint> {
   for (const key of promises.filter((name) => name in expect)) {
     const path = ['expect', key];
     if ((key !== 'linearizable' && key !== 'lostWrites') || expect[key] === false)
-      yield keyComplaint(path, 'a workload has checks of its own', 'leave this out; consistency and allow set them');
+      yield keyComplaint(path, 'this check does not apply to a workload', 'remove it, and use consistency or allow');
     else if (key === 'linearizable' && consistency !== 'linearizable')
       yield keyComplaint(path, `this contradicts consistency: ${consistency}`);
     else if (allow.some((anomaly) => key === 'linearizable' || anomaly === 'lost' || anomaly === 'expired'))
@@ -99,7 +103,7 @@ function* requestComplaints(load: RawWorkload): Generator<Complaint> {
       ...(type === 'cas' ? ['EXPECTED'] : []),
     ];
     for (const name of needed.filter((name) => !variablesOf(template).includes(name)))
-      yield keyComplaint(path, `the request does not send $${name}`, 'put it into the address, the body or a header');
+      yield keyComplaint(path, `the request does not send $${name}`, 'put it into the URL, the body or a header');
   }
 }
 

@@ -111,13 +111,13 @@ function* emptyComplaints({ steps, cluster, run, probes, load, explore, actions 
 
 function* appComplaints({ run }: RawScenario): Generator<Complaint> {
   if (typeof run !== 'object' || run.readyWithin === undefined || run.ready !== undefined) return;
-  const message = 'run.readyWithin: there is nothing to wait for';
+  const message = 'run.readyWithin: this requires run.ready';
   yield { path: ['run', 'readyWithin'], target: 'key', message, hint: 'add ready: http://localhost:$PORT/' };
 }
 
 function* endComplaints({ expect = {} }: RawScenario): Generator<Complaint> {
   if (expect.minority === undefined) return;
-  const message = 'expect.minority: in the end, all faults are healed';
+  const message = 'expect.minority: there is no minority at the end, because all faults are healed';
   yield { path: ['expect', 'minority'], target: 'key', message, hint: 'expect this in a step, while a fault lasts' };
 }
 

@@ -99,7 +99,7 @@ function* needsComplaints({ probes, isFair, steps }: Scenario, run: Scope): Gene
     if (probe.type !== 'polled' || probe.needs === undefined) continue;
     const at = { path: ['probes', probe.name, 'needs'], target: 'value' } as const;
     if (!isFair && steps.length > 0)
-      yield { ...at, message: 'needs: no fault excuses a probe here', hint: 'add fair: true' };
+      yield { ...at, message: 'needs has no effect without fair', hint: 'add fair: true' };
     for (const name of probe.needs.filter((need) => !known.includes(need)))
       yield { ...at, message: `there is no process or cluster ${name}`, hint: `there are ${known.join(', ')}` };
   }
@@ -202,6 +202,6 @@ function needsCluster(path: YamlPath): Complaint {
 }
 
 function needsEtcd(path: YamlPath): Complaint {
-  const message = `${String(path.at(-1))}: no process is an etcd`;
+  const message = `${String(path.at(-1))}: this run has no etcd cluster`;
   return { path, target: 'key', message, hint: 'leave this out, or add cluster.members' };
 }

@@ -27,7 +27,7 @@ export function* remoteComplaints(scenario: Scenario, run: RemoteRun): Generator
     };
   }
   if (load.type === 'plan' && load.plan.compactions > 0) {
-    const message = 'load.compactions: a compaction would take the history of all other keys too';
+    const message = 'load.compactions: not allowed on a remote cluster, because it discards the history of all keys';
     yield { path: ['load', 'compactions'], target: 'key', message, hint: 'leave it out' };
   }
   for (const { action, path, expect } of allSteps([...setup, ...steps])) {

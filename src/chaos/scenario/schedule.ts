@@ -57,7 +57,7 @@ export function scheduleOf(
 /** `isChoice` is true within a `random` step. */
 function plan(step: Step, random: Random, members: readonly string[], isChoice: boolean): PlannedStep {
   const { line, atMs, expect, action } = step;
-  const planAll = (steps: readonly Step[]) => steps.map((one) => plan(one, random, members, isChoice));
+  const planAll = (steps: readonly Step[]) => steps.map((child) => plan(child, random, members, isChoice));
   const planned = (text: string, task: Task, name = text): PlannedStep => ({
     ...{ text, line, atMs, expect, task },
     name: isChoice ? 'random steps' : name,

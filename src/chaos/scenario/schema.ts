@@ -49,14 +49,16 @@ const flagError = 'expected true or false';
 
 const answerError = 'expected accepts or refuses';
 const answer = z.enum(['accepts', 'refuses'], { error: answerError });
-const httpError = 'expected addresses with their status, as in { http://localhost:3000/health: 200 }';
+const httpError = 'expected a URL, or URLs with their statuses, as in { http://localhost:3000/health: 200 }';
 
 const check = checkKeys(String.raw`PORT|CLUSTERCTL_PORT_\w+`);
 const commands = z.union([commandSchema, z.array(commandSchema)], { error: commandError }).optional();
 
 const stepExpectations = {
   majority: answer.optional().describe('Whether writes to the members that have a majority are acknowledged'),
-  minority: answer.optional().describe('Whether writes to the members that are cut off from it are acknowledged'),
+  minority: answer
+    .optional()
+    .describe('Whether writes to the members that are cut off from the majority are acknowledged'),
   ...check,
   http: z
     .union([z.record(urlSchema, statusSchema), urlSchema], { error: httpError })
@@ -67,14 +69,14 @@ const stepExpectations = {
 };
 
 const promise = (description: string) => z.boolean({ error: flagError }).optional().describe(description);
-const lostWritesError = 'expected 0, or false if they do not matter';
+const lostWritesError = 'expected 0, or false to skip this check';
 
 const finalExpectations = {
   lostWrites: z
     .union([z.literal(0), z.literal(false)], { error: lostWritesError })
     .optional()
     .describe('No acknowledged write is lost'),
-  linearizable: promise('Everything looks as if it had happened one after the other'),
+  linearizable: promise('Operations appear to happen one at a time, in an order that agrees with real time'),
   watches: promise('Watches get all their events, once and in order'),
   leases: promise('No lease ends early, or lives much too long'),
   locks: promise('A lock has one holder at a time'),
@@ -94,38 +96,43 @@ const finalExpectations = {
   ...stepExpectations,
 };
 
-const expectError = 'expected what must hold, as in { majority: accepts }';
+const expectError = 'expected a map of checks, as in { majority: accepts }';
 
 const underError = 'expected one or more faults, as in call --link web=db --lose-response';
 
 const stepKeys = {
   fault: words(
-    'Breaks the cluster: the words after `clusterctl fault`',
-    'expected the words of a fault, as in kill leader',
+    'Injects a fault: the arguments of `clusterctl fault`',
+    'expected a fault, as in kill leader',
   ).optional(),
-  for: span('With fault: how long it lasts. The next step does not wait for that').optional(),
+  for: span('With fault: its duration, or a range such as 1s..5s. The next steps run meanwhile').optional(),
   idle: time('With fault: probes pause until this long after it, and their next attempt is not excused').optional(),
   wait: z
     .string({ error: `expected ${milestones.join(', ')}, or a time such as 2s` })
-    .refine((text) => milestones.some((one) => one === text) || (spanPattern.test(text) && isSpan(text)), {
+    .refine((text) => milestones.some((milestone) => milestone === text) || (spanPattern.test(text) && isSpan(text)), {
       error: `expected ${milestones.join(', ')}, or a time such as 2s`,
     })
     .optional()
-    .describe(`Waits for this time, or until the cluster has come so far: ${milestones.join(', ')}`),
+    .describe(`Waits for a duration, a range such as 1s..5s, or a state: ${milestones.join(', ')}`),
   run: words('Runs a command, which has to exit with 0', commandError).optional(),
-  etcdctl: words('Runs the bundled etcdctl with these words', 'expected the words of etcdctl').optional(),
+  etcdctl: words(
+    'Runs the bundled etcdctl with these arguments',
+    'expected arguments for etcdctl, as in put a 1',
+  ).optional(),
   action: words('Runs this entry of actions', 'expected the name of an action').optional(),
   under: z
     .union([text(underError), z.array(text(underError)).min(1, { error: underError })], { error: underError })
     .optional()
     .describe('With action: faults at its calls. Afterwards expect must hold, and the action must work again'),
-  within: time('How long a wait, run or etcdctl may take').optional(),
+  within: time(
+    'The timeout of a wait (default 10s, or 1m for recovered), or of run or etcdctl (default 1m)',
+  ).optional(),
   on: z
     .enum(addressees, { error: 'expected majority, minority or leader' })
     .optional()
     .describe('With run or etcdctl: the members whose endpoints it gets (default: all)'),
   at: time('When the step begins, counted from the beginning of its list').optional(),
-  repeat: whole(1, repeatMax).optional().describe('How often to carry out the steps below `do`'),
+  repeat: whole(1, repeatMax).optional().describe('With do: the number of repetitions (default 1)'),
   expect: z
     .strictObject(stepExpectations, { error: expectError })
     .superRefine(refineCheck)
@@ -146,13 +153,13 @@ const stepSchema = z.strictObject(
   {
     ...stepKeys,
     get do(): StepList {
-      return stepList().optional();
+      return stepList().optional().describe('Runs these steps in order');
     },
     get random(): StepList {
-      return stepList().optional();
+      return stepList().optional().describe('Runs one of these steps, chosen by the seed');
     },
     get parallel(): StepList {
-      return stepList().optional();
+      return stepList().optional().describe('Runs these steps at the same time; do groups several into one');
     },
   },
   { error: 'expected a step, as in { fault: kill leader, for: 3s }' },
@@ -173,7 +180,7 @@ const clusterSchema = z.strictObject(
   {
     members: whole(1, membersMax)
       .optional()
-      .describe('How many etcds run (default 3, or as the Procfile says); --members wins'),
+      .describe('The number of etcd members (default 3, or as the Procfile says); --members wins'),
     etcd: words(
       'bundled, system, or the path of an etcd; --etcd wins',
       'expected bundled, system or a path',
@@ -197,7 +204,10 @@ const clusterSchema = z.strictObject(
       )
       .optional()
       .describe('Flags of etcd for all members, without dashes'),
-    tls: z.boolean({ error: flagError }).optional().describe('Makes certificates for members and clients'),
+    tls: z
+      .boolean({ error: flagError })
+      .optional()
+      .describe('Enables TLS, with generated certificates for members and clients'),
     fsync: z
       .boolean({ error: flagError })
       .optional()
@@ -206,7 +216,12 @@ const clusterSchema = z.strictObject(
       .union(
         [
           z.boolean(),
-          z.strictObject({ password: z.string({ error: passwordError }).regex(/^[^\0]+$/, { error: passwordError }) }),
+          z.strictObject({
+            password: z
+              .string({ error: passwordError })
+              .regex(/^[^\0]+$/, { error: passwordError })
+              .describe('The password of root (default clusterctl)'),
+          }),
         ],
         {
           error: 'expected true, or { password: secret }',
@@ -220,9 +235,9 @@ const clusterSchema = z.strictObject(
       .min(1, { error: endpointsError })
       .optional()
       .describe('Uses the cluster at these URLs, which runs elsewhere. ETCDCTL_USER logs in; --endpoints wins'),
-    cacert: file('the authority of its certificates'),
+    cacert: file('the CA certificate'),
     cert: file('the client certificate'),
-    key: file('the key of that certificate'),
+    key: file('the private key of the client certificate'),
     writePrefix: words(
       'With endpoints: allows the load to write, below this prefix',
       'expected a prefix such as chaos/',
@@ -235,7 +250,7 @@ const clusterSchema = z.strictObject(
       .describe(
         'With endpoints: the commands that carry out faults, or kubectl, compose, or a file with such commands',
       ),
-    readyWithin: time('How long these processes may take to be ready (default 1m)').optional(),
+    readyWithin: time('How long members and processes may take to be ready (default 1m)').optional(),
   },
   { error: 'expected a cluster, as in { members: 3 }' },
 );
@@ -244,7 +259,7 @@ const appSchema = z.union(
   [
     text(commandError),
     z.strictObject({
-      command: words('Starts the application', commandError),
+      command: words('The command that starts the application', commandError),
       env: z
         .record(z.string(), z.union([z.string(), z.number(), z.boolean()]), { error: 'expected variables' })
         .optional()
@@ -254,14 +269,14 @@ const appSchema = z.union(
         .regex(/^https?:\/\/[^/\s]+\S*$/, { error: 'expected an address such as http://localhost:3000/health' })
         .optional()
         .describe('The steps begin when this address answers with 200. $PORT and $CLUSTERCTL_… are replaced'),
-      readyWithin: time('How long that may take (default 1m)').optional(),
+      readyWithin: time('The timeout for ready, after which the run is inconclusive (default 1m)').optional(),
     }),
   ],
   { error: 'expected a command, or { command: …, ready: http://localhost:3000/health }' },
 );
 
 const needsError = 'expected processes or clusters, as in [web, db]';
-const shareError = 'expected a share above 0% and up to 100%, such as 99%';
+const shareError = 'expected a percentage above 0% and up to 100%, such as 99%';
 const latencyError = 'expected a limit such as < 200ms, or p99 < 200ms';
 const patternError = 'expected a regular expression, such as "panic|FATAL"';
 
@@ -287,7 +302,7 @@ const probeSchema = z
       good: z
         .string({ error: shareError })
         .regex(/^(?:>=?\s*)?(?![0.]+%)(?:100|\d{1,2}(?:\.\d+)?)%$/, { error: shareError })
-        .describe('The least share of the time in which answers are good, as in 99%'),
+        .describe('The minimum percentage of time with good responses, as in 99%'),
       latency: z
         .string({ error: latencyError })
         .regex(new RegExp(`^(?:p[1-9]\\d(?:\\.\\d+)?\\s+)?(?:<=?\\s*)?${timePattern}$`), { error: latencyError })
@@ -319,15 +334,18 @@ const exploreSchema = z
         { error: 'expected a time from 100ms to 1h' },
       ),
     },
-    { error: 'expected what to try, as in { except: [restore] }' },
+    { error: 'expected search options, as in { except: [restore] }' },
   )
   .partial();
 
 export const scenarioSchema = z
   .strictObject(
     {
-      name: words('What reports call the scenario (default: the name of the file)', 'expected a name').optional(),
-      seed: whole(0, Number.MAX_SAFE_INTEGER).optional().describe('Decides whatever is left to chance; --seed wins'),
+      name: words(
+        'The name in reports and evidence folders (default: the name of the file)',
+        'expected a name',
+      ).optional(),
+      seed: whole(0, Number.MAX_SAFE_INTEGER).optional().describe('The seed for all random choices; --seed wins'),
       cwd: words('The folder of commands and paths (default: that of this file)', 'expected a folder').optional(),
       fair: z
         .boolean({ error: flagError })
@@ -343,7 +361,9 @@ export const scenarioSchema = z
       run: appSchema
         .optional()
         .describe('The application under test: the process app. It gets PORT and CLUSTERCTL_ENDPOINTS'),
-      load: loadSchema.optional().describe('What clients do meanwhile (default: some reads and writes)'),
+      load: loadSchema
+        .optional()
+        .describe('The clients that run during the steps, or false for none (default: reads and writes on etcd)'),
       actions: z
         .record(probeName, actionSchema, {
           error: 'expected actions by name, as in { order: { command: ./order.sh } }',
@@ -353,12 +373,12 @@ export const scenarioSchema = z
       probes: z
         .record(probeName, probeSchema, { error: 'expected probes by name, as in { audit: { command: ./audit.sh } }' })
         .optional()
-        .describe('What must hold from the moment all is ready until the end'),
+        .describe('Named checks that are repeated from when all processes are ready until the end'),
       steps: z
         .array(stepSchema, { error: stepsError })
         .min(1, { error: stepsError })
         .optional()
-        .describe('What happens, one after the other. Without steps, the file is for chaos explore'),
+        .describe('The steps, in order. Without steps, the file is for chaos explore'),
       settle: time(
         'How long the application is watched after the last fault is over (default 5s, more after a long partition)',
       ).optional(),

@@ -6,7 +6,9 @@ export function explainSlips(problems: readonly Problem[], text: string): readon
   const lines = text.split(/\r\n?|\n/);
   const explained = problems.map((problem) => explain(problem, lines));
   // One slip can cause several problems.
-  return [...new Map(explained.map((one) => [`${one.line}:${one.column}:${one.message}`, one])).values()];
+  return [
+    ...new Map(explained.map((problem) => [`${problem.line}:${problem.column}:${problem.message}`, problem])).values(),
+  ];
 }
 
 function explain(problem: Problem, lines: readonly string[]): Problem {
@@ -14,13 +16,18 @@ function explain(problem: Problem, lines: readonly string[]): Problem {
   if (problem.code === 'yaml') {
     const [beforeSign] = /^.*\b(?:leaderless|writeGap|outage|latency): *(?=>)/.exec(line) ?? [];
     if (beforeSign !== undefined)
-      return { ...problem, column: beforeSign.length + 1, message: 'a limit is the longest time', hint: 'write < 3s' };
+      return {
+        ...problem,
+        column: beforeSign.length + 1,
+        message: 'a limit is a maximum, so > is not allowed',
+        hint: 'write < 3s',
+      };
     const [beforeShare] = /^.*\bgood: *(?=>)/.exec(line) ?? [];
     if (beforeShare !== undefined)
       return {
         ...problem,
         column: beforeShare.length + 1,
-        message: 'good is the least share',
+        message: 'good is a minimum, written without >',
         hint: 'write good: 99%',
       };
     const [nextIndent] = /^ +(?=[\w-]+:(?: |$))/.exec(next) ?? [];

@@ -13,7 +13,7 @@ export function* workloadReferences(
   const hint = `there are ${known.join(', ')}`;
   if (nodes === null && declaredClusters(participants).length !== 1)
     yield { path: ['load'], target: 'key', message: 'load: add nodes, to say which processes the clients use', hint };
-  for (const name of nodes?.filter((one) => !known.includes(one)) ?? [])
+  for (const name of nodes?.filter((node) => !known.includes(node)) ?? [])
     yield { path: ['load', 'nodes'], target: 'value', message: `there is no cluster or process ${name}`, hint };
   for (const [type, template] of client.type === 'http' ? client.requests : []) {
     const given = [
@@ -24,13 +24,13 @@ export function* workloadReferences(
       ...variables,
     ];
     const isNamedPort = (name: string) =>
-      name.startsWith('NODE_PORT_') && variables.some((one) => one.endsWith(name.slice('NODE_PORT'.length)));
-    for (const name of variablesOf(template).filter((one) => !given.includes(one) && !isNamedPort(one)))
+      name.startsWith('NODE_PORT_') && variables.some((variable) => variable.endsWith(name.slice('NODE_PORT'.length)));
+    for (const name of variablesOf(template).filter((variable) => !given.includes(variable) && !isNamedPort(variable)))
       yield {
         path: ['load', 'http', type],
         target: 'key',
         message: `$${name} has no value in ${type}`,
-        hint: `there are ${given.map((one) => `$${one}`).join(', ')}; $$ is a dollar sign`,
+        hint: `there are ${given.map((variable) => `$${variable}`).join(', ')}; $$ is a dollar sign`,
       };
   }
 }

@@ -25,11 +25,14 @@ const withinError = 'expected a time such as 30s or 5m';
 
 export const commandsSchema = z.strictObject(
   {
-    kill: lasting,
-    stop: lasting,
-    pause: lasting,
-    restart: z.strictObject({ run }, { error: 'expected a command, as in { run: … }' }).optional(),
-    partition: lasting,
+    kill: lasting.describe('Kills a member, and starts it again'),
+    stop: lasting.describe('Stops a member gracefully, and starts it again'),
+    pause: lasting.describe('Suspends a member, and resumes it'),
+    restart: z
+      .strictObject({ run }, { error: 'expected a command, as in { run: … }' })
+      .optional()
+      .describe('Restarts a member'),
+    partition: lasting.describe('Isolates a member, and reconnects it'),
     within: z
       .string({ error: withinError })
       .regex(/^[1-9]\d{0,3}(?:ms|s|m)$/, { error: withinError })

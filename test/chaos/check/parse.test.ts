@@ -16,7 +16,7 @@ const done = '"client":1,"call":1,"return":2,"outcome":"ok"';
 
 describe('a history', () => {
   it.each<[string, string]>([
-    ['', 'h: holds no operations'],
+    ['', 'h: contains no operations'],
     ['[]', 'h:2: expected a JSON object'],
     [
       '{"type":"putt"}',
@@ -24,7 +24,7 @@ describe('a history', () => {
     ],
     [
       `{"type":"put",${done},"key":"x","value":"1","modrevision":3}`,
-      'h:2: modrevision: there is no such field here (there are also note, revision, lease)',
+      'h:2: modrevision: unknown field (other valid fields: note, revision, lease)',
     ],
     [`{"type":"put",${done},"key":"x"}`, 'h:2: value: is missing (expected text)'],
     [`{"type":"get",${done},"key":"x","value":7}`, 'h:2: value: expected text, not 7'],
@@ -35,7 +35,7 @@ describe('a history', () => {
     [`{"type":"delete",${done},"key":"x","deleted":-1}`, 'h:2: deleted: expected a whole number, 0 or more, not -1'],
     [
       `{"type":"txn",${done},"compare":[{"key":"x","value":"1","modRevision":2}],"succeeded":true}`,
-      'h:2: compare[0].modRevision: write a condition of its own beside value',
+      'h:2: compare[0].modRevision: needs a separate condition: this one already compares value',
     ],
     ['{"type":"revoke","client":1,"call":5,"return":4,"outcome":"ok","lease":"a"}', 'h:2: return: 4 is before call'],
     [
@@ -43,16 +43,13 @@ describe('a history', () => {
       'h:2: outcome: expected ok, failed or unknown, not "maybe"',
     ],
     [`{"type":"grant",${done},"lease":7587866666,"ttl":5}`, 'h:2: lease: expected text, not 7587866666'],
-    [
-      '{"type":"progress","watch":"w","at":1,"revision":2}',
-      'h:2: watch: no line before this one describes the watch "w"',
-    ],
-    ['{"version":1,"start":"unknown"}', 'h:2: version: this line differs from the first one of its kind'],
+    ['{"type":"progress","watch":"w","at":1,"revision":2}', 'h:2: watch: no earlier line declares the watch "w"'],
+    ['{"version":1,"start":"unknown"}', 'h:2: version: this header differs from the first header of the history'],
   ])('%s: %s', (line, problem) => expect(problemsOf([line])).toEqual([problem]));
 
   it.each([
     ['{"type":"put"}', 'h:1: a history begins with the line {"version":1}'],
-    ['{"version":2}', 'h:1: version: 2 is not known (this clusterctl reads version 1)'],
+    ['{"version":2}', 'h:1: version: 2 is not supported (this clusterctl reads version 1)'],
     ['{"version":1,"start":"full"}', 'h:1: start: expected empty or unknown, not "full"'],
   ])('must not begin with %s', (first, problem) => {
     expect(problemsOf([`{"type":"put",${done},"key":"x","value":"1"}`], first)).toEqual([problem]);
@@ -68,9 +65,7 @@ describe('a history', () => {
     const watch = '{"type":"watch","watch":"w","client":1,"at":1,"key":"x"}';
     const gone = (value: string) =>
       `{"type":"events","watch":"w","at":2,"events":[{"type":"delete","key":"x","modRevision":3${value}}]}`;
-    expect(problemsOf([watch, gone(''), gone(',"value":""'), watch])).toEqual([
-      'h:5: watch: there already is a watch "w"',
-    ]);
+    expect(problemsOf([watch, gone(''), gone(',"value":""'), watch])).toEqual(['h:5: watch: duplicate watch "w"']);
   });
 
   it('is refused if it is larger than the limits', () => {

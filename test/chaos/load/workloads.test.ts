@@ -73,13 +73,16 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
   const oneKey = correct();
   it.for<[string, Program]>([
     ['not "connected": write other output to stderr', () => 'connected\n'],
-    ['an answer has no field "result"', () => '{"result":null}\n'],
+    ['unknown response field "result"', () => '{"result":null}\n'],
     ['expected a value, or null for none (answer with', () => '{}\n'],
     ['write one line for each operation', () => '{"value":null}\n{}\n'],
     ['with a line feed, and flush it', () => '{"value":null}'],
     ['returned "" (nothing was written yet', () => '{"value":""}\n'],
     ['returned null (expected the effect of write k1 = "1")', () => '{"value":null}\n'],
-    ['use the key, or set keys: 1', (request, ...rest) => oneKey({ ...request, key: '' }, ...rest)],
+    [
+      'include the key in the operation, or set keys: 1',
+      (request, ...rest) => oneKey({ ...request, key: '' }, ...rest),
+    ],
     ['the key has another value', except(({ op }) => op === 'cas' && '{"value":true}\n')],
     ['the key has that value', except(({ op }) => op === 'cas' && '{"value":false}\n')],
     ['set operations: [read, write]', except(({ op }) => op === 'cas' && '{"error":""}\n')],

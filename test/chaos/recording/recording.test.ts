@@ -143,11 +143,11 @@ it('reads a recording as far as it goes', async () => {
   writeFileSync(half, whole.slice(0, whole.lastIndexOf('"step"')));
   const read = readRecording(half);
   expect(read.ok && read.value.records.at(-1)).toMatchObject({ type: 'removed' });
-  expect(read.ok && read.value.cut).toBe('it breaks off in line 6');
+  expect(read.ok && read.value.cut).toBe('it is truncated at line 6');
 });
 
 it('skips what later versions may add, and refuses other files', () => {
   const other = join(folder, 'other.jsonl');
   writeFileSync(other, '{"version":1}\n{"type":"put"}\n');
-  expect(readRecording(other)).toMatchObject({ ok: false, error: expect.stringContaining('is no recording') });
+  expect(readRecording(other)).toMatchObject({ ok: false, error: expect.stringContaining('is not a recording') });
 });

@@ -38,8 +38,8 @@ it.each([
   ['steps: [{ fault: replace all }]', 'a.yaml:1:18: replace takes one member at a time, not all'],
   ['steps: [{ fault: delay 1s --member all }]', 'a.yaml:1:18: all is not an end of a link: write etcd'],
   ['steps: [{ fault: rotate-certificates }]', 'a.yaml:1:18: rotate-certificates needs certificates'],
-  [`${plain}\nsteps: [{ run: a, on: majority }]`, 'a.yaml:2:19: on: no process is an etcd'],
-  [`cluster: { procfile: Procfile, auth: true }\n${wait}`, 'a.yaml:1:32: auth: no process is an etcd'],
+  [`${plain}\nsteps: [{ run: a, on: majority }]`, 'a.yaml:2:19: on: this run has no etcd cluster'],
+  [`cluster: { procfile: Procfile, auth: true }\n${wait}`, 'a.yaml:1:32: auth: this run has no etcd cluster'],
   ['steps: [{ fault: restore }, { fault: snapshot }]', 'a.yaml:1:18: there is no snapshot to restore'],
   [
     'load: { command: a }\nsteps: [{ fault: snapshot }, { fault: restore }]',
@@ -56,9 +56,9 @@ it.each([
   [`probes: { a: { tcp: localhost:$CLUSTERCTL_PORT_DB } }\n${wait}`, 'a.yaml:1:16: $CLUSTERCTL_PORT_DB has no value'],
   [`probes: { a: { never: panic, in: wbe } }\n${wait}`, 'a.yaml:1:34: there is no process wbe'],
   [`${plain}\nsteps: [{ fault: kill leader }]`, 'a.yaml:2:18: there is no leader: no process is an etcd'],
-  [`${plain}\nsteps: [{ wait: leader }]`, 'a.yaml:2:11: wait: no process is an etcd'],
-  [`${plain}\nload: { puts: 1 }\n${wait}`, 'a.yaml:2:1: load: no process is an etcd'],
-  [`${plain}\n${wait}\nexpect: { lostWrites: 0 }`, 'a.yaml:3:11: lostWrites: no process is an etcd'],
+  [`${plain}\nsteps: [{ wait: leader }]`, 'a.yaml:2:11: wait: this run has no etcd cluster'],
+  [`${plain}\nload: { puts: 1 }\n${wait}`, 'a.yaml:2:1: load: this run has no etcd cluster'],
+  [`${plain}\n${wait}\nexpect: { lostWrites: 0 }`, 'a.yaml:3:11: lostWrites: this run has no etcd cluster'],
 ])('finds the mistake in %j', async (text, beginning) => {
   expect((await lint(text)).map((line) => line.slice(0, beginning.length))).toEqual([beginning]);
 });
@@ -91,10 +91,10 @@ it.each([
   [`${watched}\nsteps: [{ fault: compact }]`, 'takes only kill, stop, restart, pause, partition, not compact'],
   [`${watched}\nsteps: [{ fault: kill a --tear-wal }]`, 'leave out --tear-wal'],
   [`${watched}\nsteps: [{ fault: partition --halves }]`, 'use --isolate NAME'],
-  [`${elsewhere(', members: 3')}\n${wait}`, 'cluster.members: the cluster runs elsewhere'],
+  [`${elsewhere(', members: 3')}\n${wait}`, 'cluster.members: does not apply to a remote cluster'],
   [`${elsewhere(', faults: swarm')}\n${wait}`, 'expected compose, kubectl or a file with commands: swarm'],
   [`${elsewhere(', cacert: none.crt')}\n${wait}`, 'none.crt: no such file'],
-  [`cluster: { faults: kubectl }\n${wait}`, 'cluster.faults: this is for a cluster that runs elsewhere'],
+  [`cluster: { faults: kubectl }\n${wait}`, 'cluster.faults: applies only to a remote cluster'],
 ])('a cluster that runs elsewhere is refused this before it is reached: %s', async (text, problem) => {
   expect(await lint(text)).toEqual([expect.stringContaining(problem)]);
 });

@@ -36,7 +36,7 @@ describe('the verdict on a probe', () => {
   const latency = (percentile: number) => ({ latency: { ms: 200, percentile } });
 
   it.each<[string, Partial<ProbeLimits>, string]>([
-    ['', {}, 'inconclusive: was never asked'],
+    ['', {}, 'inconclusive: no attempt was made'],
     ['...', {}, 'passed: 3 of 3 answers were good'],
     ['.x.', {}, 'failed: 1 of 3 attempts failed, the first at 0.1 s: refused'],
     ['x.', {}, 'failed: 1 of 2 attempts failed, the first at 0 s: refused; even the first attempt failed'],
@@ -146,7 +146,7 @@ describe('a probe that runs a command', () => {
   it('is undecided if the run ends early', async () => {
     expect(await verdictOf('true', none, 20_000, AbortSignal.abort())).toMatchObject({
       outcome: 'inconclusive',
-      detail: 'the run ended early; was never asked',
+      detail: 'the run ended early; no attempt was made',
     });
   });
 });

@@ -38,12 +38,12 @@ describe('a probe', () => {
 
   it.each([
     ['outage: < 3s', '2:3: probes.a: a probe needs one of http, tcp, command, ready, never'],
-    ['tcp: localhost:1, command: b', '2:26: probes.a: tcp and command are two probes'],
+    ['tcp: localhost:1, command: b', '2:26: probes.a: tcp and command cannot be combined in one probe'],
     ['never: b, outage: 1s', '2:18: probes.a: outage does not apply to never'],
     ['never: "("', '2:15: probes.a.never: expected a regular expression'],
     ['command: b, outgae: 1s', '2:20: probes.a: unknown key outgae (known are http,'],
-    ['command: b, good: 0%', '2:26: probes.a.good: expected a share'],
-    ['command: b, good: > 99%', '2:26: good is the least share'],
+    ['command: b, good: 0%', '2:26: probes.a.good: expected a percentage'],
+    ['command: b, good: > 99%', '2:26: good is a minimum, written without >'],
     ['command: b, every: 0s', '2:20: probes.a: every must be at least 10ms'],
     ['command: b, timeout: 1s, latency: 1s', '2:20: probes.a: timeout must be longer than latency'],
   ])('cannot be { %s }', (probe, problem) => {
@@ -121,11 +121,14 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
     ['steps: [{ fault: explode leader }]', /^a\.yaml:1:18: fault: there is no explode; there are kill, /],
     [
       'steps:\n  - fault: kill leader\n    wait: 3s',
-      'a.yaml:3:5: fault and wait are two steps (begin the second one with a dash)',
+      'a.yaml:3:5: fault and wait cannot be combined in one step (begin the second one with a dash)',
     ],
     ['steps: [{ for: 3s }]', /^a\.yaml:1:9: a step needs one of fault, wait, run, /],
     ['steps: [{ wait: 3s, for: 3s }]', 'a.yaml:1:21: for belongs to fault, not to wait'],
-    ['steps: [{ fault: compact, for: 3s }]', 'a.yaml:1:27: fault compact does not last (leave out for)'],
+    [
+      'steps: [{ fault: compact, for: 3s }]',
+      'a.yaml:1:27: fault compact is instantaneous and takes no duration (leave out for)',
+    ],
     [
       'steps: [{ wait: new-leadr }]',
       /^a\.yaml:1:17: wait: expected leader, new-leader, caught-up, healed, recovered, or a time/,
@@ -135,32 +138,35 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
     ['steps: [{ repeat: 2, do: [{ fault: kill }] }]', /^a\.yaml:1:36: fault kill: say whom/],
     ['cluster: { members: 12 }\nsteps: [{ wait: 1s }]', 'a.yaml:1:21: cluster.members: expected a number from 1 to 9'],
     ['load: { puts: fast }\nsteps: [{ wait: 1s }]', 'a.yaml:1:15: load.puts: expected a rate such as 50/s'],
-    ['load: { keys: 5 }\nsteps: [{ wait: 1s }]', /^a\.yaml:1:7: load: nothing to do \(name operations/],
+    [
+      'load: { keys: 5 }\nsteps: [{ wait: 1s }]',
+      /^a\.yaml:1:7: load: no operation has a rate above 0 \(name operations/,
+    ],
     [
       'expect: { leaderless: soon }\nsteps: [{ wait: 1s }]',
       'a.yaml:1:23: expect.leaderless: expected a limit such as < 3s',
     ],
-    [
-      'run: { command: a, readyWithin: 1s }\nsteps: [{ wait: 1s }]',
-      /^a\.yaml:1:20: run\.readyWithin: there is nothing/,
-    ],
+    ['run: { command: a, readyWithin: 1s }\nsteps: [{ wait: 1s }]', /^a\.yaml:1:20: run\.readyWithin: this requires/],
     ['setup: [{ fault: kill }]\nsteps: [{ wait: 1s }]', /^a\.yaml:1:18: fault kill: say whom/],
     [
       'load: false\nsteps: [{ wait: 1s }]\nexpect: { watches: false, lostWrites: 0 }',
-      'a.yaml:3:27: expect.lostWrites: only a load can test this (leave out lostWrites, or load: false)',
+      'a.yaml:3:27: expect.lostWrites: this requires a load (remove either lostWrites or load: false)',
     ],
     [
       'steps: [{ wait: 1s }]\nexpect: { majority: accepts, minority: refuses }',
-      'a.yaml:2:30: expect.minority: in the end, all faults are healed (expect this in a step, while a fault lasts)',
+      'a.yaml:2:30: expect.minority: there is no minority at the end, because all faults are healed (expect this in a step, while a fault lasts)',
     ],
-    ['load: false\nsteps: [{ wait: 1s }]\nexpect: { writeGap: < 3s }', /expect\.writeGap: only a load can test/],
+    ['load: false\nsteps: [{ wait: 1s }]\nexpect: { writeGap: < 3s }', /expect\.writeGap: this requires a load/],
     [
       'steps: [{ fault: partition --halves a,b, for: 3s }]',
       /^a\.yaml:1:39: unknown key b .*put quotes around words with a comma/,
     ],
     ['steps: [{ wait: 1s,fro: 3s }]', /^a\.yaml:1:20: unknown key fro \(known are /],
     ['steps:\n  - fault: kill leader\n      for: 3s', /^a\.yaml:3:7: this line is indented too far/],
-    ['steps: [{ wait: 1s }]\nexpect:\n  leaderless: > 3s', 'a.yaml:3:15: a limit is the longest time (write < 3s)'],
+    [
+      'steps: [{ wait: 1s }]\nexpect:\n  leaderless: > 3s',
+      'a.yaml:3:15: a limit is a maximum, so > is not allowed (write < 3s)',
+    ],
     [
       'cluster: { flags: { --debug: true } }\nsteps: [{ wait: 1s }]',
       'a.yaml:1:21: cluster.flags: leave out the dashes before debug',

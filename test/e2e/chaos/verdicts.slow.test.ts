@@ -31,7 +31,7 @@ describe.concurrent('a forbidden line', () => {
   it('counts if the process writes it only as it ends', async (test) => {
     const Procfile = `app: trap 'printf FATAL; exit' TERM; touch printed; ${untilThere('never')}`;
     expect(await scenarioFolder(test, { Procfile }, scenario).run()).toMatch(
-      /Cause: probe calm: app printed as it was stopped in the end: FATAL\nexit 1$/,
+      /Cause: probe calm: app printed during shutdown: FATAL\nexit 1$/,
     );
   });
 });

@@ -67,7 +67,7 @@ describe.concurrent('a workload', { timeout: 180_000 }, () => {
   it.for([
     ['register', 'linearizability: no order'],
     ['set', 'lost elements: '],
-    ['counter', 'but the adds until then make at least'],
+    ['counter', 'but the adds until then total at least'],
     ['queue', 'lost values: '],
     ['lock', 'fencing tokens: two holders'],
   ] as const)('fails a %s that forgets what it has acknowledged', async ([workload, cause]) => {

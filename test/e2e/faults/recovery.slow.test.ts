@@ -128,7 +128,9 @@ steps:
     // Among so many watchers, some are behind when their next watch is refused.
     const scenario = `cluster: { members: 1 }\nload: { puts: 50/s, watchers: 100 }\nsteps: [{ wait: 1s }, ${enable.join()}]`;
     expect(await resultsOf(scenario)).toContainEqual(
-      expect.stringMatching(/^inconclusive load: .*refuses its login: etcdserver: user name is empty .*cluster\.auth/),
+      expect.stringMatching(
+        /^inconclusive load: .*rejected the credentials: etcdserver: user name is empty .*cluster\.auth/,
+      ),
     );
   });
 });

@@ -25,7 +25,9 @@ export function checkHistory(history: History, { writeGapMs }: CheckLimits): rea
   // Events and hashes can be checked without any answer to an operation.
   const hasOthers = parts.some(({ events }) => events.count > 0) || findings.some(({ check }) => check === 'hashes');
   if (hasAnswers ? findings.length > 0 : hasOthers) return findings;
-  const text = hasAnswers ? 'no operation shows anything that can be checked' : 'no operation has succeeded';
+  const text = hasAnswers
+    ? 'the history has no operation that can be checked: add reads and writes'
+    : 'no operation has succeeded';
   return [{ check: 'history', verdict: { type: 'undecided', text } }, ...findings];
 }
 
@@ -89,7 +91,7 @@ function countKeyOperations({ operations, steps }: History): { readonly count: n
 /** The write gap is the only check that spans restores. */
 function writeGapOf(parts: readonly History[], maxMs: number | null): Verdict | null {
   if (parts.every(({ firstWriteMs, lastWriteMs }) => firstWriteMs > lastWriteMs))
-    return maxMs === null ? null : { type: 'undecided', text: 'no client asked for a write' };
+    return maxMs === null ? null : { type: 'undecided', text: 'no client sent a write' };
   const fromMs = Math.min(...parts.map(({ firstWriteMs }) => firstWriteMs));
   // No write is possible during a restore, whether or not a client tries.
   const toMs = Math.max(...parts.map(({ lastWriteMs, restoredMs }) => Math.max(lastWriteMs, restoredMs ?? -Infinity)));

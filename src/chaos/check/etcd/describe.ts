@@ -3,7 +3,7 @@ import { abridged } from '../../../base/shortened.ts';
 import type { WitnessEntry } from '../verdict.ts';
 import type { History } from './history.ts';
 import type { KeyRange } from './key-range.ts';
-import { nobody } from './revision-order.ts';
+import { noOperation } from './revision-order.ts';
 import { operationFlag, stepType } from './tables.ts';
 import { messageType } from './watch-tables.ts';
 
@@ -108,15 +108,19 @@ function joined(parts: readonly string[]): string {
   return told.length > partsMax ? [...told.slice(0, partsMax), '…'].join(', ') : told.join(', ');
 }
 
-/** Returns operations and messages as a witness, in the order of time. `nobody` and repetitions are left out. */
+/** Returns operations and messages as a witness, in the order of time. `noOperation` and repetitions are left out. */
 export function witnessOf(
   history: History,
   operations: readonly number[],
   messages: readonly number[] = [],
 ): readonly WitnessEntry[] {
   const entries = [
-    ...[...new Set(operations)].filter((one) => one !== nobody).map((one) => operationEntry(history, one)),
-    ...[...new Set(messages)].filter((one) => one !== nobody).map((one) => messageEntry(history, one)),
+    ...[...new Set(operations)]
+      .filter((operation) => operation !== noOperation)
+      .map((operation) => operationEntry(history, operation)),
+    ...[...new Set(messages)]
+      .filter((message) => message !== noOperation)
+      .map((message) => messageEntry(history, message)),
   ];
   return entries.sort((a, b) => a.callMs - b.callMs);
 }

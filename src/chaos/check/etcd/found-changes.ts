@@ -3,7 +3,7 @@
  * a watch tells that of each event. They come from writes without an answer, and from leases that ended.
  */
 import type { History } from './history.ts';
-import { nobody, type RevisionOrder } from './revision-order.ts';
+import { noOperation, type RevisionOrder } from './revision-order.ts';
 import { stepType } from './tables.ts';
 
 export interface FoundChange {
@@ -25,21 +25,21 @@ export function findChanges({ steps, operations, events, messages }: History, or
     // If somebody else saw another value there, the replay will notice.
     else if (!others.some(({ key }) => key === change.key)) others.push(change);
   };
-  const isNew = (revision: number) => revision > 0 && order.writerOf(revision) === nobody;
+  const isNew = (revision: number) => revision > 0 && order.writerOf(revision) === noOperation;
 
   for (let operation = 0; operation < operations.count; operation++) {
     for (let step = operations.firstStepOf(operation); step < operations.endStepOf(operation); step++) {
       if (steps.typeOf(step) !== stepType.read) continue;
       const revision = steps.amountOf(step);
       if (isNew(revision))
-        add({ revision, key: steps.subjectOf(step), value: steps.valueOf(step), operation, message: nobody });
+        add({ revision, key: steps.subjectOf(step), value: steps.valueOf(step), operation, message: noOperation });
     }
   }
   for (let message = 0; message < messages.count; message++) {
     for (let event = messages.firstEventOf(message); event < messages.endEventOf(message); event++) {
       const revision = events.revisionOf(event);
       if (isNew(revision))
-        add({ revision, key: events.keyOf(event), value: events.valueOf(event), operation: nobody, message });
+        add({ revision, key: events.keyOf(event), value: events.valueOf(event), operation: noOperation, message });
     }
   }
   return [...found.values()].flat().sort((a, b) => a.revision - b.revision);

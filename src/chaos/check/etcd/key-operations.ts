@@ -6,7 +6,7 @@ import { anything, never, type OperationOnKey } from '../search.ts';
 import { sortedPlaces } from '../sort-numbers.ts';
 import type { History } from './history.ts';
 import type { KeySpan } from './key-range.ts';
-import { nobody } from './revision-order.ts';
+import { noOperation } from './revision-order.ts';
 import { isCondition, operationFlag, stepType } from './tables.ts';
 
 /**
@@ -175,7 +175,7 @@ export class KeyOperations {
 
 /** What was there before the history began may have had a lease, whose end deletes the key. */
 const endOfUnknownLease: OperationOnKey = {
-  ...{ operation: nobody, callAt: 0, returnAt: never },
+  ...{ operation: noOperation, callAt: 0, returnAt: never },
   ...{ expects: anything, isOther: false, writes: 0 },
 };
 

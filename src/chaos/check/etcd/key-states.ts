@@ -1,7 +1,7 @@
 /** The state of each key at one revision of a replay, and the operation that shows it. Hot path: see tables.ts. */
 import type { KeyOrder, KeySpan } from './key-range.ts';
 import { LiveKeys } from './live-keys.ts';
-import { nobody } from './revision-order.ts';
+import { noOperation } from './revision-order.ts';
 
 /** The key may have any value, or may not exist. */
 export const unknownValue = 2 ** 32 - 1;
@@ -19,12 +19,12 @@ export interface KeyState {
   readonly createRevision: number;
   /** 0 if the key has none. */
   readonly lease: number;
-  /** The operation that has written it, or `nobody`. */
+  /** The operation that has written it, or `noOperation`. */
   readonly writer: number;
 }
 
 /** The state of a key that does not exist. */
-export const gone: KeyState = { value: 0, modRevision: 0, createRevision: 0, lease: 0, writer: nobody };
+export const gone: KeyState = { value: 0, modRevision: 0, createRevision: 0, lease: 0, writer: noOperation };
 /** The state of a key of which nothing is known. */
 export const unknownState: KeyState = { ...gone, value: unknownValue, lease: someLease };
 
@@ -46,9 +46,9 @@ export class KeyStates {
     this.#modRevisions = new Float64Array(keys + 1);
     this.#createRevisions = new Float64Array(keys + 1);
     this.#leases = new Uint32Array(keys + 1).fill(initial.lease);
-    this.#writers = new Int32Array(keys + 1).fill(nobody);
+    this.#writers = new Int32Array(keys + 1).fill(noOperation);
     this.#seenRevisions = new Float64Array(keys + 1);
-    this.#seenBy = new Int32Array(keys + 1).fill(nobody);
+    this.#seenBy = new Int32Array(keys + 1).fill(noOperation);
     this.#keyOrder = keyOrder;
     this.#possible = new LiveKeys(keyOrder === null ? 0 : keys);
     for (let place = 0; keyOrder !== null && initial.value !== 0 && place < keys; place++) this.#possible.add(place, 1);

@@ -3,7 +3,7 @@
 import { bisect } from '../../../base/bisect.ts';
 import { sortedPlaces } from '../sort-numbers.ts';
 import type { History } from './history.ts';
-import { nobody } from './revision-order.ts';
+import { noOperation } from './revision-order.ts';
 import { stepType } from './tables.ts';
 
 /** Returns the records by the numbers of their leases. */
@@ -50,7 +50,7 @@ function leaseOperations({ operations, steps }: History): readonly number[] {
     if (type === stepType.grant || type === stepType.keepAlive || type === stepType.revoke) found.push(operation);
   }
   const places = sortedPlaces(Float64Array.from(found, (operation) => operations.callOf(operation)));
-  return Array.from(places, (place) => found[place] ?? nobody);
+  return Array.from(places, (place) => found[place] ?? noOperation);
 }
 
 /** A lease from its grant until the next one with the same id. Clients may choose ids, and use one again when its lease has ended. */
@@ -58,14 +58,14 @@ export class LeaseLife {
   /** When the grant began and was answered. Both are -Infinity if the history lacks the grant. */
   readonly callMs: number;
   readonly returnMs: number;
-  /** The last renewal, or the grant. `nobody` if it is not known how long the lease lived. */
-  lastRenewal = nobody;
-  /** The first renewal that was refused, because the lease had ended. `nobody` if there was none. */
-  refusal = nobody;
+  /** The last renewal, or the grant. `noOperation` if it is not known how long the lease lived. */
+  lastRenewal = noOperation;
+  /** The first renewal that was refused, because the lease had ended. `noOperation` if there was none. */
+  refusal = noOperation;
   /** When a client first asked to revoke the lease. */
   revokedMs = Number.POSITIVE_INFINITY;
-  /** The first revocation that succeeded and cannot have been about another life. `nobody` if there was none. */
-  revocation = nobody;
+  /** The first revocation that succeeded and cannot have been about another life. `noOperation` if there was none. */
+  revocation = noOperation;
   #endMs = 0;
 
   constructor(callMs: number, returnMs: number) {
@@ -81,7 +81,7 @@ export class LeaseLife {
   /** Must be called in the order of the renewals' calls. */
   renew({ operation, callMs, ttlMs }: Renewal): void {
     // If a lease that had ended lives again, somebody has granted it again without getting an answer.
-    if (this.refusal !== nobody) return;
+    if (this.refusal !== noOperation) return;
     if (ttlMs === 0) this.refusal = operation;
     // The leader counted the time from some moment between the request and the answer. So it counts from the request here.
     else if (callMs + ttlMs > this.#endMs) {
@@ -120,7 +120,7 @@ export class LeaseRecord {
     for (const life of lives) {
       life.revokedMs = Math.min(life.revokedMs, revocation.callMs);
       const isCertain = lives.length === 1 && revocation.returnMs < Number.POSITIVE_INFINITY;
-      if (isCertain && life.revocation === nobody) life.revocation = revocation.operation;
+      if (isCertain && life.revocation === noOperation) life.revocation = revocation.operation;
     }
   }
 

@@ -9,7 +9,7 @@ import { witnessOf } from './describe.ts';
 import type { History } from './history.ts';
 import { type LeaseLife, type LeaseRecord, leaseRecords } from './lease-records.ts';
 import type { Ledger } from './ledger.ts';
-import { nobody } from './revision-order.ts';
+import { noOperation } from './revision-order.ts';
 import { type Operations, operationFlag, stepType } from './tables.ts';
 
 type LeaseRecords = ReadonlyMap<number, LeaseRecord>;
@@ -37,7 +37,7 @@ export function checkLeases(history: History, ledger: Ledger): Verdict | null {
   if (late === null) return { type: 'passed', text: counted(records.size, 'lease') };
   if (electionTimeoutMs !== null) return late;
   const text =
-    'a lease outlived its time, which an election may explain: add electionTimeoutMs to the first line, and a "leader" line for each new leader';
+    'a lease outlived its TTL, which an election may explain: add electionTimeoutMs to the first line, and a "leader" line for each new leader';
   return { type: 'undecided', text, isIncomplete: true };
 }
 
@@ -47,7 +47,7 @@ function endsOf({ operations, messages }: History, { leaseEnds }: Ledger, record
   const deletions = leaseEnds.map(({ lease, writer, operation, message }) => {
     // Clients may have used the lease for the key at any time until the answer.
     const lives = records.get(lease)?.livesBetween(operations.callOf(writer), operations.returnOf(writer)) ?? [];
-    const endedMs = operation === nobody ? messages.timeOf(message) : operations.returnOf(operation);
+    const endedMs = operation === noOperation ? messages.timeOf(message) : operations.returnOf(operation);
     return { lease, lives, endedMs, operation, message };
   });
   return [...revocations, ...deletions];
@@ -58,9 +58,9 @@ function answersOf(operations: Operations, records: LeaseRecords, operationOf: (
   return [...records].flatMap(([lease, { lives }]) =>
     lives.flatMap((life) => {
       const operation = operationOf(life);
-      return operation === nobody
+      return operation === noOperation
         ? []
-        : [{ lease, lives: [life], endedMs: operations.returnOf(operation), operation, message: nobody }];
+        : [{ lease, lives: [life], endedMs: operations.returnOf(operation), operation, message: noOperation }];
     }),
   );
 }
@@ -70,7 +70,7 @@ function findEarly(history: History, ends: readonly SeenEnd[]): Failed | null {
   for (const { lease, lives, endedMs, operation, message } of ends) {
     const [life] = lives.toSorted((a, b) => a.untilMs - b.untilMs);
     if (life === undefined || endedMs >= life.untilMs) continue;
-    const text = `lease ${leases.textOf(lease)} ended at least ${(life.untilMs - endedMs).toFixed(0)} ms before its time`;
+    const text = `lease ${leases.textOf(lease)} ended at least ${(life.untilMs - endedMs).toFixed(0)} ms before its TTL expired`;
     const witness = witnessOf(history, [life.lastRenewal, operation], [message]);
     return { type: 'failed', code: 'lease-ended-early', text, witness };
   }
@@ -156,12 +156,12 @@ function findLate(
     const endMs = Math.max(renewedMs + record.ttlMs, retriedMs) + timeoutMs;
     const lateMs = seenMs - endMs;
     if (lateMs <= 0 || !hasWritten(history, endMs, seenMs)) continue;
-    const text = `lease ${leases.textOf(lease)} still lived ${lateMs.toFixed(0)} ms after it should have ended at the latest`;
+    const text = `lease ${leases.textOf(lease)} still lived ${lateMs.toFixed(0)} ms after its latest possible expiry`;
     return {
       type: 'failed',
       code: 'lease-ended-late',
       text,
-      witness: witnessOf(history, [record.lives.at(-1)?.lastRenewal ?? nobody, sighting]),
+      witness: witnessOf(history, [record.lives.at(-1)?.lastRenewal ?? noOperation, sighting]),
     };
   }
   return null;

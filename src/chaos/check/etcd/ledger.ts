@@ -9,7 +9,7 @@ import { stateText, witnessOf } from './describe.ts';
 import { type FoundChange, findChanges } from './found-changes.ts';
 import type { History } from './history.ts';
 import { gone, KeyStates, someLease, unknownState, unknownValue } from './key-states.ts';
-import { nobody, type RevisionOrder } from './revision-order.ts';
+import { noOperation, type RevisionOrder } from './revision-order.ts';
 import { operationFlag, stepType } from './tables.ts';
 import { UnknownWrites } from './unknown-writes.ts';
 
@@ -80,7 +80,8 @@ export class Ledger {
     const isEqual =
       now === value && (modRevision === nowModRevision || modRevision === 0 || nowModRevision === 0 || value === 0);
     if (!isEqual) {
-      const writer = now === unknownValue ? nobody : this.#unseenWriter(operation, key, value, modRevision, revision);
+      const writer =
+        now === unknownValue ? noOperation : this.#unseenWriter(operation, key, value, modRevision, revision);
       if (writer === null) {
         this.#failState(operation, key, value, modRevision, revision);
         return;
@@ -112,29 +113,29 @@ export class Ledger {
     });
   }
 
-  /** Returns the lease that an unknown write gave to a key. `nobody` wrote what was there before the history began. */
+  /** Returns the lease that an unknown write gave to a key. `noOperation` wrote what was there before the history began. */
   #leaseOf(key: number, value: number, writer: number): number {
     if (value === 0) return 0;
-    return writer === nobody ? someLease : this.unknownWrites.leaseOf(key, value);
+    return writer === noOperation ? someLease : this.unknownWrites.leaseOf(key, value);
   }
 
   /**
    * Finds out what may have given a key another value since a client last saw it, at a revision that is not known. Returns the unknown
-   * write, `nobody` if the key's lease has ended, and null if there is no explanation.
+   * write, `noOperation` if the key's lease has ended, and null if there is no explanation.
    */
   #unseenWriter(operation: number, key: number, value: number, modRevision: number, revision: number): number | null {
     const states = this.states;
-    if (this.#isFromBefore(key) && modRevision <= this.#firstRevision) return nobody;
+    if (this.#isFromBefore(key) && modRevision <= this.#firstRevision) return noOperation;
     // If the revision of the change were known, it would have been applied there.
     if (value !== 0 && modRevision !== 0) return null;
     if (!this.#order.hasRoom(states.seenRevisionOf(key), revision)) return null;
     const lease = states.leaseOf(key);
     if (value === 0 && lease !== 0) {
-      this.#noteLeaseEnd({ lease, key, operation, message: nobody }, revision);
-      return nobody;
+      this.#noteLeaseEnd({ lease, key, operation, message: noOperation }, revision);
+      return noOperation;
     }
     const writer = this.unknownWrites.take(key, value, revision);
-    return writer === nobody ? null : writer;
+    return writer === noOperation ? null : writer;
   }
 
   /** Whether nobody has seen the key since the history began. If it was not empty then, anything may have happened before. */
@@ -180,14 +181,14 @@ export class Ledger {
     const { unknownWrites } = this;
     const isFromBefore = revision <= this.#firstRevision;
     const haveLeases = found.every(({ key, value }) => value === 0 && this.#leaseNow(key) !== 0);
-    const writer = isFromBefore || haveLeases ? nobody : unknownWrites.takeAll(found, revision);
+    const writer = isFromBefore || haveLeases ? noOperation : unknownWrites.takeAll(found, revision);
     let ended: { readonly lease: number; readonly aliveAt: number } | null = null;
     for (const { key, value, operation, message } of found) {
       const lease = this.#leaseNow(key);
       if (value === 0 && lease !== 0) {
         if (this.#noteLeaseEnd({ lease, key, operation, message }, revision))
           ended ??= { lease, aliveAt: this.states.modRevisionOf(key) };
-      } else if (writer === nobody && !isFromBefore) {
+      } else if (writer === noOperation && !isFromBefore) {
         // The end of a lease deletes keys that several operations have written.
         const isExplained = value === 0 && unknownWrites.mayHaveWritten(key, 0, revision);
         if (!isExplained) this.#failUnwritten(found);
@@ -195,7 +196,7 @@ export class Ledger {
       this.change(key, value, revision, writer, this.#leaseOf(key, value, writer));
     }
     if (ended !== null) this.#deleteKeysOf(ended.lease, ended.aliveAt, revision);
-    if (writer === nobody) return;
+    if (writer === noOperation) return;
     for (const { key, value } of unknownWrites.othersOf(writer, found))
       this.change(key, value, revision, writer, this.#leaseOf(key, value, writer));
   }
@@ -206,7 +207,8 @@ export class Ledger {
       // The key may have gone with an earlier lease of the same id, or an unknown write may have taken the lease from it.
       const mayBeGone =
         aliveAt === 0 || this.#isFromBefore(key) || this.#order.hasRoom(this.states.seenRevisionOf(key), aliveAt);
-      if (!mayBeGone && !this.unknownWrites.mayHaveChanged(key, revision)) this.change(key, 0, revision, nobody, 0);
+      if (!mayBeGone && !this.unknownWrites.mayHaveChanged(key, revision))
+        this.change(key, 0, revision, noOperation, 0);
     }
   }
 
@@ -267,7 +269,7 @@ export class Ledger {
     const now = this.states.valueOf(key);
     const writer = this.#writerOf(key, value, modRevision);
     const told = stateText(this.#history, key, value);
-    if (value !== 0 && writer === nobody)
+    if (value !== 0 && writer === noOperation)
       this.fail('unwritten-value', `a client was told that ${told}, which nobody wrote${this.#startHint()}`, [
         operation,
       ]);
@@ -286,13 +288,15 @@ export class Ledger {
   }
 
   #startHint(): string {
-    return this.#history.setting.start === 'empty' ? ' (if it was there before, begin with "start":"unknown")' : '';
+    return this.#history.setting.start === 'empty'
+      ? ' (if the key existed before, add "start":"unknown" to the first line)'
+      : '';
   }
 
   /** Returns the last operation that gave a key this value, preferably at this revision. */
   #writerOf(key: number, value: number, modRevision: number): number {
-    const atRevision = modRevision === 0 ? nobody : this.#order.writerOf(modRevision);
-    if (atRevision !== nobody || value === 0) return atRevision;
+    const atRevision = modRevision === 0 ? noOperation : this.#order.writerOf(modRevision);
+    if (atRevision !== noOperation || value === 0) return atRevision;
     const { operations, steps } = this.#history;
     for (let operation = operations.count - 1; operation >= 0; operation--) {
       for (let step = operations.firstStepOf(operation); step < operations.endStepOf(operation); step++) {
@@ -300,7 +304,7 @@ export class Ledger {
         if (isPut && steps.subjectOf(step) === key && steps.valueOf(step) === value) return operation;
       }
     }
-    return nobody;
+    return noOperation;
   }
 
   /**
@@ -309,7 +313,7 @@ export class Ledger {
    */
   witnesses(operation: number, key: number): number[] {
     const writer = this.states.writerOf(key);
-    const isCertain = writer !== nobody && this.#history.operations.revisionOf(writer) > 0;
+    const isCertain = writer !== noOperation && this.#history.operations.revisionOf(writer) > 0;
     return isCertain ? [writer, operation] : [writer, this.states.seenByOf(key), operation];
   }
 

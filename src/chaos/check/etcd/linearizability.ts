@@ -15,7 +15,7 @@ export function checkLinearizability(history: History, stepsMax?: number): Verdi
   if (unwritten !== null) return unwritten;
   const operations = new KeyOperations(history);
   if (operations.isTooLarge)
-    return undecided(`reads and deletes of ranges concern more than ${pairsMax} keys; revisions would help`);
+    return undecided(`reads and deletes of ranges concern more than ${pairsMax} keys: add revisions to the history`);
   const start = history.setting.start === 'unknown' ? anyState : 0;
   const open: number[] = [];
   for (let key = 1; key <= history.keys.last; key++) {
@@ -29,9 +29,7 @@ export function checkLinearizability(history: History, stepsMax?: number): Verdi
   if (first === undefined)
     return { type: 'passed', text: `${counted(history.keys.last, 'key')}, searched for an order` };
   const others = open.length === 1 ? '' : ` and ${counted(open.length - 1, 'other key')}`;
-  return undecided(
-    `too many possible orders for ${keyText(history, first)}${others}; revisions in the history would help`,
-  );
+  return undecided(`too many possible orders for ${keyText(history, first)}${others}: add revisions to the history`);
 }
 
 /** Finds a serializable read of a value that nobody had asked to write yet. The search leaves such reads out, because they may be old. */

@@ -8,7 +8,7 @@ import type { Failed, FailureCode, Verdict } from '../verdict.ts';
 import { witnessOf } from './describe.ts';
 import type { History } from './history.ts';
 import { leaseRecords } from './lease-records.ts';
-import { nobody } from './revision-order.ts';
+import { noOperation } from './revision-order.ts';
 import { operationFlag, stepType } from './tables.ts';
 
 interface Holder {
@@ -125,7 +125,7 @@ function holdersOf(history: History): ReadonlyMap<number, readonly Holder[]> {
     const createRevision = steps.amountOf(step);
     const [callMs, returnMs] = [operations.callOf(operation), operations.returnOf(operation)];
     const lives = records.get(steps.valueOf(step))?.livesBetween(callMs, returnMs) ?? [];
-    const isKnown = lives.length > 0 && lives.every(({ lastRenewal }) => lastRenewal !== nobody);
+    const isKnown = lives.length > 0 && lives.every(({ lastRenewal }) => lastRenewal !== noOperation);
     const unlock = unlocks.get(`${lock} ${createRevision}`) ?? never;
     const ofLock = holders.get(lock) ?? [];
     holders.set(lock, ofLock);

@@ -7,7 +7,7 @@ import { counted } from '../../../base/english.ts';
 import type { Verdict } from '../verdict.ts';
 import { keyText, stateText, witnessOf } from './describe.ts';
 import type { History } from './history.ts';
-import { nobody } from './revision-order.ts';
+import { noOperation } from './revision-order.ts';
 import { operationFlag, stepType } from './tables.ts';
 
 /** Returns null if no key was read in the end. */
@@ -22,7 +22,7 @@ export function checkLostWrites(history: History): Verdict | null {
   const others = lost.length === 1 ? '' : ` and ${counted(lost.length - 1, 'other key')}`;
   const state = stateText(history, first, ends.readValues[first] ?? 0);
   const text = `the last acknowledged write to ${keyText(history, first)}${others} was lost: in the end, ${state}`;
-  const witness = witnessOf(history, [ends.writers[first] ?? nobody, ends.readers[first] ?? nobody]);
+  const witness = witnessOf(history, [ends.writers[first] ?? noOperation, ends.readers[first] ?? noOperation]);
   return { type: 'failed', code: 'write-lost', text, witness };
 }
 
@@ -41,9 +41,9 @@ class KeyEnds {
   constructor(history: History) {
     this.#history = history;
     const count = history.keys.last + 1;
-    this.writers = new Int32Array(count).fill(nobody);
+    this.writers = new Int32Array(count).fill(noOperation);
     this.#returns = new Float64Array(count);
-    this.readers = new Int32Array(count).fill(nobody);
+    this.readers = new Int32Array(count).fill(noOperation);
     this.readValues = new Uint32Array(count);
     this.#explained = new Uint8Array(count);
     this.#findLast();
@@ -55,7 +55,7 @@ class KeyEnds {
     const { operations, keys } = this.#history;
     return Array.from({ length: keys.last }, (_, at) => at + 1).filter((key) => {
       const reader = this.readers[key] as number;
-      const isRead = this.writers[key] !== nobody && reader !== nobody;
+      const isRead = this.writers[key] !== noOperation && reader !== noOperation;
       return isRead && operations.callOf(reader) > (this.#returns[key] as number);
     });
   }
@@ -92,14 +92,14 @@ class KeyEnds {
   #noteWrite(operation: number, key: number): void {
     const { operations } = this.#history;
     const last = this.writers[key] as number;
-    if (last === nobody || operations.callOf(last) < operations.callOf(operation)) this.writers[key] = operation;
+    if (last === noOperation || operations.callOf(last) < operations.callOf(operation)) this.writers[key] = operation;
     this.#returns[key] = Math.max(this.#returns[key] as number, operations.returnOf(operation));
   }
 
   #noteRead(operation: number, key: number, value: number): void {
     const { operations } = this.#history;
     const last = this.readers[key] as number;
-    if (last !== nobody && operations.callOf(last) > operations.callOf(operation)) return;
+    if (last !== noOperation && operations.callOf(last) > operations.callOf(operation)) return;
     this.readers[key] = operation;
     this.readValues[key] = value;
   }
@@ -123,7 +123,7 @@ class KeyEnds {
         if (type !== stepType.put && type !== stepType.delete) continue;
         const key = steps.subjectOf(step);
         const writer = this.writers[key] as number;
-        if (writer !== nobody && operations.returnOf(operation) < operations.callOf(writer)) continue;
+        if (writer !== noOperation && operations.returnOf(operation) < operations.callOf(writer)) continue;
         const hasLease = type === stepType.put && steps.amountOf(step) !== 0;
         const found = this.readValues[key];
         if (found === steps.valueOf(step) || (found === 0 && hasLease)) this.#explained[key] = 1;

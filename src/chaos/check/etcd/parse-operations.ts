@@ -165,7 +165,7 @@ export function readRange(fields: Fields): KeyRange {
   // An empty range end means one key, as in etcd.
   const to = fields.optionalText('rangeEnd');
   const hasEnd = to !== '';
-  if (isPrefix && hasEnd) fields.wrong('rangeEnd', 'has no meaning beside prefix');
+  if (isPrefix && hasEnd) fields.wrong('rangeEnd', 'cannot be combined with prefix');
   if (isPrefix) return { type: 'prefix', prefix: key };
   if (!hasEnd) return { type: 'key', key };
   return { type: 'range', from: key, to: to === '\0' ? null : to };
@@ -226,7 +226,8 @@ function readParts(history: History, parts: readonly Fields[], isAnswered: boole
 function readCondition({ steps, keys, values }: History, fields: Fields): void {
   const key = keys.numberOf(fields.text('key'));
   const targets = ['value', 'modRevision', 'createRevision'].filter((name) => fields.has(name));
-  if (targets.length > 1) fields.wrong(targets[1] ?? '', `write a condition of its own beside ${targets[0]}`);
+  if (targets.length > 1)
+    fields.wrong(targets[1] ?? '', `needs a separate condition: this one already compares ${targets[0]}`);
   if (targets[0] === undefined) steps.add(stepType.someCondition, key, 0, 0);
   else if (targets[0] === 'value') steps.add(stepType.valueIs, key, values.numberOf(fields.text('value')), 0);
   else {

@@ -25,7 +25,7 @@ function readWatch({ watches, watchNames, clients }: History, fields: Fields, li
   const name = fields.name('watch');
   const filters = fields.texts('filters');
   const unknown = filters.find((filter) => !filterWords.includes(filter));
-  if (watchNames.find(name) !== 0) fields.wrong('watch', `there already is a watch ${JSON.stringify(name)}`);
+  if (watchNames.find(name) !== 0) fields.wrong('watch', `duplicate watch ${JSON.stringify(name)}`);
   if (unknown !== undefined)
     fields.wrong('filters', `expected ${filterWords.join(' or ')}, not ${JSON.stringify(unknown)}`);
   watchNames.numberOf(name);
@@ -72,7 +72,7 @@ function addMessage(
   const name = fields.name('watch');
   const atMs = fields.time('at');
   const watch = watchNames.find(name) - 1;
-  if (watch < 0) fields.wrong('watch', `no line before this one describes the watch ${JSON.stringify(name)}`);
+  if (watch < 0) fields.wrong('watch', `no earlier line declares the watch ${JSON.stringify(name)}`);
   else messages.add({ watch, line, atMs, type, revision });
 }
 

@@ -70,7 +70,7 @@ export class HistoryParser {
       outcomes.ok + outcomes.failed + outcomes.unknown + messages.count + hashes.length === 0;
     if (this.#problems.length === 0 && this.#history.parts.every(isEmpty)) {
       this.#line = 0;
-      this.#complain('holds no operations');
+      this.#complain('contains no operations');
     }
     return this.#problems.length === 0 ? ok(this.#history) : err(this.#problems);
   }
@@ -117,7 +117,7 @@ export class HistoryParser {
   #readHeading(fields: Fields, text: string): void {
     if (text === this.#heading) return;
     if (this.#heading !== null) {
-      fields.wrong('version', 'this line differs from the first one of its kind');
+      fields.wrong('version', 'this header differs from the first header of the history');
       return;
     }
     if (!fields.has('version')) {
@@ -128,7 +128,7 @@ export class HistoryParser {
     const given = fields.whole('version');
     if (this.#problems.length > mistakes) return;
     if (given !== version) {
-      fields.wrong('version', `${given} is not known (this clusterctl reads version ${version})`);
+      fields.wrong('version', `${given} is not supported (this clusterctl reads version ${version})`);
       return;
     }
     this.#heading = text;

@@ -1,7 +1,7 @@
 /** Finds the deletes of ranges that may have removed a key, among those whose place in the order is not known. */
 import type { History } from './history.ts';
 import type { KeySpan } from './key-range.ts';
-import { nobody } from './revision-order.ts';
+import { noOperation } from './revision-order.ts';
 import { operationFlag, stepType } from './tables.ts';
 
 interface DeletedRange {
@@ -15,7 +15,7 @@ interface DeletedRange {
 export class RangeDeletes {
   readonly #history: History;
   readonly #ranges = new Map<number, DeletedRange>();
-  /** By the place of each key: the delete that was called first, or `nobody`. Empty if there are no deletes. */
+  /** By the place of each key: the delete that was called first, or `noOperation`. Empty if there are no deletes. */
   readonly #first: Int32Array;
 
   /** `operations` are those to search, in the order of their calls. */
@@ -25,9 +25,9 @@ export class RangeDeletes {
     this.#first = this.#findFirst(operations);
   }
 
-  /** Returns the delete of a key that was called first, or `nobody`. */
+  /** Returns the delete of a key that was called first, or `noOperation`. */
   firstOf(key: number): number {
-    return this.#first.length === 0 ? nobody : (this.#first[this.#history.keyOrder.placeOf(key)] as number);
+    return this.#first.length === 0 ? noOperation : (this.#first[this.#history.keyOrder.placeOf(key)] as number);
   }
 
   /** Returns the deletes of a key, without those that can explain no more than others. */
@@ -36,7 +36,7 @@ export class RangeDeletes {
     const found: number[] = [];
     for (const { span, first, others } of this.#ranges.values()) {
       if (place < span.first || place >= span.end) continue;
-      if (first !== nobody) found.push(first);
+      if (first !== noOperation) found.push(first);
       found.push(...others);
     }
     return found;
@@ -57,10 +57,10 @@ export class RangeDeletes {
     for (const number of this.#rangesOf(operation)) {
       const range = ranges[number];
       if (range === undefined) continue;
-      const known = this.#ranges.get(number) ?? { span: keyOrder.spanOf(range), first: nobody, others: [] };
+      const known = this.#ranges.get(number) ?? { span: keyOrder.spanOf(range), first: noOperation, others: [] };
       this.#ranges.set(number, known);
       if (!isAlone) known.others.push(operation);
-      else if (known.first === nobody) known.first = operation;
+      else if (known.first === noOperation) known.first = operation;
     }
   }
 
@@ -79,7 +79,7 @@ export class RangeDeletes {
   #findFirst(operations: readonly number[]): Int32Array {
     if (this.#ranges.size === 0) return new Int32Array(0);
     const count = this.#history.keys.last;
-    const first = new Int32Array(count).fill(nobody);
+    const first = new Int32Array(count).fill(noOperation);
     /** For each place: a later one before which all have their delete already. */
     const next = Uint32Array.from({ length: count + 1 }, (_, place) => place);
     const openFrom = (place: number): number => {

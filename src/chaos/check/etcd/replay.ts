@@ -5,7 +5,7 @@ import type { History } from './history.ts';
 import type { KeySpan } from './key-range.ts';
 import { isLive, unknownState, unknownValue } from './key-states.ts';
 import { Ledger } from './ledger.ts';
-import { nobody, type RevisionOrder } from './revision-order.ts';
+import { noOperation, type RevisionOrder } from './revision-order.ts';
 import { isCondition, operationFlag, stepType } from './tables.ts';
 
 /** Returns what is known of the keys. It has the first answer that does not fit its revision. */
@@ -28,7 +28,7 @@ class Replayer {
   readonly #order: RevisionOrder;
   readonly #ledger: Ledger;
   readonly #spans: readonly KeySpan[];
-  #lastWriter = nobody;
+  #lastWriter = noOperation;
   /** The ranges of which every key has been deleted since the history began. */
   readonly #emptied = new Set<number>();
   /** The key that holds each lock. */
@@ -84,7 +84,7 @@ class Replayer {
     const { operations, steps } = this.#history;
     for (const change of found) {
       const writer = this.#ledger.unknownWrites.onlyWriterOf(change);
-      if (writer === nobody || !operations.has(writer, operationFlag.unknown)) continue;
+      if (writer === noOperation || !operations.has(writer, operationFlag.unknown)) continue;
       const first = operations.firstStepOf(writer);
       const isPut = (step: number) =>
         steps.typeOf(step) === stepType.put &&
@@ -102,7 +102,7 @@ class Replayer {
 
   #noteWriter(operation: number, revision: number): void {
     const last = this.#lastWriter;
-    if (last !== nobody && this.#history.operations.revisionOf(last) === revision)
+    if (last !== noOperation && this.#history.operations.revisionOf(last) === revision)
       this.#ledger.fail('revision-reused', `two writes were acknowledged with revision ${revision}`, [last, operation]);
     if (revision === 1)
       this.#ledger.fail(
@@ -218,7 +218,9 @@ class Replayer {
   #keyCreatedAt(createRevision: number): LockKey | undefined {
     const { operations, steps } = this.#history;
     const writer = this.#order.writerOf(createRevision);
-    return writer === nobody ? undefined : { key: steps.subjectOf(operations.firstStepOf(writer)), createRevision };
+    return writer === noOperation
+      ? undefined
+      : { key: steps.subjectOf(operations.firstStepOf(writer)), createRevision };
   }
 
   /** Checks that a key no longer holds a lock. If it was created again, its client has only asked for the lock again. */

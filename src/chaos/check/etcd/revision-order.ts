@@ -9,7 +9,7 @@ import { type Operations, operationFlag } from './tables.ts';
 import { messageType, noMessage } from './watch-tables.ts';
 
 /** No operation. */
-export const nobody = -1;
+export const noOperation = -1;
 
 export class RevisionOrder {
   /** The operations whose revision is known, by revision. The write that created a revision comes before those that only saw it. */
@@ -53,10 +53,10 @@ export class RevisionOrder {
     return Math.max(answered, this.watched.revisionBefore(timeMs));
   }
 
-  /** Returns the acknowledged write that created a revision, or `nobody`. */
+  /** Returns the acknowledged write that created a revision, or `noOperation`. */
   writerOf(revision: number): number {
     const place = countBelow(this.#written, revision);
-    return this.#written[place] === revision ? (this.#writes[place] as number) : nobody;
+    return this.#written[place] === revision ? (this.#writes[place] as number) : noOperation;
   }
 
   /** Whether there is a revision after `after`, up to and including `last`, that no acknowledged write created. */
@@ -72,7 +72,7 @@ export class RevisionOrder {
    */
   findLate(): { readonly late: number; readonly earlier: number } | null {
     const operations = this.#operations;
-    let late = nobody;
+    let late = noOperation;
     let laterFrom = 0;
     let revision = 0;
     /** The first place with a higher revision. */
@@ -90,10 +90,10 @@ export class RevisionOrder {
       late = operation;
       laterFrom = from;
     }
-    if (late === nobody) return null;
+    if (late === noOperation) return null;
     const firstReturn = this.#firstReturns[laterFrom];
     const later = this.sorted.subarray(laterFrom);
-    return { late, earlier: later.find((operation) => operations.returnOf(operation) === firstReturn) ?? nobody };
+    return { late, earlier: later.find((operation) => operations.returnOf(operation) === firstReturn) ?? noOperation };
   }
 }
 

@@ -8,7 +8,7 @@ import type { History } from './history.ts';
 import type { KeySpan } from './key-range.ts';
 import { someLease } from './key-states.ts';
 import { RangeDeletes } from './range-deletes.ts';
-import { nobody, type RevisionOrder } from './revision-order.ts';
+import { noOperation, type RevisionOrder } from './revision-order.ts';
 import { operationFlag, stepType } from './tables.ts';
 
 /** What a key became. `value` is 0 if it was deleted. */
@@ -57,7 +57,7 @@ export class UnknownWrites {
   }
 
   /**
-   * Returns an operation that may have given the key this value (0: deleted it) at the revision or before, and uses it up. Returns `nobody` if
+   * Returns an operation that may have given the key this value (0: deleted it) at the revision or before, and uses it up. Returns `noOperation` if
    * there is none.
    */
   take(key: number, value: number, revision: number): number {
@@ -67,18 +67,18 @@ export class UnknownWrites {
   /** Does the same for changes that happened together, so that one operation must have made them all. */
   takeAll(changes: readonly KeyChange[], revision: number): number {
     const [first] = changes;
-    if (first === undefined) return nobody;
+    if (first === undefined) return noOperation;
     const candidates = changes.map((change) => this.#candidatesFor(change));
     const firstOf = (operations: readonly number[] = []): number => {
       const makesAll = (one: number) => changes.length === 1 || changes.every((change) => this.#makes(one, change));
       // It was requested before the others, so it fits the most revisions.
       const first = operations.find(makesAll);
-      return first !== undefined && this.#canBeAt(first, revision) ? first : nobody;
+      return first !== undefined && this.#canBeAt(first, revision) ? first : noOperation;
     };
     let writer = firstOf(candidates[0]?.left);
     // An operation with several changes may have been taken for another one before. So it can be taken twice.
-    if (writer === nobody && candidates[0]?.areMixed) writer = firstOf(candidates[0].all);
-    if (writer === nobody) return this.#rangeDeleteOf(changes, revision);
+    if (writer === noOperation && candidates[0]?.areMixed) writer = firstOf(candidates[0].all);
+    if (writer === noOperation) return this.#rangeDeleteOf(changes, revision);
     for (const one of candidates) if (one?.left.includes(writer)) one.left.splice(one.left.indexOf(writer), 1);
     return writer;
   }
@@ -88,10 +88,10 @@ export class UnknownWrites {
     return this.#candidatesFor({ key, value })?.lease ?? 0;
   }
 
-  /** Returns the only operation that may have put this value, or `nobody` if there are several or none. */
+  /** Returns the only operation that may have put this value, or `noOperation` if there are several or none. */
   onlyWriterOf(change: KeyChange): number {
-    const [writer = nobody, other] = this.#candidatesFor(change)?.all ?? [];
-    return change.value === 0 || other !== undefined ? nobody : writer;
+    const [writer = noOperation, other] = this.#candidatesFor(change)?.all ?? [];
+    return change.value === 0 || other !== undefined ? noOperation : writer;
   }
 
   /** Returns what else an operation did when it made these changes. Empty if some other operation may have made them. */
@@ -101,7 +101,7 @@ export class UnknownWrites {
       (change) =>
         this.#candidatesFor(change)?.all.length === 1 &&
         this.#makes(writer, change) &&
-        !(change.value === 0 && this.#rangeDeletes.firstOf(change.key) !== nobody),
+        !(change.value === 0 && this.#rangeDeletes.firstOf(change.key) !== noOperation),
     );
     const others: KeyChange[] = [];
     for (let step = operations.firstStepOf(writer); isOnly && step < operations.endStepOf(writer); step++) {
@@ -117,14 +117,14 @@ export class UnknownWrites {
   mayHaveWritten(key: number, value: number, revision: number): boolean {
     const first = this.#candidatesFor({ key, value })?.all[0];
     if (first !== undefined && this.#canBeAt(first, revision)) return true;
-    return value === 0 && this.#rangeDeleteOf([{ key, value }], revision) !== nobody;
+    return value === 0 && this.#rangeDeleteOf([{ key, value }], revision) !== noOperation;
   }
 
   /** Whether some unknown write may have changed the key at the revision or before, without any client noticing. */
   mayHaveChanged(key: number, revision: number): boolean {
     const firstCall = this.#firstCalls.get(key) ?? Number.POSITIVE_INFINITY;
     if (firstCall < Number.POSITIVE_INFINITY && this.#order.revisionBefore(firstCall) < revision) return true;
-    return this.#rangeDeleteOf([{ key, value: 0 }], revision) !== nobody;
+    return this.#rangeDeleteOf([{ key, value: 0 }], revision) !== noOperation;
   }
 
   /** Returns the keys in a range that an unknown write may have written. */
@@ -146,14 +146,14 @@ export class UnknownWrites {
   /** Returns a delete of a range that may have made all of the changes. It is not used up, because it deletes many keys. */
   #rangeDeleteOf(changes: readonly KeyChange[], revision: number): number {
     const [first] = changes;
-    if (first === undefined || first.value !== 0) return nobody;
+    if (first === undefined || first.value !== 0) return noOperation;
     const earliest = this.#rangeDeletes.firstOf(first.key);
-    if (earliest === nobody || !this.#canBeAt(earliest, revision)) return nobody;
+    if (earliest === noOperation || !this.#canBeAt(earliest, revision)) return noOperation;
     if (changes.length === 1) return earliest;
     for (const operation of this.#rangeDeletes.of(first.key))
       if (this.#canBeAt(operation, revision) && changes.every((change) => this.#makes(operation, change)))
         return operation;
-    return nobody;
+    return noOperation;
   }
 
   #canBeAt(operation: number, revision: number): boolean {

@@ -10,7 +10,7 @@ import { ChangesByKey, ExpectedChanges } from './expected-changes.ts';
 import type { History } from './history.ts';
 import { unknownValue } from './key-states.ts';
 import type { Ledger } from './ledger.ts';
-import { nobody, type RevisionOrder } from './revision-order.ts';
+import { noOperation, type RevisionOrder } from './revision-order.ts';
 import { messageType, noMessage, type Watch } from './watch-tables.ts';
 
 /** A watch may have stalled if it lacks the event of a write that was acknowledged this long before the last operation began. */
@@ -124,7 +124,7 @@ class WatchCheck {
     for (let change = this.#expected.peek(); change !== null; change = this.#expected.peek()) {
       this.#expected.skip();
       const writer = this.#order.writerOf(changes.revisionOf(change));
-      if (writer === nobody || !changes.isCertain(change)) continue;
+      if (writer === noOperation || !changes.isCertain(change)) continue;
       if (this.#history.operations.returnOf(writer) > dueMs) return null;
       const name = this.#history.watchNames.textOf(this.#number + 1);
       const text = `watch ${name} may have stalled before it was told that ${this.#changeText(change)}: end it with a "waited" or "canceled" line`;
@@ -339,7 +339,7 @@ class WatchCheck {
   /** `revision` names the write that the messages contradict. */
   #fail(code: FailureCode, text: string, messages: readonly number[], revision = 0): Failed {
     const name = this.#history.watchNames.textOf(this.#number + 1);
-    const writer = revision === 0 ? nobody : this.#order.writerOf(revision);
+    const writer = revision === 0 ? noOperation : this.#order.writerOf(revision);
     const witness = witnessOf(this.#history, [writer], messages);
     return { type: 'failed', code, text: `watch ${name} ${text}`, witness };
   }

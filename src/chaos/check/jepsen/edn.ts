@@ -70,7 +70,7 @@ export class EdnReader {
   #close(bracket: string): void {
     const { closer, items, line } = this.#open;
     const outer = this.#outer.pop();
-    if (outer === undefined || !closer.endsWith(bracket)) throw new Error(`${bracket} closes nothing that is open`);
+    if (outer === undefined || !closer.endsWith(bracket)) throw new Error(`${bracket} has no matching opening bracket`);
     this.#open = outer;
     if (closer === '}' && this.#isBetweenMaps && outer.discards === 0) this.#take(mapOf(items), line);
     else if (this.#outer.length > 0 || outer.discards > 0) this.#add(closer === '}' ? mapOf(items) : items);

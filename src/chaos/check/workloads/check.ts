@@ -70,13 +70,13 @@ function checkKeys(history: WorkloadHistory): Verdicts {
 /** A history in which the store has done nothing breaks no promise, and proves none. The first pass does not count. */
 function emptiness({ workload, operations }: WorkloadHistory): Verdict | null {
   const counting = operations.filter(({ phase }) => phase !== 'first');
-  const { error = '' } = counting.findLast((one) => one.error !== '') ?? {};
+  const { error = '' } = counting.findLast((operation) => operation.error !== '') ?? {};
   const nothing = (text: string) => undecided(error === '' ? text : `${text}; the last error was: ${error}`);
   if (counting.length < operations.length && !counting.some(hasChanged))
     return nothing('no write was acknowledged after the first pass');
   const showsSomething = ({ type, outcome, answer }: Operation) =>
     outcome === 'ok' && (workload === 'lock' ? Boolean(answer) : type === 'read' || answer !== null);
-  return counting.some(showsSomething) ? null : nothing('no answer shows anything that can be checked');
+  return counting.some(showsSomething) ? null : nothing('no response contains data that can be checked');
 }
 
 function writeGapOf({ operations, hasClock }: WorkloadHistory, maxMs: number | null): Verdict | null {
@@ -86,7 +86,7 @@ function writeGapOf({ operations, hasClock }: WorkloadHistory, maxMs: number | n
     ({ returnMs }) => returnMs,
   );
   if (!hasClock || acknowledged.length === 0)
-    return maxMs === null ? null : undecided(hasClock ? 'no write was acknowledged' : 'the history has no times');
+    return maxMs === null ? null : undecided(hasClock ? 'no write was acknowledged' : 'the history has no timestamps');
   const [fromMs, toMs] = [writes[0]?.callMs ?? 0, writes.at(-1)?.callMs ?? 0];
   return checkWriteGap({ fromMs, toMs, acknowledged, witnessOf: (write) => [entryOf(write)] }, maxMs);
 }

@@ -33,7 +33,7 @@ function outOfBounds(history: KeyHistory, adds: readonly Operation[], reads: rea
     const [least, value, most] = [certain.up + tried.down, Number(read.answer), tried.up + certain.down];
     if (value >= least && value <= most) continue;
     const bound = value < least ? `at least ${least}` : `at most ${most}`;
-    const text = `${keyText(key)} was ${value}, but the adds until then make ${bound}`;
+    const text = `${keyText(key)} was ${value}, but the adds until then total ${bound}`;
     return failed('counter-bounds', text, [value < least ? certain.last : tried.last, read]);
   }
   return null;

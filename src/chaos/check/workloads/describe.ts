@@ -19,7 +19,9 @@ export function failed(
   operations: readonly (Operation | undefined)[],
   element?: string,
 ): Failed {
-  const witness = [...new Set(operations)].flatMap((one) => (one === undefined ? [] : [entryOf(one, element)]));
+  const witness = [...new Set(operations)].flatMap((operation) =>
+    operation === undefined ? [] : [entryOf(operation, element)],
+  );
   return { type: 'failed', code, text, witness: witness.sort((a, b) => a.callMs - b.callMs) };
 }
 

@@ -39,7 +39,7 @@ function silenceIn(key: string, lastOf: ReadonlyMap<string, Operation>, nodes: R
   const silent = [...lastOf.keys(), ...nodes].find((node) => (lastOf.get(node)?.outcome ?? 'unknown') === 'unknown');
   if (silent === undefined) return null;
   const error = lastOf.get(silent)?.error ?? '';
-  return undecided(`${silent} gave no answer about ${keyText(key)} in the end${error === '' ? '' : `: ${error}`}`);
+  return undecided(`${silent} did not respond to the final read of ${keyText(key)}${error === '' ? '' : `: ${error}`}`);
 }
 
 function differenceIn(key: string, [first, ...others]: readonly Operation[]): Verdict | null {
@@ -48,7 +48,7 @@ function differenceIn(key: string, [first, ...others]: readonly Operation[]): Ve
   const other = others.find(({ answer }) => fingerprint(answer) !== expected);
   if (other === undefined) return null;
   const [a, b] = [new Set([first.answer].flat()), new Set([other.answer].flat())];
-  const element = [...a, ...b].find((one) => a.has(one) !== b.has(one));
+  const element = [...a, ...b].find((value) => a.has(value) !== b.has(value));
   const text = `the nodes still disagree about ${keyText(key)} in the end`;
   return failed('nodes-differ', text, [first, other], element?.toString());
 }

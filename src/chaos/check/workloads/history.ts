@@ -99,7 +99,10 @@ export function guaranteesProblem(
   }[workload];
   const hasLevels = workload !== 'queue' && workload !== 'lock';
   if (!hasLevels && consistency !== 'linearizable')
-    return { key: 'consistency', message: `a ${workload} has no weaker level, but can allow ${allowable.join(', ')}` };
+    return {
+      key: 'consistency',
+      message: `a ${workload} has no consistency levels: use allow with ${allowable.join(', ')}`,
+    };
   if (workload !== 'register' && consistency === 'sequential')
     return { key: 'consistency', message: `a ${workload} is linearizable or eventual` };
   if (allow.every((anomaly) => allowable.includes(anomaly))) return null;
@@ -120,7 +123,7 @@ export function mayHaveChanged(operation: Operation): boolean {
 
 /** Returns the operations of a type that have succeeded. */
 export function answered(operations: readonly Operation[], type: OperationType): Operation[] {
-  return operations.filter((one) => one.type === type && one.outcome === 'ok');
+  return operations.filter((operation) => operation.type === type && operation.outcome === 'ok');
 }
 
 /** Returns the operations by their values, or null if two have the same. */

@@ -20,7 +20,9 @@ export function checkLock({ key, operations, allow }: KeyHistory): Objections {
   if (allow.includes('expired')) {
     const moments = fenced.map(({ acquire }) => ({ acquire, release: undefined, untilMs: acquire.callMs }));
     const unfenced =
-      fenced.length < holdings.length ? undecided('a lock that may expire is only safe with tokens') : null;
+      fenced.length < holdings.length
+        ? undecided('a lock that may expire needs fencing tokens: return one from acquire')
+        : null;
     return { 'fencing tokens': wrongToken(key, moments) ?? unfenced };
   }
   return {

@@ -75,7 +75,7 @@ export class WorkloadParser {
 
   /** Returns the history, or everything that is wrong with it. */
   finish(): Result<WorkloadHistory, readonly Problem[]> {
-    if (this.#problems.length === 0 && this.#operations.length === 0) this.complain(0, 'holds no operations');
+    if (this.#problems.length === 0 && this.#operations.length === 0) this.complain(0, 'contains no operations');
     if (this.#heading === null || this.#problems.length > 0) return err(this.#problems);
     const operations = sortedBy(this.#operations, ({ callMs }) => callMs);
     return ok({ ...this.#heading, operations, hasClock: true, initial: null, mistakes: this.#mistakes });
@@ -94,7 +94,7 @@ export class WorkloadParser {
     if (problem !== null) fields.wrong(problem.key, problem.message);
     this.#heading ??= { workload, guarantees };
     if (JSON.stringify(this.#heading) !== JSON.stringify({ workload, guarantees }))
-      fields.wrong('version', 'this line differs from the first one of its kind');
+      fields.wrong('version', 'this header differs from the first header of the history');
   }
 }
 

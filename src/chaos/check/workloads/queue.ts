@@ -39,14 +39,14 @@ interface Order {
 export function checkQueue(history: KeyHistory): Objections {
   const { key, operations, allow } = history;
   const enqueues = byUniqueValue(operations.filter(mayHaveChanged));
-  if (enqueues === null) return { values: undecided(`give each enqueue to ${keyText(key)} a value of its own`) };
+  if (enqueues === null) return { values: undecided(`give each enqueue to ${keyText(key)} a unique value`) };
   const deliveries = answered(operations, 'dequeue').filter(({ answer }) => answer !== null);
   const unanswered = operations.filter(({ type, outcome }) => type === 'dequeue' && outcome === 'unknown');
   const queue = {
     ...history,
     enqueues,
     deliveries,
-    deliveriesOf: groupBy(deliveries, (one) => one.answer),
+    deliveriesOf: groupBy(deliveries, (delivery) => delivery.answer),
     unanswered,
   };
   const order = allow.includes('reordered') ? null : orderOf(queue);

@@ -78,7 +78,7 @@ function checkSequential(history: KeyHistory): Verdict | null {
   const writers = byUniqueValue(operations.filter(mayHaveChanged));
   // With repeated values the question is NP-complete. But what is linearizable is sequential too.
   if (writers === null || writers.has(initial))
-    return checkLinearizable(history) && undecided(`give each write to ${keyText(key)} a value of its own`);
+    return checkLinearizable(history) && undecided(`give each write to ${keyText(key)} a unique value`);
   const witness = sequentialContradiction(operations, writers, initial);
   return (
     witness &&
@@ -95,7 +95,7 @@ function checkLinearizable({ key, operations, initial = null }: KeyHistory): Ver
   const found = contradictionIn(all, 0);
   if (found === 'none') return null;
   if (found === 'undecided')
-    return undecided(`too many possible orders for ${keyText(key)}; more keys or fewer clients would help`);
+    return undecided(`too many possible orders for ${keyText(key)}: use more keys or fewer clients`);
   const text = `no order of these operations on ${keyText(key)} explains their answers`;
   return failed(
     'not-linearizable',

@@ -78,7 +78,12 @@ function inventedElement({ key, operations }: KeyHistory, elements: Elements): V
       const element = elements.get(value);
       if (element === undefined || element.add.callMs > read.returnMs) {
         const text = `${keyText(key)} had ${shown(value)}, which nobody had added`;
-        return failed('unwritten-value', text, [read, operations.find((one) => one.value === value)], value);
+        return failed(
+          'unwritten-value',
+          text,
+          [read, operations.find((operation) => operation.value === value)],
+          value,
+        );
       }
       if (element.mark === read)
         return failed('value-repeated', `${keyText(key)} had ${shown(value)} twice`, [element.add, read], value);

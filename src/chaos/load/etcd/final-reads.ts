@@ -15,7 +15,7 @@ const pauseMs = 50;
 /** Rejects if the cluster does not answer in time. */
 export async function readKeys(client: KeyClient, keys: LoadKeys): Promise<void> {
   for (const page of keys.everyPage()) {
-    await retry('the cluster did not answer the last reads', async () => {
+    await retry('the cluster did not respond to the final reads', async () => {
       const answer = await client.get({ type: 'get', ...page, serializable: false });
       return answer === null ? failureOf(client) : ok(undefined);
     });
@@ -35,13 +35,13 @@ export async function readHashes(
   for (;;) {
     const revision = await commonRevision(members, keys);
     const hashes = await Promise.all([...members].map(([endpoint, client]) => readHash(endpoint, client, revision)));
-    const told = hashes.filter((one) => one !== null);
-    for (const one of told) journal.write({ type: 'hash', ...one, revision });
-    const areAlike = told.length === members.size && new Set(told.map((one) => one.compactRevision)).size === 1;
+    const told = hashes.filter((hash) => hash !== null);
+    for (const hash of told) journal.write({ type: 'hash', ...hash, revision });
+    const areAlike = told.length === members.size && new Set(told.map((hash) => hash.compactRevision)).size === 1;
     if (areAlike) return;
     if (performance.now() > deadlineMs) {
       if (told.length < members.size)
-        throw new Error('the cluster is compacted faster than its members tell their hashes');
+        throw new Error('the cluster is compacted too often to compare the hashes of its members');
       return;
     }
     await new Promise((resolve) => setTimeout(resolve, pauseMs));
@@ -55,18 +55,18 @@ export async function readHashes(
 async function commonRevision(members: ReadonlyMap<string, KeyClient>, keys: LoadKeys): Promise<number> {
   const revisions: number[] = [];
   for (const [endpoint, client] of members) {
-    await retry(`${endpoint} did not answer a last read`, async () => {
+    await retry(`${endpoint} did not respond to a final read`, async () => {
       const answer = await client.get({ type: 'get', key: keys.name(0), rangeEnd: keys.name(1), serializable: false });
       revisions.push(answer?.header?.revision ?? 0);
       return answer === null ? failureOf(client) : ok(undefined);
     });
   }
-  return Math.min(...revisions.filter((one) => one > 0));
+  return Math.min(...revisions.filter((revision) => revision > 0));
 }
 
 /** Resolves to null if the revision has been compacted. */
 function readHash(member: string, client: KeyClient, revision: number) {
-  return retry(`${member} did not tell its hash`, async () => {
+  return retry(`${member} did not report its hash`, async () => {
     const answer = await client.call('/etcdserverpb.Maintenance/HashKV', { revision });
     if (!answer.ok) return answer.error.message === rpcErrors.compacted.message ? ok(null) : answer;
     const { hash, compactRevision } = answer.value;
@@ -95,5 +95,5 @@ async function retry<T>(complaint: string, work: () => Promise<Result<T, CallFai
 export function unanswered(complaint: string, failure: CallFailure): Error {
   if (!isAboutRights(failure)) return new Error(`${complaint}: ${errorText(failure)}`);
   const advice = 'turn authentication on with cluster.auth of the scenario, or set ETCDCTL_USER=root:PASSWORD';
-  return new Error(`the cluster refuses its login: ${errorText(failure)} (${advice})`);
+  return new Error(`the cluster rejected the credentials: ${errorText(failure)} (${advice})`);
 }

@@ -98,7 +98,7 @@ export class Client {
     const { workload, client } = this.#context.plan;
     const answer = answerOf(workload, type, reply.value);
     if (answer.ok) return { reply: 'ok', answer: answer.value, error: '' };
-    const hint = client.type === 'http' ? 'path picks a field of JSON' : 'answer with {"value": …}';
+    const hint = client.type === 'http' ? 'set path to select a JSON field' : 'answer with {"value": …}';
     return { reply: 'malformed', answer: null, error: `${answer.error} (${hint})` };
   }
 }

@@ -42,7 +42,8 @@ export class FirstPass {
     const written = await this.#change(type);
     if (this.#context.plan.keys !== 1) {
       const other = await this.#insist(() => this.#question(keyAt(1)));
-      if (!this.#isEmpty(other.answer)) throw mistake(other, `only ${key} was written: use the key, or set keys: 1`);
+      if (!this.#isEmpty(other.answer))
+        throw mistake(other, `only ${key} was written: include the key in the operation, or set keys: 1`);
     }
     await this.#expectShown(written);
     if (this.#context.plan.operations.includes('cas')) await this.#swap(String(written.value));
@@ -154,7 +155,8 @@ export class FirstPass {
   #hintOn({ type, reply }: Attempt): string {
     const { client, settleWithinMs } = this.#context.plan;
     const tried = `tried for ${settleWithinMs / 1_000} s, which load.settleWithin sets`;
-    if (client.type === 'http') return reply === 'error' ? `${tried}; failed lists the statuses of refusals` : tried;
+    if (client.type === 'http')
+      return reply === 'error' ? `${tried}; if this status is a rejection, list it under failed` : tried;
     if (reply === 'timeout') return `end each answer with a line feed, and flush it; ${tried}`;
     return type === 'cas' ? 'for a store without cas, set operations: [read, write]' : '';
   }

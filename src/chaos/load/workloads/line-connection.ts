@@ -59,7 +59,7 @@ export class LineConnection implements Connection {
     if (this.#answer === null)
       this.#break({
         type: 'malformed',
-        reason: `the client wrote ${shown(line)} unasked: write one line for each operation`,
+        reason: `the client wrote ${shown(line)} without a request: write one line for each operation`,
       });
     else this.#answer(replyIn(line));
     this.#answer = null;
@@ -78,7 +78,7 @@ function replyIn(line: string): Reply {
   const { value, error, failed, ...rest } = object;
   const [other] = Object.keys(rest);
   if (other !== undefined)
-    return { type: 'malformed', reason: `an answer has no field ${shown(other)}: there are value, error and failed` };
+    return { type: 'malformed', reason: `unknown response field ${shown(other)}: expected value, error or failed` };
   // The text of an exception may be empty, so that counts as an error too.
   const has = (name: string) => (object[name] ?? false) !== false;
   if (has('error')) return { type: 'error', reason: reasonIn(error) };

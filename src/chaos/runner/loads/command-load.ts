@@ -33,7 +33,7 @@ export function commandLoad(command: string, { context, history }: LoadOptions, 
         throw new Error(`${command} was killed ${graceMs / 1_000} s after SIGTERM, so its history may be cut short`);
       const isTerminated = wasRunning && (exit.signal === 'SIGTERM' || exit.code === terminatedCode);
       if (exit.code !== 0 && !isTerminated) throw new Error(`${command} ${describeExit(exit)}: ${lastWords(program)}`);
-      if (!existsSync(history)) throw new Error(`${command} has not written the file in ${historyVariable}`);
+      if (!existsSync(history)) throw new Error(`${command} did not write a history to the path in ${historyVariable}`);
     },
     check: (expect, counts) => historyChecks(history, expect, counts),
     close: async () => program && context.end(program),

@@ -53,7 +53,7 @@ export function etcdLoad(plan: LoadPlan, { context, seed, history }: LoadOptions
         reports.push(
           inconclusive(
             'load',
-            `${missed} operations were not started, because too many others had no answer yet: lower the rates`,
+            `${missed} operations were not started, because too many others were still pending: lower the rates`,
           ),
         );
     },

@@ -68,7 +68,10 @@ export class ScenarioLoad {
     if (this.#load === null) return [];
     if (this.#foreignRestores > 0)
       return [
-        inconclusive('load', 'the cluster was restored behind the back of the load: use the step fault: restore'),
+        inconclusive(
+          'load',
+          'the cluster was restored outside the steps, so the history cannot be checked: use the step fault: restore',
+        ),
       ];
     progress.begin('read all keys once more, and check the history', 0);
     const error = await this.#load.finish().then(() => null, reportError);

@@ -77,9 +77,9 @@ function recoveryReport(regression: Regression | null, coverage: Coverage): Chec
 function storeNodes(plan: WorkloadPlan, context: StepContext): Promise<readonly StoreNode[]> {
   const { run } = context;
   const chosen = run.supervisor.processes.map(({ spec }) => spec).filter((spec) => isNode(spec, plan));
-  if (chosen.length === 0) throw new Error('load.nodes names no process that runs here');
+  if (chosen.length === 0) throw new Error('load.nodes matches no local process');
   if (plan.from !== 'outside' && chosen.some(({ endpoint }) => endpoint !== null))
-    throw new Error('a client cannot share the links of an etcd: leave out load.from');
+    throw new Error('load.from is not supported for etcd members: remove it');
   return Promise.all(chosen.map((node) => storeNode(node, plan, context)));
 }
 
@@ -106,7 +106,7 @@ async function storeNode(node: ProcessSpec, plan: WorkloadPlan, context: StepCon
     const variable = nameOf(port);
     if (variable !== undefined) return ok(Number((isRelayed ? inside : real)[variable]));
     return isRelayed
-      ? err(`a request to port ${port} would escape the partition: name it in clusterctl.yaml`)
+      ? err(`a request to port ${port} would bypass the partition: declare the port under ports in clusterctl.yaml`)
       : ok(port);
   };
   return {

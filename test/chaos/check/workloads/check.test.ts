@@ -83,7 +83,7 @@ const lostDequeue = [
 it.for<[string, object, ...object[]]>([
   ['failed final reads: the nodes still disagree about x', eventual, write(1), last('n1', 1), last('n2', null)],
   [
-    'undecided final reads: n2 gave no answer',
+    'undecided final reads: n2 did not respond',
     eventual,
     write(1),
     last('n1', 1),
@@ -91,7 +91,7 @@ it.for<[string, object, ...object[]]>([
   ],
   ['undecided final reads: no read of x', eventual, read(null), write(1)],
   ['undecided history: no write was acknowledged after', register, { ...write(1), phase: 'first' }, read(1)],
-  ['undecided history: no answer shows', register, write(1)],
+  ['undecided history: no response contains', register, write(1)],
   ['undecided client: odd', register, write(1), read(1), { type: 'mistake', text: 'odd' }],
   [
     'undecided sequential order: give each write',

@@ -91,9 +91,9 @@ it.for([
   ['{:a "b}', 'h:1: unterminated string'],
   ['0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read nil', 'cannot tell a set from a counter'],
   ['[1]', 'expected an operation as a map, not 1'],
-  ['[}', '} closes nothing'],
+  ['[}', '} has no matching'],
   ['['.repeat(101), 'more than 100 brackets'],
-  ['[]', 'h: holds no operations'],
+  ['[]', 'h: contains no operations'],
 ] as const)('refuses %j', ([text, message]) => {
   expect(() => parsed(text)).toThrow(message);
 });
