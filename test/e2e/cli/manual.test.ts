@@ -3,7 +3,13 @@ import { it } from 'vitest';
 import { runPage } from '../../manual/run-page.ts';
 import { isFull } from '../../support/sweep.ts';
 
-const quick = ['guides/first-cluster', 'guides/goreman', 'reference/chaos-history', 'reference/settings'];
+const quick = [
+  'guides/first-cluster',
+  'guides/goreman',
+  'reference/chaos-history',
+  'reference/scenarios',
+  'reference/settings',
+];
 const slow = [
   ...['chaos', 'init', 'scripts', 'troubleshooting'].map((name) => `guides/${name}`),
   ...['clusters', 'dashboard', 'etcdctl', 'faults', 'observing', 'recording', 'session'].map(

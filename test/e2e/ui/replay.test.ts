@@ -38,7 +38,7 @@ it('tells what happened in a recorded run, with who voted for whom and why', () 
 
 it('says what is wrong with a file', () => {
   const other = replay(pathOf('package.json'));
-  expect([other.status, other.stderr]).toEqual([1, expect.stringContaining('is no recording')]);
+  expect([other.status, other.stderr]).toEqual([1, expect.stringContaining('is not a recording')]);
   expect(replay('nosuch.jsonl').stderr).toContain('nosuch.jsonl: no such file or directory');
   expect(replay().status).toBe(2);
 });
