@@ -19,6 +19,7 @@ export interface ReportedTopology extends Topology {
     readonly name: string;
     readonly group: string;
     readonly type: 'etcd' | 'member' | 'service' | 'task';
+    readonly cwd: string;
     readonly hasReadyCheck: boolean;
     readonly port: number | null;
     readonly dependsOn: readonly string[];

@@ -4,7 +4,7 @@ import { warning } from '../base/notice.ts';
 import { plainText } from '../base/plain-text.ts';
 import type { Outcome } from '../chaos/evidence/result.ts';
 import type { ExploreListener } from '../chaos/explore/explore.ts';
-import { findingLine } from '../chaos/explore/report.ts';
+import { causeLines, findingLine } from '../chaos/explore/report.ts';
 import type { Finding } from '../chaos/explore/result.ts';
 import { formatMs } from '../faults/words.ts';
 import { complain } from './complain.ts';
@@ -49,7 +49,7 @@ export class ExploreScreen implements ExploreListener {
 
   found(finding: Finding): void {
     this.note(findingLine(finding), finding.outcome);
-    this.note(`  ${finding.detail}`);
+    for (const line of [finding.detail, ...causeLines(finding)]) this.note(`  ${line}`);
   }
 
   warn(text: string): void {

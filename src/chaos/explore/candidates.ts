@@ -1,4 +1,4 @@
-/** Lists every fault that fits a run, from the table of faults. It knows no kind by name. Pure. */
+/** Lists every fault that fits a run, from the table of faults. Pure. */
 import { shellWord } from '../../base/shell-word.ts';
 import { planFaults } from '../../faults/all-target.ts';
 import type { FaultKind, Harm, Sample } from '../../faults/kind.ts';
@@ -26,6 +26,8 @@ export interface Candidate {
   readonly goesBackTo: string | null;
   /** The `sample` of a fault during which this one is also tried, with the same aim. */
   readonly behind?: string | undefined;
+  /** Another verb by which `only` and `except` can name it. */
+  readonly standsFor?: string;
   readonly aim: Aim;
 }
 
@@ -50,12 +52,21 @@ interface Filled {
   readonly aim: Aim | null;
 }
 
+/** The samples that the plan treats specially, because they break all connections to a server. */
+export const samples = {
+  restart: 'restart PROCESS',
+  kill: 'kill PROCESS',
+  refuse: 'partition --link CALLER=SERVER --mode refuse',
+} as const;
+
 const processWord = /PROCESS|MEMBER/g;
 const linkWord = /CALLER|SERVER/g;
 const rankMax = 3;
 
 export function candidatesOf(topology: Topology): readonly Candidate[] {
   const [processes, links, healthy] = [processAims(topology), linkAims(topology), healthyRunOf(topology)];
+  const isService = (aim: Aim | null) =>
+    topology.participants.some(({ name, isService }) => isService && name === aim?.group);
 
   function fitting(kind: FaultKind<Injection>, source: Sample, { words, says, aim }: Filled): Candidate[] {
     const [rank, sample, , behind] = source;
@@ -73,19 +84,25 @@ export function candidatesOf(topology: Topology): readonly Candidate[] {
     );
     return [
       {
-        ...{ verb: kind.type, rank, harm, goesBackTo: kind.goesBackTo ?? null },
+        verb: kind.type,
+        rank,
+        harm,
+        goesBackTo: kind.goesBackTo ?? null,
         words: [kind.type, ...words].map(shellWord).join(' '),
         sample: `${kind.type} ${sample}`.trim(),
         says: says ?? planned.join(', '),
         timing: kind.lasts ? (harm === 'resets' ? 'brief' : 'held') : 'instant',
         behind,
+        ...(`${kind.type} ${sample}` === samples.refuse && isService(aim) && { standsFor: 'restart' }),
         aim: aim ?? aimAtAll(groupsOf(hit)),
       },
     ];
   }
 
   return faultKinds.flatMap((kind) =>
-    samplesOf(kind).flatMap((sample) => fill(sample, processes, links).flatMap((one) => fitting(kind, sample, one))),
+    samplesOf(kind).flatMap((sample) =>
+      fill(sample, processes, links).flatMap((filled) => fitting(kind, sample, filled)),
+    ),
   );
 }
 
@@ -133,8 +150,8 @@ export function isWanted(candidate: Candidate, { only, except }: ExplorePlan): b
 }
 
 /** Whether each word of the pattern is a word of the fault, or names something that it is aimed at. */
-export function matches({ words, aim }: Candidate, pattern: string): boolean {
+export function matches({ words, aim, standsFor }: Candidate, pattern: string): boolean {
   const wordsOf = (text: string) => text.replaceAll("'", '').split(/\s+/);
-  const known = [...wordsOf(words), ...aim.names];
+  const known = [...wordsOf(words), ...aim.names, standsFor];
   return wordsOf(pattern).every((word) => known.includes(word));
 }

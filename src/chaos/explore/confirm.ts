@@ -1,24 +1,37 @@
 /** Repeats a failure on fresh clusters, shrinks it, and measures how often it fails. Pure: the `Lab` runs the trials. */
-import type { ScenarioResult } from '../evidence/result.ts';
+import type { ProcessOutput, ScenarioResult } from '../evidence/result.ts';
 import { withFewerFaults, withShorterTimes } from './shrink.ts';
 import type { Symptom } from './symptom.ts';
 import { stepsOf, type Trial, type WrittenStep } from './trial.ts';
 
+/**
+ * Why steps are run. A `trial` ends as soon as it has recovered, and a `long-trial` also waits for late harm. A
+ * `repetition` gets the next free slot, and waits to see whether a late probe comes back. A `baseline` has no deadline.
+ */
+export type Purpose = 'baseline' | 'trial' | 'long-trial' | 'repetition';
+
 /** What a search needs of the world. */
 export interface Lab {
-  /** Runs steps on a fresh cluster. Resolves to null once the user has interrupted the search. */
-  run(steps: readonly WrittenStep[]): Promise<Ran | null>;
-  /** Waits a moment, and resolves to whether one more cluster may run beside so many. */
-  hasRoom(running: number): Promise<boolean>;
-  /** Returns the time in which trials may still begin. It is 0 after an interruption. */
+  /** Runs steps on a fresh cluster. Resolves to null if an interruption or the deadline ends the run. */
+  run(steps: readonly WrittenStep[], purpose: Purpose): Promise<Ran | null>;
+  /** Waits a moment, and resolves to whether another trial may start. */
+  hasRoom(): Promise<boolean>;
+  /** Returns the time that is left for the steps of a run that starts now. It is 0 after an interruption. */
   leftMs(): number;
 }
 
 export interface Ran {
   readonly result: ScenarioResult;
   readonly symptoms: readonly Symptom[];
+  /** The end of each process's output. Empty for a trial that has not failed. */
+  readonly logs: readonly ProcessOutput[];
   /** The folder with its evidence, or null if that is not kept. */
   readonly evidence: string | null;
+}
+
+/** Whether a longer run might have passed. */
+export function lacksEvidence({ result: { outcome, checks } }: Ran): boolean {
+  return outcome === 'inconclusive' && checks.some(({ code }) => code === 'too-little-evidence');
 }
 
 export interface Failure {
@@ -39,45 +52,46 @@ export interface Sighting extends Pick<Failure, 'trial' | 'symptom' | 'ran'> {
 
 const runsWanted = 3;
 
-/**
- * When the time is up, it still repeats the failure, but no longer shrinks it. After an interruption, it returns what it knows. `onOther`
- * gets the runs that fail in another way.
- */
+/** Returns what it knows if the search ends first. `onOther` gets the runs that fail in another way. */
 export async function confirm(
   { trial, history, symptom, ran }: Sighting,
   lab: Lab,
   onOther: (sighting: Sighting) => void,
 ): Promise<Failure> {
-  const keyOf = (one: Trial) => JSON.stringify(stepsOf(one));
+  const keyOf = (variant: Trial) => JSON.stringify(stepsOf(variant));
   const seen = { trial: history, symptom, ran, runs: 1, failures: 1, isRepeated: false };
   const known = new Map([[keyOf(history), seen]]);
-  const recordOf = (one: Trial) => known.get(keyOf(one)) ?? { ...seen, trial: one, runs: 0, failures: 0 };
+  const recordOf = (variant: Trial) => known.get(keyOf(variant)) ?? { ...seen, trial: variant, runs: 0, failures: 0 };
 
-  async function fails(one: Trial): Promise<boolean> {
-    const again = await lab.run(stepsOf(one));
+  async function fails(variant: Trial): Promise<boolean> {
+    const again = await lab.run(stepsOf(variant), 'repetition');
     if (again === null || again.result.outcome === 'inconclusive') return false;
     const same = again.symptoms.find(({ key }) => key === symptom.key);
     const [other] = again.symptoms;
-    const met = again.result.faults?.length === 0 ? [] : one;
+    const met = again.result.faults?.length === 0 ? [] : variant;
     if (same === undefined && other !== undefined) onOther({ trial: met, history: met, symptom: other, ran: again });
-    const record = recordOf(one);
+    const record = recordOf(variant);
     const failure = same && { symptom: same, ran: again, failures: record.failures + 1, isRepeated: true };
-    known.set(keyOf(one), { ...record, runs: record.runs + 1, ...failure });
+    known.set(keyOf(variant), { ...record, runs: record.runs + 1, ...failure });
     return same !== undefined;
   }
 
-  async function measured(one: Trial): Promise<Failure> {
-    for (let { runs } = recordOf(one); runs < runsWanted; runs++) await fails(one);
-    return recordOf(one);
+  async function measured(variant: Trial): Promise<Failure> {
+    await Promise.all(Array.from({ length: runsWanted - recordOf(variant).runs }, () => fails(variant)));
+    return recordOf(variant);
   }
 
   async function shrunk(large: Trial): Promise<Failure> {
-    const failsInTime = async (one: Trial) => lab.leftMs() > 0 && (await fails(one));
+    const failsInTime = async (variant: Trial) => lab.leftMs() > 0 && (await fails(variant));
     const fewer = await withFewerFaults(large, failsInTime);
     const shorter = await measured(await withShorterTimes(fewer, failsInTime));
     return shorter.failures >= runsWanted ? shorter : measured(fewer);
   }
 
-  for (const suspect of [trial, history, history]) if (await fails(suspect)) return shrunk(suspect);
+  for (const suspect of history.length > trial.length ? [trial, history] : [trial]) {
+    const failure = await measured(suspect);
+    // The plan tries a single fault with the shortest time first.
+    if (failure.isRepeated) return suspect.length > 1 ? shrunk(suspect) : failure;
+  }
   return recordOf(history);
 }

@@ -1,20 +1,28 @@
 /** Explores a subject from its first run to the result: learn, plan, search. */
 
 import { basename } from 'node:path';
-import { counted } from '../../base/english.ts';
+import { counted, listed } from '../../base/english.ts';
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import { seededRandom } from '../../base/prng.ts';
 import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { causesOf } from '../evidence/causes.ts';
 import { severest } from '../evidence/result.ts';
-import { candidatesOf, isWanted } from './candidates.ts';
+import type { ReportedTopology } from '../topology.ts';
+import { candidatesOf } from './candidates.ts';
+import { explain } from './cause.ts';
+import { patternComplaints } from './choose.ts';
 import type { Failure, Ran } from './confirm.ts';
 import { type LabOptions, ProcessLab } from './lab.ts';
-import { learn, patternComplaints, refusalsOf } from './learn.ts';
-import { planOf } from './plan.ts';
+import { checkSideBySide, learn, protectData, runInTurn } from './learn.ts';
+import type { Shard } from './plan.ts';
+import { Planner } from './planner.ts';
+import type { Entry } from './queue.ts';
+import { gapsOf, missedServers, sharedServers, withLaterRun } from './reach.ts';
 import { type Exploration, type Finding, learnedText, outcomeOf, progressText, summaryText } from './result.ts';
-import { type Entry, newEntry, Search } from './search.ts';
+import { notReached, Search } from './search.ts';
+import { projectOf } from './subject.ts';
+import { sightingText } from './symptom.ts';
 import { noTotals } from './totals.ts';
 import { trialWords } from './trial.ts';
 import { writeFinding } from './write.ts';
@@ -22,6 +30,7 @@ import { writeFinding } from './write.ts';
 export interface ExploreRequest extends LabOptions {
   /** The folder for the scenarios that are found. */
   readonly out: string;
+  readonly shard?: Shard | undefined;
   readonly listener: ExploreListener;
 }
 
@@ -40,59 +49,84 @@ export interface Explored {
 
 /** With `forMs: 0`, it only plans. The error has the mistakes in the key `explore`, which show only once the faults are known. */
 export async function explore(request: ExploreRequest): Promise<Result<Explored, readonly Complaint[]>> {
-  const { subject, seed, listener, interrupted } = request;
-  const { scenario } = subject;
+  const { subject, listener } = request;
+  const note = (text: string) => listener.note(text);
   const lab = new ProcessLab(request);
   listener.watch(() => 'a run without faults');
-  const first = await learn(subject, lab, (text) => listener.note(text));
-  const start = startOf(first, request);
+  const first = await learn(subject, lab);
   const topology = first?.result.topology;
-  if (start.outcome !== 'passed' || topology === undefined) return ok({ result: start, entries: [] });
+  if (first?.result.outcome !== 'passed' || topology === undefined)
+    return ok({ result: startOf(first, request), entries: [] });
 
-  const fitting = candidatesOf(topology);
-  const complaints = [...patternComplaints(scenario.explore, fitting)];
+  for (const gap of gapsOf(topology, subject.scenario.explore)) note(gap);
+  const complaints = [...patternComplaints(subject.scenario.explore, candidatesOf(topology))];
   if (complaints.length > 0) return err(complaints);
-  const wanted = fitting.filter((one) => isWanted(one, scenario.explore));
-  const refusals = await refusalsOf(subject, wanted);
+  const spared = protectData(first, topology, lab, note);
+  return ok(await searchFaults(request, lab, { first, topology, spared }));
+}
+
+interface Learned {
+  readonly first: Ran;
+  readonly topology: ReportedTopology;
+  /** The groups that must not be killed. */
+  readonly spared: readonly string[];
+}
+
+async function searchFaults(request: ExploreRequest, lab: ProcessLab, learned: Learned): Promise<Explored> {
+  const { seed, shard, out, listener, interrupted } = request;
+  const { subject, slots } = lab;
+  const { scenario } = subject;
+  const { first, spared } = learned;
+  let { topology } = learned;
+  const note = (text: string) => listener.note(text);
   const random = seededRandom(seed);
-  const plan = planOf(
-    scenario,
-    wanted.filter((one) => !refusals.has(one)),
-    random,
-  );
-  listener.note(
-    `${start.learned}.  ${counted(plan.singles.length, 'single fault')} and ${counted(plan.pairs.length, 'pair')} planned`,
-  );
+  const planner = new Planner({ subject, first, spared, shard, random });
+  const planTrials = async () => {
+    const plan = await planner.plan(topology);
+    const counts = `${counted(plan.singles.length, 'single fault')} and ${counted(plan.pairs.length, 'pair')}`;
+    note(`${learnedText(topology)}.  ${counts} planned${shard ? ` for shard ${shard.index}/${shard.count}` : ''}`);
+    return plan;
+  };
+  const [plan] = await Promise.all([planTrials(), checkSideBySide(lab, note)]);
 
   const found = new Map<Failure, Finding>();
-  const search = new Search(plan, lab, random, (failure) => {
-    const finding = writeFinding(failure, subject, request.out);
-    found.set(failure, finding);
-    listener.found(finding);
+  const search: Search = new Search(plan, lab, random, {
+    sighted: ({ symptom, trial }) => note(`! seen once, repeating: ${sightingText(symptom, trial)}`),
+    found(failure) {
+      const finding = writeFinding(failure, explain(failure, first, scenario), subject, out);
+      found.set(failure, finding);
+      listener.found(finding);
+    },
+    async ran({ result }) {
+      const known = topology;
+      topology = withLaterRun(known, result.topology ?? known);
+      if (slots.jobs !== 1) runInTurn(sharedServers(topology, scenario.explore), lab, note);
+      if (topology.calls.length > known.calls.length) search.add(await planTrials());
+    },
   });
   listener.watch(
     () =>
-      `${progressText(search.entries)}; ${lab.running} running${search.confirming === 0 ? '' : `, ${search.confirming} to confirm`}`,
+      `${progressText(search.entries)}; ${slots.running} running${search.confirming === 0 ? '' : `, ${search.confirming} to confirm`}`,
   );
   // What was found before an error, such as a full disk, is still reported.
-  const stopped = await search.run().then(() => (interrupted.aborted ? 'interrupted' : null), messageOf);
+  const stopped = await search.run().then(
+    () => (interrupted.aborted ? ['interrupted'] : []),
+    (error: unknown) => [messageOf(error)],
+  );
 
-  const leftOut = fitting
-    .filter((one) => refusals.has(one) || !wanted.includes(one))
-    .map((candidate) =>
-      newEntry(
-        [{ candidate, ms: plan.holdMs, isBehind: false }],
-        'single',
-        refusals.get(candidate) ?? 'left out by explore',
-      ),
-    );
-  const entries = [...search.entries, ...leftOut];
+  const missed = missedServers(topology, scenario.explore);
+  const doubts = [...stopped, ...(missed.length === 0 ? [] : [`no faults on ${listed(missed, 'and')} (undeclared)`])];
+  const scope = shard ? [`shard ${shard.index}/${shard.count}`] : [];
+  const start = startOf(first, request);
+  const entries = [...search.entries, ...planner.leftOut];
   const findings = [...found.values()];
   const result: Exploration = {
     ...start,
     ...lab.totals,
-    outcome: severest([outcomeOf(findings, entries), stopped === null ? 'passed' : 'inconclusive']),
-    summary: `${stopped === null ? '' : `${stopped}; `}${summaryText(search.entries, leftOut)}`,
+    outcome: severest([outcomeOf(findings, entries), doubts.length === 0 ? 'passed' : 'inconclusive']),
+    learned: learnedText(topology),
+    gaps: gapsOf(topology, scenario.explore),
+    summary: [...doubts, ...scope, summaryText(search.entries, planner.leftOut)].join('; '),
     scenarios: [
       ...start.scenarios,
       ...[...found].map(([{ ran }, { file }]) => ({ ...ran.result, name: basename(file, '.yaml'), file })),
@@ -101,16 +135,26 @@ export async function explore(request: ExploreRequest): Promise<Result<Explored,
     trials: entries.map(({ trial, finding, ...entry }) => ({
       faults: trialWords(trial),
       ...entry,
+      detail: entry.detail ?? notReached,
       finding: (finding && found.get(finding)?.file) ?? null,
     })),
   };
-  return ok({ result, entries });
+  return { result, entries };
 }
 
 /** Returns the result of a search that ends with its first run. */
 function startOf(first: Ran | null, { subject, seed }: ExploreRequest): Exploration {
   const { name } = subject.scenario;
-  const empty = { version: 1, name, seed, findings: [], trials: [], ...noTotals } as const;
+  const empty = {
+    version: 1,
+    name,
+    project: projectOf(subject),
+    seed,
+    gaps: [],
+    findings: [],
+    trials: [],
+    ...noTotals,
+  } as const;
   if (first === null) return { ...empty, outcome: 'inconclusive', learned: '', summary: 'interrupted', scenarios: [] };
   const { result, evidence } = first;
   const [cause] = causesOf(result);

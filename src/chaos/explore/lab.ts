@@ -4,19 +4,23 @@
  */
 
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { availableParallelism, cpus, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { text as readAll } from 'node:stream/consumers';
 import { parseObject } from '../../base/json-check.ts';
 import { argumentsOfSelf } from '../../base/own-files.ts';
-import { pause } from '../../base/pause.ts';
+import { tryOr } from '../../base/try-or.ts';
 import { takeFolder } from '../evidence/folder.ts';
-import type { ScenarioResult } from '../evidence/result.ts';
+import type { ProcessOutput, ScenarioResult } from '../evidence/result.ts';
+import { gistSourceLines, lastLinesOf } from '../runner/log-tail.ts';
+import { lingerMinMs } from '../runner/probe-tally.ts';
 import { flagWords } from '../runner/request.ts';
 import { folderOf } from '../runner/run-options.ts';
-import type { Lab, Ran } from './confirm.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+import type { Lab, Purpose, Ran } from './confirm.ts';
+import { judgesInTheEnd } from './plan.ts';
+import { Slots } from './slots.ts';
 import { type Subject, scenarioText } from './subject.ts';
 import { symptomsOf } from './symptom.ts';
 import { addRun, noTotals } from './totals.ts';
@@ -37,77 +41,74 @@ export interface LabOptions {
   readonly warn: (text: string) => void;
 }
 
-/** Clusters start at least this far apart, because a start takes more CPU time than the rest of a trial. */
-const staggerMs = 1_000;
-/** Another cluster starts only while this share of the processors is idle. */
-const idleShareMin = 0.35;
-/** The search goes on beside a failure that is being confirmed, even on a busy machine. */
-const jobsMin = 2;
-const jobsMax = 16;
-const bytesPerJob = 2 ** 30;
+/** The repetitions of a failure may go on for this long after the deadline. */
+const overtimeMs = 10_000;
+const lateHarmMs = 5_000;
+const timerMaxMs = 2 ** 31 - 1;
 
 export class ProcessLab implements Lab {
-  jobs: number | null;
+  readonly slots: Slots;
+  subject: Subject;
   totals = noTotals;
   readonly #options: LabOptions;
   readonly #endMs: number;
+  readonly #signals: Readonly<Record<Purpose, AbortSignal>>;
   readonly #warnings = new Set<string>();
   #runs = 0;
-  #running = 0;
+  /** How long the last run took until its first step. */
+  #startupMs = 0;
 
   constructor(options: LabOptions) {
+    const { subject, jobs, forMs, interrupted } = options;
+    const deadline = abortedAfter(forMs, interrupted);
+    const overtime = abortedAfter(forMs + overtimeMs, interrupted);
     this.#options = options;
-    this.jobs = options.jobs;
-    this.#endMs = performance.now() + options.forMs;
-  }
-
-  get running(): number {
-    return this.#running;
+    this.subject = subject;
+    this.slots = new Slots(jobs, overtime);
+    this.#endMs = performance.now() + forMs;
+    this.#signals = { baseline: interrupted, trial: deadline, 'long-trial': deadline, repetition: overtime };
   }
 
   leftMs(): number {
-    return this.#options.interrupted.aborted ? 0 : Math.max(0, this.#endMs - performance.now());
+    return this.#signals.trial.aborted ? 0 : Math.max(0, this.#endMs - performance.now() - this.#startupMs);
   }
 
-  async hasRoom(running: number): Promise<boolean> {
-    const before = cpuTimes();
-    await pause(staggerMs, this.#options.interrupted);
-    if (this.jobs !== null) return running < this.jobs;
-    if (running < jobsMin) return true;
-    const after = cpuTimes();
-    const memory = Math.min(totalmem(), process.constrainedMemory() || totalmem());
-    const max = Math.min(jobsMax, 2 * availableParallelism(), memory / bytesPerJob);
-    return running < max && after.idle - before.idle >= idleShareMin * (after.all - before.all);
+  hasRoom(): Promise<boolean> {
+    return this.slots.hasRoom();
   }
 
-  async run(steps: readonly WrittenStep[]): Promise<Ran | null> {
-    const { subject, seed, keepsAll, interrupted } = this.#options;
+  run(steps: readonly WrittenStep[], purpose: Purpose): Promise<Ran | null> {
+    return this.slots.use(purpose === 'repetition', () => this.#run(steps, purpose));
+  }
+
+  async #run(steps: readonly WrittenStep[], purpose: Purpose): Promise<Ran | null> {
+    const { subject } = this;
+    const { seed, keepsAll } = this.#options;
+    const interrupted = this.#signals[purpose];
     if (interrupted.aborted) return null;
     const folder = join(this.#options.folder, `run-${++this.#runs}`);
     const file = join(folder, 'scenario.yaml');
     mkdirSync(folder, { recursive: true });
     if (takeFolder(folder).length > 0)
       throw new Error(`${folder} has files that are not from an earlier run: choose another --report`);
-    writeFileSync(file, scenarioText(subject, { steps, seed, cwd: folderOf(subject.scenario, subject.file) }));
-    const result = await this.#play([
-      '--fail-fast',
-      '--json',
-      `--report=${folder}`,
-      ...unwrittenFlags(subject),
-      '--',
-      file,
-    ]);
+    const cwd = folderOf(subject.scenario, subject.file);
+    writeFileSync(file, scenarioText(subject, { steps, seed, cwd, settleMs: settleMsOf(subject.scenario, purpose) }));
+    const linger = purpose === 'repetition' && this.leftMs() > lingerMinMs ? [`--linger=${lingerMinMs}ms`] : [];
+    const flags = ['--fail-fast', ...linger, '--json', `--report=${folder}`, ...unwrittenFlags(subject)];
+    const result = await this.#play([...flags, '--', file], interrupted);
     // The members' data of hundreds of runs would fill the disk.
     rmSync(join(folder, 'data'), { recursive: true, force: true });
     if (result === null || (interrupted.aborted && result.outcome === 'inconclusive')) return null;
     this.totals = addRun(this.totals, result);
+    this.#startupMs = (result.steps[0]?.startMs ?? result.startMs) - result.startMs;
+    const logs = purpose === 'baseline' || result.outcome === 'failed' ? logsIn(folder, result) : [];
     const isKept = keepsAll || result.outcome !== 'passed';
     if (!isKept) rmSync(folder, { recursive: true });
-    return { result, symptoms: symptomsOf(result), evidence: isKept ? folder : null };
+    return { result, symptoms: symptomsOf(result), logs, evidence: isKept ? folder : null };
   }
 
-  async #play(words: readonly string[]): Promise<ScenarioResult | null> {
-    const { interrupted, warn } = this.#options;
+  async #play(words: readonly string[], interrupted: AbortSignal): Promise<ScenarioResult | null> {
+    const { warn } = this.#options;
     // In our process group, a run would get Ctrl-C twice, and take that for an order to exit without cleaning up.
     const child = spawn(process.execPath, argumentsOfSelf([], ['chaos', 'run', ...words]), {
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -115,15 +116,11 @@ export class ProcessLab implements Lab {
     });
     const stop = () => child.kill('SIGTERM');
     interrupted.addEventListener('abort', stop);
-    this.#running++;
     const [output, errors] = await Promise.all([
       readAll(child.stdout),
       readAll(child.stderr),
       once(child, 'close'),
-    ]).finally(() => {
-      this.#running--;
-      interrupted.removeEventListener('abort', stop);
-    });
+    ]).finally(() => interrupted.removeEventListener('abort', stop));
     const [result] = (parseObject(output)?.['scenarios'] ?? []) as ScenarioResult[]; // this very program has printed it
     for (const text of result?.warnings ?? []) {
       if (!this.#warnings.has(text)) warn(text);
@@ -141,8 +138,23 @@ export function unwrittenFlags({ flags: { formation } }: Subject): readonly stri
   return flagWords({ etcd: null, members: null, procfile: null, formation });
 }
 
-function cpuTimes(): { readonly idle: number; readonly all: number } {
-  const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
-  const times = cpus().map((cpu) => cpu.times);
-  return { idle: sum(times.map(({ idle }) => idle)), all: sum(times.flatMap((one) => Object.values(one))) };
+/** Only a polled probe can show a recovery. Without one, the default of a scenario applies. */
+function settleMsOf(scenario: Scenario, purpose: Purpose): number | undefined {
+  if (judgesInTheEnd(scenario) || !scenario.probes.some(({ type }) => type === 'polled')) return undefined;
+  return purpose === 'trial' ? 0 : lateHarmMs;
+}
+
+function logsIn(folder: string, { topology }: ScenarioResult): readonly ProcessOutput[] {
+  return (topology?.processes ?? []).map(({ name }) => ({
+    name,
+    lines: tryOr(() => lastLinesOf(join(folder, 'logs', `${encodeURIComponent(name)}.log`), gistSourceLines), []),
+  }));
+}
+
+function abortedAfter(ms: number, interrupted: AbortSignal): AbortSignal {
+  const controller = new AbortController();
+  setMaxListeners(0, controller.signal);
+  setTimeout(() => controller.abort(), Math.min(ms, timerMaxMs)).unref();
+  interrupted.addEventListener('abort', () => controller.abort());
+  return controller.signal;
 }

@@ -1,100 +1,113 @@
-/** What comes before the trials: a run without faults, and the choice of the faults that the subject allows. */
-import type { Complaint } from '../../base/files/checked-yaml.ts';
-import { formatProblem } from '../../base/files/problem.ts';
-import { faultVerbs } from '../../faults/table.ts';
-import { formatMs } from '../../faults/words.ts';
-import { undeclaredLines } from '../../supervisor/services/undeclared.ts';
-import { lintScenario } from '../runner/lint.ts';
-import { parseScenario } from '../scenario/parse.ts';
-import type { ExplorePlan } from '../scenario/scenario.ts';
-import { type Candidate, isWanted, matches } from './candidates.ts';
-import type { Ran } from './confirm.ts';
+/** What comes before the trials: a run without faults, and the decision whether trials may run side by side. */
+import { realpathSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { listed } from '../../base/english.ts';
+import { folderOf, runOptionsOf } from '../runner/run-options.ts';
+import { calledBy, groupsOf, type ReportedTopology } from '../topology.ts';
+import { lacksEvidence, type Ran } from './confirm.ts';
+import { type DataFile, dataFilesOf, dataNames } from './data-files.ts';
 import type { ProcessLab } from './lab.ts';
-import { holdOf } from './plan.ts';
-import { type Subject, scenarioText } from './subject.ts';
-import { recovered, stepsOf } from './trial.ts';
+import { holdOf, judgesInTheEnd } from './plan.ts';
+import { sharedServers } from './reach.ts';
+import type { Roles } from './singles.ts';
+import type { Subject } from './subject.ts';
+import { recovered } from './trial.ts';
 
-const learnMinMs = 2_000;
-const learnMaxMs = 12_000;
+type Note = (text: string) => void;
 
-/** Resolves to a run without faults, after noting which links the search cannot try. Null if the user interrupts. */
-export async function learn(subject: Subject, lab: ProcessLab, note: (text: string) => void): Promise<Ran | null> {
-  const ran = await runWithoutFaults(subject, lab, note);
-  const { participants = [], calls = [], undeclared = [] } = ran?.result.topology ?? {};
-  for (const { name, isService } of participants)
-    if (isService && !calls.some(({ server }) => server === name))
-      note(
-        `${name} gets no faults: no connection to it has passed the relay, which misses unix sockets, and without the tap all addresses but those in its variables`,
-      );
-  for (const line of undeclaredLines(undeclared)) note(line);
-  return ran;
+const namesMax = 4;
+/** A load or an assertion needs some time to collect its evidence. */
+const evidenceMs = { min: 2_000, max: 12_000 };
+
+/** Runs the subject alone and without faults. Resolves to null if the user interrupts. */
+export async function learn(subject: Subject, lab: ProcessLab): Promise<Ran | null> {
+  lab.subject = { ...subject, awaitCalls: true };
+  const ms = Math.max(evidenceMs.min, Math.min(holdOf(subject.scenario), evidenceMs.max));
+  const short = judgesInTheEnd(subject.scenario) ? null : await lab.run([recovered], 'baseline');
+  const isEnough = short !== null && !lacksEvidence(short);
+  const first = isEnough ? short : await lab.run([{ wait: `${ms}ms` }, recovered], 'baseline');
+  const { processes = [], calls = [] } = first?.result.topology ?? {};
+  const awaitCalls = processes
+    .filter(({ type, hasReadyCheck }) => type !== 'task' && !hasReadyCheck)
+    .map(({ name }) => name)
+    .filter((name) => calls.some(({ caller, server }) => caller === name || server === name));
+  lab.subject = { ...subject, awaitCalls };
+  return first;
 }
 
-/**
- * Runs the subject without faults. Unless it has one job, two copies run at once, because only that shows a port or a lock that is written
- * into the application. If they disturb each other, the lab gets one job. Resolves to null if the user interrupts.
- */
-async function runWithoutFaults(
-  { scenario }: Subject,
-  lab: ProcessLab,
-  note: (text: string) => void,
-): Promise<Ran | null> {
-  const ms = Math.max(learnMinMs, Math.min(holdOf(scenario), learnMaxMs));
-  const run = () => lab.run([{ wait: formatMs(ms) }, recovered]);
-  if (lab.jobs === 1) return run();
-  const both = await Promise.all([run(), run()]);
-  const service = both[0]?.result.topology?.participants.find(({ isService }) => isService);
-  if (service !== undefined) {
-    // The worker of one trial could do the jobs that the broken worker of another has left.
-    lab.jobs = 1;
-    note(`one trial runs at a time, because they share ${service.name}`);
-    return both.find((ran) => ran?.result.outcome === 'passed') ?? run();
-  }
+export function rolesOf({ result }: Ran, topology: ReportedTopology): Roles {
+  const { participants, tasks } = topology;
+  const probed = result.probes?.flatMap(({ processes = [] }) => processes) ?? [];
+  return {
+    dependencies: participants
+      .filter(({ name }) => !tasks.includes(name))
+      .flatMap((caller) => groupsOf([caller, ...calledBy(topology, caller.name)]).slice(1)),
+    probed: groupsOf(participants.filter(({ name }) => probed.includes(name))),
+  };
+}
+
+/** Gives the lab one job if the trials would share data. Returns the groups that must not be killed. */
+export function protectData(first: Ran, topology: ReportedTopology, lab: ProcessLab, note: Note): readonly string[] {
+  const { scenario, file } = lab.subject;
+  const files = sharedFiles(first, topology, lab.subject);
+  const names = dataNames(files, realpathSync(folderOf(scenario, file)));
+  runInTurn([...sharedServers(topology, scenario.explore), ...names], lab, note);
+  if (files.length === 0) return [];
+  note('trials change these files: keep data in $CLUSTERCTL_STATE_DIR, or list what is not data in explore.notData');
+  if (scenario.explore.only.some((pattern) => pattern.split(/\s+/).includes('kill'))) return [];
+  const owners = groupsOf(topology.participants.filter(({ name }) => files.some(({ process }) => process === name)));
+  if (owners.length > 0)
+    note(`to protect the files, kill spares ${listed(owners, 'and')} unless explore.only names kill`);
+  return owners;
+}
+
+/** Gives the lab one job if `shared` is not empty, and says why. */
+export function runInTurn(shared: readonly string[], lab: ProcessLab, note: Note): void {
+  if (shared.length === 0) return;
+  lab.slots.jobs = 1;
+  const more = shared.length > namesMax ? [`${shared.length - namesMax} more`] : [];
+  note(`one trial runs at a time, because they share ${listed([...shared.slice(0, namesMax), ...more], 'and')}`);
+}
+
+function sharedFiles(
+  { result }: Ran,
+  topology: ReportedTopology,
+  { scenario, file, flags }: Subject,
+): readonly DataFile[] {
+  const cwd = folderOf(scenario, file);
+  const { procfile } = runOptionsOf(scenario, file, flags);
+  const declared = topology.participants.flatMap(({ name, process }) =>
+    process?.data?.isInStateDir === false ? { process: name, path: process.data.realPath } : [],
+  );
+  const written = dataFilesOf({
+    roots: [
+      cwd,
+      ...(procfile == null ? [] : [dirname(procfile)]),
+      ...topology.processes.flatMap((process) => (process.type === 'etcd' ? [] : process.cwd)),
+    ],
+    excluded: [dirname(result.file), ...scenario.explore.notData.map((path) => resolve(cwd, path))],
+    sinceMs: Date.parse(result.startedAt),
+    openFiles: topology.openFiles ?? [],
+  });
+  return [...declared, ...written];
+}
+
+/** Runs two copies at once, which shows a fixed port or a lock. If they disturb each other, the lab gets one job. */
+export async function checkSideBySide(lab: ProcessLab, note: Note): Promise<void> {
+  if (lab.slots.jobs === 1) return;
+  const both = await Promise.all([1, 2].map(() => lab.run([recovered], 'baseline')));
+  if (both.includes(null)) return;
   const ports = both.flatMap((ran) => [...new Set(ran?.result.topology?.processes.flatMap(({ port }) => port ?? []))]);
-  if (both.every((ran) => ran?.result.outcome === 'passed') && new Set(ports).size === ports.length) return both[0];
-  lab.jobs = 1;
-  const alone = await run();
-  const evidence = both.find((ran) => ran?.result.outcome !== 'passed')?.evidence;
-  if (alone?.result.outcome === 'passed')
-    note(
-      `one trial runs at a time: two copies of the application did not work side by side, as with a fixed port${evidence ? ` (${evidence})` : ''}`,
-    );
-  return alone;
-}
-
-/** Finds the patterns of `only` and `except` that mean nothing. A verb may be left out although it does not fit the run anyway. */
-export function* patternComplaints(explore: ExplorePlan, candidates: readonly Candidate[]): Generator<Complaint> {
-  const known = new Set([...candidates.map(({ verb }) => verb), ...candidates.flatMap(({ aim }) => aim.names)]);
-  for (const key of ['only', 'except'] as const)
-    for (const [at, pattern] of explore[key].entries()) {
-      if (candidates.some((one) => matches(one, pattern)) || (key === 'except' && faultVerbs.includes(pattern)))
-        continue;
-      const message = `explore.${key}: no fault of this run matches ${pattern}`;
-      yield { path: ['explore', key, at], target: 'value', message, hint: `there are ${[...known].join(', ')}` };
-    }
-  if (explore.except.length > 0 && !candidates.some((one) => isWanted(one, explore)))
-    yield {
-      path: ['explore', 'except'],
-      target: 'key',
-      message: 'explore.except: no fault is left',
-      hint: 'leave out less',
-    };
-}
-
-/** Resolves to why `chaos lint` refuses each fault that the subject cannot take, such as new certificates without TLS. */
-export async function refusalsOf(
-  subject: Subject,
-  candidates: readonly Candidate[],
-): Promise<ReadonlyMap<Candidate, string>> {
-  const { file, flags, scenario } = subject;
-  const steps = stepsOf(candidates.map((candidate) => ({ candidate, ms: holdOf(scenario), isBehind: false })));
-  const parsed = parseScenario(file, scenarioText(subject, { steps, seed: 0, cwd: scenario.cwd }));
-  const [problem] = parsed.ok ? await lintScenario(parsed.value, file, flags) : parsed.error.map(formatProblem);
-  if (problem === undefined) return new Map();
-  if (candidates.length < 2) return new Map(candidates.map((one) => [one, problem.replace(/^.*?:\d+:\d+: /, '')]));
-  const middle = Math.ceil(candidates.length / 2);
-  return new Map([
-    ...(await refusalsOf(subject, candidates.slice(0, middle))),
-    ...(await refusalsOf(subject, candidates.slice(middle))),
-  ]);
+  // So short a run may leave a check with too little evidence, which is not the other copy's doing.
+  const disturbed = both.find(
+    (ran) =>
+      ran?.result.outcome === 'failed' ||
+      !ran?.result.steps.some(({ until, outcome }) => until === 'recovered' && outcome === 'passed'),
+  );
+  if (disturbed === undefined && new Set(ports).size === ports.length) return;
+  lab.slots.jobs = 1;
+  const evidence = disturbed?.evidence ? ` (${disturbed.evidence})` : '';
+  note(
+    `one trial runs at a time: two copies of the application did not work side by side, as with a fixed port${evidence}`,
+  );
 }

@@ -1,7 +1,9 @@
 /** Puts the trials in order: single faults, then pairs, then sequences. The same seed gives the same order. Pure. */
+import { crc32 } from '../../base/crc32.ts';
 import type { Random } from '../../base/ports.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import type { Candidate } from './candidates.ts';
+import { type RankedTrial, type Roles, singlesOf } from './singles.ts';
 import type { Trial } from './trial.ts';
 
 export interface Plan {
@@ -12,20 +14,20 @@ export interface Plan {
   readonly sharesClusters: boolean;
 }
 
-/**
- * TCP sends a lost packet again after about 3, 6, 13 and 25 s. A cut of 6 s, or of twice or half that, therefore ends just before a
- * retransmission, and the application is not blamed for the kernel's wait.
- */
+/** One of `count` parts of a plan. `index` counts from 1. */
+export interface Shard {
+  readonly index: number;
+  readonly count: number;
+}
+
+/** TCP retransmits after about 3, 6, 13 and 25 s, so connections resume soon after a cut of 6 s or a multiple. */
 const holdMinMs = 6_000;
 const marginMs = 500;
-/** Leases and retries have limits that no file names, so the likeliest faults are tried again for so many times as long. */
-const longFactor = 4;
-const longRank = 2.5;
 /** Each further aim of the same fault counts as this much less likely, so that a large run sees many kinds early. */
 const rankPerAim = 0.2;
 const sequenceMax = 5;
 
-export function planOf(scenario: Scenario, candidates: readonly Candidate[], random: Random): Plan {
+export function planOf(scenario: Scenario, candidates: readonly Candidate[], roles: Roles, random: Random): Plan {
   const holdMs = holdOf(scenario);
   const seen = new Map<string, number>();
   const ranked = candidates.map((candidate) => {
@@ -33,12 +35,14 @@ export function planOf(scenario: Scenario, candidates: readonly Candidate[], ran
     seen.set(candidate.sample, earlier + 1);
     return { candidate, rank: candidate.rank + earlier * rankPerAim };
   });
-  const first = (candidate: Candidate, ms = holdMs) => ({ candidate, ms, isBehind: false });
+  const first = (candidate: Candidate) => ({ candidate, ms: holdMs, isBehind: false });
   const outages = ranked.filter(({ candidate }) => candidate.timing === 'held' && candidate.harm === 'stops');
-  const long = outages
-    .filter(({ candidate }) => candidate.rank === 1 && candidate.aim.isMain && scenario.explore.holdMs === null)
-    .map(({ candidate, rank }) => ({ trial: [first(candidate, longFactor * holdMs)], rank: rank - 1 + longRank }));
-  const singles = ranked.map(({ candidate, rank }) => ({ trial: [first(candidate)], rank }));
+  const singles = ranked.flatMap(({ candidate, rank }) =>
+    singlesOf(candidate, candidates, scenario, holdMs, roles).map((single) => ({
+      ...single,
+      rank: single.rank + rank - candidate.rank,
+    })),
+  );
   const pairs = outages.flatMap((outer) =>
     ranked
       .filter(
@@ -58,10 +62,16 @@ export function planOf(scenario: Scenario, candidates: readonly Candidate[], ran
   );
   return {
     holdMs,
-    singles: inOrder([...singles, ...long], random),
+    singles: inOrder(singles, random),
     pairs: [...declaredPairs, ...inOrder(pairs, random)],
     sharesClusters: !judgesInTheEnd(scenario),
   };
+}
+
+/** A trial's shard depends only on its faults, so machines agree on it even if their seeds or their plans differ. */
+export function shardOf(plan: Plan, { index, count }: Shard): Plan {
+  const isOwn = (trial: Trial) => crc32(trial.map(({ candidate }) => candidate.words).join()) % count === index - 1;
+  return { ...plan, singles: plan.singles.filter(isOwn), pairs: plan.pairs.filter(isOwn) };
 }
 
 /** Returns a time in which each limit of the scenario can be broken. */
@@ -75,7 +85,7 @@ export function holdOf({ probes, expect, explore }: Scenario): number {
   return explore.holdMs ?? holdMinMs * 2 ** Math.max(0, Math.ceil(Math.log2((longest + marginMs) / holdMinMs)));
 }
 
-function judgesInTheEnd({ probes, load, expect }: Scenario): boolean {
+export function judgesInTheEnd({ probes, load, expect }: Scenario): boolean {
   const hasShare = probes.some(
     (probe) =>
       probe.type === 'polled' && (probe.limits.goodPercent !== null || (probe.limits.latency?.percentile ?? 100) < 100),
@@ -100,7 +110,7 @@ function isDeclaredBehind({ behind, aim }: Candidate, outer: Candidate): boolean
   return behind === outer.sample && aim.process === outer.aim.process && isFixed;
 }
 
-function inOrder(all: readonly { readonly trial: Trial; readonly rank: number }[], random: Random): readonly Trial[] {
+function inOrder(all: readonly RankedTrial[], random: Random): readonly Trial[] {
   return all
     .map(({ trial, rank }) => ({ trial, place: rank + (random.below(1_000) / 1_000) * rankPerAim }))
     .sort((a, b) => a.place - b.place)
@@ -109,7 +119,7 @@ function inOrder(all: readonly { readonly trial: Trial; readonly rank: number }[
 
 /** Returns some of these faults in a row, with various times. Two may overlap. Likelier ones are drawn more often. */
 export function sequenceOf(candidates: readonly Candidate[], holdMs: number, random: Random): Trial {
-  const urn = candidates.flatMap((one) => Array.from({ length: 2 ** (3 - one.rank) }, () => one));
+  const urn = candidates.flatMap((candidate) => Array.from({ length: 2 ** (3 - candidate.rank) }, () => candidate));
   let trial: Trial = [];
   for (let left = urn.length === 0 ? 0 : 2 + random.below(sequenceMax - 1); left > 0; left--) {
     const [candidate, last] = [urn[random.below(urn.length)], trial.at(-1)];

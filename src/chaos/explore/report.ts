@@ -1,13 +1,14 @@
-/** The report of a search: one HTML page that begins with faults against processes, and a summary for the page of a job. Pure. */
+/** The report of a search: one HTML page that begins with the findings, and a summary for the page of a job. Pure. */
 
 import { basename } from 'node:path';
+import { groupBy } from '../../base/group-by.ts';
 import { plainText } from '../../base/plain-text.ts';
-import { formatMs } from '../../faults/words.ts';
 import { type Content, html, type Markup, trusted } from '../evidence/markup.ts';
 import { reportStyle } from '../evidence/report-style.ts';
+import type { Entry } from './queue.ts';
 import { type Exploration, type Finding, rateText, type TrialResult } from './result.ts';
-import { type Entry, notReached } from './search.ts';
 import { countsLine, totalsLines } from './totals.ts';
+import { trialSentence, trialWords } from './trial.ts';
 
 const marks = { passed: '✓', failed: '✗', inconclusive: '?', 'not-tried': '–' } as const;
 const meanings = {
@@ -17,40 +18,39 @@ const meanings = {
   'not-tried': 'not tried',
 } as const;
 
-/** Unlike the tables of a scenario, the matrix keeps its columns on a narrow screen. */
 const style = `
-.not-tried{color:var(--soft);white-space:nowrap}
-.matrix{overflow-x:auto;margin-top:1rem}.matrix thead{position:static;clip-path:none}.matrix tr{display:table-row}
-.matrix th,.matrix td{padding:.2rem .6rem;white-space:nowrap;border-bottom:1px solid var(--line)}
-.matrix tbody th{padding-left:0;color:var(--ink);font-size:.9rem}.matrix small{font-weight:400}
-.matrix td:has(.failed){background:var(--gap)}.matrix td>span{margin-right:.6rem}.matrix a{text-decoration:none}
+.not-tried{color:var(--soft)}
+.finding{margin:1.25rem 0;padding-left:1rem;border-left:3px solid var(--bad)}.finding h3{margin-top:0}
+.aims{columns:28rem;column-gap:2rem}.aims section{break-inside:avoid;padding-top:1rem}.aims h3{margin-top:0}
+.aims ul{margin:0;padding:0;list-style:none}.aims li{white-space:normal;font-weight:400}.aims a{text-decoration:none}
+.aims .failed{background:var(--gap)}.aims .passed code{color:var(--ink)}.aims b{display:inline-block;width:1.4em;text-align:center}
 `;
 
 /** The page links to the evidence of runs, whose folders are beside it. */
 export function explorationHtml(result: Exploration, entries: readonly Entry[]): string {
-  const { name, outcome, seed, learned, summary, findings, trials } = result;
+  const { project, outcome, seed, learned, summary, gaps, findings, trials } = result;
   const totals = totalsLines(result);
-  const listed = trials.filter(({ detail }) => detail !== notReached);
+  const listed = trials.filter((trial) => trial.outcome !== 'not-tried' || trial.evidence !== null);
   return html`<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width,initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<title>${name}: ${outcome}</title>
+<title>${project}: ${outcome}</title>
 <style>${trusted(reportStyle + style)}</style>
 </head>
 <body>
 <header>
-<h1>${name}</h1>
+<h1>${project}</h1>
 <p class="verdict"><span class="${outcome}">${outcome}</span></p>
-${findings.map(({ title }, at) => html`<p><a href="#finding-${at}">${title}</a></p>`)}
 <p class="facts">${summary}</p>
 <p class="facts">${learned} · seed ${seed}</p>
 </header>
 <main>
-${matrix(entries.filter(({ phase }) => phase === 'single'))}
-${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((one, at) => findingSection(one, at, trials))}`}
+${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((finding, at) => findingSection(finding, at, trials))}`}
+${gaps.length === 0 ? null : html`<h2>Out of reach</h2>${gaps.map((gap) => html`<pre>${gap}</pre>`)}`}
+${singlesSection(entries.filter(({ phase }) => phase === 'single'))}
 ${totals.length === 0 ? null : html`<h2>Checks</h2><pre>${totals.join('\n')}</pre>`}
 ${listed.length === 0 ? null : html`<h2>Trials</h2><table><thead><tr><th>Outcome</th><th>Faults</th></tr></thead><tbody>${listed.map(trialRow)}</tbody></table>`}
 </main>
@@ -59,31 +59,43 @@ ${listed.length === 0 ? null : html`<h2>Trials</h2><table><thead><tr><th>Outcome
 `.text;
 }
 
-function matrix(singles: readonly Entry[]): Markup | null {
-  const cells = singles.flatMap((entry) => entry.trial.map(({ candidate, ms }) => ({ ...entry, ...candidate, ms })));
-  if (cells.length === 0) return null;
-  const rowOf = ({ sample, timing, ms }: (typeof cells)[number]) =>
-    timing === 'held' ? `${sample} --for ${formatMs(ms)}` : sample;
-  const columns = [...new Set(cells.map(({ aim }) => aim.process))].sort();
-  const mark = ({ outcome, says, detail, evidence, aim: { server } }: (typeof cells)[number]) =>
-    html`<span class="${outcome}" title="${says}: ${detail || meanings[outcome]}">${linked(evidence, [marks[outcome], server && html` <small>${server}</small>`])}</span>`;
-  const row = (label: string) => {
-    const own = cells.filter((cell) => rowOf(cell) === label);
-    return html`<tr><th scope="row"><code>${label}</code></th>${columns.map((name) => html`<td>${own.filter(({ aim }) => aim.process === name).map(mark)}</td>`)}</tr>\n`;
-  };
-  return html`<p class="note">✓ survived · ✗ failed · ? inconclusive · – not tried. A fault on a link stands under its caller, with the name of the server.</p>
-<div class="matrix" tabindex="0"><table><thead><tr><td></td>${columns.map((name) => html`<th scope="col">${name}</th>`)}</tr></thead>
-<tbody>${[...new Set(cells.map(rowOf))].map(row)}</tbody></table></div>`;
+function singlesSection(singles: readonly Entry[]): Markup | null {
+  if (singles.length === 0) return null;
+  const aimOf = ({ trial }: Entry) =>
+    trial
+      .map(({ candidate: { aim } }) => (aim.server === null ? aim.process : `${aim.process} → ${aim.server}`))
+      .join();
+  const item = ({ trial, outcome, detail, evidence }: Entry) =>
+    html`<li class="${outcome}" title="${trialSentence(trial)}: ${detail || meanings[outcome]}">${linked(evidence, html`<b>${marks[outcome]}</b><code>${trialWords(trial)}</code>`)}</li>\n`;
+  const byWords = (a: Entry, b: Entry) =>
+    trialWords(a.trial).localeCompare(trialWords(b.trial), 'en', { numeric: true });
+  const sections = [...groupBy(singles, aimOf)].map(
+    ([aim, entries]) => html`<section><h3>${aim}</h3><ul>${entries.toSorted(byWords).map(item)}</ul></section>`,
+  );
+  return html`<h2>Single faults</h2>
+<p class="note">✓ survived · ✗ failed · ? inconclusive · – not tried</p>
+<div class="aims">${sections}</div>`;
 }
 
 function findingSection(finding: Finding, at: number, trials: readonly TrialResult[]): Markup {
-  const { title, check, detail, faults, file, evidence } = finding;
-  const alike = trials.filter((one) => one.finding === file).map((one) => one.faults);
-  return html`<h3 id="finding-${at}">${title}</h3>
-<p>${check}: ${detail}</p>
-<pre>${faults}</pre>
-<p class="note">Failed runs: ${rateText(finding)} · <code>${file}</code> · ${linked(evidence, 'evidence')}</p>
-<p class="note">Seen in: ${alike.join('; ')}</p>`;
+  const { title, detail, faults, file, evidence } = finding;
+  const alike = trials.flatMap((trial) => (trial.finding === file && trial.faults !== faults ? trial.faults : []));
+  const cause = causeLines(finding);
+  return html`<section class="finding"><h3 id="finding-${at}">${title}</h3>
+<p>${detail}</p>
+${cause.length === 0 ? null : html`<pre>${cause.join('\n')}</pre>`}
+<p class="note"><code>${faults}</code> · failed runs: ${rateText(finding)} · <code>${file}</code> · ${linked(evidence, 'evidence')}</p>
+${alike.length === 0 ? null : html`<p class="note">Also seen with: ${alike.join('; ')}</p>`}</section>`;
+}
+
+/** Returns the response, the new log lines and the hint of a finding. */
+export function causeLines({ response, log = [], hint }: Finding): readonly string[] {
+  const width = Math.max(0, ...log.map(({ name }) => name.length));
+  return [
+    ...(response === undefined ? [] : [`response: ${response}`]),
+    ...log.flatMap(({ name, lines }) => lines.map((line) => `${name.padEnd(width)} | ${line}`)),
+    ...(hint === undefined ? [] : [`hint: ${hint}`]),
+  ];
 }
 
 function trialRow({ outcome, faults, detail, evidence, checks }: TrialResult): Markup {
@@ -96,7 +108,8 @@ function linked(evidence: string | null, content: Content): Content {
 
 /** The text is indented as code, in which nothing that a program has printed can become markup. */
 export function explorationMarkdown({
-  name,
+  project,
+  gaps,
   outcome,
   learned,
   summary,
@@ -104,8 +117,13 @@ export function explorationMarkdown({
   checks,
   probes,
 }: Exploration): string {
-  const found = findings.flatMap((one) => [findingLine(one), `  ${one.detail}`]);
-  const text = plainText([`${name}: ${learned}`, ...found, ...totalsLines({ checks, probes }), summary].join('\n'));
+  const found = findings.flatMap((finding) => [
+    findingLine(finding),
+    ...[finding.detail, ...causeLines(finding)].map((line) => `  ${line}`),
+  ]);
+  const text = plainText(
+    [`${project}: ${learned}`, ...found, ...gaps, ...totalsLines({ checks, probes }), summary].join('\n'),
+  );
   return `### chaos explore: ${outcome}\n\n${text.replace(/^/gm, '    ')}\n`;
 }
 

@@ -4,8 +4,9 @@ import { counted } from '../../base/english.ts';
 import { type CheckResult, type Outcome, type ScenarioResult, severest } from '../evidence/result.ts';
 import { wrongAnswerLines } from '../evidence/wrong-answers.ts';
 import { calledBy, type Topology } from '../topology.ts';
+import type { Explanation } from './cause.ts';
 import type { Failure } from './confirm.ts';
-import type { Entry } from './search.ts';
+import type { Entry } from './queue.ts';
 import { titleOf } from './symptom.ts';
 import { countsLine, type Totals } from './totals.ts';
 import { takesBackData, trialWords } from './trial.ts';
@@ -13,6 +14,9 @@ import { takesBackData, trialWords } from './trial.ts';
 export interface Exploration extends Totals {
   readonly version: 1;
   readonly name: string;
+  readonly project: string;
+  /** What limits the search, such as servers that its faults do not reach. Each may have several lines. */
+  readonly gaps: readonly string[];
   readonly outcome: Outcome;
   readonly seed: number;
   /** Who calls whom, in words. */
@@ -25,7 +29,7 @@ export interface Exploration extends Totals {
   readonly trials: readonly TrialResult[];
 }
 
-export interface Finding extends Pick<Failure, 'runs' | 'failures'> {
+export interface Finding extends Explanation, Pick<Failure, 'runs' | 'failures'> {
   readonly title: string;
   readonly outcome: Outcome;
   readonly check: string;
@@ -38,7 +42,8 @@ export interface Finding extends Pick<Failure, 'runs' | 'failures'> {
   readonly evidence: string | null;
 }
 
-export interface TrialResult extends Pick<Entry, 'phase' | 'outcome' | 'detail' | 'evidence' | 'checks'> {
+export interface TrialResult extends Pick<Entry, 'phase' | 'outcome' | 'evidence' | 'checks'> {
+  readonly detail: string;
   readonly faults: string;
   /** The file of the finding that its failure belongs to. */
   readonly finding: string | null;
@@ -75,7 +80,7 @@ export function outcomeOf(findings: readonly Finding[], entries: readonly Entry[
 
 export function learnedText(topology: Topology): string {
   const calls = topology.participants.flatMap(({ name }) => {
-    const servers = calledBy(topology, name).map((one) => one.name);
+    const servers = calledBy(topology, name).map((server) => server.name);
     return servers.length === 0 ? [] : `${name} calls ${new Intl.ListFormat('en-GB').format(servers)}`;
   });
   return calls.length === 0 ? 'no process was seen to call another' : calls.join('; ');
@@ -83,22 +88,26 @@ export function learnedText(topology: Topology): string {
 
 export function progressText(entries: readonly Entry[]): string {
   const tried = (phase: Entry['phase']) =>
-    entries.filter((one) => one.phase === phase && one.outcome !== 'not-tried').length;
+    entries.filter((entry) => entry.phase === phase && entry.outcome !== 'not-tried').length;
   const singles = entries.filter(({ phase }) => phase === 'single').length;
   return `${tried('single')} of ${counted(singles, 'single fault')} tried, ${counted(tried('pair'), 'pair')}, ${counted(tried('sequence'), 'sequence')}`;
 }
 
-/** Names the kinds of faults that fit the run but were never tried. `leftOut` were not even planned. */
+/** Says how many trials were not tried, and which kinds of faults never. `leftOut` were not even planned. */
 export function summaryText(entries: readonly Entry[], leftOut: readonly Entry[]): string {
   const verbsOf = (some: readonly Entry[]) =>
     new Set(some.flatMap(({ trial }) => trial.map(({ candidate }) => candidate.verb)));
   const tried = verbsOf(entries.filter(({ outcome }) => outcome !== 'not-tried'));
   const untried = [...verbsOf([...entries, ...leftOut])].filter((verb) => !tried.has(verb)).sort();
   const undecided = entries.filter(({ outcome }) => outcome === 'inconclusive').length;
+  const missed = (phase: Entry['phase']) =>
+    [...entries, ...leftOut].filter((entry) => entry.phase === phase && entry.outcome === 'not-tried').length;
+  const singles = `${counted(missed('single'), 'single fault')}${leftOut.length === 0 ? '' : ` (${leftOut.length} left out)`}`;
   return [
     progressText(entries),
     ...(undecided === 0 ? [] : [`${undecided} inconclusive`]),
-    ...(untried.length === 0 ? [] : [`not tried: ${untried.join(', ')}`]),
+    `not tried: ${singles} and ${counted(missed('pair'), 'pair')}`,
+    ...(untried.length === 0 ? [] : [`never injected: ${untried.join(', ')}`]),
   ].join('; ');
 }
 
@@ -108,13 +117,20 @@ export function suitesOf({
   trials,
   outcome,
   summary,
+  gaps,
   probes,
 }: Exploration): readonly ScenarioResult[] {
   if (first === undefined) return [];
-  const survived = trials.filter((one) => one.outcome === 'passed' && one.phase !== 'sequence');
+  const survived = trials.filter((trial) => trial.outcome === 'passed' && trial.phase !== 'sequence');
   const shared = { subject: null, code: null, coverage: [], witness: [] };
   const checks: CheckResult[] = [
-    { ...shared, name: 'search', kind: 'search', outcome, detail: [summary, ...wrongAnswerLines(probes)].join('\n') },
+    {
+      ...shared,
+      name: 'search',
+      kind: 'search',
+      outcome,
+      detail: [summary, ...gaps, ...wrongAnswerLines(probes)].join('\n'),
+    },
     ...survived.map(
       ({ faults, checks }): CheckResult => ({
         ...shared,

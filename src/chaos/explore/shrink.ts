@@ -6,15 +6,14 @@ type Fails = (trial: Trial) => Promise<boolean>;
 /** No shorter time is tried. A fault might not even take effect in it. */
 const timeMinMs = 750;
 
-/** Removes faults until each one that is left is needed. */
+/** Removes faults until each one that is left is needed. The trials of a round run at once. */
 export async function withFewerFaults(trial: Trial, fails: Fails): Promise<Trial> {
-  for (let at = 0; at < trial.length && trial.length > 1; at++) {
-    const smaller = trial.flatMap((fault, place) =>
-      place === at ? [] : { ...fault, isBehind: fault.isBehind && place !== at + 1 },
-    );
-    if (await fails(smaller)) return withFewerFaults(smaller, fails);
-  }
-  return trial;
+  if (trial.length < 2) return trial;
+  const smaller = trial.map((_, at) =>
+    trial.flatMap((fault, place) => (place === at ? [] : { ...fault, isBehind: fault.isBehind && place !== at + 1 })),
+  );
+  const failing = smaller[(await Promise.all(smaller.map(fails))).indexOf(true)];
+  return failing === undefined ? trial : withFewerFaults(failing, fails);
 }
 
 /** Halves each time for as long as a quarter would do. A time that is just long enough would fail only now and then. */

@@ -1,6 +1,6 @@
 /** What is explored: the user's file, completed by the command line. Each trial is this file with steps. */
 
-import { relative, resolve } from 'node:path';
+import { basename, dirname, relative, resolve } from 'node:path';
 import { type Document, isMap, parseDocument } from 'yaml';
 import { invariant } from '../../base/assert.ts';
 import { formatProblem } from '../../base/files/problem.ts';
@@ -16,6 +16,7 @@ import { parseScenario } from '../scenario/parse.ts';
 import { recoveredWithinMs } from '../scenario/parse-steps.ts';
 import type { Scenario } from '../scenario/scenario.ts';
 import { holdOf } from './plan.ts';
+import { longFactor } from './singles.ts';
 import { recovered, type WrittenStep } from './trial.ts';
 
 export interface Subject {
@@ -23,6 +24,8 @@ export interface Subject {
   readonly text: string;
   readonly scenario: Scenario;
   readonly flags: ClusterFlags;
+  /** Used unless the file has this key. */
+  readonly awaitCalls?: Scenario['awaitCalls'];
 }
 
 /** What a scenario has beside the subject. */
@@ -31,6 +34,8 @@ export interface Additions {
   readonly seed: number;
   /** The folder of the subject's commands, as seen from the new file. */
   readonly cwd: string;
+  /** Used unless the file has `settle`. */
+  readonly settleMs?: number | undefined;
   readonly comment?: readonly string[];
 }
 
@@ -73,22 +78,37 @@ async function readyProbes({ scenario, file, flags }: Subject): Promise<Readonly
 }
 
 /** Returns an ordinary scenario. */
-export function scenarioText({ text, scenario }: Subject, { steps, seed, cwd, comment = [] }: Additions): string {
+export function scenarioText(
+  { text, scenario, awaitCalls = [] }: Subject,
+  { steps, seed, cwd, settleMs, comment = [] }: Additions,
+): string {
   const document = documentOf(text);
   const { contents } = document;
   invariant(isMap(contents), 'a scenario is a map');
   contents.flow = false;
-  // Recovery must not run out of time before a probe does.
-  const within = 2 * holdOf(scenario) > recoveredWithinMs && { within: formatMs(2 * holdOf(scenario)) };
-  const nodes = steps.map((step) =>
-    document.createNode({ ...step, ...(step === recovered && within) }, { flow: true }),
-  );
+  // Recovery must not time out before a probe does, which is allowed TCP's back-off after the longest cut.
+  const withinMs = (longFactor + 2) * holdOf(scenario);
+  const withTimeout = (step: WrittenStep): WrittenStep => {
+    if (typeof step['do'] === 'object') return { ...step, do: step['do'].map(withTimeout) };
+    return step === recovered && withinMs > recoveredWithinMs ? { ...step, within: formatMs(withinMs) } : { ...step };
+  };
+  const nodes = steps.map((step) => document.createNode(withTimeout(step), { flow: true }));
+  if (settleMs !== undefined && !document.has('settle')) document.set('settle', `${settleMs}ms`);
+  if ((awaitCalls === true || awaitCalls.length > 0) && !document.has('awaitCalls'))
+    document.set('awaitCalls', document.createNode(awaitCalls === true ? 'true' : awaitCalls, { flow: true }));
   for (const key of ['name', 'explore', 'steps']) document.delete(key);
   const added = { cwd, seed: String(seed), fair: 'true', steps: nodes };
   for (const [key, value] of Object.entries(added)) document.set(key, document.createNode(value));
   const heading = comment.flatMap((line) => plainText(line).split('\n')).map((line) => `# ${line}\n`);
   // The first comment is about the user's file.
   return heading.join('') + document.toString(layout).replace(/^(?:#.*\n|\n)+/, '');
+}
+
+/** Returns the `name` in the file, or else the name of the folder with the Procfile or the commands. */
+export function projectOf({ text, scenario, file, flags }: Subject): string {
+  if (documentOf(text).has('name')) return scenario.name;
+  const { procfile } = runOptionsOf(scenario, file, flags);
+  return basename(procfile == null ? folderOf(scenario, file) : dirname(procfile)) || scenario.name;
 }
 
 /** All values stay the text that they are in the file: VERSION: 1.10 must not become 1.1. */

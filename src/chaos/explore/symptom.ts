@@ -1,13 +1,13 @@
 /** Says in which ways a run has failed, so that the failures of two runs can be compared. Pure. */
 import type { CheckResult, ScenarioResult } from '../evidence/result.ts';
-import { type Trial, takesBackData, trialSentence } from './trial.ts';
+import { isPermanent, isPlain, type Trial, takesBackData, trialSentence, trialWords } from './trial.ts';
 
 /** In the order in which one tends to cause the next. */
 const types = ['crash', 'promise', 'outage', 'recovery'] as const;
 /** So many words of a forbidden line say what it is about. Later ones tend to be data. */
 const lineWords = 5;
 
-export interface Symptom {
+export interface Symptom extends Pick<CheckResult, 'code' | 'failure'> {
   readonly type: (typeof types)[number];
   /** The name of the check that has failed. */
   readonly check: string;
@@ -20,6 +20,10 @@ export interface Symptom {
   /** Tells bugs with the same key apart: the beginning of a forbidden line, or whether a probe had to wait or got an error. */
   readonly manner: string;
   readonly detail: string;
+  /** The process that has crashed, if any. */
+  readonly process?: string;
+  /** The probe came back after the heal, but too late. */
+  readonly isLate?: true;
 }
 
 /** Returns the symptoms, the likeliest cause of the others first. */
@@ -45,17 +49,15 @@ function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes:
     says,
     key,
     detail,
+    code,
+    failure,
     manner: '',
   });
   if (kind === 'process' || kind === 'application') {
     // Instances of an entry have the same bugs, and which member has a role changes from run to run.
     const entry = name.replace(/\.\d+$/, '');
-    return symptom(
-      'crash',
-      entry,
-      `${entry} ${code === 'crash-loop' ? 'keeps crashing after' : 'crashes when'}`,
-      entry.replace(/\d+$/, ''),
-    );
+    const says = `${entry} ${code === 'crash-loop' ? 'keeps crashing after' : 'crashes when'}`;
+    return { ...symptom('crash', entry, says, entry.replace(/\d+$/, '')), process: name };
   }
   if (kind === 'recovery') return symptom('recovery', check, 'the processes do not recover after');
   if (kind !== 'probe') return symptom('promise', check, `the check "${check}" fails when`);
@@ -66,7 +68,10 @@ function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes:
     return { ...symptom('promise', name, `${name} is violated when`), manner: words.slice(0, lineWords).join(' ') };
   }
   const manner = code === 'too-slow' || failure?.code === 'timeout' ? 'waits' : 'error';
-  if (code === 'not-recovered') return { ...symptom('outage', name, `${name} stays down after`), manner };
+  if (code === 'not-recovered') {
+    const down = { ...symptom('outage', name, `${name} stays down after`), manner };
+    return result.backAfterMs === undefined ? down : { ...down, says: `${name} is back too late after`, isLate: true };
+  }
   return { ...symptom('outage', name, `${name} ${code === 'too-slow' ? 'is too slow' : 'fails'} when`, check), manner };
 }
 
@@ -74,11 +79,22 @@ function symptomOf(result: Omit<CheckResult, 'coverage' | 'witness'>, processes:
  * Returns a text that is equal for failures that probably have one cause. A broken promise names its cause well enough. An outage or a
  * crash looks the same for many bugs, so there it also matters whose service was disturbed, and whether one fault was enough.
  */
-export function causeOf({ key, type, manner }: Symptom, trial: Trial, takesBack = takesBackData(trial)): string {
+export function causeOf(
+  { key, type, manner, isLate }: Symptom,
+  trial: Trial,
+  takesBack = takesBackData(trial),
+): string {
   const groups = [...new Set(trial.map(({ candidate }) => candidate.aim.group))].sort();
-  return JSON.stringify([key, manner, takesBack, type !== 'promise' && [groups, trial.length > 1]]);
+  // A missing timeout, a stale connection and a leak each cause outages like those of a missing reconnect.
+  const situation = type === 'outage' && [trial.some(isPermanent), trial.every(isPlain), isLate];
+  return JSON.stringify([key, manner, takesBack, situation, type !== 'promise' && [groups, trial.length > 1]]);
 }
 
 export function titleOf({ says }: Symptom, trial: Trial): string {
   return `${says} ${trialSentence(trial)}${takesBackData(trial) ? ' (this takes back data on purpose)' : ''}`;
+}
+
+/** Unlike a title, this does not claim that a probe stays down, which only the repetitions show. */
+export function sightingText({ type, subject, detail }: Symptom, trial: Trial): string {
+  return `${trialWords(trial) || 'before any fault'}: ${type === 'crash' ? '' : `${subject}: `}${detail}`;
 }

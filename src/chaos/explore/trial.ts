@@ -10,35 +10,56 @@ export interface TrialFault {
   readonly ms: number;
   /** It comes while the fault before it lasts. Otherwise everything has recovered first. */
   readonly isBehind: boolean;
+  /** The probes pause until this long after the fault. */
+  readonly idleMs?: number;
+  /** How often the fault is injected, each time after a recovery. Default: once. */
+  readonly times?: number;
 }
 
-export type WrittenStep = Readonly<Record<string, string>>;
+export interface WrittenStep {
+  readonly [key: string]: string | readonly WrittenStep[];
+}
 
 export const recovered: WrittenStep = { wait: 'recovered' };
 /** A guess at how long a run takes to recover from a fault. */
-const recoveryMs = 3_000;
+const recoveryMs = 2_000;
 
-/** The last step is always `recovered`. */
+/** Each trial ends with `recovered`. */
 export function stepsOf(trial: Trial): readonly WrittenStep[] {
   if (trial.length === 0) return [recovered];
-  return trial.flatMap(({ candidate: { words, timing, goesBackTo }, ms }, at) => [
-    ...(goesBackTo === null ? [] : [{ fault: goesBackTo }, { wait: formatMs(2 * ms) }]),
-    { fault: words, ...(timing === 'held' && { for: formatMs(ms) }) },
-    ...(timing === 'brief' ? [{ fault: 'heal --all' }] : []),
-    hides(trial, at) ? { wait: formatMs(Math.round(ms / 2)) } : recovered,
-  ]);
+  return trial.flatMap(({ candidate: { words, timing, goesBackTo }, ms, idleMs, times }, at) => {
+    const steps: WrittenStep[] = [
+      ...(goesBackTo === null ? [] : [{ fault: goesBackTo }, { wait: formatMs(2 * ms) }]),
+      {
+        fault: words,
+        ...(timing === 'held' && { for: formatMs(ms) }),
+        ...(idleMs !== undefined && { idle: formatMs(idleMs) }),
+      },
+      ...(timing === 'brief' ? [{ fault: 'heal --all' }] : []),
+      hides(trial, at) ? { wait: formatMs(Math.round(ms / 2)) } : recovered,
+    ];
+    return times === undefined ? steps : [{ repeat: String(times), do: steps }];
+  });
+}
+
+/** Returns how often its steps wait for a recovery. */
+export function recoveriesOf(trial: Trial): number {
+  return trial.reduce((sum, { times = 1 }, at) => sum + (hides(trial, at) ? 0 : times), 0);
 }
 
 /** Returns the trial in one line, in the words of `clusterctl fault`. */
 export function trialWords(trial: Trial): string {
-  return joined(trial, ({ candidate: { words, timing }, ms }) =>
-    timing === 'held' ? `${words} --for ${formatMs(ms)}` : words,
-  );
+  return joined(trial, ({ candidate: { words, timing }, ms, idleMs, times }) => {
+    const command = timing === 'held' ? `${words} --for ${formatMs(ms)}` : words;
+    return `${command}${idleMs === undefined ? '' : ', while idle'}${times === undefined ? '' : `, ${times} times`}`;
+  });
 }
 
 /** Returns the trial as a clause for people. */
 export function trialSentence(trial: Trial): string {
-  return joined(trial, ({ candidate }) => candidate.says) || 'the run starts, before any fault';
+  const clauseOf = ({ candidate, idleMs, times }: TrialFault) =>
+    `${candidate.says}${idleMs === undefined ? '' : ' while the application is idle'}${times === undefined ? '' : ' repeatedly'}`;
+  return joined(trial, clauseOf) || 'the run starts, before any fault';
 }
 
 function joined(trial: Trial, textOf: (fault: TrialFault) => string): string {
@@ -56,10 +77,22 @@ export function isTimed({ candidate }: TrialFault): boolean {
   return candidate.timing === 'held' || candidate.goesBackTo !== null;
 }
 
+export function isPlain({ idleMs, times }: TrialFault): boolean {
+  return idleMs === undefined && times === undefined;
+}
+
+/** Whether the connections that the fault hits stay broken without being closed. */
+export function isPermanent({ candidate }: TrialFault): boolean {
+  return candidate.timing === 'instant' && candidate.harm === 'resets';
+}
+
 export function takesBackData(trial: Trial): boolean {
   return trial.some(({ candidate }) => candidate.goesBackTo !== null);
 }
 
 export function expectedMs(trial: Trial): number {
-  return trial.reduce((sum, fault) => sum + (isTimed(fault) ? fault.ms : 0) + recoveryMs, 0);
+  return trial.reduce(
+    (sum, fault) => sum + (isTimed(fault) ? fault.ms : 0) + (fault.idleMs ?? 0) + (fault.times ?? 1) * recoveryMs,
+    0,
+  );
 }

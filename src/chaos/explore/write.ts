@@ -5,25 +5,28 @@ import { shellWord } from '../../base/shell-word.ts';
 import { folderName } from '../evidence/folder.ts';
 import { junitXml } from '../evidence/junit.ts';
 import { folderOf } from '../runner/run-options.ts';
+import type { Explanation } from './cause.ts';
 import type { Failure } from './confirm.ts';
 import { unwrittenFlags } from './lab.ts';
+import type { Entry } from './queue.ts';
 import { explorationHtml, explorationMarkdown } from './report.ts';
 import { type Exploration, type Finding, findingOf, rateText, suitesOf } from './result.ts';
-import type { Entry } from './search.ts';
 import { type Subject, scenarioText } from './subject.ts';
 import { stepsOf } from './trial.ts';
 
 /** The scenario gets the first number that is free in `out`, so none of an earlier search is lost. */
-export function writeFinding(failure: Failure, subject: Subject, out: string): Finding {
+export function writeFinding(failure: Failure, explanation: Explanation, subject: Subject, out: string): Finding {
   mkdirSync(out, { recursive: true });
   const fileOf = (number: number) =>
     join(out, `${folderName(failure.symptom.subject.replaceAll(' ', '-'), number)}.yaml`);
   let number = 1;
   while (existsSync(fileOf(number))) number++;
-  const finding = findingOf(failure, fileOf(number));
+  const finding = { ...findingOf(failure, fileOf(number)), ...explanation };
+  // Log lines may contain secrets, and this file is meant to be committed.
   const comment = [
     `${finding.title}.`,
     `${finding.check}: ${finding.detail}`,
+    ...(finding.hint === undefined ? [] : [`Hint: ${finding.hint}`]),
     `Failed runs: ${rateText(finding)}. Evidence: ${finding.evidence}`,
     `Run it again: clusterctl chaos run ${[finding.file, ...unwrittenFlags(subject)].map(shellWord).join(' ')}`,
   ];

@@ -99,13 +99,14 @@ function isStarting({ targets, injectedMs }: FaultFacts, { observer }: Run): boo
 
 export function topologyOf({ participants, supervisor, observer }: Run): ReportedTopology {
   const processes = supervisor.processes.map(({ spec, starts }) => {
-    const { name, port, dependsOn } = spec;
+    const { name, port, cwd, dependsOn } = spec;
     const participant = processParticipant(spec);
     const isTask = spec.ready.type === 'finished' || starts === 0;
     const type = participant.etcd ? 'etcd' : participant.cluster ? 'member' : isTask ? 'task' : 'service';
     return {
       name,
       port,
+      cwd,
       dependsOn,
       type,
       group: groupOf(participant),

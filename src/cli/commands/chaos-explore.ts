@@ -12,12 +12,13 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { takeFolder } from '../../chaos/evidence/folder.ts';
 import { type Explored, explore } from '../../chaos/explore/explore.ts';
+import type { Shard } from '../../chaos/explore/plan.ts';
 import { suitesOf } from '../../chaos/explore/result.ts';
-import { notReached } from '../../chaos/explore/search.ts';
 import { completed, type Subject } from '../../chaos/explore/subject.ts';
 import { totalsLines } from '../../chaos/explore/totals.ts';
+import { trialWords } from '../../chaos/explore/trial.ts';
 import { writeReport } from '../../chaos/explore/write.ts';
-import { lintScenario } from '../../chaos/runner/lint.ts';
+import { scenarioProblems } from '../../chaos/runner/lint.ts';
 import type { ClusterFlags } from '../../chaos/runner/run-options.ts';
 import { parseScenario } from '../../chaos/scenario/parse.ts';
 import { defaultProcfile } from '../../run/options.ts';
@@ -27,7 +28,7 @@ import { defineCommand } from '../command.ts';
 import { complain, misused } from '../complain.ts';
 import { exitCode, signalCode } from '../exit-codes.ts';
 import { ExploreScreen } from '../explore-screen.ts';
-import { durationFlag, numberFlag, switchFlag, textFlag, unlisted, type Values } from '../flags.ts';
+import { durationFlag, numberFlag, switchFlag, textFlag, unlisted, type Values, valueFlag } from '../flags.ts';
 import { printResult, wantsJson } from '../output.ts';
 import { remoteFlags } from '../remote-flags.ts';
 import { outputFlags, scenarioFlags } from '../shared-flags.ts';
@@ -44,9 +45,10 @@ const onlyHere =
   'chaos explore never runs on a cluster elsewhere, because it kills members and takes back data: leave out';
 
 const ownFlags = {
-  for: durationFlag('Begin no trial after this time (default 10m)'),
+  for: durationFlag('End the search after this time (default 10m)'),
   out: textFlag(`Write scenarios into this folder (default ${outDefault})`, { type: 'folders' }),
   jobs: numberFlag('Run so many trials at once (default: by CPU use)', 1, 64),
+  shard: valueFlag('Try only this part of the plan, such as 2/5', parseShard),
   plan: switchFlag('Run without faults, and only print the trials'),
   seed: runFlags.seed,
   ...scenarioFlags,
@@ -106,18 +108,28 @@ async function search(subject: Subject, folder: string, flags: OwnValues): Promi
     `${file} with seed ${seed}; ${probes === '' ? 'no probes, so an outage goes unnoticed' : `probes: ${probes}`}`,
   );
   const explored = await explore({
-    ...{ subject, seed, folder, out: flags.out ?? outDefault, keepsAll: flags.report !== null },
-    ...(flags.plan ? { forMs: 0, jobs: 1 } : { forMs: flags.for ?? forDefaultMs, jobs: flags.jobs }),
-    ...{ interrupted: interrupted.signal, listener: screen, warn: (text) => screen.warn(text) },
+    subject,
+    seed,
+    folder,
+    out: flags.out ?? outDefault,
+    keepsAll: flags.report !== null,
+    forMs: flags.plan ? 0 : (flags.for ?? forDefaultMs),
+    jobs: flags.plan ? 1 : flags.jobs,
+    shard: flags.shard ?? undefined,
+    interrupted: interrupted.signal,
+    listener: screen,
+    warn: (text) => screen.warn(text),
   }).finally(() => screen.close());
-  if (explored.ok && !(flags.plan && explored.value.entries.length > 0)) {
+  if (explored.ok && !(flags.plan && explored.value.result.scenarios[0]?.outcome === 'passed')) {
     conclude(explored.value, folder, screen, flags);
     return interrupted.signal.aborted ? signalCode(signal) : exitCodes[explored.value.result.outcome];
   }
   if (flags.report === null) rmSync(folder, { recursive: true });
   if (!explored.ok) return refuse(scenario.problemsOf(explored.error).map(formatProblem));
-  const { learned, trials } = explored.value.result;
-  const planned = trials.filter(({ detail }) => detail === notReached).map(({ phase, faults }) => ({ phase, faults }));
+  const { learned } = explored.value.result;
+  const planned = explored.value.entries.flatMap(({ phase, trial, detail }) =>
+    detail === null ? { phase, faults: trialWords(trial) } : [],
+  );
   return printResult(flags, { version: 1, seed, learned, trials: planned }, tableLines(planned.map(Object.values)));
 }
 
@@ -136,8 +148,9 @@ function conclude({ result, entries }: Explored, folder: string, screen: Explore
     const more = alike.length > alikeMax ? `; and ${alike.length - alikeMax} more` : '';
     if (alike.length > 1) screen.note(`${file} stands for: ${alike.slice(0, alikeMax).join('; ')}${more}`);
   }
-  for (const one of trials) if (one.outcome === 'inconclusive') screen.note(`? ${one.faults}: ${one.detail}`);
+  for (const trial of trials) if (trial.outcome === 'inconclusive') screen.note(`? ${trial.faults}: ${trial.detail}`);
   for (const line of totalsLines(result)) screen.note(line);
+  for (const gap of result.gaps) screen.note(gap);
   screen.note(summary);
   screen.note(`${outcome}${isKept ? `; the report is ${join(folder, 'report.html')}` : ''}`, outcome);
   printResult(flags, result, []);
@@ -164,9 +177,10 @@ async function procfileSubject(
   const text = 'cluster: {}\n';
   const parsed = parseScenario(file, text);
   invariant(parsed.ok, 'a cluster alone can be explored');
-  const mistakes = await lintScenario(parsed.value, file, flags);
-  // That place is in the text above, not in the Procfile.
-  if (mistakes.length > 0) return err(mistakes.map((line) => line.replace(`${file}:1:1: `, '')));
+  const mistakes = await scenarioProblems(parsed.value, file, flags);
+  // Their places are in the text above, not in the Procfile.
+  if (mistakes.length > 0)
+    return err(mistakes.map(({ message, hint }) => (hint === undefined ? message : `${message} (${hint})`)));
   return ok({ file, text, scenario: parsed.value, flags });
 }
 
@@ -186,6 +200,11 @@ function prepareFolders({ report, junit, out }: OwnValues): Result<string, strin
   } catch (error) {
     return err(`cannot prepare the folders for the results: ${messageOf(error)}`);
   }
+}
+
+function parseShard(text: string): Result<Shard, string> {
+  const [, index = 0, count = 0] = /^(\d{1,3})\/(\d{1,3})$/.exec(text)?.map(Number) ?? [];
+  return index >= 1 && index <= count ? ok({ index, count }) : err('expected a shard from 1/N to N/N, such as 2/5');
 }
 
 function refuse(problems: readonly string[]): number {

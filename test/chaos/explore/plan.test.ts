@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../src/base/prng.ts';
 import { candidatesOf, isWanted } from '../../../src/chaos/explore/candidates.ts';
-import { holdOf, planOf, sequenceOf } from '../../../src/chaos/explore/plan.ts';
+import { holdOf, planOf, sequenceOf, shardOf } from '../../../src/chaos/explore/plan.ts';
 import { scenarioText } from '../../../src/chaos/explore/subject.ts';
 import { stepsOf, trialWords } from '../../../src/chaos/explore/trial.ts';
 import { faultKinds } from '../../../src/faults/table.ts';
 import { liveMember, liveProcess } from '../../support/participants.ts';
-import { call, scenarioOf, shop } from './shop.ts';
+import { call, roles, scenarioOf, shop } from './shop.ts';
 
 const candidates = candidatesOf(shop);
 const words = candidates.map((one) => one.words);
-const plan = (seed: number, text = 'load: false') => planOf(scenarioOf(text), candidates, seededRandom(seed));
+const plan = (seed: number, text = 'load: false') => planOf(scenarioOf(text), candidates, roles, seededRandom(seed));
 
 describe('the faults that are tried', () => {
   it('are of every kind in the table, with each of its samples', () => {
@@ -55,16 +55,46 @@ describe('the faults that are tried', () => {
 });
 
 describe('a plan', () => {
-  it('begins with the likeliest faults, in an order that the seed decides', () => {
+  it('has an order that the seed decides', () => {
     expect(plan(1)).toEqual(plan(1));
     expect(plan(1).singles).not.toEqual(plan(2).singles);
-    expect(
-      new Set(
-        plan(1)
-          .singles.slice(0, 20)
-          .map(([fault]) => fault?.candidate.rank),
-      ),
-    ).toEqual(new Set([1]));
+  });
+
+  it('begins with short faults on dependencies, and ends with the probed process', () => {
+    const { singles } = plan(1);
+    for (const trial of singles.slice(0, 6))
+      expect(trialWords(trial)).toMatch(/^(?:restart|cut-after|silence|kill .* 1s)/);
+    const isOnProxy = singles.map(([fault]) => fault?.candidate.aim.group === 'proxy');
+    expect(isOnProxy.indexOf(true)).toBe(isOnProxy.lastIndexOf(false) + 1);
+  });
+
+  it.each([
+    ['', '10s'],
+    [', outage: < 5s', '1s'],
+  ])('restarts a dependency while a probe { tcp%s } is idle for %s', (limit, idle) => {
+    const steps = plan(1, `probes: { a: { tcp: "localhost:1"${limit} } }`).singles.flatMap(stepsOf);
+    expect(steps).toContainEqual({ fault: 'restart redis', idle });
+  });
+
+  it('refuses the links to a service in place of its restart', () => {
+    const db = { name: 'db', entry: 'db', addresses: [], isService: true } as const;
+    const scenario = scenarioOf('probes: { a: { tcp: "localhost:1" } }\nexplore: { only: [restart db] }');
+    const fitting = candidatesOf({ participants: [liveProcess('web'), db], tasks: [], calls: [call('web', 'db')] });
+    const wanted = fitting.filter((candidate) => isWanted(candidate, scenario.explore));
+    const { singles } = planOf(scenario, wanted, { dependencies: ['db'], probed: ['web'] }, seededRandom(1));
+    expect(singles.map(trialWords)).toEqual(
+      ['1s', '1s, while idle', '6s', '24s'].map((time) => `partition --link web=db --mode refuse --for ${time}`),
+    );
+  });
+
+  it('has each trial in exactly one shard, whatever the seeds', () => {
+    const shards = [1, 2, 3, 4, 5].map((index) => shardOf(plan(index), { index, count: 5 }));
+    for (const phase of ['singles', 'pairs'] as const) {
+      expect(shards.flatMap((shard) => shard[phase].map(trialWords)).sort()).toEqual(
+        plan(9)[phase].map(trialWords).sort(),
+      );
+      for (const shard of shards) expect(shard[phase].length).toBeGreaterThan(plan(9)[phase].length / 12);
+    }
   });
 
   it('changes something behind a cut, if the caller could miss it', () => {
@@ -108,5 +138,5 @@ it('tries every fault of the relay on the link to a service, and none on the ser
   const db = { name: 'db', entry: 'db', addresses: [], isService: true } as const;
   const topology = { participants: [liveProcess('web'), db], tasks: [], calls: [call('web', 'db')] };
   const verbs = candidatesOf(topology).flatMap(({ verb, words }) => (words.includes('db') ? verb : []));
-  expect(new Set(verbs)).toEqual(new Set(['partition', 'delay', 'rate', 'cut-after']));
+  expect(new Set(verbs)).toEqual(new Set(['partition', 'delay', 'rate', 'cut-after', 'silence']));
 });

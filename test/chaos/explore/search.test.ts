@@ -17,10 +17,10 @@ import { Search } from '../../../src/chaos/explore/search.ts';
 import { symptomsOf } from '../../../src/chaos/explore/symptom.ts';
 import { trialWords, type WrittenStep } from '../../../src/chaos/explore/trial.ts';
 import { judge } from '../../../src/chaos/runner/judge.ts';
-import { scenarioOf, shop } from './shop.ts';
+import { roles, scenarioOf, shop } from './shop.ts';
 
 const scenario = scenarioOf('probes: { page: { tcp: "localhost:1", outage: < 5s } }');
-const plan = planOf(scenario, candidatesOf(shop), seededRandom(1));
+const plan = planOf(scenario, candidatesOf(shop), roles, seededRandom(1));
 const down = judge({ kind: 'probe', subject: 'page', outcome: 'failed', code: 'outage', detail: 'down: <script>' });
 const crash = judge({ kind: 'process', subject: 'web', outcome: 'failed', code: 'crashed', detail: down.detail });
 
@@ -30,7 +30,11 @@ type Application = (steps: string) => CheckResult | 'no effect' | 'no start' | f
 function resultOf(written: readonly WrittenStep[], application: Application): ScenarioResult {
   const steps: StepResult[] = [];
   const checks: CheckResult[] = [];
-  for (const step of written) {
+  const unrolled = written.flatMap((step) => {
+    const body = step['do'];
+    return typeof body === 'object' ? Array.from({ length: Number(step['repeat']) }, () => body).flat() : step;
+  });
+  for (const step of unrolled) {
     const text = Object.entries(step).flat().join(' ');
     const end = application([...steps.map((one) => one.text), text].join('; '));
     if (end === 'no start') return { ...resultOf(written, () => crash), faults: [] };
@@ -56,22 +60,33 @@ function resultOf(written: readonly WrittenStep[], application: Application): Sc
   };
 }
 
-async function searched(application: Application, runsMax = 150, isInterrupted = false) {
+async function searched(application: Application, runsMax = 300, isInterrupted = false) {
   let runs = 0;
+  let running = 0;
+  const events: string[] = [];
   const lab: Lab = {
-    hasRoom: async (running) => running < 3,
+    hasRoom: async () => running < 3,
     leftMs: () => (runs < runsMax ? 600_000 : 0),
-    async run(steps) {
+    async run(steps, purpose) {
       if (++runs > runsMax && isInterrupted) return null;
-      const result = resultOf(steps, application);
-      return { result, symptoms: symptomsOf(result), evidence: null };
+      running++;
+      events.push(`start ${purpose}`);
+      const result = await Promise.resolve(resultOf(steps, application));
+      events.push(`end ${purpose}`);
+      running--;
+      return { result, symptoms: symptomsOf(result), logs: [], evidence: null };
     },
   };
   const findings: Finding[] = [];
-  const search = new Search(plan, lab, seededRandom(1), (one) => findings.push(findingOf(one, 'found.yaml')));
+  const search = new Search(plan, lab, seededRandom(1), {
+    sighted: () => events.push('sighted'),
+    found: (failure) => findings.push(findingOf(failure, 'found.yaml')),
+    ran: async () => {},
+  });
   await search.run();
   const { entries } = search;
   return {
+    events,
     entries,
     findings,
     lines: findings.map((one) => `${one.faults}: ${rateText(one)}`),
@@ -84,7 +99,7 @@ describe('a search', () => {
     const { entries, outcome } = await searched(() => false);
     expect(outcome).toBe('passed');
     expect(entries.filter((one) => one.outcome !== 'passed')).toEqual([]);
-    expect(entries.length).toBeGreaterThan(150);
+    expect(entries.length).toBeGreaterThan(300);
     expect(entries.at(-1)?.phase).toBe('sequence');
   });
 
@@ -97,12 +112,40 @@ describe('a search', () => {
       'web crashes when the cluster forgets all earlier revisions',
     ]);
     const failed = entries.filter(({ outcome }) => outcome === 'failed').map(({ trial }) => trialWords(trial));
-    expect(failed).toEqual(expect.arrayContaining(['kill redis --for 6s', 'stop redis --for 6s', 'restart redis']));
+    expect(failed).toEqual(expect.arrayContaining(['kill redis --for 1s', 'stop redis --for 6s', 'restart redis']));
   });
 
-  it('leaves a time twice as long as the shortest that has failed', async () => {
-    const { lines } = await searched((steps) => /pause web for (1\.5|3|6)s/.test(steps) && down);
-    expect(lines).toEqual(['pause web --for 3s: 3 of 3']);
+  it('reports a failure at first sight, and repeats it twice at once', async () => {
+    const { lines, events } = await searched((steps) => /kill redis/.test(steps) && down);
+    expect(lines).toEqual(['kill redis --for 1s: 3 of 3']);
+    expect(events.filter((event) => !event.endsWith('trial')).join()).toBe(
+      'sighted,start repetition,start repetition,end repetition,end repetition',
+    );
+  });
+
+  it('shrinks the times of a pair to twice the shortest that has failed', async () => {
+    const { lines } = await searched(
+      (steps) => /web=etcd for (1\.5|3|6)s; wait \d\S+; fault compact/.test(steps) && down,
+    );
+    expect(lines).toEqual(['partition --link web=etcd --for 3s, meanwhile compact: 3 of 3']);
+  });
+
+  it('finds a leak that takes ten faults to show', async () => {
+    const { lines } = await searched((steps) => steps.split("0 --link 'redis>web'").length > 10 && down);
+    expect(lines).toEqual(["cut-after 0 --link 'redis>web', 12 times: 3 of 3"]);
+  });
+
+  it('does not take a probe that stays down for one that is known to be late', async () => {
+    const gone = { ...down, code: 'not-recovered' } as const;
+    let restarts = 0;
+    const { findings } = await searched((steps) => {
+      if (/restart redis/.test(steps)) return restarts++ === 0 ? gone : { ...gone, backAfterMs: 5_400 };
+      return /kill redis for 24s/.test(steps) && gone;
+    });
+    expect(findings.map(({ title }) => title)).toEqual([
+      'page is back too late after redis is restarted',
+      'page stays down after redis is killed',
+    ]);
   });
 
   it('keeps both faults of a pair that needs them', async () => {
@@ -123,7 +166,7 @@ describe('a search', () => {
   ])('shows a failure of $name that does not repeat', async (check, expected) => {
     let times = 0;
     const { lines, outcome } = await searched((steps) => /kill redis/.test(steps) && times++ === 0 && check);
-    expect({ lines, outcome }).toEqual({ lines: ['kill redis --for 6s: 1 of 4, did not repeat'], outcome: expected });
+    expect({ lines, outcome }).toEqual({ lines: ['kill redis --for 1s: 1 of 3, did not repeat'], outcome: expected });
   });
 
   it('blames no fault for a crash at the start, and tries that fault again', async () => {
@@ -133,12 +176,10 @@ describe('a search', () => {
     expect(entries[0]?.outcome).toBe('passed');
   });
 
-  it('follows up another failure that it meets while it shrinks one', async () => {
-    const { lines } = await searched(
-      (steps) => (/kill redis for 6s/.test(steps) && down) || (/kill redis for 1.5s/.test(steps) && crash),
-      60,
-    );
-    expect(lines).toEqual(['kill redis --for 6s: 3 of 3', 'kill redis --for 1.5s: 3 of 3']);
+  it('follows up another failure that a repetition shows', async () => {
+    let times = 0;
+    const { findings } = await searched((steps) => /kill redis/.test(steps) && (times++ < 2 ? down : crash), 60);
+    expect(findings.map(({ check }) => check)).toEqual(['probe page', 'process web']);
   });
 
   it('keeps a failure that it had no time to confirm', async () => {
@@ -163,13 +204,15 @@ describe('a search', () => {
     const page = explorationHtml(
       {
         version: 1,
-        name: 'shop',
+        name: 'explore',
+        project: 'shop',
+        gaps: [],
         outcome,
         seed: 1,
         learned: '',
         summary: '',
         scenarios: [],
-        findings,
+        findings: findings.map((finding) => ({ ...finding, log: [{ name: 'web', lines: ['<script>'] }] })),
         trials: [],
         checks: [],
         probes: [],
@@ -179,6 +222,7 @@ describe('a search', () => {
     expect(page).toContain('class="failed" title="redis is killed: probe page: down: &lt;script&gt;"');
     expect(page).toContain('class="passed" title="web is killed: survived"');
     expect(page).toContain('class="not-tried"');
-    expect(page).not.toContain('<script>');
+    expect(page).toMatch(/<h1>shop<.*Findings.*web \| &lt;script.*Single faults/s);
+    expect(page).not.toMatch(/<script>|CALLER|SERVER|PROCESS/);
   });
 });

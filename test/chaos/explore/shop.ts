@@ -22,3 +22,5 @@ export function scenarioOf(text: string): Scenario {
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.error));
   return parsed.value;
 }
+
+export const roles = { dependencies: ['web', 'etcd', 'redis'], probed: ['proxy'] };

@@ -55,7 +55,12 @@ describe('a disk fault', () => {
 describe('the search', () => {
   const diskTrials = (participants: readonly Participant[]) => {
     const candidates = candidatesOf({ participants, tasks: [], calls: [] });
-    const { singles, pairs } = planOf(scenarioOf('load: false'), candidates, seededRandom(1));
+    const { singles, pairs } = planOf(
+      scenarioOf('load: false'),
+      candidates,
+      { dependencies: [], probed: [] },
+      seededRandom(1),
+    );
     const trials = [...singles, ...pairs].map((trial) => trialWords(trial).replaceAll(/ --for \w+/g, ''));
     return new Set(trials.filter((words) => /disk|unsynced/.test(words)));
   };

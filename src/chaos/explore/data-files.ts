@@ -1,0 +1,79 @@
+/** Finds the data that a run has written outside its state folder, and that all trials would therefore share. */
+import { fstatSync, lstatSync, readdirSync, realpathSync } from 'node:fs';
+import { basename, dirname, join, relative, sep } from 'node:path';
+import { isWithin } from '../../base/paths.ts';
+import { tryOr } from '../../base/try-or.ts';
+import type { OpenFile } from '../topology.ts';
+
+export interface DataFile {
+  readonly path: string;
+  /** The process that had it open, if known. */
+  readonly process?: string;
+}
+
+export interface DataScan {
+  /** The folders in which changed files are looked for. */
+  readonly roots: readonly string[];
+  readonly excluded: readonly string[];
+  /** The start of the run, as Unix time. */
+  readonly sinceMs: number;
+  readonly openFiles: readonly OpenFile[];
+}
+
+const cacheFolder =
+  /^(?:node_modules|__pycache__|site-packages|\.?venv|hsperfdata_.*|go-build\d*|telemetry|\.(?:git|hg|jj|idea|vscode|next|nuxt|svelte-kit|angular|astro|turbo|vite|gradle|m2|npm|tox|[\w-]*cache))$/;
+/** Only a database counts as data in these, because applications also keep real data below such names. */
+const outputFolder = /^(?:_?build|dist|target|out|obj|bin|vendor|coverage|[cC]aches?|_?[lL]ogs?|pids)$/;
+const databaseFile = /\.(?:db|sqlite3?|duckdb|[mr]db|aof)$|^\d+\.log$/;
+const otherFile =
+  /\.(?:log(?:[.-][\d._-]+)?|out|err|pid|pyc|class|o|tsbuildinfo|sw[op])$|^\.(?:DS_Store|\w+cache)$|^log\.txt$/;
+/** The scan is breadth-first, and ends after this many entries. */
+const entriesMax = 200_000;
+
+/** Returns the files that were changed in the roots, or were open for writing anywhere, except caches and logs. */
+export function dataFilesOf(scan: DataScan): readonly DataFile[] {
+  const realPath = (path: string) => tryOr(() => realpathSync(path), path);
+  const roots = scan.roots.map(realPath);
+  const excluded = scan.excluded.map(realPath);
+  const ownOutputs = [1, 2].map((descriptor) => tryOr(() => fstatSync(descriptor).ino, -1));
+  const changed = [...changedFiles(roots, scan.sinceMs)].map((path) => ({ path }));
+  return [...scan.openFiles, ...changed].filter(({ path }) => {
+    if (excluded.some((other) => isWithin(other, path))) return false;
+    if (ownOutputs.includes(tryOr(() => lstatSync(path).ino, 0))) return false;
+    // The folders above a project say nothing about its files.
+    return isData(relative(roots.find((root) => isWithin(root, path)) ?? sep, path));
+  });
+}
+
+function isData(path: string): boolean {
+  const folders = dirname(path).split(sep);
+  if (folders.some((name) => cacheFolder.test(name))) return false;
+  if (databaseFile.test(basename(path))) return true;
+  return !otherFile.test(basename(path)) && !folders.some((name) => outputFolder.test(name));
+}
+
+function* changedFiles(roots: readonly string[], sinceMs: number): Generator<string> {
+  const folders = new Set(roots);
+  let count = 0;
+  for (const folder of folders) {
+    const entries = tryOr(() => readdirSync(folder, { withFileTypes: true }), []);
+    const isForeign = entries.some(({ name }) => name === 'CACHEDIR.TAG' || name === '.clusterctl-evidence');
+    for (const entry of isForeign && !roots.includes(folder) ? [] : entries) {
+      if (++count > entriesMax) return;
+      const path = join(folder, entry.name);
+      if (entry.isDirectory() && !cacheFolder.test(entry.name)) folders.add(path);
+      if (entry.isFile() && tryOr(() => lstatSync(path).ctimeMs >= sinceMs, false)) yield path;
+    }
+  }
+}
+
+/** Returns the paths for a message. Several files in one folder of `cwd` are named by that folder. */
+export function dataNames(files: readonly DataFile[], cwd: string): readonly string[] {
+  const names = new Map<string, string>();
+  for (const path of new Set(files.map((file) => file.path))) {
+    const name = isWithin(cwd, path) ? relative(cwd, path) : path;
+    const folder = isWithin(cwd, path) ? (name.split(sep)[0] ?? name) : dirname(path);
+    names.set(folder, names.has(folder) ? `${folder}/` : name);
+  }
+  return [...names.values()];
+}

@@ -1,0 +1,72 @@
+/** Lists the trials of one fault with their ranks: short, held, long, repeated, and while the probes are idle. Pure. */
+import { comebackMs } from '../runner/probe-tally.ts';
+import type { Scenario } from '../scenario/scenario.ts';
+import { type Candidate, samples } from './candidates.ts';
+import type { Trial, TrialFault } from './trial.ts';
+
+/** What the run without faults has shown about the groups of processes. */
+export interface Roles {
+  /** The groups that another group calls. */
+  readonly dependencies: readonly string[];
+  /** The groups that a probe sends its requests to. */
+  readonly probed: readonly string[];
+}
+
+/** A lower rank is tried earlier. */
+export interface RankedTrial {
+  readonly trial: Trial;
+  readonly rank: number;
+}
+
+/** Long enough to break every connection, and to refuse the first reconnect. */
+const shortMs = 1_000;
+/** Leases and retries have limits that no file names, so the likeliest faults are also held this many times as long. */
+export const longFactor = 4;
+/** A leak of one connection for each fault exhausts a pool of 10, the most common default. */
+const repetitions = 12;
+const ranks = { restart: 0, short: 0.3, idle: 0.6, long: 1.8, probed: 100 };
+
+/** `all` are the faults that the search may inject. */
+export function singlesOf(
+  candidate: Candidate,
+  all: readonly Candidate[],
+  scenario: Scenario,
+  holdMs: number,
+  roles: Roles,
+): readonly RankedTrial[] {
+  const { sample, aim, timing, harm } = candidate;
+  const isDependency = roles.dependencies.includes(aim.group);
+  const isProbed = !isDependency && aim.server === null && roles.probed.includes(aim.group);
+  const single = (rank: number, variant: Partial<TrialFault> = {}) => ({
+    trial: [{ candidate, ms: holdMs, isBehind: false, ...variant }],
+    rank: rank + (isProbed ? ranks.probed : 0),
+  });
+  if (!aim.isMain) return [single(candidate.rank)];
+
+  // A refused link stands for the restart or kill of a server that cannot have one, such as a service.
+  const actsAs = (wanted: string) =>
+    isDependency &&
+    (sample === wanted ||
+      (sample === samples.refuse && !all.some((other) => other.sample === wanted && other.aim.group === aim.group)));
+  const [restarts, kills] = [actsAs(samples.restart), actsAs(samples.kill)];
+  const hasDefaultHold = scenario.explore.holdMs === null;
+  const idleMs = idleMsOf(scenario);
+  const isLikely = candidate.rank === 1;
+  const trials: RankedTrial[] = [];
+  if (kills && hasDefaultHold) trials.push(single(restarts ? ranks.restart : ranks.short, { ms: shortMs }));
+  if (restarts && timing !== 'held') trials.push(single(ranks.restart));
+  else if (isLikely && harm === 'resets') trials.push(single(ranks.short), single(ranks.long, { times: repetitions }));
+  else trials.push(single(kills && hasDefaultHold ? ranks.long - ranks.short : candidate.rank));
+  if (restarts && idleMs !== null) trials.push(single(ranks.idle, { ms: Math.min(shortMs, holdMs), idleMs }));
+  if ((isLikely || kills) && timing === 'held' && harm === 'stops' && hasDefaultHold)
+    trials.push(single(ranks.long + (kills ? 0 : 1), { ms: longFactor * holdMs }));
+  return trials;
+}
+
+/** If the first response must be good, a client that reconnects in the background gets its usual time for that. */
+function idleMsOf({ probes, explore }: Scenario): number | null {
+  const polled = probes.filter((probe) => probe.type === 'polled');
+  if (polled.length === 0) return null;
+  const ms = polled.some(({ limits }) => limits.outageMs === null) ? comebackMs : shortMs;
+  return Math.min(ms, explore.holdMs ?? ms);
+}

@@ -1,0 +1,84 @@
+/** Limits how many runs go on at once: by a fixed number, or else by idle CPU time. */
+import { readFileSync } from 'node:fs';
+import { availableParallelism, cpus, totalmem } from 'node:os';
+import { pause } from '../../base/pause.ts';
+import { tryOr } from '../../base/try-or.ts';
+
+/** At most one run starts in this time, so that the next sample includes its start. */
+const sampleMs = 250;
+const idleShareMin = 0.3;
+/** So many runs go on even on a busy machine, and so many urgent ones beside them. */
+const jobsMin = 2;
+const jobsMax = 64;
+/** Runs that only wait use no CPU time, so without this they could exhaust the memory. */
+const bytesPerJob = 2 ** 29;
+
+export class Slots {
+  /** Null leaves the limit to idle CPU time. */
+  jobs: number | null;
+  readonly #signal: AbortSignal;
+  readonly #cores = usableCores();
+  readonly #running = new Set<{ readonly isUrgent: boolean }>();
+  #lastUrgent = Promise.resolve();
+  #waiting = 0;
+
+  /** Once `signal` aborts, nothing waits any more. */
+  constructor(jobs: number | null, signal: AbortSignal) {
+    this.jobs = jobs;
+    this.#signal = signal;
+  }
+
+  get running(): number {
+    return this.#running.size;
+  }
+
+  /** Waits a moment unless nothing runs, and resolves to whether a run that is not urgent may start. */
+  async hasRoom(): Promise<boolean> {
+    if (this.running + this.#waiting === 0) return true;
+    const isIdle = await this.#sample();
+    return this.#waiting === 0 && (isIdle || this.running < (this.jobs ?? jobsMin));
+  }
+
+  /** An urgent run waits for the next free slot. Any other starts at once, so call `hasRoom` first. */
+  async use<T>(isUrgent: boolean, run: () => Promise<T>): Promise<T> {
+    const slot = { isUrgent };
+    if (isUrgent) {
+      this.#waiting++;
+      this.#lastUrgent = this.#lastUrgent.then(async () => {
+        while (!this.#signal.aborted && !this.#hasUrgentSlot()) if (await this.#sample()) break;
+        this.#running.add(slot);
+        this.#waiting--;
+      });
+      await this.#lastUrgent;
+    } else this.#running.add(slot);
+    return run().finally(() => this.#running.delete(slot));
+  }
+
+  #hasUrgentSlot(): boolean {
+    if (this.jobs !== null) return this.running < this.jobs;
+    return [...this.#running].filter(({ isUrgent }) => isUrgent).length < jobsMin;
+  }
+
+  /** Resolves to whether idle CPU time allows another run. */
+  async #sample(): Promise<boolean> {
+    const before = cpuTimes();
+    await pause(sampleMs, this.#signal);
+    const after = cpuTimes();
+    const busyCores = after.count * (1 - (after.idle - before.idle) / (after.all - before.all));
+    const memory = Math.min(totalmem(), process.constrainedMemory() || totalmem());
+    const hasMemory = this.running < Math.min(jobsMax, memory / bytesPerJob);
+    return this.jobs === null && hasMemory && busyCores <= (1 - idleShareMin) * this.#cores;
+  }
+}
+
+/** A container sees all cores of its host, but may use only its quota. */
+function usableCores(): number {
+  const [quota, period] = tryOr(() => readFileSync('/sys/fs/cgroup/cpu.max', 'utf8'), '').split(' ');
+  return Math.min(availableParallelism(), Number(quota) / Number(period) || Number.POSITIVE_INFINITY);
+}
+
+function cpuTimes(): { readonly count: number; readonly idle: number; readonly all: number } {
+  const sum = (values: readonly number[]) => values.reduce((a, b) => a + b, 0);
+  const times = cpus().map((cpu) => cpu.times);
+  return { count: times.length, idle: sum(times.map(({ idle }) => idle)), all: sum(times.flatMap(Object.values)) };
+}
