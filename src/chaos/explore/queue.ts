@@ -66,16 +66,19 @@ export class TrialQueue {
     this.#retried.add(entry);
   }
 
-  /** Returns the trials for one cluster, which fit into this time. Pass them to `finish` when their run has ended. */
+  /** Returns the trials for one cluster. Pass them to `finish` when their run has ended. */
   take(leftMs: number): readonly Entry[] {
     this.#prune(leftMs);
     const unfinished = new Set([...this.#waiting, ...[...this.#running].flat()]);
-    const ready = this.#waiting.filter((entry) =>
+    const unblocked = this.#waiting.filter((entry) =>
       entry.trial.every(({ candidate }) => {
         const first = this.#firstTrials.get(candidate) ?? entry;
         return first === entry || !unfinished.has(first);
       }),
     );
+    const fitting = unblocked.filter(({ trial }) => expectedMs(trial) <= leftMs);
+    // The last seconds go to a trial that cannot finish, because it can still fail.
+    const ready = fitting.length > 0 || this.#running.size > 0 || leftMs <= 0 ? fitting : unblocked;
     // Long trials get every third cluster, so that they neither delay the short ones nor wait for them.
     const longRuns = [...this.#running].filter((batch) => batch.some((entry) => this.isLong(entry))).length;
     const long = 3 * longRuns < this.#running.size ? ready.find((entry) => this.isLong(entry)) : undefined;
@@ -97,7 +100,7 @@ export class TrialQueue {
     this.#waiting = this.#waiting.filter((entry) => {
       const [reason] = entry.trial.flatMap(({ candidate }) => this.spent.get(candidate) ?? []);
       entry.detail ??= reason ?? null;
-      return reason === undefined && expectedMs(entry.trial) <= leftMs;
+      return reason === undefined && (entry.phase === 'single' || expectedMs(entry.trial) <= leftMs);
     });
   }
 

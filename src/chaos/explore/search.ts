@@ -154,8 +154,9 @@ export class Search {
     entry.outcome = outcome;
     entry.detail = detail;
     const [fault] = entry.trial;
-    if (entry.phase !== 'single' || fault === undefined || fault.idleMs !== undefined || fault.ms > this.#holdMs)
-      return;
+    if (entry.phase !== 'single' || fault === undefined || fault.ms > this.#holdMs) return;
+    // A stale connection says nothing about the longer trials of a held fault.
+    if (fault.idleMs !== undefined && fault.candidate.timing === 'held') return;
     const { spent } = this.#queue;
     if (outcome === 'failed') spent.set(fault.candidate, `another trial of ${fault.candidate.words} has failed`);
     // A short fault may have ended before any traffic met it.

@@ -1,7 +1,7 @@
 /** What every system must do. `npm run test:macos` runs this on Linux with the implementation for macOS. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,6 +42,18 @@ describe('a process', () => {
     await expect.poll(() => system.status(pid)?.isSuspended, { timeout: 10_000 }).toBe(true);
     process.kill(child, 'SIGKILL'); // it stays a zombie, because its parent stands still
     await expect.poll(() => system.status(child), { timeout: 10_000 }).toBe(null);
+  });
+
+  it.runIf(isLinux)('keeps its status and its sockets after its main thread has exited', async () => {
+    const { pid } = await started(`exec python3 -uc '
+import ctypes, os, socket, threading, time
+server = socket.create_server(("127.0.0.1", 0))
+threading.Thread(target=time.sleep, args=(60,)).start()
+os.write(1, b"%d" % os.getpid())
+ctypes.CDLL(None).pthread_exit(None)'`);
+    await expect.poll(() => readFileSync(`/proc/${pid}/stat`, 'utf8'), { timeout: 10_000 }).toContain(') Z ');
+    expect([system.status(pid)?.groupId, system.isZombie(pid)]).toEqual([pid, false]);
+    expect((await system.listeners())?.of(pid)).toHaveLength(1);
   });
 
   it('shows its environment', async () => {

@@ -24,11 +24,13 @@ it('starts long trials beside short ones, but not before them with one job', () 
   expect(lengths).toEqual([false, true, false, false, true, false]);
 });
 
-it('starts only the trials that fit into the remaining time', () => {
+it('starts a trial that cannot finish in time only when nothing else runs', () => {
   const queue = newQueue();
+  const first = queue.take(9_000);
   for (let batch = queue.take(9_000); batch.length > 0; batch = queue.take(9_000)) {
     expect(expectedMs(batch.flatMap(({ trial }) => trial))).toBeLessThanOrEqual(9_000);
     queue.finish(batch);
   }
-  expect(queue.isEmpty).toBe(true);
+  queue.finish(first);
+  expect([0, 1, 1].map((leftMs) => queue.take(leftMs).length)).toEqual([0, 1, 0]);
 });

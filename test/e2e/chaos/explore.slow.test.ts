@@ -23,6 +23,7 @@ function connect() {
   const socket = require('net').connect(CLUSTERCTL_PORT_STORE, '127.0.0.1').on('error', () => {});
   socket.on('data', () => (status = 200)).on('close', () => {
     status = 503;
+    console.log('store has closed the connection');
     if (BUG === 'crash') process.exit(1);
     if (BUG !== 'gives up') setTimeout(connect, 50);
   });
@@ -69,13 +70,20 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
     const { findings, learned }: Exploration = JSON.parse(run.stdout.toString());
     expect(learned).toBe('web calls store');
     expect(findings).toMatchObject([
-      { title: 'page stays down after store is killed', repeated: true, file: 'found/page-1.yaml' },
+      {
+        title: 'page stays down after store is killed',
+        repeated: true,
+        file: 'found/page-1.yaml',
+        detail: expect.stringMatching(/^never came back/),
+        response: '503',
+        log: [{ name: 'web', lines: ['store has closed the connection'] }],
+      },
     ]);
     expect(read('found/page-1.yaml')).toMatch(/^# page stays down after store is killed\.\n/);
     expect(read('report/report.html')).toContain('class="failed" title="store is killed');
     expect(read('junit.xml')).toContain('Run it again: clusterctl chaos run found/page-1.yaml');
     await Promise.all([
-      exitsWith(1, chaos('run found/page-1.yaml --fail-fast', 'gives up')),
+      exitsWith(1, chaos('run found --fail-fast', 'gives up')),
       exitsWith(0, chaos('run found/page-1.yaml')),
     ]);
   });
@@ -120,6 +128,8 @@ describe.concurrent('clusterctl chaos explore', { timeout: 240_000 }, () => {
     ['explore shop.yaml', shop.replace('< 3s', '< 3s, needs: [db]'), 'there is no process or cluster db'],
     ['explore shop.yaml --endpoints http://127.0.0.1:0', shop, 'never runs on a cluster elsewhere'],
     ['explore shop.yaml --out Procfile/found', shop, 'cannot prepare the folders'],
+    ['explore shop.yaml --shard 6/5', shop, 'expected a shard from 1/N to N/N'],
+    ['run shop.yaml', `${shop}steps: [{ fault: kill store, idle: 1s }]`, 'idle requires a fault that ends'],
     ['run shop.yaml', shop, 'shop.yaml has no steps'],
   ])('refuses %s (%#)', async (words, scenario, message) => {
     expect((await exitsWith(2, project(scenario).chaos(words))).stderr).toContain(message);
