@@ -18,6 +18,7 @@ export class ProbeCoverage {
   readonly #probe: Probe;
   readonly #attempts = new Spans();
   readonly #good = new Spans();
+  #fastestMs = Number.POSITIVE_INFINITY;
 
   constructor(probe: Probe) {
     this.#probe = probe;
@@ -26,7 +27,9 @@ export class ProbeCoverage {
   add({ askedMs, answeredMs, result }: TimedAttempt): void {
     // The attempt that the first step has waited for must not seem to reach into its fault.
     this.#attempts.add(askedMs, answeredMs - roundingMs);
-    if (result.type === 'passed') this.#good.add(askedMs, answeredMs);
+    if (result.type !== 'passed') return;
+    this.#good.add(askedMs, answeredMs);
+    this.#fastestMs = Math.min(this.#fastestMs, answeredMs - askedMs);
   }
 
   /** `startMs` is when the probe began. Faults of the setup may be older. No attempt is required while `idle`. */
@@ -63,9 +66,18 @@ export class ProbeCoverage {
       phase: 'during',
       fault,
       required: isVisible && !isSampled ? 1 : 0,
-      seen: periods.reduce((sum, period) => sum + this.#attempts.within(period), 0),
-      advice: 'shorten `every`, or let the fault last longer',
+      seen: periods.reduce((sum, period) => sum + this.#attemptsIn(period), 0),
+      advice: `shorten \`every\`${check.type === 'exec' ? ' or the command' : ''}, or let the fault last longer`,
     };
+  }
+
+  /** A command that began earlier and succeeded may have looked only then. It counts if the fault has held it up. */
+  #attemptsIn(fault: Span): number {
+    const all = this.#attempts.within(fault);
+    const earlier = this.#probe.check.type === 'exec' ? this.#good.at(fault.fromMs + roundingMs) : null;
+    if (earlier === null) return all;
+    const delayMs = earlier.toMs - earlier.fromMs - this.#fastestMs;
+    return delayMs >= (fault.toMs - fault.fromMs) / 2 ? all : all - 1;
   }
 }
 
@@ -77,6 +89,13 @@ class Spans {
   add(fromMs: number, toMs: number): void {
     this.#starts.push(fromMs);
     this.#ends.push(toMs);
+  }
+
+  /** Returns the span that contains this moment, or null. */
+  at(ms: number): Span | null {
+    const found = bisect(0, this.#ends.length, (index) => (this.#ends[index] ?? 0) < ms);
+    const [fromMs, toMs] = [this.#starts[found], this.#ends[found]];
+    return fromMs !== undefined && toMs !== undefined && fromMs <= ms ? { fromMs, toMs } : null;
   }
 
   /** Counts those that overlap with this time. */

@@ -102,6 +102,17 @@ it.each([
   expect(requirements.filter(({ seen, required }) => seen < required).map(({ phase }) => phase)).toEqual(phases);
 });
 
+it.each([
+  [6_000, 0],
+  [100, 1],
+])('a command that spans a fault, and otherwise takes %i ms, counts %i times during it', (usualMs, seen) => {
+  const observed = new ProbeCoverage({ check: { type: 'exec', command: '' }, everyMs: 500, limits: none });
+  observed.add({ askedMs: 0, answeredMs: 6_000, result: good });
+  observed.add({ askedMs: 6_000, answeredMs: 6_000 + usualMs, result: good });
+  const fault = { type: 'pause', command: 'pause a', text: '', fromMs: 1_000, toMs: 4_000 };
+  expect(observed.coverage([fault], 0).at(-1)).toMatchObject({ phase: 'during', required: 1, seen });
+});
+
 describe('a probe that runs a command', () => {
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
   afterAll(() => rmSync(folder, { recursive: true }));

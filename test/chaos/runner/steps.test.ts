@@ -113,6 +113,7 @@ describe('a fault whose target is open', () => {
       run: {
         everybody: ['a', 'b'].map((name) => ({ status: () => ({ name, state: 'running', paused: false }) })),
         faults: {
+          faults: () => [],
           execute: async (command: FaultCommand) => {
             done.push(formatFault(command));
             return ok({ text: '', faults: [] });
