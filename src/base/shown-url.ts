@@ -1,9 +1,24 @@
 /** Returns a URL that others may see, without the user and password that it may contain. */
 export function shownUrl(url: string): string {
-  return url.replace(/^(https?:\/\/)[^/?#]*@/, '$1');
+  return maskPasswords(url.replace(/^(https?:\/\/)[^/?#]*@/, '$1'));
 }
 
-/** Masks the password of every URL in a text. A variable in place of a password stays. */
-export function maskUrlPasswords(text: string): string {
-  return text.replace(/(:\/\/[^\s:/?#@"']*:)(?!\$\{?\w+\}?@)[^\s/?#"']+@/g, '$1***@');
+/** A quoted string, or a word that ends where a URL parameter, a shell word or a YAML value does. */
+const value = String.raw`('[^'\n]*'|"[^"\n]*"|(?:[^\s"'&;,]|[',](?=\w))+)`;
+
+/** Each pattern has two groups: what precedes a password, and the password. */
+const passwordPatterns = [
+  /(:\/\/[^\s:/?#"]*:)([^\s/?#"]+)(?=@)/g,
+  new RegExp(`((?:password|passwd)=|--(?:new-user-)?password +)${value}`, 'gi'),
+  new RegExp(
+    String.raw`((?:--user[ =]|\s-u |\buser add |ETCDCTL_USER(?:=|: ))["']?[\w.@-]+:|(?<![\w/.-])root:)(?!//)${value}`,
+    'g',
+  ),
+];
+
+/** Masks the passwords in URLs, in `password=…`, and in the login flags of commands. A variable in their place stays. */
+export function maskPasswords(text: string): string {
+  const mask = (match: string, prefix: string, password: string) =>
+    /^"?\$\{?\w+\}?"?$/.test(password) ? match : `${prefix}***`;
+  return passwordPatterns.reduce((masked, pattern) => masked.replace(pattern, mask), text);
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { shownUrl } from '../../src/base/shown-url.ts';
+import { maskPasswords, shownUrl } from '../../src/base/shown-url.ts';
 
 it.each([
   ['http://user:p@ss@a:1/x@y', 'http://a:1/x@y'],
@@ -7,3 +7,26 @@ it.each([
   ['http://a:1', 'http://a:1'],
   ['unix://a@b', 'unix://a@b'],
 ])('%s is shown as %s', (url, shown) => expect(shownUrl(url)).toBe(shown));
+
+it.each([
+  'http://me@example.org:***@localhost/',
+  '{ run: "psql postgres://localhost/db?password=***&ssl=1" }',
+  '{ etcdctl: --user root:***, on: leader }',
+  "curl -u 'root:***' localhost",
+  'login root:***',
+  'user add bob:***',
+  'PGPASSWORD=*** psql',
+  'etcdctl --password *** get a',
+])('masks the password in %s', (masked) => {
+  for (const password of ['secret', "it's", 'a@b:c'])
+    expect(maskPasswords(masked.replace('***', password))).toBe(masked);
+});
+
+it.each([
+  'http://localhost:80/a@b',
+  'redis-cli -u redis://localhost:1',
+  'PGPASSWORD="$SECRET" psql',
+  'http://a:$SECRET@b/',
+])('leaves %s as it is', (text) => {
+  expect(maskPasswords(text)).toBe(text);
+});

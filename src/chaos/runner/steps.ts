@@ -7,7 +7,7 @@ import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { pause } from '../../base/pause.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { maskUrlPasswords } from '../../base/shown-url.ts';
+import { maskPasswords } from '../../base/shown-url.ts';
 import { ledClustersOf, retarget, targetsOf } from '../../faults/plan.ts';
 import { isInjection, verbOf } from '../../faults/table.ts';
 import { bundledFolders } from '../../run/bundled-folders.ts';
@@ -102,7 +102,7 @@ export class StepRunner {
     const { interrupted } = this.#context;
     const startMs = clockMs();
     for (const planned of steps) {
-      const step = { ...planned, text: maskUrlPasswords(planned.text), name: maskUrlPasswords(planned.name) };
+      const step = { ...planned, text: maskPasswords(planned.text), name: maskPasswords(planned.name) };
       if (step.atMs !== null) await pause(startMs + step.atMs - clockMs(), interrupted);
       if (this.#hasStopped || interrupted.aborted) return;
       const { task } = step;
