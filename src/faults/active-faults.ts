@@ -103,7 +103,7 @@ export class ActiveFaults {
     const isRestarting = process?.state === 'changing' && process.isWanted;
     const wasRunning =
       process !== undefined &&
-      (process.state === 'running' || isRestarting || this.all.some((one) => bringsBack(one, process)));
+      (process.state === 'running' || isRestarting || this.all.some((fault) => bringsBack(fault, process)));
     const timer = forMs === undefined ? null : this.#timerOf(facts, forMs);
     const flapping = flapMs === undefined ? null : new Flapping(flapMs, () => this.#options.flap());
     const over = new AbortController();

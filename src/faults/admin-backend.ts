@@ -85,7 +85,9 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     if (!bundled.ok) return bundled;
     if (rule === null) this.#disks.delete(name);
     else this.#disks.set(name, { syncDelayMs: rule.slowMs, syncError: rule.error, isFull: rule.isFull });
-    return this.#sendAll((one) => (one === name ? { op: 'set-disk', rule: this.#disks.get(name) ?? null } : null));
+    return this.#sendAll((member) =>
+      member === name ? { op: 'set-disk', rule: this.#disks.get(name) ?? null } : null,
+    );
   }
 
   async setClock(name: string, rule: AdminClockRule | null): Promise<Outcome> {
@@ -93,7 +95,7 @@ export class AdminBackend implements LinkBackend, MemberBackend {
     if (!bundled.ok) return bundled;
     if (rule === null) this.#clocks.delete(name);
     else this.#clocks.set(name, rule);
-    return this.#sendAll((one) => (one === name ? { op: 'set-clock', rule } : null));
+    return this.#sendAll((member) => (member === name ? { op: 'set-clock', rule } : null));
   }
 
   async losePower(name: string): Promise<Result<number, string>> {

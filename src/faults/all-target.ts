@@ -29,7 +29,7 @@ export function planFaults(
     targetsOf(command).includes(allTarget) && !processes.some(({ name, entry }) => [name, entry].includes(allTarget));
   const commands = isAll ? onEach(command, processes, random) : ok([command]);
   if (!commands.ok) return commands;
-  const plans = commands.value.map((one) => planFault(one, processes, random));
+  const plans = commands.value.map((single) => planFault(single, processes, random));
   const possible = plans.flatMap((plan) => (plan.ok ? [plan.value] : []));
   return possible.length > 0 ? ok(possible) : (plans.find((plan) => !plan.ok) ?? err('no process runs'));
 }

@@ -23,10 +23,10 @@ export function clusterOf(member: ProcessHandle, { processes }: FaultTools): rea
   return processes
     .all()
     .filter(
-      (one) =>
-        one.endpoint !== null &&
-        (one.generated === null) === (member.generated === null) &&
-        mayBeOneCluster(one.cluster(), member.cluster()),
+      (other) =>
+        other.endpoint !== null &&
+        (other.generated === null) === (member.generated === null) &&
+        mayBeOneCluster(other.cluster(), member.cluster()),
     );
 }
 
@@ -49,7 +49,7 @@ export function endpointsWithout(name: string, tools: FaultTools): readonly Memb
 
 /** Returns the other members of this one's cluster, whether they run or not. */
 export function othersOf(name: string, tools: FaultTools): readonly ProcessHandle[] {
-  return clusterOf(processCalled(name, tools), tools).filter((one) => one.name !== name);
+  return clusterOf(processCalled(name, tools), tools).filter((other) => other.name !== name);
 }
 
 function endpointsOf(members: readonly ProcessHandle[]): readonly MemberEndpoint[] {

@@ -215,15 +215,17 @@ export class FaultController {
       return ok(await Promise.all(plans.map((plan) => this.#begin(plan, command))));
     });
     if (!begun.ok) return begun;
-    const all = begun.value.flatMap((one) => (one.ok ? [one.value.active] : []));
-    const outcome = firstFailure(await Promise.all(begun.value.map((one) => (one.ok ? one.value.done : one))));
+    const all = begun.value.flatMap((result) => (result.ok ? [result.value.active] : []));
+    const outcome = firstFailure(
+      await Promise.all(begun.value.map((result) => (result.ok ? result.value.done : result))),
+    );
     if (!outcome.ok) {
       // The faults of one command stand or fall together.
       if (begun.value.length > 1) await this.#heal(all.map(({ facts }) => facts.id));
       return outcome;
     }
     const described = all.map((active) => this.#describe(active));
-    const hint = described.find((one) => one.hint !== null)?.hint ?? null;
+    const hint = described.find((description) => description.hint !== null)?.hint ?? null;
     const text = described.map(({ line }) => line).join('\n');
     const doubt = all[0]?.plan.doubt ?? begun.value.flatMap((fault) => (fault.ok ? (fault.value.doubt ?? []) : []))[0];
     return ok({
@@ -437,7 +439,9 @@ export class FaultController {
     const asCalled = paused.filter(({ request }) => request.type === 'pause' && request.target === target);
     const chosen = byName.length > 0 ? byName : asCalled;
     if (chosen.length > 0) return this.#heal(chosen.map(({ facts }) => facts.id));
-    const stopped = this.#options.processes.all().find((one) => one.name === target && one.isPartlySuspended());
+    const stopped = this.#options.processes
+      .all()
+      .find((process) => process.name === target && process.isPartlySuspended());
     if (stopped !== undefined) {
       // Somebody has sent SIGSTOP without us.
       stopped.pids();

@@ -217,6 +217,6 @@ export function planOnCluster<C extends Command>(
 
 /** Returns the commands of the faults that are of the same kind as this one, and about the same process. */
 export function alike<C extends Command>({ command, process }: Plan<C>, plans: readonly Plan[]): readonly C[] {
-  const isAlike = (one: Plan): one is Plan<C> => one.command.type === command.type && one.process === process;
-  return plans.filter(isAlike).map((one) => one.command);
+  const isAlike = (plan: Plan): plan is Plan<C> => plan.command.type === command.type && plan.process === process;
+  return plans.filter(isAlike).map((plan) => plan.command);
 }

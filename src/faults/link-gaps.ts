@@ -30,7 +30,11 @@ export function gapsOf(
   const names = endsOf(rules);
   const ends = processes
     .filter(({ name, endpoint }) => endpoint === null && names.includes(name))
-    .map(({ name, pids }) => ({ name, pids: pids(), launchers: launchers.filter((one) => one.name === name) }))
+    .map(({ name, pids }) => ({
+      name,
+      pids: pids(),
+      launchers: launchers.filter((launcher) => launcher.name === name),
+    }))
     .filter(({ pids }) => pids.length > 0);
   return [
     ...datagramGaps(rules, ends),
@@ -70,7 +74,7 @@ function unixGaps(server: End, rules: readonly LinkRule[], ends: readonly End[])
   const paths = unixPathsOf(server.pids);
   return ends.flatMap(({ name, launchers }) => {
     const path = others.includes(name)
-      ? launchers.flatMap(({ unixPaths }) => unixPaths).find((one) => paths.has(one))
+      ? launchers.flatMap(({ unixPaths }) => unixPaths).find((used) => paths.has(used))
       : undefined;
     return path === undefined ? [] : `${name} still reaches ${server.name} at the unix socket ${plainText(path)}`;
   });

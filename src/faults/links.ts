@@ -82,7 +82,7 @@ export function peersOf(
   if (stranger !== undefined)
     return stranger.relay === undefined ? withoutRelay(stranger.name) : ok(namesOf(resolver.everybody));
   const cluster = resolver.clusterOf(first?.name ?? '');
-  const other = group.find((one) => !cluster.includes(one));
+  const other = group.find((participant) => !cluster.includes(participant));
   if (other === undefined) return ok(namesOf(cluster));
   return group.some(isTapped)
     ? ok(namesOf(resolver.everybody))
@@ -118,7 +118,7 @@ export function specifiedLinks(
     if (!from.ok) return from;
     const to = resolver.ends(spec.to);
     if (!to.ok) return to;
-    for (const [a, b] of from.value.flatMap((one) => to.value.map((other) => [one, other] as const))) {
+    for (const [a, b] of from.value.flatMap((source) => to.value.map((other) => [source, other] as const))) {
       if (a === b) return err(`${spec.from} and ${spec.to} are both ${a.name}: a member has no link to itself`);
       const link = linkBetween(a, b, resolver);
       if (!link.ok) return link;
@@ -163,10 +163,10 @@ export function linksAround(target: Target, resolver: TargetResolver): Result<Li
     return others.length === 0 ? noLinks : ok({ links: between([name], others), name, others });
   }
   if (group.some(({ relay }) => relay === undefined)) return withoutRelay(name);
-  const outward = group.flatMap((one) =>
+  const outward = group.flatMap((source) =>
     resolver.everybody
-      .filter((other) => !group.includes(other) && areRelayed(one, other))
-      .map((other): Link => ({ from: one.name, to: other.name, isRelayed: true })),
+      .filter((other) => !group.includes(other) && areRelayed(source, other))
+      .map((other): Link => ({ from: source.name, to: other.name, isRelayed: true })),
   );
   if (outward.length === 0)
     return err(`${name} has no links: it has no address for another process, nor another for it`);

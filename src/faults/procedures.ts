@@ -78,7 +78,7 @@ export class Procedures {
   }
 
   #about(subject: string | undefined): readonly Running[] {
-    return subject === undefined ? [] : [...this.#running.values()].filter((one) => one.subject === subject);
+    return subject === undefined ? [] : [...this.#running.values()].filter((running) => running.subject === subject);
   }
 }
 

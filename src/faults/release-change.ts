@@ -74,6 +74,7 @@ export async function restartAs(
   };
   const outcome = await change();
   if (!outcome.ok)
-    for (const one of changes) if (!hasChanged(one) || processCalled(one.name, tools).state !== 'running') one.undo();
+    for (const member of changes)
+      if (!hasChanged(member) || processCalled(member.name, tools).state !== 'running') member.undo();
   return outcome;
 }

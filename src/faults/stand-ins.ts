@@ -72,7 +72,7 @@ export class StandIns {
   async #hasPeers(name: string): Promise<boolean> {
     const { processes, links } = await this.#observer.poll(askMs);
     const isFresh = (from: string) =>
-      processes.some((one) => one.name === from && one.state === 'running' && one.member?.clientError === null);
+      processes.some((peer) => peer.name === from && peer.state === 'running' && peer.member?.clientError === null);
     return links.some(({ from, to, up, faults }) => to === name && up === true && faults.length === 0 && isFresh(from));
   }
 

@@ -112,7 +112,7 @@ export function isInjection(command: FaultCommand): command is Injection {
 }
 
 function entryOf<E extends { readonly type: string }>({ type }: FaultCommand, entries: readonly E[]): E {
-  const entry = entries.find((one) => one.type === type);
+  const entry = entries.find((candidate) => candidate.type === type);
   if (entry === undefined) throw new Error(`the table of faults lacks ${type}`);
   return entry;
 }

@@ -17,7 +17,7 @@ export const success: Outcome = ok(undefined);
 
 /** Returns the first failure among these, or success. */
 export function firstFailure(outcomes: readonly Outcome[]): Outcome {
-  return outcomes.find((one) => !one.ok) ?? success;
+  return outcomes.find((outcome) => !outcome.ok) ?? success;
 }
 
 export interface ProcessTools {

@@ -82,7 +82,7 @@ export function oneFlagOf<Name extends string>(
   names: readonly Name[],
   missing: string,
 ): Result<Name, string> {
-  const [name, another] = names.filter((one) => flags.has(one));
+  const [name, another] = names.filter((flag) => flags.has(flag));
   if (name === undefined) return err(missing);
   return another === undefined
     ? ok(name)
@@ -135,7 +135,7 @@ export function parseMemory(text: string): Result<number, string> {
 
 /** Formats bytes in the largest unit that divides them, or else rounds them up to whole kibibytes. */
 export function formatMemory(bytes: number): string {
-  const unit = (['G', 'M'] as const).find((one) => bytes % units[one] === 0) ?? 'K';
+  const unit = (['G', 'M'] as const).find((candidate) => bytes % units[candidate] === 0) ?? 'K';
   return `${Math.ceil(bytes / units[unit])}${unit}`;
 }
 

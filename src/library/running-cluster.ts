@@ -342,7 +342,7 @@ export class RunningCluster implements Cluster {
     if (hint !== undefined) this.#hints.set(fault.id, hint);
     const heal = async (): Promise<void> => {
       const { faults } = await this.#execute({ type: 'list' });
-      const ids = injected.map(({ id }) => id).filter((id) => faults.some((one) => one.id === id));
+      const ids = injected.map(({ id }) => id).filter((id) => faults.some((active) => active.id === id));
       if (ids.length > 0) await this.#execute({ type: 'heal', ids });
     };
     if (injected.length > 1)
@@ -350,7 +350,7 @@ export class RunningCluster implements Cluster {
         fault.id,
         injected.map(({ id }) => id),
       );
-    const targets = [...new Set(injected.flatMap((one) => one.targets))];
+    const targets = [...new Set(injected.flatMap((facts) => facts.targets))];
     return { id: fault.id, targets, heal, [Symbol.asyncDispose]: heal };
   }
 
@@ -406,7 +406,7 @@ export class RunningCluster implements Cluster {
   async #becomeReady(name: string): Promise<void> {
     for (const endMs = monotonicMs() + timeoutMs; monotonicMs() < endMs; await nextPoll()) {
       const { status } = await this.#supervisor.ask({ command: 'status', names: [] });
-      const process = status.processes.find((one) => one.name === name);
+      const process = status.processes.find((candidate) => candidate.name === name);
       if (process?.ready === true) return;
       if (process?.state === 'stopped')
         throw new ClusterError('not-ready', `${name} has ended with its new etcd: cluster.log('${name}') says why`);

@@ -13,7 +13,7 @@ export function warn(message: string): void {
 /** Warns about each option that is not one of `known`. `caller` is the function that was given them. */
 export function warnOfUnknown<T extends object>(caller: string, options: T, known: Record<keyof T, true>): void {
   const names = Object.keys(known);
-  for (const name of Object.keys(options).filter((one) => !names.includes(one))) {
+  for (const name of Object.keys(options).filter((option) => !names.includes(option))) {
     const near = suggest(name, names);
     const hint = near === null ? `the options are ${names.join(', ')}` : `did you mean ${near}?`;
     warn(`${caller} ignores the unknown option ${name}: ${hint}`);

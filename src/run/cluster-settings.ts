@@ -40,14 +40,19 @@ export async function restoreMembership(cluster: readonly IdentifiedMember[]): P
   const lists = await Promise.all(cluster.map(({ call }) => call('/etcdserverpb.Cluster/MemberList', {})));
   const listed = lists.flatMap(({ members }) => members);
   // A member that is behind may still list one that was removed.
-  const isListedByAll = (id: bigint) => lists.every(({ members }) => members.some((one) => one.id === id));
+  const isListedByAll = (id: bigint) =>
+    lists.every(({ members }) => members.some((listedMember) => listedMember.id === id));
   const stranger = listed.find(({ id }) => isListedByAll(id) && !cluster.some((own) => own.id === id));
   if (stranger !== undefined)
     throw new Error(
       `its member ${stranger.id.toString(16)} (${stranger.peerUrls.join(', ')}) does not run here: remove that member first`,
     );
   for (const { id, call, peerUrls } of cluster) {
-    if (peerUrls === null || listed.every((one) => one.id !== id || sameUrls(one.peerUrls, peerUrls))) continue;
+    if (
+      peerUrls === null ||
+      listed.every((listedMember) => listedMember.id !== id || sameUrls(listedMember.peerUrls, peerUrls))
+    )
+      continue;
     await call('/etcdserverpb.Cluster/MemberUpdate', { id, peerUrls: [...peerUrls] });
   }
 }

@@ -114,7 +114,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     faults: faults.faults(),
     ...(run.services.facts.length > 0 && { services: run.services.facts }),
     ...(run.groups.size > 0 && { groups: Object.fromEntries(run.groups) }),
-    processes: run.everybody.map((one) => one.status(new Date())),
+    processes: run.everybody.map((participant) => participant.status(new Date())),
   });
   const executeFault = async (request: FaultRequest): Promise<ControlReply> => {
     const command = request.fault === undefined ? parseFault(request.words) : checkFaultCommand(request.fault);
@@ -214,7 +214,7 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
     },
     lines: (names, listener) => {
       const isWanted = (name: string) => {
-        const entry = supervisor.processes.find((one) => one.spec.name === name)?.spec.entry ?? name;
+        const entry = supervisor.processes.find((process) => process.spec.name === name)?.spec.entry ?? name;
         return names.length === 0 || names.includes(name) || names.includes(entry);
       };
       return mux.tap((name, records) => {

@@ -53,8 +53,8 @@ export class SourceFiles implements RunFiles {
     if (this.#config.basePort !== this.#initialBasePort)
       this.#reader.report(warning('basePort has changed, which takes effect when the run is started again'));
     reportAll(warningsOf(read.value), this.#reader.report);
-    this.#specs = read.value.map((one) => one.spec);
-    return ok(read.value.map((one) => one.process));
+    this.#specs = read.value.map(({ spec }) => spec);
+    return ok(read.value.map(({ process }) => process));
   }
 
   async leftOut(names: readonly string[]): Promise<Result<readonly ProcessSpec[], string>> {
@@ -66,7 +66,7 @@ export class SourceFiles implements RunFiles {
     let wanted = names;
     if (whole.ok) {
       const { entries, all } = whole.value.planned;
-      const known = [...entries, ...all.map((one) => one.name)];
+      const known = [...entries, ...all.map((spec) => spec.name)];
       if (!names.every((name) => known.includes(name))) return ok([]);
       wanted = [...names, ...neededBy(names, all, whole.value.config, this.#options)];
       options = alsoRunning(this.#options, wanted, entries);
@@ -81,8 +81,8 @@ export class SourceFiles implements RunFiles {
       ({ spec: { name, entry } }) =>
         (wanted.includes(name) || wanted.includes(entry)) && !this.#specs.some((spec) => spec.name === name),
     );
-    this.#specs = [...this.#specs, ...more.map((one) => one.spec)];
-    return ok(more.map((one) => one.process));
+    this.#specs = [...this.#specs, ...more.map(({ spec }) => spec)];
+    return ok(more.map(({ process }) => process));
   }
 
   /** Resolves to the names of the entries that the files have now, or to what is wrong with them. */
@@ -105,7 +105,7 @@ export class SourceFiles implements RunFiles {
     const scaled = new Map([...this.#scaled, ...counts]);
     const read = await this.#readFor(withoutMissing(options, this.#config), silently, scaled);
     if (!read.ok) return read;
-    const fresh = new Map(read.value.map((one) => [one.spec.name, one]));
+    const fresh = new Map(read.value.map((prepared) => [prepared.spec.name, prepared]));
     const staying = this.#specs.flatMap((spec) => {
       const [now, before] = [fresh.get(spec.name), running.find(({ name }) => name === spec.name)];
       if (before === undefined || (now === undefined && counts.has(spec.entry))) return [];
@@ -113,7 +113,7 @@ export class SourceFiles implements RunFiles {
       return { spec: now?.spec ?? spec, process: isSame ? now.process : before };
     });
     const added = read.value.filter(
-      ({ spec }) => counts.has(spec.entry) && !staying.some((one) => one.spec.name === spec.name),
+      ({ spec }) => counts.has(spec.entry) && !staying.some((prepared) => prepared.spec.name === spec.name),
     );
     const order = [...fresh.keys()];
     const all = [...staying, ...added].sort((a, b) => order.indexOf(a.spec.name) - order.indexOf(b.spec.name));
@@ -135,7 +135,11 @@ export class SourceFiles implements RunFiles {
     const isChanged = ({ spec }: Prepared) => restart.includes(spec.name);
     reportAll(warningsOf(read.value.filter(isChanged)), this.#reader.report);
     // What a generated member waits for is up to the faults that remove and replace it.
-    return ok(read.value.filter((one) => one.spec.cluster === null || isChanged(one)).map(({ process }) => process));
+    return ok(
+      read.value
+        .filter((prepared) => prepared.spec.cluster === null || isChanged(prepared))
+        .map(({ process }) => process),
+    );
   }
 
   /** Resolves to the process as it would start now. It must be one that runs. */

@@ -57,7 +57,7 @@ export async function clientEndpoints(
   if (!/^\w[\w.-]{0,63}$/.test(name)) return err(`"${name}" is no name for a client: use one such as client-a`);
   const taken = [...roleTargets, 'etcd', ...specs.flatMap((spec) => [spec.name, spec.entry])];
   if (taken.includes(name)) return err(`${name} already means a process: give the client another name`);
-  const others = new Set([...ports.ownServers.keys()].filter((one) => one !== name && !taken.includes(one)));
+  const others = new Set([...ports.ownServers.keys()].filter((caller) => caller !== name && !taken.includes(caller)));
   if (others.size >= clientsMax) return err(`the run has ${clientsMax} named clients already: use a name again`);
   const urls = specs.flatMap(({ name: server, endpoint }) =>
     endpoint === null ? [] : [relayedUrl(name, server, endpoint.url, ports)],

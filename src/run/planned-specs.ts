@@ -210,7 +210,7 @@ function chosenMembers(
   const unknown = names.find((name) => !members.some((member) => member.name === name || member.entry === name));
   if (unknown === undefined)
     return ok(
-      names.length === 0 || names.includes('etcd') ? members : members.filter((one) => names.includes(one.name)),
+      names.length === 0 || names.includes('etcd') ? members : members.filter((member) => names.includes(member.name)),
     );
   report(`unknown proc: ${unknown} (members: ${members.map((member) => member.name).join(', ')})`);
   return err('failed');

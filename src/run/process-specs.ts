@@ -85,7 +85,7 @@ export async function prepare(
 ): Promise<Result<readonly Prepared[], string>> {
   const { options, planned } = plan;
   const specs = keepPorts(before, planned.specs);
-  const starting = specs.filter((spec) => !before.some((one) => one.name === spec.name));
+  const starting = specs.filter((spec) => !before.some((running) => running.name === spec.name));
   const stateDir = stateDirOf(options);
   const clusters = await clustersFor(options, specs, starting, resources);
   if (!clusters.ok) return clusters;
@@ -93,7 +93,7 @@ export async function prepare(
   const elsewhere = resources.remote?.members.map(({ spec }) => spec) ?? [];
   const prepared: Prepared[] = [];
   for (const spec of specs) {
-    const others = prepared.map((one) => one.process);
+    const others = prepared.map(({ process }) => process);
     const process =
       options.application !== null && spec.name === planned.application?.name
         ? applicationProcess(
@@ -127,7 +127,9 @@ export async function prepare(
   const completed = async ({ spec, process }: Prepared): Promise<Prepared> => {
     const { env, ...rest } = await withAddresses(process);
     // What the run has set in place of a variable of the settings stays.
-    const own = Object.entries(templatesOf(spec, plan, resources)).filter(([name, one]) => env[name] === textOf(one));
+    const own = Object.entries(templatesOf(spec, plan, resources)).filter(
+      ([name, template]) => env[name] === textOf(template),
+    );
     const templates = Object.fromEntries(own);
     const unset = unsetVariables(spec.command, templates, env);
     const filled = { ...rest, env: { ...env, ...filledIn(templates, env) } };
@@ -208,7 +210,7 @@ async function processSpec(
 ): Promise<Result<ProcessSpec, string>> {
   const { options, environment, config } = plan;
   const cluster = spec.cluster === null ? undefined : clusters.get(spec.cluster);
-  const member = cluster?.members.find((one) => one.name === spec.name);
+  const member = cluster?.members.find((candidate) => candidate.name === spec.name);
   const dataDir = memberDataDir(stateDir, spec.name);
   const isEtcd = programOf(spec.command) === 'etcd';
   const hasTls = [...clusters.values()].some(({ peers }) => peers.scheme === 'https');

@@ -75,7 +75,9 @@ export async function untilReady(
 /** Returns how far these processes are from being ready. */
 export function readinessNow(processes: readonly SupervisedProcess[]): RunReadiness {
   return readinessOf(
-    processes.filter((one) => !one.dormant).map((one) => ({ status: one.status(new Date()), check: one.spec.ready })),
+    processes
+      .filter((process) => !process.dormant)
+      .map((process) => ({ status: process.status(new Date()), check: process.spec.ready })),
   );
 }
 

@@ -67,7 +67,9 @@ export async function openRemote(
   const { writePrefix } = options;
   const prefix = writePrefix === null ? null : `${writePrefix.replace(/\/?$/, '/')}${randomBytes(6).toString('hex')}/`;
   return ok({
-    ...{ members, prefix, variables },
+    members,
+    prefix,
+    variables,
     address: { endpoints, tls, electionTimeoutMs: null },
     faults: new RemoteFaults(members, settings.commands, options.cwd),
     probe: {
@@ -111,10 +113,10 @@ async function findMembers(
   if (!roster.ok) return roster;
   const facts = { faults: [...commands.kinds.keys()] };
   const members = roster.value.map(({ url, ...identity }) => {
-    const status = answered.find((one) => one.url === url) ?? null;
+    const status = answered.find((response) => response.url === url) ?? null;
     return new RemoteMember({ ...identity, endpoint: at(url) }, facts, status, probe);
   });
-  await Promise.all(members.filter(({ spec }) => !ids.has(spec.endpoint.url)).map((one) => one.ask(timeoutMs)));
+  await Promise.all(members.filter(({ spec }) => !ids.has(spec.endpoint.url)).map((member) => member.ask(timeoutMs)));
   return members.length === 0 ? err(`${first.url} lists no member that has started`) : ok(members);
 }
 

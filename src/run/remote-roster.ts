@@ -24,8 +24,8 @@ const reserved = ['leader', 'follower', 'random', 'all', 'etcd'];
 
 /** Returns endpoints as URLs. Those without a scheme get https if there are certificates, as in etcdctl. */
 export function remoteUrls(endpoints: readonly string[], hasTls: boolean): Result<readonly string[], string> {
-  const urls = endpoints.map((one) =>
-    withoutSlash(one.includes('://') ? one : `${hasTls ? 'https' : 'http'}://${one}`),
+  const urls = endpoints.map((endpoint) =>
+    withoutSlash(endpoint.includes('://') ? endpoint : `${hasTls ? 'https' : 'http'}://${endpoint}`),
   );
   const wrong = urls.findIndex((url) => !isPlainUrl(url));
   // Such an address may contain a password.
@@ -50,7 +50,7 @@ export function rosterOf(
   // A member that has never started has no address.
   const started = listed.filter(({ clientUrls }) => clientUrls.length > 0);
   const left = started.filter((member) => givenFor(member) === undefined);
-  const spare = urls.filter((url) => given.get(url) === null && !started.some((one) => givenFor(one) === url));
+  const spare = urls.filter((url) => given.get(url) === null && !started.some((member) => givenFor(member) === url));
   if (spare.length > 1 || (spare.length === 1 && left.length !== 1))
     return err(`nobody answers at ${spare.join(', ')}, and no member advertises that: mend it, or leave it out`);
   const isUsable = (url: string) => isPlainUrl(url) && schemeOf(url) === schemeOf(urls[0] ?? '');

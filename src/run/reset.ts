@@ -239,7 +239,7 @@ async function restoreVersion(cluster: readonly IdentifiedMember[], { progress, 
 /** Returns the number of members of each generated cluster, by its entry. */
 function clusterSizes(specs: readonly ProcessSpec[]): ReadonlyMap<string, number> {
   const entries = specs.flatMap(({ entry, generated }) => (generated === null ? [] : [entry]));
-  return new Map(entries.map((entry) => [entry, entries.filter((one) => one === entry).length]));
+  return new Map(entries.map((entry) => [entry, entries.filter((other) => other === entry).length]));
 }
 
 /** Resolves to null if they are not known, as for an etcd that a script starts, or if the shell works them out. */

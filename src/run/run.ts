@@ -107,7 +107,7 @@ async function portsAreFree(prepared: readonly Prepared[], report: Report): Prom
     ({ spec, process }) => process.isManual !== true && (spec.cluster === null || process.port !== null),
   );
   if (others.length === 0) return true;
-  const { refused, warnings } = await portConflicts(others.map((one) => one.process));
+  const { refused, warnings } = await portConflicts(others.map(({ process }) => process));
   for (const text of warnings) report(warning(text));
   for (const [name, reasons] of refused) for (const reason of reasons) report(`${name}: ${reason}`);
   return refused.size === 0;
@@ -155,7 +155,7 @@ export class Run {
     { output, style, report, checkKeys }: RunSurroundings,
   ) {
     const { options } = plan;
-    const specs = prepared.map((one) => one.spec);
+    const specs = prepared.map(({ spec }) => spec);
     this.#plan = plan;
     this.#report = report;
     this.#resources = resources;
@@ -178,7 +178,7 @@ export class Run {
     });
     setMaxListeners(0, this.#observing.signal); // one for each process
     this.supervisor = new Supervisor(
-      prepared.map((one) => one.process),
+      prepared.map(({ process }) => process),
       (spec) => this.#channelOf(spec),
       {
         exitOnError: options.exitOnError,
@@ -504,7 +504,7 @@ export class Run {
   #exited(spec: ProcessSpec, exit: Exit): void {
     this.#resources.relay?.exited(spec.name);
     this.observer.exited(spec, exit);
-    const process = this.supervisor.processes.find((one) => one.spec === spec);
+    const process = this.supervisor.processes.find((candidate) => candidate.spec === spec);
     if (process !== undefined) for (const listener of this.#exitListeners) listener(process, exit);
   }
 

@@ -86,8 +86,8 @@ export class GeneratedMembers {
       const id = await addMember(client, peerUrl, true, ending);
       // A real etcd asks only one member who belongs to the cluster, so all must know.
       for (const endpoint of endpointsOf(others)) {
-        const one = await memberClients.connect([endpoint]);
-        await memberAt(one, peerUrl).finally(() => one.close());
+        const memberClient = await memberClients.connect([endpoint]);
+        await memberAt(memberClient, peerUrl).finally(() => memberClient.close());
       }
       writeFaultNote(dataDir, { type: 'joining' });
       orThrow(await runWith(others.length + 1));

@@ -30,7 +30,7 @@ export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun):
     if (!entries.ok) return entries;
     const problem = counts
       .map(([entry, count]) => problemOf(entry, count, entries.value, run))
-      .find((one) => one !== null);
+      .find((found) => found !== null);
     if (problem !== undefined) return err(problem);
     const runWith = async (scaled: Scaled): Promise<Result<unknown, string>> => {
       const before = supervisor.processes;
@@ -45,7 +45,7 @@ export function scale(wanted: Readonly<Record<string, number>>, run: ScaledRun):
       return applied;
     };
     const clusters = counts.filter(([entry]) => membersOf(entry, run).length > 0);
-    const others = counts.filter((one) => !clusters.includes(one));
+    const others = counts.filter((count) => !clusters.includes(count));
     const scaled = others.length === 0 ? ok(null) : await runWith(new Map(others));
     if (!scaled.ok) return scaled;
     for (const [entry, count] of clusters) {

@@ -41,5 +41,5 @@ export async function restoreMembers(
       });
     }),
   );
-  return restored.find((one) => !one.ok) ?? ok(undefined);
+  return restored.find((result) => !result.ok) ?? ok(undefined);
 }

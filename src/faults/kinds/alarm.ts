@@ -85,7 +85,7 @@ function raising({ target, alarm }: AlarmCommand, tools: FaultTools): Steps {
         await call(client, { action: actions.deactivate, memberId, alarm: alarms[alarm] }, over);
         const left = await call(client, { action: actions.get }, over);
         // The member may have raised the other alarm as well, by another fault.
-        if (process.generated !== null && !left.alarms.some((one) => one.memberId === memberId)) {
+        if (process.generated !== null && !left.alarms.some((active) => active.memberId === memberId)) {
           removeAlarmNote(process.generated.dataDir);
         }
         return success;

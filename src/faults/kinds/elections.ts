@@ -50,8 +50,8 @@ function storming(names: readonly string[], everyMs: number, tools: FaultTools):
     const successors = [...names.slice(at + 1), ...names.slice(0, at)].filter((name) => awake.includes(name));
     // A member that is cut off costs an election timeout, so it comes last from now on.
     for (const successor of [
-      ...successors.filter((one) => !failed.has(one)),
-      ...successors.filter((one) => failed.has(one)),
+      ...successors.filter((name) => !failed.has(name)),
+      ...successors.filter((name) => failed.has(name)),
     ]) {
       if (over.aborted) return false;
       if ((await tools.moveLeader(leader, successor)).ok) {

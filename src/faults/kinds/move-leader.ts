@@ -28,7 +28,7 @@ export const moveLeader = defineEtcdFault<{ readonly type: 'move-leader'; readon
     const running = cluster.value.filter(isAwake);
     const leader = running.find(({ role }) => role === 'leader');
     if (leader === undefined) return err('no member leads now');
-    const others = running.filter((one) => one !== leader);
+    const others = running.filter((member) => member !== leader);
     const successor = wanted?.value ?? others.find(({ name }) => leader.cutFrom?.has(name) !== true) ?? others[0];
     if (successor === undefined) return err(`${leader.name} is the only member that runs`);
     if (successor.name === leader.name) return err(`${leader.name} leads already`);

@@ -79,7 +79,7 @@ function proposeOne(client: EtcdClient) {
 /** Adds entries to the log. Resolves to their number. */
 async function propose(client: EtcdClient): Promise<number> {
   let entries = 0;
-  const one = async () => {
+  const proposeRounds = async () => {
     for (let round = 0; round < roundsAtOnce; round++) {
       const answer = await proposeOne(client);
       // The log has it only if the answer is that there is no such lease.
@@ -87,7 +87,7 @@ async function propose(client: EtcdClient): Promise<number> {
       else await new Promise((done) => setTimeout(done, 10));
     }
   };
-  await Promise.all(Array.from({ length: atOnce }, one));
+  await Promise.all(Array.from({ length: atOnce }, proposeRounds));
   return entries;
 }
 

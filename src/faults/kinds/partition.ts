@@ -104,13 +104,13 @@ export const partition = defineLinkFault<PartitionCommand>({
   parse(words) {
     const { operands, flags } = words;
     if (operands.length > 0) return err(`${operands.join(' ')}: say how with a flag, as in --isolate ${operands[0]}`);
-    const [name, another] = [...flags.keys()].filter((one) => one in shapeFlags);
+    const [name, another] = [...flags.keys()].filter((flag) => flag in shapeFlags);
     if (name === undefined) return err(`say how; ${words.possible}`);
     if (another !== undefined) return err(`--${name} and --${another} are two partitions: inject one after the other`);
     const shape = parseShape(name, flags.get(name) ?? []);
     if (!shape.ok) return shape;
     const word = flagValue(words, 'mode');
-    const mode = word === null ? null : modes.find((one) => one === word);
+    const mode = word === null ? null : modes.find((candidate) => candidate === word);
     if (mode === undefined) return err(`--mode is hold, drop, reset or refuse, not ${word}`);
     const messages = parseMessages(words);
     return messages.ok ? ok({ type: 'partition', partition: shape.value, mode, messages: messages.value }) : messages;
@@ -301,6 +301,6 @@ function cutAround(type: 'majority' | 'minority', resolver: TargetResolver): Res
   if (names.length < 3) return err(`--${type} needs three members or more`);
   const quorum = quorumOf(names.length);
   const company = othersThan([name], names).slice(0, (type === 'majority' ? quorum : names.length - quorum) - 1);
-  const group = names.filter((one) => one === name || company.includes(one));
+  const group = names.filter((member) => member === name || company.includes(member));
   return halves(group, names);
 }

@@ -143,7 +143,7 @@ async function restoreAll(
   if (!isForced && (await isStillAt(saved, names, tools)))
     return err(`nothing was written since the snapshot (revision ${saved}): write first, or add --force`);
   const token = processCalled(names[0] ?? '', tools).cluster().token;
-  const made = await Promise.all(members.map((one) => makeData(one, members, { ...files, token, bump }, tools)));
+  const made = await Promise.all(members.map((member) => makeData(member, members, { ...files, token, bump }, tools)));
   if (!firstFailure(made).ok) {
     await Promise.all(members.map(({ dataDir }) => rm(takenAway(dataDir), { recursive: true, force: true })));
     return firstFailure(made);
@@ -185,7 +185,7 @@ async function makeData(
     dataDir: takenAway(dataDir),
     walDir: '',
     name,
-    initialCluster: all.map((one) => `${one.name}=${one.peerUrl}`).join(','),
+    initialCluster: all.map((member) => `${member.name}=${member.peerUrl}`).join(','),
     initialClusterToken: token,
     initialAdvertisePeerUrls: peerUrl,
     bump,

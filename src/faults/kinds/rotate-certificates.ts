@@ -23,7 +23,7 @@ export const rotateCertificates = defineEtcdFault<{ readonly type: 'rotate-certi
   plan(command, resolver) {
     const members = resolver.members();
     if (members.length === 0) return err('no process is an etcd');
-    const absent = members.find((one) => !isAwake(one));
+    const absent = members.find((member) => !isAwake(member));
     if (absent !== undefined) return err(`${absent.name} does not run, but each member has to restart: heal it first`);
     const text = 'the authority and all certificates are replaced, and the old ones are refused';
     return ok({ command, text, targets: members.map(({ name }) => name) });

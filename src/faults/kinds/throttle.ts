@@ -31,7 +31,7 @@ export const throttle = defineProcessFault<ThrottleCommand>({
   fields: { target: targetField, share: where(shareField, (share) => share < 1, 'less than 1') },
   parse({ operands }) {
     const target = operands.find((word) => shareOf(word) === null);
-    const share = operands.map(shareOf).find((one) => one !== null) ?? null;
+    const share = operands.map(shareOf).find((parsed) => parsed !== null) ?? null;
     return operands.length !== 2 || target === undefined || share === null || share === 1
       ? err('say whom, and which share of the time is left, as in throttle leader 20%')
       : ok({ type: 'throttle', target, share });

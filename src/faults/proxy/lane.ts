@@ -76,9 +76,9 @@ export class Lane {
     }
     const nowMs = performance.now();
     const dueMs = Math.max(nowMs + this.#lateness(), this.#waiting.at(-1)?.dueMs ?? 0);
-    for (const one of bytes) {
-      this.#waiting.push({ bytes: one, dueMs });
-      this.#waitingBytes += one.length;
+    for (const chunk of bytes) {
+      this.#waiting.push({ bytes: chunk, dueMs });
+      this.#waitingBytes += chunk.length;
     }
     this.#drain(nowMs);
   }
@@ -136,7 +136,7 @@ export class Lane {
     const due =
       bytesPerSecond === undefined ? this.#take(nowMs, Infinity) : this.#takeAtRate(nowMs, bytesPerSecond / 1_000);
     for (const { bytes } of due) this.#waitingBytes -= bytes.length;
-    this.#send(due.map((one) => one.bytes));
+    this.#send(due.map((queued) => queued.bytes));
     const [next] = this.#waiting;
     // A timer fires at most a millisecond early. It is then set again.
     if (next !== undefined && !next.barrier?.isClosed) {
@@ -175,7 +175,7 @@ export class Lane {
       return;
     }
     this.#target.cork();
-    for (const one of bytes) this.#target.write(one);
+    for (const chunk of bytes) this.#target.write(chunk);
     this.#target.uncork();
   }
 

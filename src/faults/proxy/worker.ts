@@ -85,7 +85,8 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     openTap: () => tap.open(),
     launchers: () => tap.launchers.facts,
     openFirewall(program) {
-      const ignoresMute = (name: string) => isComplete(tap.launchers.facts.filter((one) => one.name === name));
+      const ignoresMute = (name: string) =>
+        isComplete(tap.launchers.facts.filter((launcher) => launcher.name === name));
       proxy.dropping = { firewall: new Firewall(program), ignoresMute, onFailed: warn };
     },
     async close() {

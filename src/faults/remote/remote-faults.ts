@@ -62,7 +62,7 @@ export class RemoteFaults {
     const member = this.#members.find(({ spec }) => spec.name === name);
     const lines = this.#commands.kinds.get(type);
     if (member === undefined || lines === undefined) throw new Error(`${type} ${name} has not been adopted`);
-    const others = this.#members.filter((one) => one !== member);
+    const others = this.#members.filter((other) => other !== member);
     const fault = new RemoteFault({ type, member, others, lines, withinMs: this.#commands.withinMs, cwd: this.#cwd });
     this.#faults.add(fault);
     return {
@@ -189,7 +189,7 @@ class RemoteFault {
   /** Fails while others follow the member as before. Then only our way to it has been hit. */
   async #deposed({ memberId, leader, term }: MemberStatus): Promise<Outcome> {
     const follower =
-      leader === memberId ? await this.#otherWho((one) => one.leader === leader && one.term === term) : null;
+      leader === memberId ? await this.#otherWho((status) => status.leader === leader && status.term === term) : null;
     return follower === null ? success : err(`${follower} still follows ${this.#name}`);
   }
 
@@ -197,14 +197,14 @@ class RemoteFault {
   async #isBack(): Promise<Outcome> {
     const answer = await this.#task.member.ask(askMs);
     if (!answer.ok) return err(answer.error.text);
-    const led = answer.value.leader === '0' ? await this.#otherWho((one) => one.leader !== '0') : null;
+    const led = answer.value.leader === '0' ? await this.#otherWho((status) => status.leader !== '0') : null;
     return led === null ? success : err(`it knows no leader, although ${led} does`);
   }
 
   /** Resolves to the name of another member whose status matches, or to null. */
   async #otherWho(matches: (status: MemberStatus) => boolean): Promise<string | null> {
     const { others } = this.#task;
-    await Promise.all(others.map((one) => one.ask(askMs)));
+    await Promise.all(others.map((other) => other.ask(askMs)));
     return others.find(({ last }) => last !== null && matches(last))?.spec.name ?? null;
   }
 

@@ -37,7 +37,7 @@ const unixPathsMax = 1_024;
 
 /** Whether the present cuts apply to all sockets of the process that has these launchers. */
 export function isComplete(launchers: readonly LauncherFacts[]): boolean {
-  return launchers.length > 0 && launchers.every((one) => one.isComplete);
+  return launchers.length > 0 && launchers.every((launcher) => launcher.isComplete);
 }
 
 export class Launchers {
