@@ -133,7 +133,12 @@ export class Relay {
           ...participant,
           relay: { servers: othersThan([participant.name], namesOf(processes)), used, isTapped: true },
         };
-      return { ...participant, relay: { servers: [...(this.ownServers.get(participant.name) ?? [])], used } };
+      // A service with only a unix socket has no port in the relay. A fault on it says so.
+      const services = participant.process && !participant.etcd ? namesOf(this.#services) : [];
+      return {
+        ...participant,
+        relay: { servers: [...(this.ownServers.get(participant.name) ?? []), ...services], used },
+      };
     });
   }
 }

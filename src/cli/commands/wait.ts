@@ -100,6 +100,14 @@ async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): P
   // Another run of this folder is found only once the first has ended.
   if (flags.for === 'exit' && goal.source !== status.source)
     return goal.isConnected ? { type: 'later', reason: 'the supervisor is ending' } : null;
+  const services = (status.services ?? []).flatMap(({ name }) => (given.includes(name) ? name : []));
+  if (services.length > 0) {
+    if (flags.for !== 'ready')
+      return { type: 'never', reason: `--for ${flags.for} works only on processes, and ${services[0]} is a service` };
+    const others = given.filter((name) => !services.includes(name));
+    const missing = others.length === 0 ? null : await notYet(others, flags, goal);
+    return missing ?? serviceDown(services, status) ?? serviceDownNow(services, address);
+  }
   const named = goal.names === null ? await processNames(target.value, given) : ok(goal.names);
   if (!named.ok) return { type: 'later', reason: named.error };
   const names = named.value;
@@ -124,6 +132,22 @@ async function notYet(given: readonly string[], flags: OwnValues, goal: Goal): P
     default:
       return unreachable(flags.for);
   }
+}
+
+function serviceDown(names: readonly string[], { services = [] }: RunStatus): Missing {
+  const down = services.find(({ name, isUp }) => !isUp && names.includes(name));
+  return down === undefined
+    ? null
+    : { type: 'later', reason: `${down.name} at ${down.address} is down: ${down.error}` };
+}
+
+/** A plain status may still list a service as up that has gone down. */
+async function serviceDownNow(
+  names: readonly string[],
+  address: Parameters<typeof askSupervisor>[0],
+): Promise<Missing> {
+  const reply = await askSupervisor(address, { command: 'ports' });
+  return reply?.ok ? serviceDown(names, reply.status) : { type: 'later', reason: 'the supervisor does not answer' };
 }
 
 function unknownName(names: readonly string[], { processes }: RunStatus): Missing {

@@ -21,7 +21,9 @@ it('dependsOn waits for a service and says why, a restart does not, and status s
   expect(Date.parse((await run.status()).processes[0]?.startedAt ?? '')).toBeGreaterThanOrEqual(upMs);
   expect((await run.command('status')).stdout).toMatch(new RegExp(`db +up +${address}`));
   expect((await run.command('restart', 'db')).stderr).toContain('db is a service outside the run');
+  expect((await run.command('wait', 'db', 'web', '--timeout', '30s')).stderr).toBe('');
   db.close();
+  expect((await run.command('wait', 'db', '--timeout', '100ms')).stderr).toContain('is down: connection refused');
   expect((await run.command('status')).stdout).toMatch(/db +down .*connection refused/);
   await run.cluster.restart('web');
   expect((await run.status()).processes[0]).toMatchObject({ state: 'running', restarts: 1 });
