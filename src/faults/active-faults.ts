@@ -119,7 +119,7 @@ export class ActiveFaults {
 
   #timerOf(facts: FaultFacts, forMs: number): HealTimer {
     const { heal, over, processes } = this.#options;
-    const onDelayed = (problem: string) => this.#note(facts, `not everything was restored: ${problem}`);
+    const onDelayed = (problem: string) => this.#note(facts, `healing is incomplete: ${problem}`);
     return new HealTimer(forMs, { heal: () => heal(facts.id), onDelayed, over }, processes);
   }
 

@@ -274,6 +274,6 @@ function writeOrders(path: string, orders: AdminCommands): Outcome {
     renameSync(`${file}.new`, file);
     return success;
   } catch (error) {
-    return err(`cannot write its orders: ${messageOf(error)}`);
+    return err(`cannot write its fault rules: ${messageOf(error)}`);
   }
 }

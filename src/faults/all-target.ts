@@ -16,7 +16,7 @@ function allProblem(command: FaultCommand): string | null {
   if (verbOf(command).takesAll || isIsolation) return null;
   return isOnLinks(command)
     ? 'all is not an end of a link: write etcd for all members, as in --link web=etcd, or use partition --isolate all'
-    : `${command.type} takes one member at a time, not all`;
+    : `${command.type} does not accept the target all: name one member`;
 }
 
 /** Plans the faults of a command: one, or with `all` one for each process that it can hit. Those that are down already are left out. */
@@ -31,7 +31,7 @@ export function planFaults(
   if (!commands.ok) return commands;
   const plans = commands.value.map((single) => planFault(single, processes, random));
   const possible = plans.flatMap((plan) => (plan.ok ? [plan.value] : []));
-  return possible.length > 0 ? ok(possible) : (plans.find((plan) => !plan.ok) ?? err('no process runs'));
+  return possible.length > 0 ? ok(possible) : (plans.find((plan) => !plan.ok) ?? err('no process is running'));
 }
 
 function onEach(

@@ -33,7 +33,7 @@ export function clusterOf(member: ProcessHandle, { processes }: FaultTools): rea
 /** Returns a client of the running members among these processes. */
 export async function clientOf(members: readonly ProcessHandle[], tools: FaultTools): Promise<EtcdClient> {
   const endpoints = endpointsOf(members);
-  if (endpoints.length === 0) throw new Error('no other member runs that could be asked');
+  if (endpoints.length === 0) throw new Error('no other member is running: start one first');
   return tools.connect(endpoints);
 }
 

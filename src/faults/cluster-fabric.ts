@@ -69,8 +69,8 @@ export class ClusterFabric {
     if (this.#members.has(name)) return ok(undefined);
     return err(
       this.#direct.has(name)
-        ? `${name} belongs to a cluster without a fault fabric, and its members remember each other's addresses: start a new one of real etcd with --etcd system --fabric socks and another --state-dir`
-        : `the command line of ${name} says where its peers are, so only the tap can stand between them: start the run with --links on Linux, or let the cluster be generated from an entry without addresses, with -m etcd=3 --etcd system`,
+        ? `${name} is in a cluster that was created without the fault fabric: create a new cluster with --etcd system --fabric socks and another --state-dir`
+        : `${name} has peer addresses on its command line, so faults on its links need the tap: start the run with --links on Linux, or remove the addresses and use -m etcd=3 --etcd system`,
     );
   }
 
@@ -85,7 +85,7 @@ export class ClusterFabric {
     if (from === to || source.cluster !== target.cluster) return err(`there is no link from ${from} to ${to}`);
     if (loss > 0 && (source.tls || target.tls)) {
       return err(
-        `no loss on the link from ${from} to ${to}: it would have to be of whole Raft messages, which TLS hides; delay or cut the link, or use bundled members (--etcd bundled), which can, or peers without TLS`,
+        `no loss on the link from ${from} to ${to}: TLS hides the Raft messages; use delay or partition, --etcd bundled, or peers without TLS`,
       );
     }
     return ok(undefined);
@@ -95,11 +95,9 @@ export class ClusterFabric {
     const isFabric = peers.route === 'fabric';
     const other = 'choose another --state-dir';
     if (isFabric && this.#choice === 'off') {
-      return err(
-        `--fabric off: the members of ${name} reach each other through the fabric since their first start: leave it on, or ${other}`,
-      );
+      return err(`--fabric off: the members of ${name} were created with the fabric: leave it on, or ${other}`);
     }
     if (this.#choice !== 'socks' || isFabric || members.length === 1) return ok(undefined);
-    return err(`--fabric socks: the members of ${name} reach each other directly since their first start: ${other}`);
+    return err(`--fabric socks: the members of ${name} were created without the fabric: ${other}`);
   }
 }

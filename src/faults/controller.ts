@@ -199,7 +199,7 @@ export class FaultController {
 
   async #inject(command: Injection): Promise<Result<FaultOutcome, string>> {
     const begun = await this.#turns.take(async () => {
-      if (this.#closing !== null) return err('everything is being stopped already');
+      if (this.#closing !== null) return err('cannot inject a fault while the run is stopping');
       const participants = await this.#participants();
       const planned = planFaults(command, participants, this.#options.random);
       if (!planned.ok) return planned;
@@ -449,7 +449,9 @@ export class FaultController {
       return ok({ text: `${target} goes on`, faults: [] });
     }
     const names = paused.flatMap(({ facts }) => facts.targets);
-    return err(`${target} is not paused (${names.length === 0 ? 'nobody is' : `paused: ${names.join(', ')}`})`);
+    return err(
+      `${target} is not paused (${names.length === 0 ? 'no process is paused' : `paused: ${names.join(', ')}`})`,
+    );
   }
 }
 

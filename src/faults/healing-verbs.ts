@@ -27,7 +27,7 @@ export const heal: Verb<{ readonly type: 'heal'; readonly ids: readonly string[]
     const ids = [...new Set(operands)];
     if (flags.has('all') && ids.length > 0) return err('--all takes no ids');
     if (flags.has('all') || (ids.length === 1 && ids[0] === 'all')) return ok({ type: 'heal', ids: 'all' });
-    return ids.length === 0 ? err('say which, as in heal f1, or heal --all') : ok({ type: 'heal', ids });
+    return ids.length === 0 ? err('missing fault id: use heal f1, or heal --all') : ok({ type: 'heal', ids });
   },
   format: ({ ids }) => (ids === 'all' ? ['--all'] : ids),
 };
@@ -37,6 +37,6 @@ export const list: Verb<{ readonly type: 'list' }> = {
   usage: 'list',
   summary: 'List the active faults',
   fields: {},
-  parse: ({ operands }) => (operands.length > 0 ? err('it takes no words') : ok({ type: 'list' })),
+  parse: ({ operands }) => (operands.length > 0 ? err('expected no arguments') : ok({ type: 'list' })),
   format: () => [],
 };

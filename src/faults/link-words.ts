@@ -104,7 +104,7 @@ export function parseLinks(values: readonly string[]): Result<readonly LinkSpec[
         `${text === '' ? '--link' : text} is not a link: write 'etcd1>etcd2' for one direction, etcd1=etcd2 for both`,
       );
     }
-    if (from === to) return err(`${text}: a member has no link to itself`);
+    if (from === to) return err(`${text}: a link needs two different ends`);
     links.push(sign === '<' ? { from: to, to: from, bothWays: false } : { from, to, bothWays: sign === '=' });
   }
   return ok(links);
@@ -113,9 +113,9 @@ export function parseLinks(values: readonly string[]): Result<readonly LinkSpec[
 function linkChoice({ flags }: Words): Result<LinkChoice, string> {
   const links = flags.get('link');
   const members = flags.get('member');
-  if (links !== undefined && members !== undefined) return err('--link and --member exclude each other');
+  if (links !== undefined && members !== undefined) return err('--link and --member cannot be used together');
   if (members !== undefined) {
-    const target = only(members, 'which member');
+    const target = only(members, 'process name');
     return target.ok ? ok({ type: 'member', target: target.value }) : target;
   }
   if (links === undefined) return ok({ type: 'all' });

@@ -86,7 +86,7 @@ export function peersOf(
   if (other === undefined) return ok(namesOf(cluster));
   return group.some(isTapped)
     ? ok(namesOf(resolver.everybody))
-    : err(`${first?.name} and ${other.name} are members of two clusters`);
+    : err(`${first?.name} and ${other.name} are members of different clusters`);
 }
 
 /** Returns the rules for the links that exist, and marks those that the relay carries. Members under the tap have no other way. */
@@ -119,7 +119,7 @@ export function specifiedLinks(
     const to = resolver.ends(spec.to);
     if (!to.ok) return to;
     for (const [a, b] of from.value.flatMap((source) => to.value.map((other) => [source, other] as const))) {
-      if (a === b) return err(`${spec.from} and ${spec.to} are both ${a.name}: a member has no link to itself`);
+      if (a === b) return err(`${spec.from} and ${spec.to} are both ${a.name}: a link needs two different ends`);
       const link = linkBetween(a, b, resolver);
       if (!link.ok) return link;
       links.push(link.value, ...(spec.bothWays ? [reversed(link.value)] : []));
@@ -134,7 +134,7 @@ function linkBetween(a: LiveParticipant, b: LiveParticipant, resolver: TargetRes
   const [from, to] = [a.name, b.name];
   if (isEtcd(a) && isEtcd(b)) {
     if (resolver.clusterOf(from).includes(b)) return ok({ from, to });
-    if (!areRelayed(a, b)) return err(`${from} and ${to} are members of two clusters`);
+    if (!areRelayed(a, b)) return err(`${from} and ${to} are members of different clusters`);
   }
   if (a.isService && b.isService) return err(`${from} and ${to} both run outside the run: name a process at one end`);
   if (a.relay === undefined) return withoutRelay(isEtcd(a) ? to : from);
@@ -169,7 +169,7 @@ export function linksAround(target: Target, resolver: TargetResolver): Result<Li
       .map((other): Link => ({ from: source.name, to: other.name, isRelayed: true })),
   );
   if (outward.length === 0)
-    return err(`${name} has no links: it has no address for another process, nor another for it`);
+    return err(`${name} has no links: without the tap, only addresses in variables pass the relay`);
   const others = [...new Set(outward.map(({ to }) => to))];
   return ok({ links: [...outward, ...outward.map(reversed)], name, others });
 }

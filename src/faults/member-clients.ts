@@ -39,7 +39,7 @@ export const memberClients: Pick<FaultTools, 'connect' | 'metricsOf' | 'saveSnap
       for await (const { blob } of stream) yield blob;
     }
     await writeFile(path, blobs(), { mode: 0o600 });
-    if (signal.aborted) return err({ message: 'the snapshot was called off' });
+    if (signal.aborted) return err({ message: 'the snapshot was cancelled' });
     return stream.failure === null ? ok(undefined) : err(stream.failure);
   },
   restoreMember: async (options) => (await import('../server/restore/restore.ts')).restoreMember(options),

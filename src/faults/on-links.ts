@@ -14,7 +14,7 @@ export function defineLinkFault<C extends Command>(
     requires: [],
     lasts: true,
     flaps: true,
-    whyUnseen: 'no message has passed there since',
+    whyUnseen: 'there has been no traffic on these links',
     hint,
     gaps,
     admit,

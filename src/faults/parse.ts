@@ -25,8 +25,8 @@ export function flagsOf(verb: Verb<FaultCommand>): Flags {
 export function parseFault([first, ...rest]: readonly string[]): Result<FaultCommand, string> {
   const verb = verbCalled(first);
   if (verb === undefined) {
-    const problem = first === undefined ? 'fault needs a verb' : `fault: there is no ${first}`;
-    return err(`${problem}; there are ${faultVerbs.join(', ')}`);
+    const problem = first === undefined ? 'fault: missing command' : `fault: unknown command ${first}`;
+    return err(`${problem}; expected one of ${faultVerbs.join(', ')}`);
   }
   const words = splitWords(verb.type, flagsOf(verb), rest);
   if (!words.ok) return words;
@@ -58,7 +58,7 @@ export function nestedFault(command: FaultCommand, caller?: string): Result<Inje
   const nested = parsed.value;
   // A load has to be told of a restore in advance.
   if (isInjection(nested) && kindOf(nested).goesBackTo === undefined) return ok(nested);
-  return err(`fault ${command.type} cannot set off ${nested.type}: name a fault such as kill leader`);
+  return err(`fault ${command.type} cannot trigger ${nested.type}: name a fault such as kill leader`);
 }
 
 /** Returns a valid command, followed by the faults that it sets off. */

@@ -92,14 +92,14 @@ export class TargetResolver {
   /** Returns the process that is meant, if it runs. It may be paused. */
   running(target: Target): Result<LiveParticipant, string> {
     const found = this.process(target);
-    return !found.ok || found.value.state === 'running' ? found : err(`${found.value.name} does not run`);
+    return !found.ok || found.value.state === 'running' ? found : err(`${found.value.name} is not running`);
   }
 
   /** Returns the name of the etcd that is meant, if it can answer. */
   awakeMember(target: Target): Result<string, string> {
     const found = this.member(target);
     if (!found.ok) return found;
-    return isAwake(found.value) ? ok(found.value.name) : err(`${found.value.name} does not run`);
+    return isAwake(found.value) ? ok(found.value.name) : err(`${found.value.name} is not running`);
   }
 
   /** Returns the name of the etcd that is meant, if the others are a quorum without it, or the fault is forced. */
@@ -168,7 +168,7 @@ export class TargetResolver {
     const names = declaredClusters(this.#targets);
     const [only = etcdCluster] = names;
     if (names.length < 2) return this.#clusterCalled(only);
-    return err(`there are the clusters ${names.join(', ')}: name a member, or say which one, as in leader:${only}`);
+    return err(`the run has several clusters (${names.join(', ')}): name a member or a cluster, as in leader:${only}`);
   }
 
   /** Whether any process is a member of a cluster. */
@@ -212,16 +212,20 @@ export class TargetResolver {
   }
 
   #byRole({ role, cluster: name }: RoleTarget): Result<LiveParticipant, string> {
-    if (role === 'random' && !this.hasCluster) return this.#anyOf(this.awake(), 'no process runs');
+    if (role === 'random' && !this.hasCluster) return this.#anyOf(this.awake(), 'no process is running');
     if (name === null && !this.hasCluster)
       return err(`there is no ${role}: no process is an etcd or a member of a declared cluster`);
     const cluster = name === null ? this.mainCluster() : this.#clusterCalled(name);
     if (!cluster.ok) return cluster;
     const running = cluster.value.filter(isAwake);
-    if (role === 'random') return this.#anyOf(running, 'no member runs');
+    if (role === 'random') return this.#anyOf(running, 'no member is running');
     const member = running.find((candidate) => candidate.role === role);
     if (member !== undefined) return ok(member);
-    return err(role === 'leader' ? 'no member leads now: wait for an election, or name a member' : 'no follower runs');
+    return err(
+      role === 'leader'
+        ? 'the cluster has no leader: wait for an election, or name a member'
+        : 'no follower is running',
+    );
   }
 
   #anyOf(processes: readonly LiveParticipant[], ifNone: string): Result<LiveParticipant, string> {

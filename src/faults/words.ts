@@ -34,7 +34,7 @@ export function splitWords(verb: string, kinds: Flags, words: readonly string[])
       continue;
     }
     const kind = Object.hasOwn(kinds, name) ? kinds[name] : undefined;
-    if (kind === undefined) return err(`fault ${verb}: there is no --${name}; ${possibleFlags(kinds)}`);
+    if (kind === undefined) return err(`fault ${verb}: unknown flag --${name}; ${possibleFlags(kinds)}`);
     const next = words[at + 1];
     const takesNext = text === undefined && kind.takes !== undefined && next !== undefined && !next.startsWith('--');
     if (kind.takes === 'value' && text === undefined && !takesNext)
@@ -48,7 +48,7 @@ export function splitWords(verb: string, kinds: Flags, words: readonly string[])
 
 function possibleFlags(kinds: Flags): string {
   const names = Object.keys(kinds);
-  return names.length === 0 ? 'it takes no flags' : `there are ${names.map((name) => `--${name}`).join(', ')}`;
+  return names.length === 0 ? 'it takes no flags' : `the flags are ${names.map((name) => `--${name}`).join(', ')}`;
 }
 
 /** Returns the last value of a flag, or null if it is not there. */
@@ -59,12 +59,12 @@ export function flagValue({ flags }: Words, name: string): string | null {
 /** Returns the only operand. `wanted` says what it is. */
 export function only(operands: readonly string[], wanted: string): Result<string, string> {
   const [first, second] = operands;
-  if (first === undefined) return err(`say ${wanted}`);
-  return second === undefined ? ok(first) : err(`one at a time: ${first}, then ${second}`);
+  if (first === undefined) return err(`missing ${wanted}`);
+  return second === undefined ? ok(first) : err(`unexpected argument ${second} after ${first}: expected only one`);
 }
 
-export const whom = 'whom: the name of a process, or leader, follower or random';
-export const whichMember = 'which member: its name, or leader, follower or random';
+export const whom = 'target: a process name, or leader, follower or random';
+export const whichMember = 'target: a member name, or leader, follower or random';
 
 /** Adds the only operand to a command as its target. */
 export function withTarget<const C>(
@@ -130,7 +130,7 @@ export const bytesMax = 999_999 * units.G;
 export function parseMemory(text: string): Result<number, string> {
   const [, digits, unit] = /^(\d+)([KMG])$/.exec(text) ?? [];
   const bytes = unit === 'K' || unit === 'M' || unit === 'G' ? Number(digits) * units[unit] : Number.NaN;
-  return bytes <= bytesMax ? ok(bytes) : err(`${text}: expected how much more it may take, such as 100M`);
+  return bytes <= bytesMax ? ok(bytes) : err(`${text}: expected a size such as 100M`);
 }
 
 /** Formats bytes in the largest unit that divides them, or else rounds them up to whole kibibytes. */

@@ -75,7 +75,7 @@ export function cutAfterFault(bytes: number, options: LinkOptions): FaultCommand
 
 function linkChoice({ member, links }: LinkOptions): LinkChoice {
   if (member !== undefined && links !== undefined)
-    throw new ClusterError('refused', 'member and links exclude each other');
+    throw new ClusterError('refused', 'member and links cannot be used together');
   if (member !== undefined) return { type: 'member', target: member };
   return links === undefined ? { type: 'all' } : { type: 'links', links: linksOf(links) };
 }

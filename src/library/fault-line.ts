@@ -8,7 +8,7 @@ import type { FaultCommand } from '../faults/table.ts';
 export function parseFaultLine(line: unknown, onWarning: (text: string) => void): FaultCommand {
   if (typeof line !== 'string') throw new TypeError("fault: expected a string such as 'kill leader'");
   const words = shellWords(line);
-  if (words === null) throw new TypeError(`a quote is not closed in ${line}`);
+  if (words === null) throw new TypeError(`unterminated quote in ${line}`);
   const parsed = parseFault(words);
   if (!parsed.ok) throw new TypeError(parsed.error);
   const warning = bareShareWarning(parsed.value, words);

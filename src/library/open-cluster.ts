@@ -43,20 +43,18 @@ export async function openCluster(options: ClusterOptions): Promise<RunningClust
     readyWithin = readyMs,
   } = options;
   if (procfile !== undefined && snapshot !== undefined)
-    throw new TypeError('startCluster: a Procfile says itself what runs: leave out snapshot');
+    throw new TypeError('startCluster: snapshot cannot be used with procfile');
   if (!Number.isInteger(members) || members < 1 || members > membersMax)
     throw new TypeError(`members: expected a number from 1 to ${membersMax}, not ${members}`);
   if (programs.length > 0 && procfile !== undefined)
-    throw new TypeError(
-      'startCluster: a Procfile says itself which members there are: name one etcd for all, not a list',
-    );
+    throw new TypeError('startCluster: with procfile, etcd must be one program, not a list');
   if (programs.length > 0 && members !== programs.length)
     throw new TypeError(
-      `members: ${members} do not fit the ${programs.length} programs in etcd: leave out members, or name one program for each`,
+      `members: ${members} does not match the ${programs.length} programs in etcd: leave out members, or name one program for each`,
     );
   const hasProcesses = isOn(options.processes, 'processes');
   if (!hasProcesses && procfile !== undefined)
-    throw new TypeError('startCluster: a Procfile runs processes: leave out procfile or processes: false');
+    throw new TypeError('startCluster: processes: false cannot be used with procfile');
   if (!hasProcesses && [wanted ?? 'bundled'].flat().some((program) => program !== 'bundled'))
     throw new TypeError(
       'startCluster: only the bundled etcd runs without a process: leave out etcd or processes: false',

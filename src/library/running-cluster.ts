@@ -134,7 +134,7 @@ export class RunningCluster implements Cluster {
     const name = await this.#nameOf(target);
     const { status } = await this.#supervisor.ask({ command: 'status', names: [] });
     if (status.history === null)
-      throw new ClusterError('refused', 'the cluster keeps no log, because it could not be written');
+      throw new ClusterError('refused', 'no log is available, because the log history could not be written');
     return writtenSince(status.startedAt, status.history, name);
   }
 
@@ -254,7 +254,7 @@ export class RunningCluster implements Cluster {
 
   async load(options: LoadOptions = {}): Promise<Load> {
     if (this.#isChecking) throw stillChecking();
-    if (this.#load !== null) throw new ClusterError('refused', 'there is a load already: call check() first');
+    if (this.#load !== null) throw new ClusterError('refused', 'a load is already running: call check() first');
     // A cluster that is closed or has ended says so. Its load would only say that nobody answers.
     const running = this.#execute({ type: 'list' });
     const { load, stateDir } = this.#supervisor.ready;
@@ -294,7 +294,8 @@ export class RunningCluster implements Cluster {
   async reset(options: ResetOptions = {}): Promise<void> {
     warnOfUnknown('reset()', options, { rootPassword: true, within: true });
     const { rootPassword = null, within = recoveryMs } = options;
-    if (rootPassword !== null && typeof rootPassword !== 'string') throw new TypeError('rootPassword: expected a text');
+    if (rootPassword !== null && typeof rootPassword !== 'string')
+      throw new TypeError('rootPassword: expected a string');
     const withinMs = milliseconds(within, 'within');
     if (this.members.length === 0) throw noEtcd();
     await this.#resets.take(async () => {
@@ -356,7 +357,7 @@ export class RunningCluster implements Cluster {
 
   async #inject(command: FaultCommand): Promise<Fault> {
     const fault = this.#faultOf(await this.#carryOut(command));
-    if (fault === null) throw new ClusterError('refused', `nothing has come of ${command.type}`);
+    if (fault === null) throw new ClusterError('refused', `${command.type} did not inject a fault`);
     return fault;
   }
 
@@ -409,7 +410,10 @@ export class RunningCluster implements Cluster {
       const process = status.processes.find((candidate) => candidate.name === name);
       if (process?.ready === true) return;
       if (process?.state === 'stopped')
-        throw new ClusterError('not-ready', `${name} has ended with its new etcd: cluster.log('${name}') says why`);
+        throw new ClusterError(
+          'not-ready',
+          `${name} exited after the restart with another etcd: cluster.log('${name}') says why`,
+        );
     }
   }
 
@@ -434,7 +438,7 @@ export class RunningCluster implements Cluster {
     const problemOf = milestoneCheck(milestone);
     const poll = async () => {
       const { observation } = await this.#supervisor.ask({ command: 'observation' });
-      if (observation === undefined) return err('its supervisor does not report it');
+      if (observation === undefined) return err('the supervisor did not report the state of the cluster');
       const ofEtcds = withClusters(observation, [etcdCluster]);
       const problem = problemOf(ofEtcds);
       return problem === null ? ok(ofEtcds) : err(problem);

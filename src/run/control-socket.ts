@@ -60,7 +60,7 @@ export class ControlSocket {
       this.#servers.push(listening.server);
       this.#holder = null;
       if (this.#folders.length > 0) noteOrigin(folder.value, this.#source, this.#folders);
-      if (before !== null) this.#report(`process ${before} has ended: \`run\` commands come here now`);
+      if (before !== null) this.#report(`process ${before} has ended: \`run\` commands now go to this run`);
       return;
     }
     const { pid, startedAt: since } = listening.by;

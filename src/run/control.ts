@@ -270,7 +270,7 @@ async function ownNames(
   for (const given of names) {
     const members = groups.get(given)?.filter((member) => command === 'start' || isOwn(member));
     if (members?.length === 0)
-      return err(`the run has no process of ${given}: clusterctl run start ${given} adds them`);
+      return err(`the run has no process of the group ${given}: clusterctl run start ${given} adds them`);
     if (members !== undefined) {
       own.push(...members);
       continue;

@@ -27,7 +27,7 @@ export function releaseEnvOf({
   const programs = memberEtcds.length > 0 ? memberEtcds : [etcd ?? 'bundled'];
   if (programs.includes('bundled')) return ok({ [releaseVariable]: etcdVersion });
   return err(
-    `only the bundled etcd can be told to be ${etcdVersion}, not ${programs[0]}: choose either the program or the version`,
+    `cannot run ${programs[0]} as version ${etcdVersion}, which works only for the bundled etcd: choose either the program or the version`,
   );
 }
 

@@ -147,7 +147,7 @@ export class SourceFiles implements RunFiles {
     const read = await this.#readFor(withoutMissing(this.#options, this.#config), silently);
     if (!read.ok) return read;
     const found = read.value.find(({ spec }) => spec.name === name);
-    return found === undefined ? err(`the files have no ${name} any more`) : ok(found.process);
+    return found === undefined ? err(`${name} is no longer in the Procfile`) : ok(found.process);
   }
 
   applied(plan: ReloadPlan): void {

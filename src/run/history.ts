@@ -28,7 +28,9 @@ export function openHistory(source: Source, limits: HistoryLimits | null, report
     const lock = lockHistory(folder.value);
     if (lock.type === 'taken') {
       report(
-        warning(`no log history: process ${lock.pid} writes that of this Procfile; -p NUMBER gives a run its own`),
+        warning(
+          `no log history: process ${lock.pid} already writes the history of this Procfile; use -p NUMBER for a separate history`,
+        ),
       );
       return { ...none, takenBy: lock.pid };
     }

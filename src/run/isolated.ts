@@ -114,7 +114,7 @@ export async function takenFixedPorts(config: Config, specs: readonly Spec[]): P
   const taken = owners.size === 0 ? [] : await system.listening([...owners.keys()]);
   return taken.map(
     (port) =>
-      `${owners.get(port)}: its fixed port ${port} is in use${holderText(port)}: stop that, or take the number out of its settings`,
+      `${owners.get(port)}: its fixed port ${port} is in use${holderText(port)}: free the port, or remove the fixed port from clusterctl.yaml`,
   );
 }
 

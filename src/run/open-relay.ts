@@ -15,11 +15,11 @@ export interface OpenRelay {
 
 const tapVariable = 'CLUSTERCTL_TAP';
 const missed =
-  'faults hit only connections to the addresses in CLUSTERCTL_ENDPOINTS and CLUSTERCTL_PORT_NAME, and miss those from command lines, files and gossip';
+  'faults hit only connections to the addresses in CLUSTERCTL_ENDPOINTS, CLUSTERCTL_PORT_NAME and the variables of services, and miss those from command lines, files and gossip';
 
 export async function openRelay(proxy: ProxyThread, report: Report): Promise<Result<OpenRelay, string>> {
   const choice = process.env[tapVariable] || 'auto';
-  if (!['auto', 'on', 'off'].includes(choice)) return err(`${tapVariable} is auto, on or off, not ${choice}`);
+  if (!['auto', 'on', 'off'].includes(choice)) return err(`${tapVariable} must be auto, on or off, not ${choice}`);
   const off = err(`${tapVariable} is off`);
   const programs = await Promise.all([
     choice === 'off' ? off : openCProgram(programsFolder, 'tap'),

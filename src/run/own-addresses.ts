@@ -54,11 +54,13 @@ export async function clientEndpoints(
   ports: Relay | null,
 ): Promise<Result<readonly string[], string>> {
   if (ports === null) return err(`a client with a name needs the relay: ${needsRelay}`);
-  if (!/^\w[\w.-]{0,63}$/.test(name)) return err(`"${name}" is no name for a client: use one such as client-a`);
+  if (!/^\w[\w.-]{0,63}$/.test(name)) return err(`invalid client name "${name}": expected a name such as client-a`);
   const taken = [...roleTargets, 'etcd', ...specs.flatMap((spec) => [spec.name, spec.entry])];
-  if (taken.includes(name)) return err(`${name} already means a process: give the client another name`);
+  if (taken.includes(name))
+    return err(`${name} is already the name of a process or role: give the client another name`);
   const others = new Set([...ports.ownServers.keys()].filter((caller) => caller !== name && !taken.includes(caller)));
-  if (others.size >= clientsMax) return err(`the run has ${clientsMax} named clients already: use a name again`);
+  if (others.size >= clientsMax)
+    return err(`the run has ${clientsMax} named clients, which is the limit: reuse a name`);
   const urls = specs.flatMap(({ name: server, endpoint }) =>
     endpoint === null ? [] : [relayedUrl(name, server, endpoint.url, ports)],
   );

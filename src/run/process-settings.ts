@@ -61,7 +61,9 @@ export function leftAsText({ defaults, processes }: Config, environment: Environ
     Object.entries(env).flatMap(([name, value]) =>
       mentionedIn(value)
         .filter((other) => other !== name && environment[other] !== undefined && !isOurs(other))
-        .map((other) => `${owner}.env.${name}: $${other} stays as text: to use its value, set ${name} in the command`),
+        .map(
+          (other) => `${owner}.env.${name}: $${other} is not expanded: to use its value, set ${name} in the command`,
+        ),
     ),
   );
 }

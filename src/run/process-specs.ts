@@ -181,7 +181,7 @@ async function clustersFor(
   for (const { port } of specs) if (port !== null) ports.add(port);
   if (options.tls && all.some(({ peers }) => peers.scheme === 'http'))
     return err(
-      `the cluster in ${stateDir} has had no TLS since its first start: choose another --state-dir, or begin with empty data (--fresh)`,
+      `the cluster in ${stateDir} was created without TLS: choose another --state-dir, or begin with empty data (--fresh)`,
     );
   if (options.tls) makeCertificates(stateDir);
   for (const { name, cluster } of starting) if (cluster !== null) undoDamage(memberDataDir(stateDir, name));

@@ -101,7 +101,7 @@ async function findMembers(
   if (first === undefined) {
     const reasons = answers.map(({ url, answer }) => `\n  ${url}: ${answer.ok ? '' : answer.error.text}`).join('');
     const isRefused = answers.some(({ answer }) => !answer.ok && needsRoot(answer.error));
-    const advice = isRefused ? '\nonly root may ask for it: add --user root, and set ETCDCTL_PASSWORD' : '';
+    const advice = isRefused ? '\nonly root may read the status: add --user root, and set ETCDCTL_PASSWORD' : '';
     return err(`no endpoint reports its status:${reasons}${advice}`);
   }
   const stranger = answered.find(({ clusterId }) => clusterId !== first.clusterId);

@@ -29,7 +29,7 @@ export function remoteUrls(endpoints: readonly string[], hasTls: boolean): Resul
   );
   const wrong = urls.findIndex((url) => !isPlainUrl(url));
   // Such an address may contain a password.
-  if (wrong >= 0) return err(`endpoint ${wrong + 1} is no address such as https://10.0.0.1:2379`);
+  if (wrong >= 0) return err(`endpoint ${wrong + 1} is not a URL such as https://10.0.0.1:2379`);
   if (new Set(urls.map(schemeOf)).size > 1) return err('the endpoints mix http and https: use one of the two');
   return ok([...new Set(urls)]);
 }
@@ -52,7 +52,7 @@ export function rosterOf(
   const left = started.filter((member) => givenFor(member) === undefined);
   const spare = urls.filter((url) => given.get(url) === null && !started.some((member) => givenFor(member) === url));
   if (spare.length > 1 || (spare.length === 1 && left.length !== 1))
-    return err(`nobody answers at ${spare.join(', ')}, and no member advertises that: mend it, or leave it out`);
+    return err(`no response from ${spare.join(', ')}, which no member advertises: correct or remove the endpoint`);
   const isUsable = (url: string) => isPlainUrl(url) && schemeOf(url) === schemeOf(urls[0] ?? '');
   const roster: RosterEntry[] = [];
   for (const member of started) {

@@ -349,7 +349,7 @@ export class Run {
     const meant = elsewhere.find((name) => isOnAll || names.includes(name));
     return meant === undefined
       ? this.supervisor.execute(request, 'user', warn)
-      : err(`${meant} runs elsewhere, where only the commands of faults reach it: see clusterctl help fault`);
+      : err(`${meant} runs elsewhere, so only faults can stop or start it: see clusterctl help fault`);
   }
 
   /** Changes how many instances of these entries run. */
@@ -372,9 +372,9 @@ export class Run {
     if (process === undefined) return err(`there is no process ${name}`);
     if (process.spec.inProcess !== undefined && etcd !== 'bundled') return err(needsProcess('another etcd'));
     // Somebody with the token for the port must not be able to start any program.
-    if (this.#plan.options.control.tcp !== null) return err('a run with --control-tcp keeps its etcds');
+    if (this.#plan.options.control.tcp !== null) return err('cannot change the etcd binary while --control-tcp is on');
     if (programWord(process.spec.command) !== 'etcd')
-      return err(`the command of ${name} names its program itself: call it etcd there, without a folder`);
+      return err(`the command of ${name} has a path to its program: write only etcd there`);
     const { etcds } = this.#resources;
     const chosen = etcds.choose(name, etcd);
     if (!chosen.ok) return err(`${name}: ${chosen.error}`);

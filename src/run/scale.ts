@@ -70,7 +70,9 @@ function problemOf(entry: string, count: number, entries: readonly string[], run
   const missing = first.clusterMembers.filter((name) => !members.some((member) => member.name === name));
   if (missing.length > 0) return `start all members of ${entry} first: clusterctl run start ${missing.join(' ')}`;
   const [fault] = count === members.length ? [] : run.faults.faults();
-  return fault === undefined ? null : `members cannot come or go under a fault: heal ${fault.id} first (${fault.text})`;
+  return fault === undefined
+    ? null
+    : `cannot add or remove members during a fault: heal ${fault.id} first (${fault.text})`;
 }
 
 function membersOf(entry: string, { files }: ScaledRun) {

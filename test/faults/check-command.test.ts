@@ -58,11 +58,11 @@ describe('a fault as JSON', () => {
       [{ type: 'disk', target: 'a', rule: null }, 'fault.rule: expected an object'],
       [
         { type: 'disk', target: 'a', rule: { slowMs: 0, error: null, isFull: false } },
-        'fault.rule: expected something that is wrong with the disk',
+        'fault.rule: expected at least one of slowMs, error and isFull to be set',
       ],
       [
         { type: 'clock', target: 'a', rule: { jumpMs: 5, strobeMs: 5, rate: 1 } },
-        'fault.rule: expected one thing that is wrong with the clock',
+        'fault.rule: expected exactly one of jumpMs, strobeMs and rate to be changed',
       ],
     ] as const) {
       expect(refusal(command)).toContain(error);

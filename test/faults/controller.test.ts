@@ -274,7 +274,7 @@ describe('a fault', () => {
     expect(processes.calls.lastIndexOf('start c')).toBeLessThan(processes.calls.indexOf('release'));
     await text(faults, 'pause all');
     expect(await text(faults, 'resume all')).toMatch(/^f4 healed: .*\nf5 healed: .*\nf6 healed: .*$/);
-    expect(await text(faults, 'remove all')).toBe('refused: remove takes one member at a time, not all');
+    expect(await text(faults, 'remove all')).toBe('refused: remove does not accept the target all: name one member');
   });
 
   it('that is healed before its time stays healed', async () => {
@@ -303,7 +303,7 @@ describe('a fault', () => {
 
   it('that paused the leader is ended by resume leader, whoever leads by then', async () => {
     const { faults, processes } = setUp();
-    expect(await text(faults, 'resume leader')).toBe('refused: leader is not paused (nobody is)');
+    expect(await text(faults, 'resume leader')).toBe('refused: leader is not paused (no process is paused)');
     await text(faults, 'pause leader');
     expect(await text(faults, 'resume follower')).toBe('refused: follower is not paused (paused: a)');
     expect(await text(faults, 'resume leader')).toBe('f1 healed: `pause a` is undone');
@@ -321,7 +321,7 @@ describe('a fault', () => {
     const { faults, links, told } = setUp();
     links.hits = false;
     const output = text(faults, 'partition --link a>b');
-    expect(await output).toBe('f1: cut: a to b (no effect observed yet: no message has passed there since)');
+    expect(await output).toBe('f1: cut: a to b (no effect observed yet: there has been no traffic on these links)');
     expect(told()).toEqual(['fault-injected f1']);
     links.hits = true;
     await until(() => told().length === 2);
@@ -360,7 +360,7 @@ describe('a fault', () => {
     expect(await text(faults, 'partition --link b=c')).toBe('refused: b cannot be faulted: do this');
     expect(await text(faults, 'partition --link a=b')).toContain('f1: ');
     expect(await text(faults, 'partition --ring --messages MsgApp')).toBe(
-      'refused: a ring needs four members or more: in a smaller one everybody is a neighbour',
+      'refused: a ring needs four members or more: a smaller ring would not cut any link',
     );
     await faults.close();
   });
@@ -575,7 +575,7 @@ describe('several faults', () => {
     expect(processes.calls).toEqual([
       'hold',
       expect.stringContaining('note a: fault f1: '),
-      'note a: fault f1: not everything was restored: no leader',
+      'note a: fault f1: healing is incomplete: no leader',
       'release',
       'note a: fault f1: healed',
     ]);
@@ -623,6 +623,6 @@ describe('several faults', () => {
     await Promise.all([faults.close(), faults.close()]);
     expect([links.rules, faults.faults()]).toEqual([[], []]);
     expect([processes.of('b').paused, processes.of('c').state]).toEqual([false, 'stopped']);
-    expect(await text(faults, 'kill a')).toBe('refused: everything is being stopped already');
+    expect(await text(faults, 'kill a')).toBe('refused: cannot inject a fault while the run is stopping');
   });
 });

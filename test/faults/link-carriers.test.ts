@@ -51,7 +51,7 @@ it('supports members on the fabric, and gives them its address', async () => {
 });
 
 it.each<[Partial<LinkRule>, RegExp]>([
-  [{ loss: 0.5 }, /^no loss on the link from real1 to real2: .*which TLS hides; delay or cut the link/],
+  [{ loss: 0.5 }, /^no loss on the link from real1 to real2: TLS hides the Raft messages; use delay or partition/],
   [{ to: 'other' }, /^the fabric knows no member other$/],
   [{ to: 'real1' }, /^there is no link from real1 to real1$/],
 ])('refuses %j on the fabric under TLS, and changes nothing', async (rule, message) => {

@@ -49,7 +49,7 @@ it.each([
   ['partition --isolate etcd', /^etcd means several members/],
   ['rate 1K', /works only on links through the relay/],
   ['cut-after 0 --member etcd1', /works only on links through the relay/],
-  ['rate 0 --member db', /0 is not a number of bytes a second/],
+  ['rate 0 --member db', /invalid rate 0/],
   ['kill client', /^there is no process client/],
   ['pause used-by:db', /^db has no open connection to a member/],
 ])('%s is refused', (words, reason) => {

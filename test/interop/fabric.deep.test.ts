@@ -248,6 +248,6 @@ describe.skipIf(realEtcd === null)('a cluster on the fabric (needs REAL_ETCD_DIR
     }
     expect(lists[0]?.match(/http:\/\/192\.0\.2\.[123]:\d+/g)?.length).toBe(3);
     expect(new Set(lists).size).toBe(1);
-    expect(await refused('--etcd', real, '--fabric', 'off')).toContain('reach each other through the fabric');
+    expect(await refused('--etcd', real, '--fabric', 'off')).toContain('were created with the fabric');
   });
 });

@@ -69,7 +69,7 @@ describe.skipIf(realEtcd === undefined)('clusterctl fault with real etcd (needs 
   it('says what to do where a Procfile names the addresses, and does what needs no links', async () => {
     run = await FaultRun.start({ procfile: await writeProcfile(scratch, ['etcd', 'etcd', 'etcd']), etcd });
     expect(await run.refusal('partition', '--isolate', 'etcd1')).toBe(
-      'the command line of etcd1 says where its peers are, so only the tap can stand between them: start the run with --links on Linux, or let the cluster be generated from an entry without addresses, with -m etcd=3 --etcd system',
+      'etcd1 has peer addresses on its command line, so faults on its links need the tap: start the run with --links on Linux, or remove the addresses and use -m etcd=3 --etcd system',
     );
     const paused = await run.inject('pause', 'leader');
     const killed = await run.inject('kill', 'follower');

@@ -67,7 +67,7 @@ describe('the typed calls of a cluster', () => {
     expect(() => partitionFault({ links: text }, {})).toThrow(
       "links: expected a list such as ['etcd1>etcd2'], not a>b",
     );
-    expect(() => lossFault(1, { member: 'a', links: ['a=b'] })).toThrow('member and links exclude each other');
-    expect(() => starveFault('a', { memory: '5' }, {})).toThrow('5: expected how much more it may take, such as 100M');
+    expect(() => lossFault(1, { member: 'a', links: ['a=b'] })).toThrow('member and links cannot be used together');
+    expect(() => starveFault('a', { memory: '5' }, {})).toThrow('5: expected a size such as 100M');
   });
 });

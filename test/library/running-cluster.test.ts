@@ -19,7 +19,7 @@ const fault = { id: 'f1', targets: ['etcd1'], heal, [Symbol.asyncDispose]: heal 
 
 describe('the leadership', () => {
   it('that nobody has is refused to a member long before a test times out', async () => {
-    const refusal = new ClusterError('refused', 'no member leads now');
+    const refusal = new ClusterError('refused', 'the cluster has no leader');
     const etcd = {
       name: 'etcd1',
       state: 'running',

@@ -25,7 +25,7 @@ describe('a member is reached', () => {
 
   it('never by a guess, and never without TLS if the user has asked for it', () => {
     expect(urlsOf({ 'http://localhost:1': 'a0', 'http://localhost:2': null })).toContain(
-      'nobody answers at http://localhost:2',
+      'no response from http://localhost:2',
     );
     expect(urlsOf({ 'https://one:2379': 'a0' })).toBe(
       'the member two advertises only http://two:2379: add its endpoint',
@@ -59,7 +59,7 @@ it('endpoints are read as etcdctl reads them, and a password in one is not repea
   expect(remoteUrls(['a:1', 'http://[::1]:2/', 'a:1'], false)).toEqual(ok(['http://a:1', 'http://[::1]:2']));
   expect(remoteUrls(['a:1'], true)).toEqual(ok(['https://a:1']));
   expect(remoteUrls(['a:1', 'http://me:secret@b:1'], false)).toEqual(
-    err('endpoint 2 is no address such as https://10.0.0.1:2379'),
+    err('endpoint 2 is not a URL such as https://10.0.0.1:2379'),
   );
   expect(remoteUrls(['http://a:1', 'https://b:1'], false).ok).toBe(false);
 });

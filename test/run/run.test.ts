@@ -117,7 +117,7 @@ describe('a run', () => {
     expect(await reasonFor(run, 'db')).toBeNull();
     expect(await reasonFor(run, 'db', 'system')).toBe('db: there is no etcd on the PATH: name a binary or its folder');
     expect(await reasonFor(run, 'fixed')).toContain('the settings of fixed have a PATH');
-    expect(await reasonFor(run, 'own')).toContain('the command of own names its program itself');
+    expect(await reasonFor(run, 'own')).toContain('the command of own has a path to its program');
     expect(await reasonFor(run, 'none')).toBe('there is no process none');
     const control = { ...defaultOptions.control, tcp: { host: '127.0.0.1', port: 0 } };
     expect(await reasonFor(await opened('b', procfile, { etcd, control }), 'db')).toContain('--control-tcp');

@@ -115,7 +115,7 @@ function parseCounts(words: Words): Result<Pick<CallFault, 'nth' | 'times' | 'sh
 
 function parseEffect(words: Words): Result<CallEffect, string> {
   const names = effects.map((name) => `--${name}`);
-  const chosen = oneFlagOf(words, effects, `say what happens to the call: ${listed(names, 'or')}`);
+  const chosen = oneFlagOf(words, effects, `missing effect: expected ${listed(names, 'or')}`);
   if (!chosen.ok) return chosen;
   const type = chosen.value;
   const [value, retryAfter] = [flagValue(words, type) ?? '', flagValue(words, 'retry-after')];

@@ -32,9 +32,9 @@ export const alarm = defineEtcdFault<AlarmCommand>({
   lasts: true,
   fields: { target: targetField, alarm: oneOf(names) },
   parse(words) {
-    const target = only(words.operands, 'which member raises it, as in alarm --nospace leader');
+    const target = only(words.operands, 'member name, as in alarm --nospace leader');
     if (!target.ok) return target;
-    const which = oneFlagOf(words, names, `say which alarm; ${words.possible}`);
+    const which = oneFlagOf(words, names, `missing alarm type; ${words.possible}`);
     return which.ok ? ok({ type: 'alarm', target: target.value, alarm: which.value }) : which;
   },
   format: ({ target, alarm }) => [target, `--${alarm}`],
@@ -61,7 +61,7 @@ function raising({ target, alarm }: AlarmCommand, tools: FaultTools): Steps {
     async begin(over) {
       const process = processCalled(target, tools);
       const { endpoint, generated } = process;
-      if (endpoint === null) return err(`${target} cannot be asked`);
+      if (endpoint === null) return err(`${target} has no client endpoint`);
       const client = await tools.connect([endpoint]);
       try {
         const status = await insist(() => client.call('/etcdserverpb.Maintenance/Status', {}, callOptions), over);

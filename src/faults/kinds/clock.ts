@@ -42,13 +42,13 @@ export const clock = defineEtcdFault<ClockCommand>({
     rule: where(
       object({ jumpMs: jumpField, strobeMs: jumpField, rate: numberFrom(1 - driftMax, 1 + driftMax) }),
       ({ jumpMs, strobeMs, rate }) => [jumpMs !== 0, strobeMs !== 0, rate !== 1].filter((is) => is).length === 1,
-      'one thing that is wrong with the clock',
+      'exactly one of jumpMs, strobeMs and rate to be changed',
     ),
   },
   parse(words) {
-    const target = only(words.operands, 'whose clock, as in clock --jump 1h leader');
+    const target = only(words.operands, 'member name, as in clock --jump 1h leader');
     if (!target.ok) return target;
-    const missing = 'say what is wrong with the clock: --jump 1h, --strobe 1h or --drift 10%';
+    const missing = 'missing flag: expected --jump 1h, --strobe 1h or --drift 10%';
     const what = oneFlagOf(words, ['jump', 'strobe', 'drift'], missing);
     if (!what.ok) return what;
     const value = flagValue(words, what.value) ?? '';
@@ -57,13 +57,11 @@ export const clock = defineEtcdFault<ClockCommand>({
       const drift = Number(digits) / 100;
       return Math.abs(drift) > 0 && Math.abs(drift) <= driftMax
         ? ok(commandOn(target.value, { rate: 1 + drift }))
-        : err(
-            `--drift ${value}: expected how much too fast or slow, such as 10% or -10%, of ${driftMax * 100}% at most`,
-          );
+        : err(`--drift ${value}: expected a percentage such as 10% or -10%, of ${driftMax * 100}% at most`);
     }
     const ms = signedMilliseconds(value);
     return ms === null || ms === 0 || Math.abs(ms) > jumpMaxMs
-      ? err(`--${what.value} ${value}: expected how far, such as 1h or -1h, of ten years at most`)
+      ? err(`--${what.value} ${value}: expected an offset such as 1h or -1h, of ten years at most`)
       : ok(commandOn(target.value, what.value === 'jump' ? { jumpMs: ms } : { strobeMs: ms }));
   },
   format: ({ target, rule: { jumpMs, strobeMs, rate } }) => [

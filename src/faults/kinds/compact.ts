@@ -9,7 +9,7 @@ export const compact = defineEtcdFault<{ readonly type: 'compact' }>({
   usage: 'compact',
   summary: 'Delete all earlier revisions',
   fields: {},
-  parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'compact' }) : err('it takes no names')),
+  parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'compact' }) : err('expected no arguments')),
   format: () => [],
   clusterOffers: [['Forget all earlier revisions', { type: 'compact' }, 'Forget all earlier revisions for good?']],
   samples: [[2, '']],

@@ -19,15 +19,15 @@ export const cutAfter = defineLinkFault<LinkScope & { readonly type: 'cut-after'
   usage: 'cut-after BYTES',
   summary: 'Reset each connection after this many bytes',
   example: 'cut-after 100 --link web=db',
-  whyUnseen: 'no connection has carried that much since',
+  whyUnseen: 'no connection has reached the byte limit',
   flags: scopeFlags,
   fields: { ...scopeFields, bytes: integerFrom(0, bytesMax) },
   parse(words) {
-    const text = only(words.operands, 'after how many bytes, as in 0 or 4K');
+    const text = only(words.operands, 'byte count, as in 0 or 4K');
     if (!text.ok) return text;
     const bytes = bytesOf(text.value);
     return bytes === null
-      ? err(`${text.value} is not a number of bytes such as 0 or 4K`)
+      ? err(`invalid byte count ${text.value}: expected a size such as 0 or 4K`)
       : withScope(words, { type: 'cut-after', bytes });
   },
   format: (command) => [formatBytes(command.bytes), ...scopeWords(command)],

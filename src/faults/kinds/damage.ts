@@ -44,9 +44,9 @@ export const damage = defineEtcdFault<DamageCommand>({
   lasts: true,
   fields: { target: targetField, what: oneOf(damages), isForced: flag },
   parse(words) {
-    const target = only(words.operands, 'whose data, as in damage --wal etcd2');
+    const target = only(words.operands, 'member name, as in damage --wal etcd2');
     if (!target.ok) return target;
-    const what = oneFlagOf(words, damages, `say what to damage; ${words.possible}`);
+    const what = oneFlagOf(words, damages, `missing damage type; ${words.possible}`);
     return what.ok
       ? ok({ type: 'damage', target: target.value, what: what.value, isForced: words.flags.has('force') })
       : what;
@@ -95,7 +95,9 @@ function damaging({ target, what }: DamageCommand, tools: FaultTools): Steps {
       const isSeen = await pollUntil(isDecided, { timeoutMs, signal: over });
       hasRun = process().ready;
       if (hasRun) processes.note(target, 'it runs in spite of the damage');
-      return isSeen || over.aborted ? success : err(`${target} neither runs nor ends within ${timeoutMs / 1000} s`);
+      return isSeen || over.aborted
+        ? success
+        : err(`${target} neither became ready nor exited within ${timeoutMs / 1000} s`);
     },
     async end() {
       const { dataDir } = ownMember(target, tools);

@@ -32,15 +32,17 @@ export const delay = defineLinkFault<DelayCommand>({
   checkTogether: ({ delayMs, jitterMs }) =>
     jitterMs > delayMs ? err('fault.jitterMs: expected no more than delayMs') : success,
   parse(words) {
-    const time = only(words.operands, 'how much, as in 50ms or 50ms±20ms');
+    const time = only(words.operands, 'duration, as in 50ms or 50ms±20ms');
     if (!time.ok) return time;
     const [, base = '', jitter] = /^(.+?)(?:(?:\u00b1|\+-|\+\/-)(.+))?$/.exec(time.value) ?? [];
     const delayMs = milliseconds(base);
     const jitterMs = jitter === undefined ? 0 : milliseconds(jitter);
     if (delayMs === null || jitterMs === null || delayMs === 0) {
-      return err(`${time.value} is not a delay such as 50ms or 50ms±20ms, of ${formatMs(delayMaxMs)} at most`);
+      return err(
+        `invalid delay ${time.value}: expected a duration such as 50ms or 50ms±20ms, of ${formatMs(delayMaxMs)} at most`,
+      );
     }
-    if (jitterMs > delayMs) return err(`${time.value}: it cannot vary by more than the delay`);
+    if (jitterMs > delayMs) return err(`${time.value}: the jitter must not exceed the delay`);
     return withScope(words, { type: 'delay', delayMs, jitterMs });
   },
   format: (command) => [amountOf(command), ...scopeWords(command)],

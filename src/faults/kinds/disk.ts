@@ -42,22 +42,21 @@ export const disk = defineProcessFault<DiskCommand>({
     rule: where(
       object({ slowMs: numberFrom(0, delayMaxMs), error: orNull(oneOf(errors)), isFull: flag }),
       (rule) => rule.slowMs > 0 || isFatal({ rule }),
-      'something that is wrong with the disk',
+      'at least one of slowMs, error and isFull to be set',
     ),
   },
   parse(words) {
-    const target = only(words.operands, 'whose disk, as in disk --slow 200ms leader');
+    const target = only(words.operands, 'process name, as in disk --slow 200ms leader');
     if (!target.ok) return target;
     const [slow, error, isFull] = [flagValue(words, 'slow'), flagValue(words, 'fail'), words.flags.has('full')];
     if (slow === null && error === null && !isFull) {
-      return err('say what is wrong with the disk: --slow 200ms, --fail EIO or --full');
+      return err('missing flag: expected --slow 200ms, --fail EIO or --full');
     }
     const slowMs = slow === null ? 0 : milliseconds(slow);
     if (slowMs === null || (slow !== null && slowMs === 0)) {
       return err(`--slow ${slow}: expected a time such as 200ms, of ${formatMs(delayMaxMs)} at most`);
     }
-    if (error !== null && !errors.includes(error))
-      return err(`--fail ${error}: syncs can fail with ${errors.join(', ')}`);
+    if (error !== null && !errors.includes(error)) return err(`--fail ${error}: expected one of ${errors.join(', ')}`);
     return ok({
       type: 'disk',
       target: target.value,

@@ -23,7 +23,7 @@ export const elections = defineEtcdFault<{ readonly type: 'elections'; readonly 
   lasts: true,
   fields: { everyMs: numberFrom(everyMinMs, delayMaxMs) },
   parse(words) {
-    if (words.operands.length > 0) return err('it takes no names');
+    if (words.operands.length > 0) return err('expected no arguments');
     const every = flagValue(words, 'every') ?? '1s';
     const everyMs = milliseconds(every);
     return everyMs === null || everyMs < everyMinMs

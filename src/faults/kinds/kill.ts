@@ -96,7 +96,7 @@ export const kill = defineProcessFault<KillCommand>({
     const { name, state } = found.value;
     const isTraced = losesUnsynced && hasDataFolder(found.value);
     // Unsynced writes outlive a process that has exited, for example after a failed sync.
-    if (state !== 'running' && !isTraced) return err(`${name} does not run`);
+    if (state !== 'running' && !isTraced) return err(`${name} is not running`);
     const loses = losesUnsynced ? ', loses what it had not synced' : '';
     const tears = tearsWal ? ', leaves an unfinished record in its log' : '';
     return ok(planOn(name, command, `${name} is killed (SIGKILL) and stays down${loses}${tears}`));
@@ -121,7 +121,7 @@ export const kill = defineProcessFault<KillCommand>({
     const killed = losesUnsynced ? await cutPower(command, tools) : ok(await tools.processes.kill(target));
     if (!killed.ok || !tearsWal) return killed;
     const torn = await tearWal(ownMember(target, tools).dataDir).catch((error) => err(messageOf(error)));
-    return torn.ok ? killed : err(`${target} is killed, but its log is whole: ${torn.error}`);
+    return torn.ok ? killed : err(`${target} was killed, but --tear-wal failed: ${torn.error}`);
   },
 });
 

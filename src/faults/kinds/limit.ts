@@ -56,16 +56,17 @@ export const limit = defineProcessFault<LimitCommand>({
   },
   parse(words) {
     const [target, another] = words.operands;
-    if (target === undefined || another !== undefined) return err('say whom, as in limit leader --files');
+    if (target === undefined || another !== undefined)
+      return err('expected one process name, as in limit leader --files');
     const [files, memory] = [flagValue(words, 'files'), flagValue(words, 'memory')];
     if (files !== null && memory !== null)
       return err('--files and --memory are two faults: inject one after the other');
     if (files !== null) {
       return /^\d{0,6}$/.test(files)
         ? ok({ type: 'limit', target, limit: { resource: 'files', more: Number(files) } })
-        : err(`--files ${files}: expected how many more it may open, such as 10, or nothing for none`);
+        : err(`--files ${files}: expected a number of additional files, such as 10 (default 0)`);
     }
-    if (memory === null) return err('say what is limited: --files, or --memory 100M');
+    if (memory === null) return err('missing flag: expected --files, or --memory 100M');
     const more = parseMemory(memory);
     return more.ok
       ? ok({ type: 'limit', target, limit: { resource: 'memory', more: more.value } })
@@ -227,7 +228,9 @@ export function setLimit(pid: number, { resource }: ResourceLimit, soft: string)
     execFile('prlimit', ['--pid', String(pid), `${flags[resource]}=${soft}:`], (error) => {
       const isMissing = error !== null && 'code' in error && error.code === 'ENOENT';
       resolve(
-        error === null ? success : err(isMissing ? 'there is no prlimit: install util-linux' : messageOf(error).trim()),
+        error === null
+          ? success
+          : err(isMissing ? 'prlimit was not found: install util-linux' : messageOf(error).trim()),
       );
     });
   });

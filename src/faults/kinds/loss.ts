@@ -21,7 +21,7 @@ export const loss = defineLinkFault<LinkScope & { readonly type: 'loss'; readonl
   flags: scopeFlags,
   fields: { ...scopeFields, share: shareField },
   parse(words) {
-    const text = only(words.operands, 'how much, as in 5%');
+    const text = only(words.operands, 'loss rate, as in 5%');
     if (!text.ok) return text;
     const share = shareOf(text.value);
     return share === null

@@ -14,7 +14,9 @@ export const moveLeader = defineEtcdFault<{ readonly type: 'move-leader'; readon
   operands: 'targets',
   fields: { to: orNull(targetField) },
   parse: ({ operands }) =>
-    operands.length > 1 ? err('it takes one name at most') : ok({ type: 'move-leader', to: operands[0] ?? null }),
+    operands.length > 1
+      ? err('expected at most one member name')
+      : ok({ type: 'move-leader', to: operands[0] ?? null }),
   format: ({ to }) => (to === null ? [] : [to]),
   retarget: (command, replace) => (command.to === null ? command : { ...command, to: replace(command.to) }),
   needsLeader: () => true,
@@ -27,12 +29,12 @@ export const moveLeader = defineEtcdFault<{ readonly type: 'move-leader'; readon
     if (!cluster.ok) return cluster;
     const running = cluster.value.filter(isAwake);
     const leader = running.find(({ role }) => role === 'leader');
-    if (leader === undefined) return err('no member leads now');
+    if (leader === undefined) return err('the cluster has no leader');
     const others = running.filter((member) => member !== leader);
     const successor = wanted?.value ?? others.find(({ name }) => leader.cutFrom?.has(name) !== true) ?? others[0];
-    if (successor === undefined) return err(`${leader.name} is the only member that runs`);
+    if (successor === undefined) return err(`${leader.name} is the only running member`);
     if (successor.name === leader.name) return err(`${leader.name} leads already`);
-    if (!running.includes(successor)) return err(`${successor.name} does not run`);
+    if (!running.includes(successor)) return err(`${successor.name} is not running`);
     const text = `${leader.name} hands leadership to ${successor.name}`;
     return ok({ command: { type, to: successor.name }, text, targets: [leader.name, successor.name] });
   },

@@ -66,7 +66,9 @@ async function leaveBehind(name: string, tools: FaultTools, over: AbortSignal): 
     }
     return over.aborted
       ? success
-      : err(`after ${entriesMax} entries the others still keep the log: start them with a lower --snapshot-count`);
+      : err(
+          `after ${entriesMax} entries, the other members have not compacted their logs: start them with a lower --snapshot-count`,
+        );
   } finally {
     client.close();
   }

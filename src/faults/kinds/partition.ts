@@ -103,15 +103,16 @@ export const partition = defineLinkFault<PartitionCommand>({
   },
   parse(words) {
     const { operands, flags } = words;
-    if (operands.length > 0) return err(`${operands.join(' ')}: say how with a flag, as in --isolate ${operands[0]}`);
+    if (operands.length > 0)
+      return err(`unexpected argument ${operands.join(' ')}: use a flag, as in --isolate ${operands[0]}`);
     const [name, another] = [...flags.keys()].filter((flag) => flag in shapeFlags);
-    if (name === undefined) return err(`say how; ${words.possible}`);
+    if (name === undefined) return err(`missing partition type; ${words.possible}`);
     if (another !== undefined) return err(`--${name} and --${another} are two partitions: inject one after the other`);
     const shape = parseShape(name, flags.get(name) ?? []);
     if (!shape.ok) return shape;
     const word = flagValue(words, 'mode');
     const mode = word === null ? null : modes.find((candidate) => candidate === word);
-    if (mode === undefined) return err(`--mode is hold, drop, reset or refuse, not ${word}`);
+    if (mode === undefined) return err(`invalid --mode ${word}: expected hold, drop, reset or refuse`);
     const messages = parseMessages(words);
     return messages.ok ? ok({ type: 'partition', partition: shape.value, mode, messages: messages.value }) : messages;
   },
@@ -141,7 +142,7 @@ export const partition = defineLinkFault<PartitionCommand>({
     const cut = cutOf(command.partition, resolver);
     if (!cut.ok) return cut;
     const { links, shape, text, targets } = cut.value;
-    if (links.length === 0) return err('that would cut no link');
+    if (links.length === 0) return err('this partition would not cut any link');
     return ok({
       command: { ...command, partition: shape },
       text: messages === null ? text : `${text} (${messages.join(', ')} only)`,
@@ -271,7 +272,7 @@ function cutRing(resolver: TargetResolver): Result<Cut, string> {
   if (!peers.ok) return peers;
   const names = peers.value;
   const size = names.length;
-  if (size < 4) return err('a ring needs four members or more: in a smaller one everybody is a neighbour');
+  if (size < 4) return err('a ring needs four members or more: a smaller ring would not cut any link');
   const links = meshOf(names).filter(({ from, to }) => {
     const distance = Math.abs(names.indexOf(from) - names.indexOf(to));
     return distance !== 1 && distance !== size - 1;

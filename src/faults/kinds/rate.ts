@@ -22,11 +22,11 @@ export const rate = defineLinkFault<LinkScope & { readonly type: 'rate'; readonl
   flags: scopeFlags,
   fields: { ...scopeFields, bytesPerSecond: integerFrom(1, bytesMax) },
   parse(words) {
-    const text = only(words.operands, 'how many bytes a second, as in 64K');
+    const text = only(words.operands, 'rate in bytes per second, as in 64K');
     if (!text.ok) return text;
     const bytesPerSecond = bytesOf(text.value);
     return bytesPerSecond === null || bytesPerSecond === 0
-      ? err(`${text.value} is not a number of bytes a second such as 500 or 64K`)
+      ? err(`invalid rate ${text.value}: expected bytes per second, such as 500 or 64K`)
       : withScope(words, { type: 'rate', bytesPerSecond });
   },
   format: (command) => [formatBytes(command.bytesPerSecond), ...scopeWords(command)],

@@ -44,7 +44,7 @@ export const snapshot = defineEtcdFault<{ readonly type: 'snapshot' }>({
   usage: 'snapshot',
   summary: 'Save a snapshot for restore',
   fields: {},
-  parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'snapshot' }) : err('it takes no names')),
+  parse: ({ operands }) => (operands.length === 0 ? ok({ type: 'snapshot' }) : err('expected no arguments')),
   format: () => [],
   harm: () => 'none',
   requires: ['generated'],
@@ -65,7 +65,8 @@ export const restore = defineEtcdFault<RestoreCommand>({
   },
   fields: { bump: integerFrom(0, bumpMax), isForced: flag },
   parse(words) {
-    if (words.operands.length > 0) return err('it takes no names or files: it goes back to the last fault snapshot');
+    if (words.operands.length > 0)
+      return err('expected no arguments: it restores the snapshot of the last `fault snapshot`');
     const text = flagValue(words, 'bump-revision') ?? '0';
     return /^\d+$/.test(text) && Number(text) <= bumpMax
       ? ok({ type: 'restore', bump: Number(text), isForced: words.flags.has('force') })

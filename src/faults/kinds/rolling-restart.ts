@@ -19,7 +19,7 @@ export const rollingRestart = defineProcessFault<{ readonly type: 'rolling-resta
   flags: releaseFlags,
   fields: releaseFields,
   parse(words) {
-    if (words.operands.length > 0) return err('it takes no names');
+    if (words.operands.length > 0) return err('expected no arguments');
     const release = releaseIn(words);
     return release.ok ? ok({ type: 'rolling-restart', ...release.value }) : release;
   },
@@ -35,7 +35,7 @@ export const rollingRestart = defineProcessFault<{ readonly type: 'rolling-resta
     }
     const targets = resolver.awake().map(({ name }) => name);
     const text = 'the processes are restarted, one after the other';
-    return targets.length === 0 ? err('no process runs') : ok({ command, text, targets });
+    return targets.length === 0 ? err('no process is running') : ok({ command, text, targets });
   },
   onProcess: 'hinders',
   causesExits: true,

@@ -33,7 +33,7 @@ export const throttle = defineProcessFault<ThrottleCommand>({
     const target = operands.find((word) => shareOf(word) === null);
     const share = operands.map(shareOf).find((parsed) => parsed !== null) ?? null;
     return operands.length !== 2 || target === undefined || share === null || share === 1
-      ? err('say whom, and which share of the time is left, as in throttle leader 20%')
+      ? err('expected a process name and a percentage of CPU time below 100%, as in throttle leader 20%')
       : ok({ type: 'throttle', target, share });
   },
   format: ({ target, share }) => [target, formatShare(share)],

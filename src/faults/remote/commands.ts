@@ -28,7 +28,7 @@ export function remoteProblem(command: Injection, { kinds, whyMissing }: FaultCo
   if (!remoteKinds.includes(type))
     return `a cluster that runs elsewhere takes only ${remoteKinds.join(', ')}, not ${type}`;
   const flag = flagBeyondCommands(command);
-  if (flag !== null) return `a command decides how ${type} is done: leave out ${flag}`;
+  if (flag !== null) return `${type} on a cluster that runs elsewhere does not support this flag: leave out ${flag}`;
   const advice = whyMissing?.[type] ?? 'name one with --faults or cluster.faults';
   if (!kinds.has(type)) return `there is no command for ${type} on a cluster that runs elsewhere: ${advice}`;
   return command.type === 'partition' && command.partition.type !== 'isolate'

@@ -11,7 +11,7 @@ import { reasonOf } from '../../base/thrown.ts';
 import { type FaultCommands, withinDefaultMs } from './commands.ts';
 import { readyMade } from './ready-made.ts';
 
-const lineError = 'expected a command, as for the shell';
+const lineError = 'expected a shell command';
 const line = (description: string) =>
   z
     .string({ error: lineError })

@@ -118,7 +118,7 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
 
   it.each([
     ['', 'a.yaml:1:1: steps: expected a list of steps, as in [{ fault: kill leader }]'],
-    ['steps: [{ fault: explode leader }]', /^a\.yaml:1:18: fault: there is no explode; there are kill, /],
+    ['steps: [{ fault: explode leader }]', /^a\.yaml:1:18: fault: unknown command explode; expected one of kill, /],
     [
       'steps:\n  - fault: kill leader\n    wait: 3s',
       'a.yaml:3:5: fault and wait cannot be combined in one step (begin the second one with a dash)',
@@ -135,7 +135,7 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
     ],
     ['steps: [{ wait: 5s..1s }]', /^a\.yaml:1:17: wait: expected leader/],
     ['steps: [{ fault: kill leader, fro: 3s }]', /^a\.yaml:1:31: unknown key fro \(known are fault, for, /],
-    ['steps: [{ repeat: 2, do: [{ fault: kill }] }]', /^a\.yaml:1:36: fault kill: say whom/],
+    ['steps: [{ repeat: 2, do: [{ fault: kill }] }]', /^a\.yaml:1:36: fault kill: missing target/],
     ['cluster: { members: 12 }\nsteps: [{ wait: 1s }]', 'a.yaml:1:21: cluster.members: expected a number from 1 to 9'],
     ['load: { puts: fast }\nsteps: [{ wait: 1s }]', 'a.yaml:1:15: load.puts: expected a rate such as 50/s'],
     [
@@ -147,7 +147,7 @@ expect: { lostWrites: 0, linearizable: true, leaderless: < 3s, http: { http://lo
       'a.yaml:1:23: expect.leaderless: expected a limit such as < 3s',
     ],
     ['run: { command: a, readyWithin: 1s }\nsteps: [{ wait: 1s }]', /^a\.yaml:1:20: run\.readyWithin: this requires/],
-    ['setup: [{ fault: kill }]\nsteps: [{ wait: 1s }]', /^a\.yaml:1:18: fault kill: say whom/],
+    ['setup: [{ fault: kill }]\nsteps: [{ wait: 1s }]', /^a\.yaml:1:18: fault kill: missing target/],
     [
       'load: false\nsteps: [{ wait: 1s }]\nexpect: { watches: false, lostWrites: 0 }',
       'a.yaml:3:27: expect.lostWrites: this requires a load (remove either lostWrites or load: false)',

@@ -432,7 +432,7 @@ describe('clusterctl chaos init and lint', () => {
     const lint = chaos('lint', write('wrong.yaml', 'steps:\n  - { fault: kill }\n'));
     const { code } = await lint.ended;
     const expected =
-      'clusterctl: wrong.yaml:2:14: fault kill: say whom: the name of a process, or leader, follower or random\n';
+      'clusterctl: wrong.yaml:2:14: fault kill: missing target: a process name, or leader, follower or random\n';
     expect([code, lint.stderr]).toEqual([2, expected]);
   });
 });

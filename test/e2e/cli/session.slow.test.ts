@@ -64,7 +64,7 @@ it('says what is wrong with each request, goes on, and exits with 1', async () =
     [{ command: 'start', members: 1 }, null],
     [{ command: 'start' }, 'has a cluster already'],
     [{ command: 'leader', within: 'soon' }, 'within: expected milliseconds'],
-    [{ command: 'fault', fault: 'kill "leader' }, 'quote is not closed'],
+    [{ command: 'fault', fault: 'kill "leader' }, 'unterminated quote'],
     [{ command: 'heal', id: 'f9' }, 'no fault with the id "f9"'],
   ] as const;
   expect(await session(...cases.map(([request]) => request))).toMatchObject({

@@ -104,7 +104,7 @@ describe('kill', () => {
     expect([fault.command, fault.targets]).toEqual([`kill ${leader}`, [leader]]);
     expect(await process(leader)).toMatchObject({ state: 'stopped', exit: { code: null, signal: 'SIGKILL' } });
     await run.until('another leads', async () => (await run.leader()) !== null);
-    expect(await run.refusal('kill', leader)).toBe(`${leader} does not run`);
+    expect(await run.refusal('kill', leader)).toBe(`${leader} is not running`);
     await run.do('heal', fault.id);
     await run.until('all agree', () => run.agrees());
   });
@@ -130,7 +130,7 @@ describe('pause', () => {
     expect((await run.do('resume', name)).text).toBe(`${id} healed: \`pause ${name}\` is undone`);
     expect(await process(name)).toMatchObject({ state: 'running', paused: false });
     expect(stateOf((await process(name)).pid)).not.toBe('T');
-    expect(await run.refusal('resume', name)).toBe(`${name} is not paused (nobody is)`);
+    expect(await run.refusal('resume', name)).toBe(`${name} is not paused (no process is paused)`);
     await run.do('heal', cut.id);
     await run.until('all agree', () => run.agrees());
   });
@@ -220,7 +220,7 @@ describe('clusterctl fault', () => {
   it('says what is possible, with exit code 2 for words and 1 for what cannot be done', async () => {
     expect(await cli('fault', 'partition')).toMatchObject({
       code: 2,
-      stderr: expect.stringMatching(/^clusterctl: fault partition: say how; there are --isolate, /),
+      stderr: expect.stringMatching(/^clusterctl: fault partition: missing partition type; the flags are --isolate, /),
     });
     expect(await cli('fault', 'kill', 'nobody')).toEqual({
       code: 1,

@@ -36,9 +36,9 @@ describe('a member that is down', () => {
   it('can be restarted and cut off, and nothing else', async () => {
     await run.inject('kill', 'etcd1');
     await run.until('another leads, if it led', async () => ![null, 'etcd1'].includes(await run.leader()));
-    for (const verb of ['kill', 'stop', 'pause']) expect(await run.refusal(verb, 'etcd1')).toBe('etcd1 does not run');
-    expect(await run.refusal('move-leader', 'etcd1')).toBe('etcd1 does not run');
-    expect(await run.refusal('resume', 'etcd1')).toBe('etcd1 is not paused (nobody is)');
+    for (const verb of ['kill', 'stop', 'pause']) expect(await run.refusal(verb, 'etcd1')).toBe('etcd1 is not running');
+    expect(await run.refusal('move-leader', 'etcd1')).toBe('etcd1 is not running');
+    expect(await run.refusal('resume', 'etcd1')).toBe('etcd1 is not paused (no process is paused)');
     expect(await activeCommands()).toEqual(['kill etcd1']);
     const { text } = await run.do('partition', '--isolate', 'etcd1');
     expect(text).toMatch(/^f\d+: etcd1 is cut off from etcd2, etcd3 \(no effect observed yet: /);
@@ -104,7 +104,8 @@ describe('orders that meet', () => {
     expect(new Set(killed).size).toBe(killed.length);
     // The second order finds either the next leader, or that there is none yet.
     const refusals = replies.flatMap((reply) => (reply.ok ? [] : [reply.error]));
-    for (const refusal of refusals) expect(refusal).toBe('no member leads now: wait for an election, or name a member');
+    for (const refusal of refusals)
+      expect(refusal).toBe('the cluster has no leader: wait for an election, or name a member');
     expect(await activeCommands()).toEqual(killed.map((name) => `kill ${name}`));
   });
 });

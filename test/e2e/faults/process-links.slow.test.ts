@@ -56,7 +56,7 @@ it('cuts one named client off under TLS, while another goes on', async () => {
   expect(await dial()).toBe('connected');
   await cluster.kill('leader');
   expect(await dial()).toBe('ECONNREFUSED');
-  await expect(cluster.endpointsOf('leader')).rejects.toThrow('leader already means a process');
+  await expect(cluster.endpointsOf('leader')).rejects.toThrow('leader is already the name of a process or role');
 });
 
 it('does not call a fault effective while a connection goes past the relay', async () => {

@@ -6,7 +6,7 @@ vi.setConfig({ testTimeout: 180_000 });
 
 it('a member comes back if the command that has paused it fails, hangs, or is interrupted', async () => {
   const { outside, endpoints, run, write, etcdctl } = await elsewhere({ members: 1 });
-  const [{ pid } = expect.fail('no member runs')] = (await outside.status()).processes;
+  const [{ pid } = expect.fail('no member is running')] = (await outside.status()).processes;
   const endings = [
     ['exit 7', 3, 'exited with code 7'],
     ['sleep 600', 3, 'was not done within 5 s'],

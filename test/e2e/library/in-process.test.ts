@@ -51,7 +51,7 @@ describe('a cluster whose members are objects', () => {
 });
 
 it.each([
-  [{ processes: false, procfile: 'Procfile' }, 'a Procfile runs processes'],
+  [{ processes: false, procfile: 'Procfile' }, 'processes: false cannot be used with procfile'],
   [{ processes: false, etcd: 'system' }, 'only the bundled etcd runs without a process'],
   [{ processes: false, etcd: ['bundled', '/opt/etcd'] }, 'only the bundled etcd runs without a process'],
   [{ processes: 'no' as unknown as boolean }, 'processes: expected true or false, not "no"'],

@@ -295,8 +295,10 @@ describe('a cluster of several programs', () => {
   it('says which program is wrong, and keeps those that it has', async () => {
     const etcd = ['bundled', '/no/etcd'];
     await expect(startCluster({ etcd })).rejects.toThrow('etcd2: --etcd: there is no /no/etcd');
-    await expect(startCluster({ etcd, members: 3 })).rejects.toThrow('members: 3 do not fit the 2 programs in etcd');
-    await expect(startCluster({ etcd, procfile: 'Procfile' })).rejects.toThrow('name one etcd for all, not a list');
+    await expect(startCluster({ etcd, members: 3 })).rejects.toThrow(
+      'members: 3 does not match the 2 programs in etcd',
+    );
+    await expect(startCluster({ etcd, procfile: 'Procfile' })).rejects.toThrow('etcd must be one program, not a list');
     await expect(startCluster({ etcd: [] })).rejects.toThrow(TypeError);
     await expect(startCluster({ etcd: ['bundled', ''] })).rejects.toThrow("etcd[1]: expected 'bundled', 'system' or");
     const cluster = await started(startCluster({ members: 1 }));
@@ -327,7 +329,7 @@ describe('a cluster of several programs', () => {
     const cluster = await started(startCluster({ procfile }));
     expect(cluster.members).toMatchObject([{ name: 'db', dataDir: null }]);
     await expect(cluster.restart('db', { etcd: 'bundled' })).rejects.toThrow(
-      'the command of db names its program itself',
+      'the command of db has a path to its program',
     );
   });
 });
@@ -357,7 +359,9 @@ describe('what cannot be', () => {
       ),
     });
     await expect(startCluster({ members: 10 })).rejects.toThrow('members: expected a number from 1 to 9, not 10');
-    await expect(startCluster({ procfile: 'Procfile', snapshot: 'a.db' })).rejects.toThrow('leave out snapshot');
+    await expect(startCluster({ procfile: 'Procfile', snapshot: 'a.db' })).rejects.toThrow(
+      'snapshot cannot be used with procfile',
+    );
     await expect(startCluster({ readyWithin: 'soon' })).rejects.toThrow(
       "readyWithin: expected milliseconds or a time such as '500ms' or '5s', not soon",
     );

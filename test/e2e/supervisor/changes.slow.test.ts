@@ -145,7 +145,7 @@ processes: { web: { envFile: web.env, env: { C: set, PATH: "./tools:$PATH", API:
     'shared 7300',
   ]);
   expect((await command('exec', 'web'))[0]).toContain('Procfile\nown shared set ./tools:all ');
-  expect((await command('check'))[1]).toContain('web.env.D: $A stays as text');
+  expect((await command('check'))[1]).toContain('web.env.D: $A is not expanded');
   rmSync(at('web.env'));
   expect((await command('start')).slice(1)).toEqual([expect.stringContaining('web.env: cannot read this env file'), 1]);
 });

@@ -130,7 +130,7 @@ describe('clusterctl logs', () => {
     await first.seen(/from one/);
     const second = place.run(['start', '--control=false'], { RUN: 'two' });
     await second.seen(/from two/);
-    expect(second.stderr).toMatch(/warning: no log history: process \d+ writes that of this Procfile/);
+    expect(second.stderr).toMatch(/warning: no log history: process \d+ already writes the history of this Procfile/);
     expect(await linesOf('logs', '--grep', 'from')).toEqual(['a | from one']);
     await second.endBy('SIGINT');
     await first.endBy('SIGKILL');
