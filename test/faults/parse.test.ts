@@ -197,6 +197,8 @@ it.each(verbs.map((verb) => [verb.type, verb] as const))(
     const valid = starts.filter((start) => parseFault(start).ok);
     const more = fc.array(fc.constantFrom('', ...flags.flat()), { maxLength: 30, size: 'max' });
     const unused = new Set(Object.keys(flagsOf(verb)));
+    // Random choices alone can miss a flag that excludes the others.
+    const examples = valid.filter((start) => start.length === 2).map((start): [string[], string[]] => [start, []]);
     fc.assert(
       fc.property(fc.constantFrom(...valid), more, (start, added) => {
         const grow = (all: string[], flag: string) =>
@@ -208,7 +210,7 @@ it.each(verbs.map((verb) => [verb.type, verb] as const))(
         expect(parseFault(shellWords(formatFault(parsed.value)) ?? [])).toEqual(parsed);
         expect(checkFaultCommand(JSON.parse(JSON.stringify(parsed.value)))).toEqual(parsed);
       }),
-      { numRuns: 150 },
+      { numRuns: examples.length + 150, examples },
     );
     expect([...unused]).toEqual([]);
   },
