@@ -3,6 +3,7 @@
 import type { Complaint } from '../../base/files/checked-yaml.ts';
 import type { YamlPath } from '../../base/files/yaml.ts';
 import { faultProblem } from '../../faults/dry-run.ts';
+import { isInjection } from '../../faults/table.ts';
 import { clusterNames, isEtcd, type Participant, selectorsOf } from '../../supervisor/participant.ts';
 import { targetOf } from '../../supervisor/ready/check.ts';
 import type { LoadPlan } from '../load/etcd/api.ts';
@@ -49,6 +50,7 @@ export function referenceComplaints(scenario: Scenario, scope: Scope): readonly 
     ...scenario.probes.flatMap((probe) => probeReferences(probe, scope)),
     ...[...setup, ...steps].flatMap((step) => [...stepComplaints(step, run)]),
     ...faultComplaints(scenario, run),
+    ...healComplaints(scenario),
     ...actionComplaints(scenario, run),
     ...needsComplaints(scenario, run),
     ...(scenario.load.type === 'workload'
@@ -120,6 +122,16 @@ function* faultComplaints({ setup, steps }: Scenario, { participants }: Scope): 
     const message = action.type === 'fault' ? faultProblem(action.command, participants) : null;
     if (message !== null) yield { path: [...path, 'fault'], target: 'value', message };
   }
+}
+
+/** Ids are known only at run time, so this finds only the scenarios in which no step can inject a fault. */
+function* healComplaints({ setup, steps }: Scenario): Generator<Complaint> {
+  const leaves = leavesOf([...setup, ...steps]);
+  if (leaves.some(({ action }) => action.type === 'run' || (action.type === 'fault' && isInjection(action.command))))
+    return;
+  for (const { action, path } of leaves)
+    if (action.type === 'fault' && action.command.type === 'heal' && action.command.ids !== 'all')
+      yield { path: [...path, 'fault'], target: 'value', message: 'nothing to heal: no step injects a fault' };
 }
 
 function* restoreComplaints({ setup, steps, load }: Scenario, { participants }: Scope): Generator<Complaint> {

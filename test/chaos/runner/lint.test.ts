@@ -114,6 +114,7 @@ it.each([
   ['members: 3', 'partition --ring', 'a ring needs four members'],
   ['members: 3', 'rate 1K', 'rate works only on links through the relay'],
   [`etcd: ${process.execPath}`, 'partition --halves --mode drop', '--mode drop needs a bundled member'],
+  ['members: 1', 'heal f9', 'nothing to heal'],
   ['members: 1', 'kill follower', 'no follower is running'],
   ['members: 2', 'remove etcd1', 'a quorum is 2'],
   ['fsync: false', 'kill all --lose-unsynced', 'etcd1 makes no syncs'],
