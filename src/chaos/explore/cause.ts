@@ -1,6 +1,6 @@
 /** Explains a failure: the response, the log lines that the run without faults lacks, and what to change. Pure. */
 import { abridged } from '../../base/shortened.ts';
-import { maskUrlPasswords } from '../../base/shown-url.ts';
+import { maskPasswords } from '../../base/shown-url.ts';
 import { groupOf, isEtcd, selectorsOf } from '../../supervisor/participant.ts';
 import type { ProcessOutput } from '../evidence/result.ts';
 import { crashErrorOf } from '../runner/crash-error.ts';
@@ -80,7 +80,7 @@ function shapeOf(line: string): string {
 }
 
 function shown(text: string): string {
-  return abridged(maskUrlPasswords(text.trim()), lineLengthMax);
+  return abridged(maskPasswords(text.trim()), lineLengthMax);
 }
 
 /** A probe may depend on a process that its own process never calls, such as the only worker behind a queue. */
