@@ -48,7 +48,7 @@ export function sitesOf(trace: Trace, idle: Trace): readonly CallSite[] {
   const background = groupBy(new Map(idle.map((call) => [callName(call) + sizesOf(call), call])).values(), callName);
   const namesakes = groupBy(trace, callName);
   const positions = new Map<string, ReadonlyMap<TracedCall, CallSite['nth']>>();
-  const sites: CallSite[] = [];
+  const sites: Omit<CallSite, 'number'>[] = [];
   for (const call of trace) {
     const aim = aimAt(call, background);
     if (aim === null) continue;
@@ -57,9 +57,11 @@ export function sitesOf(trace: Trace, idle: Trace): readonly CallSite[] {
     if (!positions.has(key)) positions.set(key, positionsIn(namesakes.get(callName(call)) ?? [], filter));
     const { request = null, response = null } = positions.get(key)?.get(call) ?? {};
     const nth = { request: isByResponse ? null : request, response };
-    sites.push({ id: `${key} ${nth.request ?? `response ${response}`}`, number: sites.length + 1, call, filter, nth });
+    // A poll may block, and belongs to the action only from its response on.
+    const atMs = isByResponse ? (call.respondedMs ?? call.atMs) : call.atMs;
+    sites.push({ id: `${key} ${nth.request ?? `response ${response}`}`, call: { ...call, atMs }, filter, nth });
   }
-  return sites;
+  return sites.sort((a, b) => a.call.atMs - b.call.atMs).map((site, at) => ({ ...site, number: at + 1 }));
 }
 
 /** Returns a filter that matches the call but no idle one, or null if there is none. */

@@ -27,11 +27,16 @@ export async function exclusionsOf(
 }
 
 /** Finds the patterns of `only` and `except` that mean nothing. A verb may be left out although it does not fit the run anyway. */
-export function* patternComplaints(explore: ExplorePlan, candidates: readonly Candidate[]): Generator<Complaint> {
+export function* patternComplaints(
+  explore: ExplorePlan,
+  candidates: readonly Candidate[],
+  isForSweep = (_pattern: string) => false,
+): Generator<Complaint> {
   const known = new Set([...candidates.map(({ verb }) => verb), ...candidates.flatMap(({ aim }) => aim.names)]);
   for (const key of ['only', 'except'] as const)
     for (const [at, pattern] of explore[key].entries()) {
       if (
+        isForSweep(pattern) ||
         candidates.some((candidate) => matches(candidate, pattern)) ||
         (key === 'except' && (faultVerbs.includes(pattern) || isAddress(pattern)))
       )
@@ -39,7 +44,11 @@ export function* patternComplaints(explore: ExplorePlan, candidates: readonly Ca
       const message = `explore.${key}: no fault of this run matches ${pattern}`;
       yield { path: ['explore', key, at], target: 'value', message, hint: `there are ${[...known].join(', ')}` };
     }
-  if (explore.except.length > 0 && !candidates.some((candidate) => isWanted(candidate, explore)))
+  if (
+    explore.except.length > 0 &&
+    !explore.only.some(isForSweep) &&
+    !candidates.some((candidate) => isWanted(candidate, explore))
+  )
     yield {
       path: ['explore', 'except'],
       target: 'key',

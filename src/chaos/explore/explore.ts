@@ -8,6 +8,8 @@ import { err, ok, type Result } from '../../base/result.ts';
 import { messageOf } from '../../base/thrown.ts';
 import { causesOf } from '../evidence/causes.ts';
 import { severest } from '../evidence/result.ts';
+import type { ExplorePlan } from '../scenario/scenario.ts';
+import { isCallPattern, sweep, withSweep } from '../sweep/sweep.ts';
 import type { ReportedTopology } from '../topology.ts';
 import { candidatesOf } from './candidates.ts';
 import { explain } from './cause.ts';
@@ -59,10 +61,32 @@ export async function explore(request: ExploreRequest): Promise<Result<Explored,
     return ok({ result: startOf(first, request), entries: [] });
 
   for (const gap of gapsOf(topology, subject.scenario.explore)) note(gap);
-  const complaints = [...patternComplaints(subject.scenario.explore, candidatesOf(topology))];
+  const complaints = [
+    ...patternComplaints(subject.scenario.explore, candidatesOf(topology), (pattern) =>
+      isCallPattern(pattern, subject.scenario),
+    ),
+  ];
   if (complaints.length > 0) return err(complaints);
   const spared = protectData(first, topology, lab, note);
-  return ok(await searchFaults(request, lab, { first, topology, spared }));
+  const learned = { first, topology, spared };
+  const swept = await sweep({ ...request, spared, baseline: first, leftMs: () => lab.leftMs() });
+  const { result, entries } = swept?.endsSearch
+    ? withoutSearch(request, learned)
+    : await searchFaults(request, lab, learned, swept !== null);
+  return ok({ result: withSweep(result, swept), entries });
+}
+
+function withoutSearch(request: ExploreRequest, { first, topology }: Learned): Explored {
+  const { explore } = request.subject.scenario;
+  const doubts = reachDoubts(topology, explore);
+  const outcome = doubts.length === 0 ? 'passed' : 'inconclusive';
+  const summary = [...doubts, 'not tried: all other faults'].join('; ');
+  return { result: { ...startOf(first, request), outcome, summary, gaps: gapsOf(topology, explore) }, entries: [] };
+}
+
+function reachDoubts(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
+  const missed = missedServers(topology, explore);
+  return missed.length === 0 ? [] : [`no faults on ${listed(missed, 'and')} (undeclared)`];
 }
 
 interface Learned {
@@ -72,7 +96,12 @@ interface Learned {
   readonly spared: readonly string[];
 }
 
-async function searchFaults(request: ExploreRequest, lab: ProcessLab, learned: Learned): Promise<Explored> {
+async function searchFaults(
+  request: ExploreRequest,
+  lab: ProcessLab,
+  learned: Learned,
+  isAfterSweep: boolean,
+): Promise<Explored> {
   const { seed, shard, out, listener, interrupted } = request;
   const { subject, slots } = lab;
   const { scenario } = subject;
@@ -114,8 +143,7 @@ async function searchFaults(request: ExploreRequest, lab: ProcessLab, learned: L
     (error: unknown) => [messageOf(error)],
   );
 
-  const missed = missedServers(topology, scenario.explore);
-  const doubts = [...stopped, ...(missed.length === 0 ? [] : [`no faults on ${listed(missed, 'and')} (undeclared)`])];
+  const doubts = [...stopped, ...reachDoubts(topology, scenario.explore)];
   const scope = shard ? [`shard ${shard.index}/${shard.count}`] : [];
   const start = startOf(first, request);
   const entries = [...search.entries, ...planner.leftOut];
@@ -123,7 +151,7 @@ async function searchFaults(request: ExploreRequest, lab: ProcessLab, learned: L
   const result: Exploration = {
     ...start,
     ...lab.totals,
-    outcome: severest([outcomeOf(findings, entries), doubts.length === 0 ? 'passed' : 'inconclusive']),
+    outcome: severest([outcomeOf(findings, entries, isAfterSweep), doubts.length === 0 ? 'passed' : 'inconclusive']),
     learned: learnedText(topology),
     gaps: gapsOf(topology, scenario.explore),
     summary: [...doubts, ...scope, summaryText(search.entries, planner.leftOut)].join('; '),

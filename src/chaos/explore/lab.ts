@@ -144,7 +144,7 @@ function settleMsOf(scenario: Scenario, purpose: Purpose): number | undefined {
   return purpose === 'trial' ? 0 : lateHarmMs;
 }
 
-function logsIn(folder: string, { topology }: ScenarioResult): readonly ProcessOutput[] {
+export function logsIn(folder: string, { topology }: ScenarioResult): readonly ProcessOutput[] {
   return (topology?.processes ?? []).map(({ name }) => ({
     name,
     lines: tryOr(() => lastLinesOf(join(folder, 'logs', `${encodeURIComponent(name)}.log`), gistSourceLines), []),

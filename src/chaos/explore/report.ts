@@ -3,6 +3,7 @@
 import { basename } from 'node:path';
 import { groupBy } from '../../base/group-by.ts';
 import { plainText } from '../../base/plain-text.ts';
+import { callDiagram } from '../evidence/call-diagram.ts';
 import { type Content, html, type Markup, trusted } from '../evidence/markup.ts';
 import { reportStyle } from '../evidence/report-style.ts';
 import type { Entry } from './queue.ts';
@@ -50,6 +51,7 @@ export function explorationHtml(result: Exploration, entries: readonly Entry[]):
 <main>
 ${findings.length === 0 ? null : html`<h2>Findings</h2>${findings.map((finding, at) => findingSection(finding, at, trials))}`}
 ${gaps.length === 0 ? null : html`<h2>Out of reach</h2>${gaps.map((gap) => html`<pre>${gap}</pre>`)}`}
+${result.actions?.map((sequence) => html`<h2>The calls of ${sequence.action}</h2>${callDiagram(sequence)}`) ?? null}
 ${singlesSection(entries.filter(({ phase }) => phase === 'single'))}
 ${totals.length === 0 ? null : html`<h2>Checks</h2><pre>${totals.join('\n')}</pre>`}
 ${listed.length === 0 ? null : html`<h2>Trials</h2><table><thead><tr><th>Outcome</th><th>Faults</th></tr></thead><tbody>${listed.map(trialRow)}</tbody></table>`}
@@ -84,6 +86,7 @@ function findingSection(finding: Finding, at: number, trials: readonly TrialResu
   return html`<section class="finding"><h3 id="finding-${at}">${title}</h3>
 <p>${detail}</p>
 ${cause.length === 0 ? null : html`<pre>${cause.join('\n')}</pre>`}
+${finding.calls === undefined ? null : callDiagram(finding.calls)}
 <p class="note"><code>${faults}</code> · failed runs: ${rateText(finding)} · <code>${file}</code> · ${linked(evidence, 'evidence')}</p>
 ${alike.length === 0 ? null : html`<p class="note">Also seen with: ${alike.join('; ')}</p>`}</section>`;
 }

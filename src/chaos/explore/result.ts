@@ -1,6 +1,7 @@
 /** The result of a search, as `--json` prints it, and its summary in words. Pure. */
 
 import { counted } from '../../base/english.ts';
+import type { CallSequence } from '../evidence/call-diagram.ts';
 import { type CheckResult, type Outcome, type ScenarioResult, severest } from '../evidence/result.ts';
 import { wrongAnswerLines } from '../evidence/wrong-answers.ts';
 import { calledBy, type Topology } from '../topology.ts';
@@ -27,6 +28,8 @@ export interface Exploration extends Totals {
   readonly scenarios: readonly ScenarioResult[];
   readonly findings: readonly Finding[];
   readonly trials: readonly TrialResult[];
+  /** The calls of each action without faults. */
+  readonly actions?: readonly CallSequence[];
 }
 
 export interface Finding extends Explanation, Pick<Failure, 'runs' | 'failures'> {
@@ -37,14 +40,17 @@ export interface Finding extends Explanation, Pick<Failure, 'runs' | 'failures'>
   readonly faults: string;
   readonly repeated: boolean;
   readonly takesBackData: boolean;
+  /** The calls of the action, if the faults were at its calls. */
+  readonly calls?: CallSequence;
   /** The scenario that shows it. */
   readonly file: string;
   readonly evidence: string | null;
 }
 
-export interface TrialResult extends Pick<Entry, 'phase' | 'outcome' | 'evidence' | 'checks'> {
+export interface TrialResult extends Pick<Entry, 'outcome' | 'evidence' | 'checks'> {
   readonly detail: string;
   readonly faults: string;
+  readonly phase: Entry['phase'] | 'call';
   /** The file of the finding that its failure belongs to. */
   readonly finding: string | null;
 }
@@ -71,10 +77,10 @@ export function rateText({ failures, runs, repeated }: Finding): string {
   return `${failures} of ${runs}${repeated ? '' : runs > 1 ? ', did not repeat' : ', not confirmed'}`;
 }
 
-/** A search in which nothing was survived has shown nothing, so it does not pass. */
-export function outcomeOf(findings: readonly Finding[], entries: readonly Entry[]): Outcome {
+/** A search in which nothing was survived has shown nothing, so it does not pass. `withSweep` checks that after a sweep. */
+export function outcomeOf(findings: readonly Finding[], entries: readonly Entry[], isAfterSweep = false): Outcome {
   const has = (outcome: Outcome) => entries.some((entry) => entry.outcome === outcome);
-  const isOpen = has('inconclusive') || has('failed') || !has('passed');
+  const isOpen = has('inconclusive') || has('failed') || !(has('passed') || isAfterSweep);
   return severest([...findings.map(({ outcome }) => outcome), isOpen ? 'inconclusive' : 'passed']);
 }
 

@@ -92,7 +92,9 @@ export function scenarioText(
     if (typeof step['do'] === 'object') return { ...step, do: step['do'].map(withTimeout) };
     return step === recovered && withinMs > recoveredWithinMs ? { ...step, within: formatMs(withinMs) } : { ...step };
   };
-  const nodes = steps.map((step) => document.createNode(withTimeout(step), { flow: true }));
+  // An action that has run opens its connections, and must work again in the end.
+  const actions = scenario.actions.map(({ name }) => ({ action: name }));
+  const nodes = [...actions, ...steps].map((step) => document.createNode(withTimeout(step), { flow: true }));
   if (settleMs !== undefined && !document.has('settle')) document.set('settle', `${settleMs}ms`);
   if ((awaitCalls === true || awaitCalls.length > 0) && !document.has('awaitCalls'))
     document.set('awaitCalls', document.createNode(awaitCalls === true ? 'true' : awaitCalls, { flow: true }));

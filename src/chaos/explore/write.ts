@@ -1,6 +1,6 @@
 /** Writes the scenarios that a search has found, and its report. The functions throw the errors of the system. */
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { dirname, join, relative } from 'node:path';
 import { shellWord } from '../../base/shell-word.ts';
 import { folderName } from '../evidence/folder.ts';
 import { junitXml } from '../evidence/junit.ts';
@@ -11,17 +11,26 @@ import { unwrittenFlags } from './lab.ts';
 import type { Entry } from './queue.ts';
 import { explorationHtml, explorationMarkdown } from './report.ts';
 import { type Exploration, type Finding, findingOf, rateText, suitesOf } from './result.ts';
-import { type Subject, scenarioText } from './subject.ts';
+import { type Additions, type Subject, scenarioText } from './subject.ts';
 import { stepsOf } from './trial.ts';
 
-/** The scenario gets the first number that is free in `out`, so none of an earlier search is lost. */
 export function writeFinding(failure: Failure, explanation: Explanation, subject: Subject, out: string): Finding {
+  const additions = { steps: stepsOf(failure.trial), seed: failure.ran.result.seed };
+  const finding = { ...findingOf(failure, freeScenarioPath(out, failure.symptom.subject)), ...explanation };
+  writeFileSync(finding.file, scenarioText(subject, { ...additions, ...headingOf(finding, subject) }), { flag: 'wx' });
+  return finding;
+}
+
+/** Creates the folder. The path has the first number that is free, so no scenario of an earlier search is lost. */
+export function freeScenarioPath(out: string, name: string): string {
   mkdirSync(out, { recursive: true });
-  const fileOf = (number: number) =>
-    join(out, `${folderName(failure.symptom.subject.replaceAll(' ', '-'), number)}.yaml`);
+  const fileOf = (number: number) => join(out, `${folderName(name.replaceAll(' ', '-'), number)}.yaml`);
   let number = 1;
   while (existsSync(fileOf(number))) number++;
-  const finding = { ...findingOf(failure, fileOf(number)), ...explanation };
+  return fileOf(number);
+}
+
+export function headingOf(finding: Finding, subject: Subject): Pick<Additions, 'cwd' | 'comment'> {
   // Log lines may contain secrets, and this file is meant to be committed.
   const comment = [
     `${finding.title}.`,
@@ -30,10 +39,8 @@ export function writeFinding(failure: Failure, explanation: Explanation, subject
     `Failed runs: ${rateText(finding)}. Evidence: ${finding.evidence}`,
     `Run it again: clusterctl chaos run ${[finding.file, ...unwrittenFlags(subject)].map(shellWord).join(' ')}`,
   ];
-  const cwd = relative(out, folderOf(subject.scenario, subject.file)) || '.';
-  const text = scenarioText(subject, { steps: stepsOf(failure.trial), seed: failure.ran.result.seed, cwd, comment });
-  writeFileSync(finding.file, text, { flag: 'wx' });
-  return finding;
+  const cwd = relative(dirname(finding.file), folderOf(subject.scenario, subject.file)) || '.';
+  return { cwd, comment };
 }
 
 export function writeReport(result: Exploration, entries: readonly Entry[], folder: string): void {

@@ -186,7 +186,8 @@ class ScenarioRun {
     await this.#probes.start(this.#request.lingerMs);
     this.#leaders.start();
     this.#crashes.start();
-    await this.#untilStarted();
+    // A process may make its first call only for an action.
+    if (scenario.steps[0]?.action.type !== 'action') await this.#untilStarted();
     await (this.#request.drive?.(this.#actions) ?? this.#carryOut(scenario.steps));
     await this.#holdLastFault();
     progress.begin('heal', 0);

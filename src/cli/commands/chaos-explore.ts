@@ -126,10 +126,12 @@ async function search(subject: Subject, folder: string, flags: OwnValues): Promi
   }
   if (flags.report === null) rmSync(folder, { recursive: true });
   if (!explored.ok) return refuse(scenario.problemsOf(explored.error).map(formatProblem));
-  const { learned } = explored.value.result;
-  const planned = explored.value.entries.flatMap(({ phase, trial, detail }) =>
+  const { learned, trials } = explored.value.result;
+  const atCalls = trials.flatMap(({ phase, faults }) => (phase === 'call' ? { phase, faults } : []));
+  const others = explored.value.entries.flatMap(({ phase, trial, detail }) =>
     detail === null ? { phase, faults: trialWords(trial) } : [],
   );
+  const planned = [...atCalls, ...others];
   return printResult(flags, { version: 1, seed, learned, trials: planned }, tableLines(planned.map(Object.values)));
 }
 

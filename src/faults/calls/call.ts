@@ -27,6 +27,8 @@ export interface CallRecord extends CallHead {
 export interface TracedCall extends Readonly<CallRecord> {
   /** The time since the start of the trace. */
   readonly atMs: number;
+  /** When its response began, on the same clock. */
+  readonly respondedMs?: number;
   /** The request is older than the trace, like that of a worker which waits for a job. */
   readonly wasPending: boolean;
 }

@@ -3,7 +3,7 @@ import type { Random } from '../../base/ports.ts';
 import { type CallPhase, type CallRecord, type CallRule, matchesCall, phaseOf, type TracedCall } from './call.ts';
 
 /** A trace ignores further calls. */
-export const tracedCallsMax = 20_000;
+const tracedCallsMax = 20_000;
 const shareSteps = 1_000_000;
 
 interface Counter {
@@ -17,7 +17,7 @@ export class CallLedger {
   readonly #random: Random;
   readonly #nowMs: () => number;
   readonly #counters = new Map<number, Counter>();
-  #trace: Map<CallRecord, Pick<TracedCall, 'atMs' | 'wasPending'>> | null = null;
+  #trace: Map<CallRecord, Omit<TracedCall, keyof CallRecord>> | null = null;
   #traceStartMs = 0;
 
   constructor(random: Random, nowMs: () => number) {
@@ -51,8 +51,7 @@ export class CallLedger {
 
   /** Returns the rule that hits this request or response. Of several, the oldest wins, and the others stay armed. */
   count(call: CallRecord, phase: CallPhase): CallRule | null {
-    if (this.#trace?.has(call) === false && this.#trace.size < tracedCallsMax)
-      this.#trace.set(call, { atMs: this.#nowMs() - this.#traceStartMs, wasPending: phase === 'response' });
+    this.#record(call, phase);
     let winner: CallRule | null = null;
     for (const counter of this.#counters.values()) {
       const { rule } = counter;
@@ -71,6 +70,13 @@ export class CallLedger {
   finish({ id, times }: CallRule): boolean {
     const counter = this.#counters.get(id);
     return counter !== undefined && ++counter.finished === times;
+  }
+
+  #record(call: CallRecord, phase: CallPhase): void {
+    if (this.#trace === null) return;
+    const [entry, atMs] = [this.#trace.get(call), this.#nowMs() - this.#traceStartMs];
+    if (entry !== undefined) this.#trace.set(call, { ...entry, respondedMs: atMs });
+    else if (this.#trace.size < tracedCallsMax) this.#trace.set(call, { atMs, wasPending: phase === 'response' });
   }
 }
 

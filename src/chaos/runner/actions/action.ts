@@ -143,7 +143,23 @@ export class ScenarioAction {
   }
 }
 
-export function outcomeText(attempt: AttemptResult): string {
+/** Quotes neither the response nor the output, which may contain the application's data. */
+export function briefOutcome(attempt: AttemptResult): string {
   if (attempt.type === 'passed') return 'succeeded';
-  return `failed (${attempt.code === 'status' ? `status ${attempt.status}${attempt.body ? `: ${quoted(attempt.body)}` : ''}` : attempt.message})`;
+  const { code, status, exitCode } = attempt;
+  const reasons = {
+    status: `status ${status}`,
+    content: 'unexpected content',
+    exit: exitCode == null ? 'killed' : `exit code ${exitCode}`,
+    timeout: 'timeout',
+    'no-response': 'no response',
+  };
+  return `failed (${reasons[code]})`;
+}
+
+/** For a failure that the user has to look into. */
+export function outcomeText(attempt: AttemptResult): string {
+  if (attempt.type === 'passed') return briefOutcome(attempt);
+  const body = attempt.code === 'status' && attempt.body ? `: ${quoted(attempt.body)}` : '';
+  return `failed (${attempt.message}${body})`;
 }

@@ -9,7 +9,7 @@ import { type CallSite, callNames, type Profile, sitesOf, type Trace } from '../
 import type { CheckReport } from '../../evidence/result.ts';
 import { clockMs } from '../../recording/recorder.ts';
 import type { StepContext } from '../step-context.ts';
-import { outcomeText, type ScenarioAction } from './action.ts';
+import { briefOutcome, type ScenarioAction } from './action.ts';
 
 /** A clean-up may follow the response of the action by this much. */
 const cleanUpMs = 10;
@@ -58,7 +58,7 @@ export async function runTrial(
   const missed = unhit.find(({ id }) => id === missedId)?.text ?? missedId;
   const refusal = [...armed, healed].find((result) => !result.ok)?.error;
   return {
-    reported: outcomeText(attempt),
+    reported: briefOutcome(attempt),
     sites: sitesOf(trace, profile.idle),
     miss:
       refusal ??

@@ -1,0 +1,95 @@
+import { describe, expect, it } from 'vitest';
+import { regularSites, sitesOf, type Trace } from '../../../src/chaos/call-sites.ts';
+import { callDiagram, sequenceOf } from '../../../src/chaos/evidence/call-diagram.ts';
+import type { ExplorePlan } from '../../../src/chaos/scenario/scenario.ts';
+import { SweepPlan, trialFaults } from '../../../src/chaos/sweep/plan.ts';
+import type { TracedCall } from '../../../src/faults/calls/call.ts';
+import { scenarioOf } from '../explore/shop.ts';
+
+function call(label: string, fields: Partial<TracedCall> = {}): TracedCall {
+  return {
+    caller: 'web',
+    server: 'db',
+    label,
+    previous: null,
+    requestBytes: 10,
+    responseBytes: 5,
+    atMs: 0,
+    wasPending: false,
+    ...fields,
+  };
+}
+
+function planOf(trace: Trace, idle: Trace = [], explore: Partial<ExplorePlan> = { only: ['--lose-response'] }) {
+  return new SweepPlan({ sites: sitesOf(trace, idle) }, [], { ...scenarioOf('load: false').explore, ...explore });
+}
+
+function aimsOf({ pending }: SweepPlan): readonly string[] {
+  return pending.map((trial) =>
+    trialFaults(trial)
+      .join(' + ')
+      .replace(/call --link 'web>db' --label | --lose-response/g, ''),
+  );
+}
+
+describe('the calls of an action', () => {
+  it('are told from heartbeats under TLS by their size', () => {
+    const trace = [call('TLS'), call('TLS', { requestBytes: 80 }), call('TLS'), call('TLS', { requestBytes: 90 })];
+    expect(aimsOf(planOf(trace, [call('TLS')]))).toEqual(['TLS --except-size 10', 'TLS --except-size 10 --nth 2']);
+  });
+
+  it("include the poll that fetches a job, and the worker's commit", () => {
+    const poll = [call('select'), call('commit', { previous: 'select' })];
+    const job = [call('select', { responseBytes: 70 }), call('update'), call('commit', { previous: 'update' })];
+    expect(aimsOf(planOf([...poll, ...job], poll))).toEqual([
+      'select --except-size 10:5',
+      'update',
+      'commit --follows update',
+    ]);
+  });
+
+  it('place a blocking poll after the call that has ended it', () => {
+    const trace = [call('BRPOP', { responseBytes: 30, respondedMs: 9 }), call('LPUSH', { atMs: 8 })];
+    expect(aimsOf(planOf(trace, [call('BRPOP')]))).toEqual(['LPUSH', 'BRPOP --except-size 10:5']);
+  });
+
+  it('do not include a call that only one run has made', () => {
+    const runs = [[call('SET')], [call('PING'), call('SET')], [call('SET')]].map((trace) => sitesOf(trace, []));
+    expect(regularSites(runs)).toMatchObject({
+      sites: [{ number: 1, call: { label: 'SET' } }],
+      irregular: [{ call: { label: 'PING' } }],
+    });
+  });
+});
+
+describe('the plan', () => {
+  it('takes the first, the last and a few other calls of a loop', () => {
+    const plan = planOf([...Array.from({ length: 1_000 }, () => call('insert')), call('commit')]);
+    expect(aimsOf(plan)).toEqual(['insert', ...[251, 501, 750, 1_000].map((nth) => `insert --nth ${nth}`), 'commit']);
+    expect(plan.skipped).toBe(995);
+  });
+
+  it('adds the calls that appear only in a retry or a clean-up', () => {
+    const plan = planOf([call('insert')]);
+    const trace = [call('insert', { effect: { type: 'lose-response' } }), call('delete'), call('insert')];
+    plan.followUp(plan.pending.shift() ?? [], sitesOf(trace, []));
+    expect(aimsOf(plan)).toEqual(['insert + delete', 'insert + insert --nth 2']);
+  });
+
+  it('kills no caller if kill is left out', () => {
+    expect(aimsOf(planOf([call('SET')], [], { except: ['kill'] }))).toEqual([
+      'SET',
+      'SET --lose-request',
+      'SET --late 6s',
+    ]);
+  });
+});
+
+it('the diagram of a long loop keeps the failed call, and escapes its label', () => {
+  const trace = Array.from({ length: 1_000 }, (_, at) =>
+    at === 499 ? call('<b>', { effect: { type: 'lose-request' } }) : call('insert'),
+  );
+  const { text } = callDiagram(sequenceOf('import', sitesOf(trace, []), 'succeeded'));
+  expect(text).toContain('class="hit">500. &lt;b&gt; (request lost)<');
+  expect(text).toContain('… 482 more calls');
+});

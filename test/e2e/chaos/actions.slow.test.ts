@@ -1,0 +1,102 @@
+/** Actions and the sweep, on an application with a switch for each defect that a verdict must catch. */
+import { describe, expect, it, type TestContext } from 'vitest';
+import { chaosProject } from './project.ts';
+
+const store = `import { appendFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+createServer(async (request, response) => {
+  for await (const chunk of request) appendFileSync('rows', chunk + '\\n');
+  response.end();
+}).listen(process.env.PORT);`;
+
+const web = `import { createServer } from 'node:http';
+import { json } from 'node:stream/consumers';
+const bug = process.argv[2];
+const save = (body) => fetch('http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_STORE + '/rows', { method: 'POST', body });
+let failedId = null;
+createServer(async (request, response) => {
+  const { id } = await json(request);
+  try {
+    if (request.headers['x-user'] !== 'bob' || (bug === 'stuck' && failedId)) throw new Error('refused');
+    if (bug === 'resends' && failedId) await save(failedId);
+    await save(id).catch((error) => (bug === 'retries' ? save(id) : Promise.reject(error)));
+    response.writeHead(201).end();
+  } catch (error) {
+    failedId = id;
+    if (bug === 'crashes') throw error;
+    if (bug !== 'hangs') response.writeHead(bug === 'lies' ? 200 : 500).end();
+  }
+}).listen(process.env.PORT);`;
+
+function project(context: TestContext, bug: string, rest: string) {
+  return chaosProject(context, {
+    Procfile: `store: node store.mjs\nweb: node web.mjs ${bug}\n`,
+    'clusterctl.yaml': 'defaults: { ready: { port: $PORT } }',
+    'store.mjs': store,
+    'web.mjs': web,
+    'audit.sh': `if sort rows | uniq -d | grep -q .; then echo stored twice; exit 1; fi
+[ $CLUSTERCTL_ACTION_OUTCOME != succeeded ] || grep -q $CLUSTERCTL_ACTION_ID rows || { echo not stored; exit 1; }`,
+    'shop.yaml': `cluster: { procfile: Procfile }
+actions:
+  save:
+    http: POST http://localhost:$CLUSTERCTL_PORT_WEB/
+    headers: { X-User: bob }
+    body: { id: $CLUSTERCTL_ACTION_ID }
+    timeout: 5s
+    settleWithin: 1s
+expect: { command: sh audit.sh }
+settle: 100ms
+${rest}`,
+  });
+}
+
+describe('a trial', () => {
+  it.for([
+    ['none', '--kill-caller', 0, 'and works again'],
+    ['none', "--before 'kill store'", 0, 'save failed (status 500), and works again'],
+    ['none', '--match commit --lose-request', 3, 'the calls were: web>store "POST /rows"'],
+    ['lies', '--lose-request', 1, 'not stored'],
+    ['resends', '--lose-response', 1, 'stored twice'],
+    ['hangs', '--lose-response', 1, 'hangs: not done within 5 s'],
+    ['stuck', '--lose-response', 1, 'does not work again'],
+    ['crashes', '--lose-response', 1, 'web exited with code 1'],
+  ] as const)('with the bug "%s" under %s exits with %i', async ([bug, flags, code, text], context) => {
+    const { chaos } = project(context, bug, `steps: [{ action: save, under: call --link web=store ${flags} }]`);
+    expect(await chaos('run shop.yaml', code)).toContain(text);
+  });
+});
+
+describe('a fault in a step of its own', () => {
+  it.for([
+    ['none', 'call --link web=store --nth 2 --lose-request', 3, 'no call was hit'],
+    ['stuck', 'call --link web=store --lose-request', 1, 'does not work again'],
+    ['none', 'silence --link web=store', 1, 'hangs'],
+  ] as const)('with the bug "%s": %s exits with %i', async ([bug, fault, code, text], context) => {
+    const { chaos } = project(context, bug, `steps: [{ action: save }, { fault: ${fault} }, { action: save }]`);
+    expect(await chaos('run shop.yaml', code)).toContain(text);
+  });
+});
+
+describe('the sweep', { timeout: 120_000 }, () => {
+  const only = 'explore: { only: [call --lose-response] }';
+
+  it('resets the data with setup, and writes a scenario that fails', async (context) => {
+    const { chaos, read } = project(context, 'retries', `setup: [{ run: rm -f rows }]\n${only}`);
+    expect(await chaos('explore shop.yaml --report report', 1)).toMatch(
+      /response to call 1 of save: store "POST \/rows" +3 of 3/,
+    );
+    expect(read('report/report.html')).toContain('class="hit">1. POST /rows (response lost)');
+    expect(await chaos('run found/save-1.yaml', 1)).toContain('stored twice');
+  });
+
+  it('stops when broken data outlives its stack', async (context) => {
+    expect(await project(context, 'retries', only).chaos('explore shop.yaml', 1)).toMatch(
+      /a fresh stack is still broken.*reset it in setup/,
+    );
+  });
+});
+
+it('lint finds unknown actions, and unknown processes in nested faults', async (context) => {
+  const steps = "steps: [{ action: load }, { action: save, under: call --link web=store --before 'kill db' }]";
+  expect(await project(context, 'none', steps).chaos('lint shop.yaml', 2)).toMatch(/no action load.*no process db/s);
+});

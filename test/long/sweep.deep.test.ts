@@ -1,0 +1,94 @@
+/** The sweep finds four bugs between calls, with real servers and clients. PostgreSQL and Redis run outside the run. */
+import { chmodSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { beforeAll, describe, it } from 'vitest';
+import { freePorts } from '../support/ports.ts';
+import { sweepTwins } from '../support/swept-twins.ts';
+
+const installations = '/usr/lib/postgresql';
+const packages = ['psycopg2', 'redis'].map((name) => `/usr/lib/python3/dist-packages/${name}`);
+const canRun = [installations, '/usr/bin/redis-server', ...packages].every((path) => existsSync(path));
+const rounds = Number(process.env['APPLICATION_ROUNDS'] ?? 10);
+const data = join(import.meta.dirname, '../testdata/sweep');
+const shop = `/usr/bin/python3 ${data}/shop.py`;
+const web = 'http://localhost:$CLUSTERCTL_PORT_WEB';
+
+describe.skipIf(!canRun)('the sweep (needs PostgreSQL, Redis and their Python clients)', { timeout: 900_000 }, () => {
+  let root: string;
+  let urls: { readonly DATABASE_URL: string; readonly REDIS_URL: string };
+
+  beforeAll(async () => {
+    root = mkdtempSync(join(tmpdir(), 'clusterctl-test-'));
+    chmodSync(root, 0o1777);
+    const bin = join(installations, readdirSync(installations).at(-1) ?? '', 'bin');
+    const [postgres = 0, redis = 0] = await freePorts(2);
+    urls = {
+      DATABASE_URL: `postgres://app:s3cret@127.0.0.1:${postgres}/postgres`,
+      REDIS_URL: `redis://:s3cret@127.0.0.1:${redis}`,
+    };
+    // PostgreSQL refuses to run as root.
+    const asServer = execa({ ...(process.getuid?.() === 0 && { uid: 1, gid: 1 }), cwd: root, env: { LC_ALL: 'C' } });
+    writeFileSync(join(root, 'password'), 's3cret');
+    await asServer`openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=localhost -keyout tls.key -out tls.crt`;
+    await asServer`${bin}/initdb --no-sync -A password --pwfile password -U app data`;
+    const cache = asServer({ reject: false })`redis-server --bind 127.0.0.1 --port ${redis} --requirepass s3cret`;
+    const options = `-F -p ${postgres} -k ${root} -l -c ssl_cert_file=../tls.crt -c ssl_key_file=../tls.key`;
+    await asServer`${bin}/pg_ctl start -D data -l postgres.log -o ${options}`;
+    return async () => {
+      cache.kill();
+      await Promise.all([cache, asServer`${bin}/pg_ctl stop -D data -m immediate`]);
+      rmSync(root, { recursive: true, force: true });
+    };
+  }, 300_000);
+
+  /** Returns the path of the file to explore. */
+  function project(procfile: string, config: string, scenario: string): string {
+    const folder = mkdtempSync(join(root, 'project-'));
+    writeFileSync(join(folder, 'Procfile'), procfile);
+    writeFileSync(join(folder, 'clusterctl.yaml'), `processes: { web: { ready: { port: $PORT } } }\n${config}`);
+    writeFileSync(join(folder, 'explore.yaml'), `${scenario}\nexplore: { only: [call], hold: 500ms }`);
+    return join(folder, 'explore.yaml');
+  }
+
+  function shopProject(action: string, processes: readonly string[]): string {
+    return project(
+      processes.map((name) => `${name}: ${shop} ${name}\n`).join(''),
+      'services: { db: { env: DATABASE_URL }, queue: { env: REDIS_URL } }',
+      `cluster: { procfile: Procfile }
+setup: [{ run: ${shop} reset }]
+actions: { ${action}: { http: POST ${web}/${action}, settleWithin: 4s } }
+expect: { http: ${web}/audit, contains: correct }`,
+    );
+  }
+
+  describe.each(['on', 'off'])('with the tap %s', (tap) => {
+    const env = (sslMode = 'disable') => ({ ...urls, CLUSTERCTL_TAP: tap, PGSSLMODE: sslMode });
+
+    it('finds a half-done write on PostgreSQL', () =>
+      sweepTwins(shopProject('order', ['web']), /response to call 1 of order: db "update stock"$/, env(), rounds));
+
+    it('finds the same write under TLS', () =>
+      sweepTwins(shopProject('order', ['web']), /response to call 1 of order: db "TLS"$/, env('require'), 1));
+
+    it('finds a job that is lost between a commit and a Redis queue', () =>
+      sweepTwins(
+        shopProject('signup', ['web', 'worker']),
+        /response to call 3 of signup: db "commit"$/,
+        env(),
+        rounds,
+      ));
+
+    it('finds a double charge through an HTTP service', () =>
+      sweepTwins(join(data, '../../../examples/chaos/double-charge/explore.yaml'), /"POST \/charges"$/, env(), rounds));
+
+    it('finds an increment that a gRPC client repeats on etcd', () => {
+      const scenario = `cluster: { procfile: Procfile, members: ${tap === 'on' ? 3 : 1} }
+actions: { increment: { http: POST ${web}/count/$CLUSTERCTL_ACTION_ID, settleWithin: 4s } }
+expect: { http: ${web}/count/$CLUSTERCTL_ACTION_SUCCESSES/$CLUSTERCTL_ACTION_FAILURES, contains: correct }`;
+      const file = project(`web: node ${data}/counter.mjs`, '', scenario);
+      return sweepTwins(file, /response to call 2 of increment: etcd "KV\/Txn"$/, env(), rounds);
+    });
+  });
+});
