@@ -1,9 +1,11 @@
 /** What a workload puts at stake, and what it tolerates, on stores in this process. */
+
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it, type TestContext } from 'vitest';
+import { checkWorkload } from '../../../src/chaos/check/workloads/check.ts';
 import type { Request } from '../../../src/chaos/check/workloads/history.ts';
 import { replyOf } from '../../../src/chaos/load/workloads/http-messages.ts';
 import type { Reply } from '../../../src/chaos/load/workloads/plan.ts';
@@ -17,7 +19,12 @@ import { Replica } from '../verdict/replica.ts';
 /** `serve` executes a request correctly. */
 type Store = (request: Request, node: string, serve: (request: Request) => Reply & { type: 'ok' }) => Reply;
 
-async function start({ onTestFinished }: TestContext, load: RawWorkload, store: Store, consistency?: 'eventual') {
+async function start(
+  { onTestFinished }: TestContext,
+  load: RawWorkload,
+  store: Store,
+  guarantees: Parameters<typeof workloadPlanOf>[1] = {},
+) {
   const replica = new Replica();
   const ops: Readonly<Record<string, string>> = {
     add: 'count',
@@ -41,7 +48,7 @@ async function start({ onTestFinished }: TestContext, load: RawWorkload, store: 
   }));
   const history = join(mkdtempSync(join(tmpdir(), 'clusterctl-test-')), 'history.jsonl');
   const run = new WorkloadRun({
-    plan: workloadPlanOf({ client: '', ...load }, { consistency }),
+    plan: workloadPlanOf({ client: '', ...load }, guarantees),
     nodes,
     seed: 1,
     history,
@@ -51,11 +58,14 @@ async function start({ onTestFinished }: TestContext, load: RawWorkload, store: 
   const recorded = () => parsed(readFileSync(history, 'utf8'));
   return {
     run,
+    recorded,
     inject: () => run.aroundInjection(async () => run.faultInjected('f1', 'kill n2')),
     /** Resolves to everything that keeps the run from passing. */
     async finish() {
       const regression = await run.finish();
-      const shortfalls = run.coverage().filter(({ seen, required }) => seen < required);
+      const shortfalls = [...run.coverage(), ...(regression === null ? run.recoveryCoverage() : [])].filter(
+        ({ seen, required }) => seen < required,
+      );
       return [...(regression === null ? [] : [regression.text]), ...shortfalls, ...objectionsTo(recorded())];
     },
   };
@@ -82,7 +92,7 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
     let caughtUpMs = 0;
     const store: Store = (request, _, serve) =>
       request.type === 'read' && performance.now() < caughtUpMs ? { type: 'ok', value: null } : serve(request);
-    const { finish } = await start(test, { workload }, store, 'eventual');
+    const { finish } = await start(test, { workload }, store, { consistency: 'eventual' });
     caughtUpMs = performance.now() + 1_800;
     expect(await finish()).toEqual([]);
   });
@@ -126,6 +136,47 @@ describe.concurrent('a workload', { timeout: 60_000 }, () => {
     run.faultHealed('f1');
     expect(await finish()).toEqual([]);
   });
+
+  it.for([
+    ['queue', 'dequeue', null, 'new values read back'],
+    ['queue', 'enqueue', null, 'new values read back'],
+    ['register', 'write', null, 'new values read back'],
+    ['register', 'cas', false, 'no cas succeeded'],
+  ] as const)(
+    'does not pass a lossy %s whose %s has no effect after the heal',
+    async ([workload, type, value, objection], test) => {
+      let isBroken = false;
+      const { run, inject, finish } = await start(
+        test,
+        { workload, settleWithin: '300ms', ...(type === 'write' && { operations: ['read', 'write'] }) },
+        (request, _, serve) => (isBroken && request.type === type ? { type: 'ok', value } : serve(request)),
+        { allow: ['lost'], ...(workload === 'register' && { consistency: 'eventual' }) },
+      );
+      await inject();
+      isBroken = true;
+      run.faultHealed('f1');
+      expect(JSON.stringify(await finish())).toContain(objection);
+    },
+  );
+
+  it('asks for a held lock in the first pass', async (test) => {
+    const { run, recorded } = await start(test, { workload: 'lock', clients: 1 }, () => ({ type: 'ok', value: true }));
+    await run.close();
+    expect(objectionsTo(recorded())).toContain('failed one holder: k1 had two holders');
+  });
+
+  it.for(['register', 'lock'] as const)(
+    'measures the write gap of a %s beyond the end of the steps',
+    async (workload, test) => {
+      let upMs = 0;
+      const { finish, recorded } = await start(test, { workload, timeout: '500ms' }, (request, _, serve) =>
+        performance.now() < upMs ? notPrimary : serve(request),
+      );
+      upMs = performance.now() + 1_500;
+      await finish();
+      expect(checkWorkload(recorded(), { writeGapMs: 1_000 }).at(-1)?.verdict).toMatchObject({ code: 'write-gap' });
+    },
+  );
 
   it('reports a single kind of operation that stops working on a single node', async (test) => {
     let isBroken = false;

@@ -39,6 +39,20 @@ describe('clusterctl chaos check', () => {
     expect(await check('long.json', '--allow', 'lost')).toMatchObject({ code: 2, stderr });
   });
 
+  it('takes the workload and the initial value of a Jepsen history as flags', async () => {
+    writeFileSync(join(cwd, 'zero.txt'), '0 :invoke :read nil\n0 :ok :read 0');
+    writeFileSync(join(cwd, 'adds.txt'), '0 :invoke :add 1\n0 :ok :add 1\n0 :invoke :read nil\n0 :ok :read nil');
+    expect(await check('zero.txt', '--initial', '0')).toMatchObject({ code: 0 });
+    expect(await check('adds.txt', '--workload', 'counter')).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining('x was 0'),
+    });
+    expect(await check('adds.txt', '--workload', 'set', '--initial', '0')).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('--initial is for'),
+    });
+  });
+
   it('exits 3 if there is too much to search', async () => {
     const operation = { client: 1, call: 1, return: 2 };
     const lines = Array.from({ length: 4001 }, (_, at) => [

@@ -12,6 +12,7 @@ import {
   hasChanged,
   isWrite,
   type KeyHistory,
+  mayHaveChanged,
   type Objections,
   type Operation,
   type Workload,
@@ -76,7 +77,12 @@ function emptiness({ workload, operations }: WorkloadHistory): Verdict | null {
     return nothing('no write was acknowledged after the first pass');
   const showsSomething = ({ type, outcome, answer }: Operation) =>
     outcome === 'ok' && (workload === 'lock' ? Boolean(answer) : type === 'read' || answer !== null);
-  return counting.some(showsSomething) ? null : nothing('no response contains data that can be checked');
+  if (!counting.some(showsSomething)) return nothing('no response contains data that can be checked');
+  const firstWriteMs = operations.find(mayHaveChanged)?.callMs ?? Infinity;
+  const isObserved = counting.some((operation) => showsSomething(operation) && operation.returnMs >= firstWriteMs);
+  return isObserved || !operations.some(({ type }) => isWrite(type))
+    ? null
+    : nothing('no read follows a successful write');
 }
 
 function writeGapOf({ operations, hasClock }: WorkloadHistory, maxMs: number | null): Verdict | null {
@@ -85,8 +91,13 @@ function writeGapOf({ operations, hasClock }: WorkloadHistory, maxMs: number | n
     [...writes.filter(hasChanged), ...refusalsWhileHeld(operations)],
     ({ returnMs }) => returnMs,
   );
-  if (!hasClock || acknowledged.length === 0)
+  // A run's clients want to write throughout the steps, also while they are stuck in other operations.
+  const isRun = operations.some(({ phase }) => phase === 'recovery');
+  const tries = isRun
+    ? operations.filter(({ phase, type, outcome }) => phase === 'steps' && (isWrite(type) || outcome !== 'ok'))
+    : writes;
+  if (!hasClock || (acknowledged.length === 0 && maxMs === null))
     return maxMs === null ? null : undecided(hasClock ? 'no write was acknowledged' : 'the history has no timestamps');
-  const [fromMs, toMs] = [writes[0]?.callMs ?? 0, writes.at(-1)?.callMs ?? 0];
+  const [fromMs, toMs] = [tries[0]?.callMs ?? 0, tries.at(-1)?.callMs ?? 0];
   return checkWriteGap({ fromMs, toMs, acknowledged, witnessOf: (write) => [entryOf(write)] }, maxMs);
 }

@@ -41,9 +41,10 @@ function agreedIn(reads: readonly Attempt[]): string | null {
 /** Empties the queues. It waits for values that are still missing, because a queue may deliver them again after a while. */
 export async function drain(
   clients: readonly Client[],
-  { usedKeys, queued, dequeued }: Ledger,
+  ledger: Ledger,
   { plan, signal, runningMs }: ClientContext,
 ): Promise<void> {
+  const { usedKeys, queued, dequeued } = ledger;
   let endMs = runningMs() + plan.settleWithinMs;
   /** Resolves to whether the node has nothing more to give. The time limit counts from the last value that was missing. */
   const empty = async (client: Client, key: string) => {
@@ -60,7 +61,7 @@ export async function drain(
   };
   for (let before = -1; clients.length > 0; await pause(stableMs, signal)) {
     const isEmpty = (await Promise.all(clients.map(emptyAll))).every(Boolean);
-    const isComplete = queued.size === 0 || plan.guarantees.allow.includes('lost');
+    const isComplete = queued.size === 0 || (plan.guarantees.allow.includes('lost') && !ledger.lacksReadBack);
     if ((isEmpty && isComplete && dequeued.size === before) || runningMs() >= endMs) return;
     before = dequeued.size;
   }

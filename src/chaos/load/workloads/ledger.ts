@@ -23,6 +23,9 @@ export class Ledger {
   unansweredDequeues = 0;
   /** The keys with an acknowledged write, oldest first. */
   readonly writtenKeys: string[] = [];
+  /** How often a read or a dequeue has returned a value that was written since `startPeriod`. */
+  readBacks = 0;
+  readonly #newValues = new Set<unknown>();
   readonly #plan: Pick<WorkloadPlan, 'workload' | 'guarantees'>;
   readonly #keys = new Map<string, KeyState>();
 
@@ -35,8 +38,20 @@ export class Ledger {
     return [...this.#keys.keys()];
   }
 
+  /** Where losses are allowed, only a new value that is read back shows that the store still does anything. */
+  get lacksReadBack(): boolean {
+    return this.#plan.guarantees.allow.includes('lost') && this.readBacks === 0;
+  }
+
+  /** Call this when the steps begin, and after each heal. */
+  startPeriod(): void {
+    this.#newValues.clear();
+    this.readBacks = 0;
+  }
+
   begin({ type, key, value }: Request): void {
     if (!isWrite(type)) return;
+    this.#newValues.add(value);
     const state: KeyState = this.#keys.get(key) ?? { values: new Map(), acknowledged: 0, lastCallMs: -Infinity };
     this.#keys.set(key, state);
     const written = state.values.get(value);
@@ -46,6 +61,7 @@ export class Ledger {
 
   record(attempt: Attempt): void {
     const { type, key, value, answer, outcome } = attempt;
+    if (this.#newValues.has(answer)) this.readBacks++;
     if (type === 'dequeue') {
       this.dequeued.add(answer);
       this.queued.delete(answer);
@@ -67,7 +83,7 @@ export class Ledger {
   /** Whether a successful read shows every acknowledged write. Except on a set, no write may overlap the read. */
   isUpToDate({ key, answer, call }: Attempt): boolean {
     const state = this.#keys.get(key);
-    if (state === undefined || this.#plan.guarantees.allow.includes('lost')) return true;
+    if (state === undefined || this.#plan.guarantees.allow.includes('lost')) return !this.lacksReadBack;
     if (typeof answer === 'number') return answer >= state.acknowledged;
     if (!Array.isArray(answer)) return (state.values.get(answer)?.writtenMs ?? -Infinity) >= state.lastCallMs;
     const elements = new Set<unknown>(answer);

@@ -28,6 +28,8 @@ export class Survey {
   #attempts: Attempt[] = [];
   /** What every node could do. The other operations depend on a role, which may move to another node. */
   #universal: readonly Ability[] = [];
+  /** Whether a cas right after its write is refused even without faults. A refusal then counts as a success. */
+  #doesCasLag = false;
 
   /** `clients` has one client for each node. */
   constructor(clients: readonly Client[], traffic: Traffic, context: ClientContext) {
@@ -38,13 +40,14 @@ export class Survey {
 
   async takeBaseline(): Promise<void> {
     await this.#tryAll(this.#clients, 'first');
+    this.#doesCasLag = this.clientsWith('cas').length === 0;
     this.#universal = this.#abilities.filter((ability) => this.clientsWith(ability).length === this.#clients.length);
   }
 
-  /** Resolves to null as soon as everything works again, or to what still fails after `settleWithin`. */
-  async untilRecovered(): Promise<Regression | null> {
-    const { plan, signal, runningMs } = this.#context;
-    const endMs = runningMs() + plan.settleWithinMs;
+  /** Resolves to null as soon as everything works again, or to what still fails after the timeout. */
+  async untilRecovered(timeoutMs: number): Promise<Regression | null> {
+    const { signal, runningMs } = this.#context;
+    const endMs = runningMs() + timeoutMs;
     this.#attempts = [];
     for (let pending = this.#clients; ; await pause(retryMs, signal)) {
       const isLast = runningMs() >= endMs;
@@ -61,7 +64,7 @@ export class Survey {
   /** Returns the clients of the nodes that have shown an ability in the current phase. */
   clientsWith(ability: Ability): readonly Client[] {
     return this.#clients.filter(({ node }) =>
-      this.#attempts.some((attempt) => attempt.node === node.name && shows(attempt, ability)),
+      this.#attempts.some((attempt) => attempt.node === node.name && this.#shows(attempt, ability)),
     );
   }
 
@@ -82,8 +85,9 @@ export class Survey {
 
   async #tryAll(clients: readonly Client[], phase: Phase): Promise<void> {
     const tryAt = async (client: Client) => this.#attempts.push(...(await this.#traffic.tryAll(client, phase)));
-    // Concurrent acquires would refuse each other.
-    if (this.#context.plan.workload === 'lock') for (const client of clients) await tryAt(client);
+    // Concurrent acquires or swaps would make each other fail.
+    if (this.#context.plan.operations.some((type) => type === 'acquire' || type === 'cas'))
+      for (const client of clients) await tryAt(client);
     else await Promise.all(clients.map(tryAt));
   }
 
@@ -100,12 +104,12 @@ export class Survey {
       doubt: last.answer === false ? (this.#traffic.doubt ?? null) : null,
     };
   }
-}
 
-function shows({ type, reply, answer }: Attempt, ability: Ability): boolean {
-  const isDefinite = reply === 'ok' || reply === 'refused';
-  if (ability === 'definite') return isDefinite;
-  // A client program may exit on an error response.
-  if (ability === 'response') return isDefinite || reply === 'error' || reply === 'exited';
-  return type === ability && reply === 'ok' && !(type === 'acquire' && answer === false);
+  #shows({ type, reply, answer }: Attempt, ability: Ability): boolean {
+    const isDefinite = reply === 'ok' || reply === 'refused';
+    if (ability === 'definite') return isDefinite;
+    // A client program may exit on an error response.
+    if (ability === 'response') return isDefinite || reply === 'error' || reply === 'exited';
+    return type === ability && reply === 'ok' && (answer !== false || (type === 'cas' && this.#doesCasLag));
+  }
 }

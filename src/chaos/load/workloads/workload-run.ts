@@ -61,7 +61,8 @@ export class WorkloadRun {
   #rest = new Pause();
   #loops: Promise<PromiseSettledResult<void>[]> = Promise.resolve([]);
   #injections = 0;
-  #hasChanged = false;
+  /** The latest call of a write that was served. */
+  #writtenMs = 0;
 
   /** Throws if the plan has too few clients, or if the history cannot be written. */
   constructor({ plan, nodes, seed, history, runningMs = now }: WorkloadSpec) {
@@ -94,6 +95,7 @@ export class WorkloadRun {
     await this.#survey.takeBaseline();
     const [writer] = this.#plan.operations.filter(isWrite).flatMap((type) => this.#survey.clientsWith(type));
     if (writer !== undefined) await this.#traffic.prepare?.(this.#clientsAt(writer.node));
+    this.#ledger.startPeriod();
     const planned = [...this.#clients.values()].filter(({ isStandby }) => !isStandby);
     const turnMs = (1_000 * planned.length) / this.#plan.perSecond;
     this.#loops = Promise.allSettled([...this.#clients].map(([client, place]) => this.#work(client, place, turnMs)));
@@ -119,6 +121,7 @@ export class WorkloadRun {
 
   faultHealed(id: string): void {
     this.#exposure.healed(id, now());
+    this.#ledger.startPeriod();
     this.#recorder.faultsChanged();
     this.#wake();
   }
@@ -126,16 +129,18 @@ export class WorkloadRun {
   /** Resolves to what has not recovered, or to null, when the history is complete. All faults must be healed. */
   async finish(): Promise<Regression | null> {
     const { workload, timeoutMs, settleWithinMs } = this.#plan;
-    // Very short steps may be over before the first write.
-    await this.#until(() => this.#hasChanged, timeoutMs);
-    await this.#until(() => !this.#traffic.isObserving, settleWithinMs);
+    // The clients continue until a write succeeds, so that the history has the end of the last write gap.
+    const startMs = now();
+    this.#wake();
+    const isWritable = await this.#until(() => this.#writtenMs >= startMs, settleWithinMs);
+    if (isWritable) await this.#until(() => !this.#traffic.isObserving, settleWithinMs);
     this.#steps.end();
     this.#wake();
     for (const loop of await this.#loops) if (loop.status === 'rejected') throw loop.reason;
     // A client that stays connected to a queue may hold back values that it has prefetched.
     const others = [...this.#clients.keys()].filter((client) => !this.#finalReaders.includes(client));
     await Promise.all(others.map((client) => client.close()));
-    const regression = await this.#survey.untilRecovered();
+    const regression = await this.#survey.untilRecovered(isWritable ? settleWithinMs : timeoutMs);
     if (workload === 'queue') await drain(this.#survey.clientsWith('definite'), this.#ledger, this.#context);
     else if (workload !== 'lock') await readUntilSettled(this.#finalReaders, this.#ledger, this.#context);
     await this.close();
@@ -143,12 +148,16 @@ export class WorkloadRun {
   }
 
   coverage(): Coverage {
-    return this.#exposure.coverage();
+    return [...this.#exposure.coverage(), ...(this.#traffic.requirements ?? [])];
   }
 
   /** Counts the nodes on which each operation has succeeded again. Call it after `finish`. */
   recoveryCoverage(): Coverage {
-    const after = { phase: 'after', required: 1, advice: 'raise load.settleWithin' } as const;
+    const after = {
+      phase: 'after',
+      required: 1,
+      advice: 'raise load.settleWithin if the store needs more time',
+    } as const;
     return [
       { ...after, what: 'responding nodes', seen: this.#survey.clientsWith('response').length },
       ...this.#plan.operations.map((type) => ({
@@ -156,7 +165,16 @@ export class WorkloadRun {
         what: `nodes serving ${type}`,
         seen: this.#survey.clientsWith(type).length,
       })),
+      ...(this.#plan.guarantees.allow.includes('lost')
+        ? [{ ...after, what: 'new values read back', seen: this.#ledger.readBacks }]
+        : []),
     ];
+  }
+
+  /** The nodes that have served no operation in the end. They may be followers, or misconfigured. */
+  get idleNodes(): readonly string[] {
+    const serving = this.#plan.operations.flatMap((type) => this.#survey.clientsWith(type));
+    return this.#finalReaders.filter((client) => !serving.includes(client)).map(({ node }) => node.name);
   }
 
   /** Ends all waits, so that `start` and `finish` reject. */
@@ -196,7 +214,7 @@ export class WorkloadRun {
   }
 
   #until(condition: () => boolean, timeoutMs: number): Promise<boolean> {
-    return pollUntil(condition, { timeoutMs, signal: this.#life.signal });
+    return pollUntil(condition, { timeoutMs, signal: this.#life.signal, nowMs: this.#context.runningMs });
   }
 
   #clientsAt(node: StoreNode): readonly Client[] {
@@ -218,7 +236,8 @@ export class WorkloadRun {
         this.#ledger.record(attempt);
         this.#exposure.record(attempt);
         this.#recorder.record(attempt);
-        this.#hasChanged ||= attempt.phase === 'steps' && hasChanged(attempt);
+        if (hasChanged(attempt) || (attempt.type === 'acquire' && attempt.outcome === 'ok'))
+          this.#writtenMs = Math.max(this.#writtenMs, attempt.call);
       },
     };
   }

@@ -13,7 +13,6 @@ import { endStrays } from '../../../supervisor/process/end-strays.ts';
 import { taggedEnvironment } from '../../../supervisor/process/group.ts';
 import { describeExit } from '../../../supervisor/process/machine.ts';
 import type { ProcessSpec } from '../../../supervisor/process/spec.ts';
-import type { Coverage } from '../../check/coverage.ts';
 import type { CheckReport } from '../../evidence/result.ts';
 import { HttpConnection } from '../../load/workloads/http-connection.ts';
 import { type ClientProgram, LineConnection } from '../../load/workloads/line-connection.ts';
@@ -49,7 +48,7 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
       invariant(workload !== undefined, 'a load is started before it is finished');
       const fromMs = clockMs();
       const regression = await workload.finish();
-      const report = { ...recoveryReport(regression, workload.recoveryCoverage()), when: { fromMs, toMs: clockMs() } };
+      const report = { ...recoveryReport(regression, workload), when: { fromMs, toMs: clockMs() } };
       recovery = [regression?.isTimeout ? context.stalls.excuse(report) : report];
     },
     check({ writeGapMs }) {
@@ -64,10 +63,13 @@ export function workloadLoad(plan: WorkloadPlan, { context, seed, history }: Loa
 }
 
 /** Reports whether every kind of operation that succeeded before the faults has succeeded again. */
-function recoveryReport(regression: Regression | null, coverage: Coverage): CheckReport {
+function recoveryReport(regression: Regression | null, workload: WorkloadRun): CheckReport {
   const check = { kind: 'load', subject: 'recovery' } as const;
-  if (regression === null)
-    return { ...check, outcome: 'passed', detail: 'every kind of operation succeeds in the end', coverage };
+  if (regression === null) {
+    const { idleNodes } = workload;
+    const detail = `every kind of operation succeeds in the end${idleNodes.length === 0 ? '' : `, but none on ${idleNodes.join(', ')}`}`;
+    return { ...check, outcome: 'passed', detail, coverage: workload.recoveryCoverage() };
+  }
   const { text, doubt } = regression;
   return doubt === null
     ? { ...check, outcome: 'failed', code: 'not-recovered', detail: text }

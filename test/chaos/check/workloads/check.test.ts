@@ -89,9 +89,11 @@ it.for<[string, object, ...object[]]>([
     last('n1', 1),
     { ...last('n2', 1), outcome: 'unknown' },
   ],
-  ['undecided final reads: no read of x', eventual, read(null), write(1)],
+  ['undecided final reads: no read of x', eventual, write(2), read(2), write(1)],
   ['undecided history: no write was acknowledged after', register, { ...write(1), phase: 'first' }, read(1)],
   ['undecided history: no response contains', register, write(1)],
+  ['undecided history: no read follows', { workload: 'counter' }, read(0), add],
+  ['undecided history: no read follows', register, { ...write(1), outcome: 'failed' }, read(null)],
   ['undecided client: odd', register, write(1), read(1), { type: 'mistake', text: 'odd' }],
   [
     'undecided sequential order: give each write',

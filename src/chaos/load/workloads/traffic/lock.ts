@@ -2,7 +2,11 @@
  * The traffic of a lock. The holder of the first key keeps it across a fault, until every node has responded to another
  * client's acquire. Other keys go on changing hands, which exposes two sides of a partition that both grant a lock.
  */
+import { invariant } from '../../../../base/assert.ts';
+import { withDeadline } from '../../../../base/deadline.ts';
 import { pollUntil } from '../../../../base/poll-until.ts';
+import { ok } from '../../../../base/result.ts';
+import type { Requirement } from '../../../check/coverage.ts';
 import { hasChanged, type Phase, type Request } from '../../../check/workloads/history.ts';
 import { type Client, now } from '../client.ts';
 import type { Attempt } from '../plan.ts';
@@ -27,6 +31,7 @@ export class LockTraffic implements Traffic {
   readonly #uncertain = new Map<unknown, Request>();
   /** Those of them that no other client has sent yet. */
   readonly #orphans: Request[] = [];
+  #contentions = 0;
   #hasTokens = false;
   #hasUnansweredAcquire = false;
 
@@ -47,21 +52,30 @@ export class LockTraffic implements Traffic {
     return this.stake > 0 && this.#mustHold;
   }
 
+  get requirements(): readonly Requirement[] {
+    return [
+      {
+        what: 'acquires of a held lock',
+        phase: 'run',
+        required: 1,
+        seen: this.#contentions,
+        advice: 'raise load.clients or load.hold',
+      },
+    ];
+  }
+
   get doubt(): string | null {
     return this.#hasTokens && this.#hasUnansweredAcquire
       ? 'an unanswered acquire may hold the lock: release it by its owner, not only by its token'
       : null;
   }
 
-  /** Uses a second key if it is a separate lock. A client program may ignore the key. */
-  async prepare(clients: readonly Client[]): Promise<void> {
-    const { plan, requests } = this.#context;
-    if (plan.keys !== null) return;
-    const acquires = new Map<Client, Attempt>();
-    for (const [index, client] of clients.slice(0, 2).entries())
-      acquires.set(client, await this.#ask(client, requests.fresh('acquire', keyAt(index)), 'first'));
-    this.#keys = Math.max(1, [...acquires.values()].filter(hasChanged).length);
-    for (const [client, acquire] of acquires) await this.#releaseAfter(acquire, client, 'first');
+  /** Asks for a held lock, and uses a second key if that is a separate lock. A client program may ignore the key. */
+  async prepare([holder, contender]: readonly Client[]): Promise<void> {
+    invariant(holder !== undefined && contender !== undefined, 'each node of a lock has two clients');
+    await this.#isGrantedWhileHeld(firstKey, holder, contender);
+    if (this.#context.plan.keys === null && (await this.#isGrantedWhileHeld(keyAt(1), holder, contender)))
+      this.#keys = 2;
   }
 
   turnsOf(client: Client): Turn {
@@ -88,6 +102,22 @@ export class LockTraffic implements Traffic {
         if ((await client.ask(release, phase)).outcome !== 'ok') break;
     const release = await this.#releaseAfter(acquire, client, phase);
     return release === null ? [acquire] : [acquire, release];
+  }
+
+  /** Whether `contender` gets `key` while `holder` has the first key. */
+  async #isGrantedWhileHeld(key: string, holder: Client, contender: Client): Promise<boolean> {
+    const { plan, requests } = this.#context;
+    const held = await this.#ask(holder, requests.fresh('acquire', firstKey), 'first');
+    if (hasChanged(held)) this.#holders.add(holder);
+    const contending = this.#ask(contender, requests.fresh('acquire', key), 'first');
+    // An acquire may block until the release.
+    const early = await withDeadline<Attempt>(Math.min(plan.holdMs, plan.timeoutMs / 2), null, async () =>
+      ok(await contending),
+    );
+    this.#holders.delete(holder);
+    await this.#releaseAfter(held, holder, 'first');
+    await this.#releaseAfter(await contending, contender, 'first');
+    return hasChanged(held) && early.ok && hasChanged(early.value);
   }
 
   /** Holds a lock for about one turn of every client, or across a fault. */
@@ -118,6 +148,7 @@ export class LockTraffic implements Traffic {
   }
 
   async #ask(client: Client, request: Request, phase: Phase): Promise<Attempt> {
+    if (request.type === 'acquire' && request.key === firstKey && this.stake > 0) this.#contentions++;
     const attempt = await client.ask(request, phase);
     const { type, key, value, node, call, outcome, reply, answer } = attempt;
     this.#hasTokens ||= typeof answer === 'string';

@@ -1,4 +1,5 @@
 /** What the clients of a workload send. Each kind of store needs its own way of having something to lose. */
+import type { Requirement } from '../../../check/coverage.ts';
 import type { Phase } from '../../../check/workloads/history.ts';
 import type { Client } from '../client.ts';
 import type { Exposure } from '../exposure.ts';
@@ -19,6 +20,8 @@ export interface Traffic {
   readonly isReadyForFault?: boolean;
   /** Whether the clients have to continue in order to see what the last fault has done. */
   readonly isObserving?: boolean;
+  /** What a pass requires of this kind of store alone. */
+  readonly requirements?: readonly Requirement[];
   /** Why a correct store may go on refusing an operation, or null. */
   readonly doubt?: string | null;
 }
