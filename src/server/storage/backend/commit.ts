@@ -5,7 +5,7 @@ import type { Span } from '../bolt/node.ts';
 import type { WriteBucket } from '../bolt/write-bucket.ts';
 import type { WriteTx } from '../bolt/write-tx.ts';
 import { type BucketName, bucketNames } from './backend.ts';
-import { bucketsOf, visitOps } from './ops.ts';
+import { bucketsOf, splitOps, visitOps } from './ops.ts';
 
 /** Puts and deletes up to a mark. */
 export interface Batch {
@@ -18,6 +18,8 @@ export interface Batch {
 
 /** After this many bytes of operations, a commit lets the member do other work. They take a few milliseconds. */
 const stepBytes = 512 * 1024;
+/** The same in operations, because small ones such as tombstones cost more for each byte. */
+const stepOps = 4_096;
 
 const consistentIndexKey = Buffer.from('consistent_index');
 const termKey = Buffer.from('term');
@@ -38,17 +40,20 @@ export async function commitBatches(
   try {
     const buckets = await openBuckets(tx, batches);
     let bytes = 0;
+    let ops = 0;
     for (const { parts } of batches) {
-      for (const part of parts) {
+      for (const part of parts.flatMap((whole) => splitOps(whole, stepOps))) {
         visitOps(part, (number, key, value) => {
           const bucket = buckets[number];
           if (bucket === undefined) invariant(false, `${number} is a bucket`);
           if (value === null) bucket.delete(key);
           else bucket.put(key, value);
+          ops++;
         });
         bytes += part.length;
-        if (bytes < stepBytes) continue;
+        if (bytes < stepBytes && ops < stepOps) continue;
         bytes = 0;
+        ops = 0;
         for (const bucket of buckets) await bucket?.settle();
         await turn();
       }

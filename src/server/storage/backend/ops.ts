@@ -37,9 +37,23 @@ export type OpVisitor = (bucket: number, key: Uint8Array, value: Uint8Array | nu
 /** Returns `known`, a set of bits, with the buckets that a batch changes added. */
 export function bucketsOf(bytes: Uint8Array, known: number): number {
   let found = known;
-  for (let at = 0; at < bytes.length; at += opHeaderBytes + readU16(bytes, at + 1) + readU32(bytes, at + 3))
-    found |= 1 << ((bytes[at] ?? 0) & ~deleteFlag);
+  for (let at = 0; at < bytes.length; at += opBytes(bytes, at)) found |= 1 << ((bytes[at] ?? 0) & ~deleteFlag);
   return found;
+}
+
+/** Divides operations into views of at most `opsMax` each. */
+export function splitOps(bytes: Uint8Array, opsMax: number): Uint8Array[] {
+  const parts: Uint8Array[] = [];
+  for (let at = 0; at < bytes.length; ) {
+    const start = at;
+    for (let ops = 0; ops < opsMax && at < bytes.length; ops++) at += opBytes(bytes, at);
+    parts.push(bytes.subarray(start, at));
+  }
+  return parts;
+}
+
+function opBytes(bytes: Uint8Array, at: number): number {
+  return opHeaderBytes + readU16(bytes, at + 1) + readU32(bytes, at + 3);
 }
 
 export function visitOps(bytes: Uint8Array, visit: OpVisitor): void {

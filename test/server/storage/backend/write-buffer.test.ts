@@ -1,7 +1,7 @@
 /** The buffer for puts and deletes on their way to the engine. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { visitOps } from '../../../../src/server/storage/backend/ops.ts';
+import { splitOps, visitOps } from '../../../../src/server/storage/backend/ops.ts';
 import { WriteBuffer } from '../../../../src/server/storage/backend/write-buffer.ts';
 
 type Op = readonly [bucket: number, key: string, value: string | null];
@@ -80,4 +80,16 @@ describe('the write buffer', () => {
     expect(() => buffer.put(3, 32_769, 1)).toThrow('a key of 32769 bytes');
     expect(() => buffer.delete(3, new Uint8Array(0))).toThrow('a key of 0 bytes');
   });
+});
+
+it('operations are split by count, and none is cut or lost', () => {
+  const buffer = new WriteBuffer();
+  for (const key of ['a', 'bb', 'ccc', 'd', 'e']) buffer.delete(0, Buffer.from(key));
+  buffer.mark();
+  const keys = splitOps(Buffer.concat(buffer.take().parts), 2).map((part) => {
+    const found: string[] = [];
+    visitOps(part, (_, key) => found.push(Buffer.from(key).toString()));
+    return found;
+  });
+  expect(keys).toEqual([['a', 'bb'], ['ccc', 'd'], ['e']]);
 });
