@@ -26,6 +26,7 @@ export interface PlayOptions {
   readonly flags: ClusterFlags;
   readonly failsFast: boolean;
   readonly lingerMs: number;
+  readonly discardsData: boolean;
   /** The folder that gets the evidence. Without it, only scenarios that do not pass leave some, in a temporary folder. */
   readonly keptIn: string | null;
   readonly screen: ChaosScreen;
@@ -60,9 +61,18 @@ export async function play(file: ScenarioFile, options: PlayOptions): Promise<Pl
     }
     writeFileSync(join(folder, 'scenario.yaml'), withoutPasswords(file.text));
     screen.open(file.file, options.seed);
-    const { seed, flags, failsFast, lingerMs } = options;
+    const { seed, flags, failsFast, lingerMs, discardsData } = options;
     const request = { scenario: file.scenario, file: file.file, seed, flags, folder, isTemporary: keptIn === null };
-    const run = await runScenario({ ...request, failsFast, lingerMs, program, interrupted, progress: screen, report });
+    const run = await runScenario({
+      ...request,
+      failsFast,
+      lingerMs,
+      discardsData,
+      program,
+      interrupted,
+      progress: screen,
+      report,
+    });
     if (!run.ok && run.error === 'interrupted') reasons.push('interrupted');
     const result = run.ok
       ? { ...run.value, ...(warnings.length > 0 && { warnings }) }

@@ -46,7 +46,7 @@ const effective: Readonly<Record<string, string>> = {
   dashboard: `${target} color`,
   wait: `${target} ${json} for deadline`,
   'fault list': `${target} ${json} for`,
-  'chaos run': `${json} ${remote} seed repeat until-fail fail-fast linger etcd etcd-version members procfile formation report junit color`,
+  'chaos run': `${json} ${remote} seed repeat until-fail fail-fast linger discard-data etcd etcd-version members procfile formation report junit color`,
   'chaos explore': `${json} ${remote} for out jobs shard plan seed etcd etcd-version members procfile formation report junit color`,
   'chaos init': `${json} from`,
   'chaos lint': `${json} ${remote} etcd etcd-version members procfile formation`,

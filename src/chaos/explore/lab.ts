@@ -94,10 +94,15 @@ export class ProcessLab implements Lab {
     const cwd = folderOf(subject.scenario, subject.file);
     writeFileSync(file, scenarioText(subject, { steps, seed, cwd, settleMs: settleMsOf(subject.scenario, purpose) }));
     const linger = purpose === 'repetition' && this.leftMs() > lingerMinMs ? [`--linger=${lingerMinMs}ms`] : [];
-    const flags = ['--fail-fast', ...linger, '--json', `--report=${folder}`, ...unwrittenFlags(subject)];
+    const flags = [
+      '--fail-fast',
+      ...linger,
+      '--discard-data',
+      '--json',
+      `--report=${folder}`,
+      ...unwrittenFlags(subject),
+    ];
     const result = await this.#play([...flags, '--', file], interrupted);
-    // The members' data of hundreds of runs would fill the disk.
-    rmSync(join(folder, 'data'), { recursive: true, force: true });
     if (result === null || (interrupted.aborted && result.outcome === 'inconclusive')) return null;
     this.totals = addRun(this.totals, result);
     this.#startupMs = (result.steps[0]?.startMs ?? result.startMs) - result.startMs;

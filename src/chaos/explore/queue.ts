@@ -81,7 +81,7 @@ export class TrialQueue {
     const ready = fitting.length > 0 || this.#running.size > 0 || leftMs <= 0 ? fitting : unblocked;
     // Long trials get every third cluster, so that they neither delay the short ones nor wait for them.
     const longRuns = [...this.#running].filter((batch) => batch.some((entry) => this.isLong(entry))).length;
-    const long = 3 * longRuns < this.#running.size ? ready.find((entry) => this.isLong(entry)) : undefined;
+    const long = 3 * longRuns + 1 < this.#running.size ? ready.find((entry) => this.isLong(entry)) : undefined;
     const batch = long === undefined ? this.#batchOf(ready, leftMs) : [long];
     this.#waiting = this.#waiting.filter((entry) => !batch.includes(entry));
     if (batch.length > 0) this.#running.add(batch);

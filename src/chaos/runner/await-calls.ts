@@ -22,7 +22,8 @@ export function callWaiter(names: Scenario['awaitCalls'], context: StepContext):
         !over &&
         awaitedStarts.get(spec.name) !== starts,
     );
-    if (starting.length === 0) return;
+    // An active fault may prevent the call, and the next one is meant to overlap with it.
+    if (starting.length === 0 || context.run.faults.faults().length > 0) return;
     await context.until(startMaxMs, ({ calls = [] }: Observation) => {
       const silent = starting.find(({ spec: { name }, starts, startedAt, over }) => {
         if (over || Date.now() - (startedAt?.getTime() ?? 0) > startMaxMs) return false;

@@ -17,6 +17,8 @@ export interface ScenarioRequest {
   readonly failsFast?: boolean;
   /** With `failsFast`: how long a probe that is not back in time after a heal is still watched. */
   readonly lingerMs?: number;
+  /** Whether the state folder of a run that has not passed is left out of the evidence. */
+  readonly discardsData?: boolean;
   /** Replaces the steps, for a search that chooses each trial from the results of the earlier ones. */
   readonly drive?: ((actions: Actions) => Promise<void>) | undefined;
   /** The existing folder that gets the evidence. */

@@ -36,7 +36,7 @@ async function runHeadless(request: ScenarioRequest): Promise<Ran> {
     const result = await withLogs(run, request, (logs) => perform(run, stateDir, logs, request));
     if (result === null)
       return err(run.remote?.faults.unhealed.length ? ('failed' as const) : ('interrupted' as const));
-    if (result.outcome !== 'passed' && run.remote === null) keepData(stateDir, request);
+    if (result.outcome !== 'passed' && run.remote === null && !request.discardsData) keepData(stateDir, request);
     return ok(result);
   });
   return ran.ok ? ran.value : ran;

@@ -211,7 +211,7 @@ export class StepRunner {
     switch (task.type) {
       case 'fault':
         await this.#context.untilBaseline();
-        if (this.#context.run.faults.faults().length === 0) await this.#untilStarted();
+        await this.#untilStarted();
         return task.idleMs === undefined ? this.#inject(task) : this.#injectWhileIdle(task, task.idleMs);
       case 'action':
         invariant(this.#actions !== undefined, 'a scenario with actions passes them to its steps');

@@ -21,7 +21,7 @@ it('starts long trials beside short ones, but not before them with one job', () 
     queue.finish(batch);
   }
   const lengths = Array.from({ length: 6 }, () => queue.take(600_000).some((entry) => queue.isLong(entry)));
-  expect(lengths).toEqual([false, true, false, false, true, false]);
+  expect(lengths).toEqual([false, false, true, false, false, true]);
 });
 
 it('starts a trial that cannot finish in time only when nothing else runs', () => {
