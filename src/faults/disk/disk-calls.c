@@ -150,6 +150,18 @@ static off_t offset_at(const Call *call, uint64_t address) {
   return address != 0 && read_memory(call->thread, address, &offset, sizeof offset) ? offset : AT_POSITION;
 }
 
+/* Programs request huge copies and rely on the end of the source. A full disk must not refuse a copy that fits. */
+static uint64_t copy_length(const Call *call, int source, uint64_t offset_address, uint64_t length) {
+  struct stat status;
+  unsigned flags;
+  if (!disk.rule.is_full || !inspect(call, link_to(call->thread, source), &status) || !S_ISREG(status.st_mode))
+    return length;
+  off_t start = offset_at(call, offset_address);
+  if (start < 0 && !read_position(call->thread, source, &start, &flags)) return length;
+  uint64_t available = start >= 0 && start < status.st_size ? status.st_size - start : 0;
+  return available < length ? available : length;
+}
+
 /* `options` are the flags of pwritev2(). */
 static int write_file(Call *call, int descriptor, off_t start, uint64_t length, int options) {
   Link link = link_to(call->thread, descriptor);
@@ -218,6 +230,16 @@ static int rename_file(const Call *call, int old_folder, uint64_t old_path, int 
   return PROCEED;
 }
 
+/* `cp -p` and tar set the modification time, which would otherwise look like an untraced write. */
+static int set_times(Call *call, int descriptor, uint64_t path) {
+  struct stat status;
+  bool is_found = path == 0 ? inspect(call, link_to(call->thread, descriptor), &status)
+                            : stat_path(call, descriptor, path, &status);
+  if (!is_found) return PROCEED;
+  check_untraced_change(&status);
+  return begin_change(call, BUFFERED, &status);
+}
+
 /* A held call is passed in again at its release. If this sets `call->change`, `end_call` must follow. */
 int begin_call(Call *call) {
   const uint64_t *args = call->args;
@@ -229,9 +251,10 @@ int begin_call(Call *call) {
     case SYS_pwrite64: return write_file(call, args[0], args[3], args[2], 0);
     case SYS_pwritev: return write_file(call, args[0], args[3], vector_length(call), 0);
     case SYS_pwritev2: return write_file(call, args[0], args[3], vector_length(call), args[5]);
-    case SYS_sendfile: return write_file(call, args[0], AT_POSITION, args[3], 0);
+    case SYS_sendfile: return write_file(call, args[0], AT_POSITION, copy_length(call, args[1], args[2], args[3]), 0);
     case SYS_splice:
-    case SYS_copy_file_range: return write_file(call, args[2], offset_at(call, args[3]), args[4], 0);
+    case SYS_copy_file_range:
+      return write_file(call, args[2], offset_at(call, args[3]), copy_length(call, args[0], args[1], args[4]), 0);
     case SYS_fsync:
     case SYS_fdatasync: return sync_file(call, first);
     case SYS_msync: return args[2] & MS_SYNC ? sync_mappings(call, args[0], args[1]) : PROCEED;
@@ -242,8 +265,10 @@ int begin_call(Call *call) {
     case SYS_fallocate: return allocate(call, first, args[1], args[2], args[2] + args[3]);
     case SYS_truncate: return truncate_path(call, AT_FDCWD, args[0], args[1]);
     case SYS_openat: return truncate_path(call, args[0], args[1], 0);
-    case SYS_renameat:
-    case SYS_renameat2: return rename_file(call, args[0], args[1], args[2], args[3]);
+    case SYS_utimensat: return set_times(call, args[0], args[1]);
+    case SYS_renameat: return rename_file(call, args[0], args[1], args[2], args[3]);
+    case SYS_renameat2:
+      return args[4] & RENAME_NOREPLACE ? PROCEED : rename_file(call, args[0], args[1], args[2], args[3]);
 #ifdef __x86_64__
     case SYS_open:
     case SYS_creat: return truncate_path(call, AT_FDCWD, args[0], 0);

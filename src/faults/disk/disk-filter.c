@@ -26,7 +26,7 @@ void install_filter(void) {
       STOP(SYS_sendfile), STOP(SYS_splice), STOP(SYS_copy_file_range),
       STOP(SYS_fsync), STOP(SYS_fdatasync), STOP(SYS_msync), STOP(SYS_syncfs), STOP(SYS_sync),
       STOP(SYS_ftruncate), STOP(SYS_truncate), STOP(SYS_fallocate), STOP_IF_TRUNCATING(SYS_openat, args[2]),
-      STOP(SYS_renameat), STOP(SYS_renameat2),
+      STOP(SYS_renameat), STOP(SYS_renameat2), STOP(SYS_utimensat),
 #ifdef __x86_64__
       STOP(SYS_rename), STOP(SYS_creat), STOP_IF_TRUNCATING(SYS_open, args[1]),
 #endif

@@ -4,6 +4,7 @@
  */
 #include "disk.h"
 
+#include <ftw.h>
 #include <search.h>
 
 enum { PAGE_BYTES = 4096 };
@@ -204,16 +205,42 @@ static off_t restore(const File *file, int writable, off_t length) {
   return lost;
 }
 
+static bool has_path(const File *file, const char *path) {
+  struct stat status;
+  return lstat(path, &status) == 0 && is_same_file(id_of(&status), file->id);
+}
+
+/* A callback of nftw(3). */
+static int reopen_file(const char *path, const struct stat *status, int type, struct FTW *position) {
+  (void)position;
+  File *file = type == FTW_F ? find_file(id_of(status)) : NULL;
+  int descriptor = file == NULL ? -1 : open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_NOFOLLOW);
+  if (descriptor < 0) return 0;
+  struct stat opened;
+  if (fstat(descriptor, &opened) == 0 && is_same_file(id_of(&opened), file->id)) dup2(descriptor, file->descriptor);
+  close(descriptor);
+  return 0;
+}
+
+/* A descriptor follows rename(), but not link() and unlink(), with which Git and Maildir move their files. */
+static void find_relinked_files(void) {
+  char path[PATH_MAX];
+  for (const File *file = files; file < files + file_count; file++) {
+    if (name_in_folder(link_to(0, file->descriptor), path) == NULL || has_path(file, path)) continue;
+    if (realpath(data_folder, path) != NULL) nftw(path, reopen_file, SPARE_DESCRIPTORS / 2, FTW_PHYS);
+    return;
+  }
+}
+
 static void undo_file(File *file, bool is_strict) {
   char path[PATH_MAX];
-  struct stat status, named;
+  struct stat status;
   const char *name = name_in_folder(link_to(0, file->descriptor), path);
   if (name == NULL || fstat(file->descriptor, &status) < 0 || status.st_nlink == 0) return;
   check_stamp(&status);
   if (file->is_rewritten) write_back_replacement(file);
   /* Another name of the file may be outside the folder. */
-  if (status.st_nlink > 1 || lstat(path, &named) < 0 || !is_same_file(id_of(&named), file->id))
-    write_back(file, "linked");
+  if (status.st_nlink > 1 || !has_path(file, path)) write_back(file, "linked");
   if (syncs_implicitly(file->descriptor)) write_back(file, "synchronous");
   if (is_strict && file->is_empty_if_strict) file->durable_length = 0;
   else if (file->kept_reason != NULL) printf("kept %s %s%c", file->kept_reason, name, '\0');
@@ -227,6 +254,8 @@ static void undo_file(File *file, bool is_strict) {
 
 /* Takes back the unsynced writes, prints the records described in disk-main.c, and empties the log. */
 void undo_all(bool is_strict) {
+  forget_deleted();
+  find_relinked_files();
   for (File *file = files; file < files + file_count; file++) undo_file(file, is_strict);
   if (has_missed_files) printf("kept limit %c", '\0');
   forget_all();

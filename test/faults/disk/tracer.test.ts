@@ -139,6 +139,25 @@ for slot in range(3):
     });
 
     it.each([
+      ['link and unlink', `os.mkdir('sub'); os.link('f', 'sub/g'); os.unlink('f')`, 'sub/g'],
+      ['utimensat', `os.utime('f', (5, 5))`, 'f'],
+      ['futimens', 'os.utime(fd, (5, 5))', 'f'],
+      ['a refused RENAME_NOREPLACE', `opened('g'); libc.renameat2(-100, b'f', -100, b'g', 1)`, 'f'],
+    ])('takes back a write that is followed by %s', async (_, code, file) => {
+      await folder.run(`fd = synced('f', b'old'); os.pwrite(fd, b'newer', 0); ${code}`);
+      expect(await folder.cutPower()).toMatchObject({ lost: [{ file, bytes: 5 }], kept: [] });
+      expect(folder.read(file)).toBe('old');
+    });
+
+    it('keeps an untraced write that is followed by a traced utimensat', async () => {
+      await folder.run(`os.write(opened('f'), b'own')`);
+      await folder.run(`synced('f', b'foreign')`, untraced);
+      await folder.run(`os.utime('f', (5, 5))`);
+      await folder.cutPower();
+      expect(folder.read('f')).toBe('foreign');
+    });
+
+    it.each([
       ['a rename', `os.write(opened('next'), b'new'); os.rename('next', 'f')`],
       ['O_TRUNC', `os.write(opened('f', os.O_TRUNC), b'new')`],
     ])('empties a file replaced by %s only if strict', async (_, replace) => {
@@ -157,6 +176,10 @@ for slot in range(3):
       ['a linked folder', `os.symlink('..', 'up'); os.write(opened('up/data2'), b'new')`],
       ['a hard link', `os.write(opened('f'), b'new'); os.link('f', '../data2')`],
       ['a removed hard link', `os.write(opened('f'), b'new'); os.link('f', '../data2'); os.unlink('f')`],
+      [
+        'a hard link in a linked folder',
+        `os.symlink('..', 'up'); os.write(opened('f'), b'new'); os.link('f', 'up/data2'); os.unlink('f')`,
+      ],
       ['a move', `os.write(opened('f'), b'new'); os.rename('f', '../data2'); os.symlink('../data2', 'f')`],
     ])('does not leave the folder through %s', async (_, code) => {
       await folder.run(code);
@@ -215,6 +238,16 @@ for name, offset in ('allocated', 8191), ('../outside', 0), ('allocated', 8192),
     attempt(lambda: os.pwrite(opened(name), b'x', offset))
 attempt(lambda: os.posix_fallocate(opened('new'), 0, 10))`);
       expect(output).toEqual(['1', '1', 'ENOSPC', 'ENOSPC', 'ENOSPC']);
+    });
+
+    it('needs space only for the bytes that the source of a copy has', async () => {
+      await folder.run(`synced('source', b'new'); synced('f', b'old')`);
+      await folder.tracer.setRule({ ...healthy, isFull: true });
+      const output = await folder.run(`
+source, fd = opened('source'), opened('f')
+for _ in range(2): attempt(lambda: os.copy_file_range(source, fd, 1 << 30))
+for offset in 3, 2: attempt(lambda: os.sendfile(fd, source, offset, 1 << 30))`);
+      expect(output).toEqual(['3', '0', '0', 'ENOSPC']);
     });
 
     it('delays a sync, which then counts', async () => {
