@@ -4,6 +4,8 @@ import { shellWords } from '../../base/shell-word.ts';
 export const launcherFile = 'bin/dev';
 
 export interface Launcher {
+  /** The value of `--procfile`. */
+  procfile?: string;
   /** The value of `--port`, which wins over env files. */
   portFlag?: number;
   /** The PORT that the script exports. Env files win over it. */
@@ -25,7 +27,7 @@ export function parseLauncher(script: string): Readonly<Launcher> {
     const line = text.trim();
     if (boilerplate.test(line)) continue;
     const note = (message: string) => void launcher.notes.push(`${launcherFile}:${index + 1}: ${message}`);
-    const assignments = [...line.matchAll(/(?<=^|\s)(\w+)=(\S*)/g)];
+    const assignments = [...line.replace(startCommand, '').matchAll(/(?<=^|\s)(\w+)=(\S*)/g)];
     for (const [, name, value = ''] of assignments) {
       const port = name === 'PORT' ? parsePort(value) : null;
       if (port === null) note(`${name} is not set: add it to defaults.env in clusterctl.yaml`);
@@ -47,6 +49,8 @@ function parseFlags(line: string, note: (message: string) => void): Partial<Laun
     if (port !== null) flags.portFlag = port;
     else if ((arg === '-e' || arg === '--env') && !value.includes('$'))
       flags.envFiles = value.split(',').filter((file) => file !== '/dev/null' && file !== '');
+    else if ((arg === '-f' || arg === '--procfile') && /^(?:\.\/)?[\w.-]+$/.test(value))
+      flags.procfile = value.replace('./', '');
     else if (!/^(?:\$@|\$PORT|(?:\.\/)?Procfile\.dev)$/.test(value || arg))
       note(`the argument ${arg} is not applied: pass it to clusterctl start`);
   }

@@ -6,6 +6,7 @@ import { defaultProcfile } from '../../run/options.ts';
 import { portIn } from '../../supervisor/config/ports.ts';
 import { parseProcfile } from '../../supervisor/procfile/parse.ts';
 import { readIfThere } from '../../supervisor/small-files.ts';
+import { readPackage } from './applications.ts';
 import { variablesInFiles } from './env-files.ts';
 import { launcherFile, parseLauncher } from './launcher.ts';
 import type { Stack } from './stack.ts';
@@ -32,6 +33,7 @@ export function fromProcfile(file: string, content: string): Result<Stack, reado
     notCarriedOver: [
       ...problems.map(formatProblem),
       ...launcher.notes,
+      ...(file === defaultProcfile ? unusedDevScript(content) : []),
       ...loaded.flatMap(foremanDifferences),
       ...(existsSync('.overmind.env') ? ['.overmind.env: start with --env-rules overmind to load it'] : []),
       ...(entries.length > 1
@@ -39,6 +41,15 @@ export function fromProcfile(file: string, content: string): Result<Stack, reado
         : []),
     ],
   });
+}
+
+/** A Procfile that does not use the project's `dev` script is often the one for production. */
+function unusedDevScript(procfile: string): readonly string[] {
+  const manifest = readPackage('.');
+  const script = manifest.ok ? manifest.value.scripts.get('dev') : undefined;
+  if (script === undefined || /\sdev\b/.test(procfile) || procfile.includes(script)) return [];
+  if (/\b(?:clusterctl|foreman|nf|overmind|hivemind|heroku local)\b/.test(script)) return [];
+  return ['package.json: the script dev is not run: check that the Procfile is meant for development'];
 }
 
 /** Names the variables that get another value than under foreman, because of their syntax or because the shell sets them. */

@@ -30,29 +30,45 @@ const servers = [
   { name: 'nats', scheme: /^nats/, port: 4222, command: /\bnats-server\b/ },
 ];
 
+type Server = (typeof servers)[number];
+
+interface LocalAddress {
+  readonly port: number;
+  readonly server: Server | undefined;
+}
+
 /** Matches variables that name a dependency. Others, such as APP_URL or VITE_PORT, usually name the application. */
 const dependencyVariable =
   /(?:^|_)(?:DB|DATABASE|PG|POSTGRES|SQL|MYSQL|MONGO|REDIS|CACHE|MEMCACHE|RABBIT|KAFKA|SMTP|MAIL|S3|MINIO|\w*SEARCH)/;
 
-/** Returns one service for each port, under a name that no process has. */
+/**
+ * Returns one service for each port, under a name that no process has. `configuredUrls` come from the application's
+ * configuration; a variable with a URL for the same kind of server is assumed to override them.
+ */
 export function localServices(
   env: Variables,
   published: PublishedPorts['names'],
   processes: readonly StackProcess[],
+  configuredUrls: readonly string[] = [],
 ): readonly LocalService[] {
+  const isRun = (server?: Server) => processes.some(({ command }) => server?.command.test(command));
   const found = new Map([...published].map(([port, name]) => [port, { name, variables: [] as string[] }]));
   for (const variable of Object.keys(env)) {
     const address = addressIn(variable, env);
     if (address === null) continue;
     const { port, server } = address;
-    if (!published.has(port)) {
-      const isRun = processes.some(({ command }) => server?.command.test(command));
-      if (isRun || (server === undefined && !dependencyVariable.test(variable))) continue;
-    }
+    const isDependency = server === undefined ? dependencyVariable.test(variable) : !isRun(server);
+    if (!isDependency && !published.has(port)) continue;
     const name = server?.name ?? variable.replace(/_?(?:UR[LI]|PORT|ENDPOINT)$/, '').toLowerCase();
     const service = found.get(port) ?? { name, variables: [] };
     service.variables.push(variable);
     found.set(port, service);
+  }
+  for (const url of configuredUrls) {
+    const { port, server } = localAddress(url) ?? {};
+    if (port === undefined || server === undefined || found.has(port) || isRun(server)) continue;
+    const isOverridden = Object.values(env).some((value) => value.includes('://') && server.scheme.test(value));
+    if (!isOverridden) found.set(port, { name: server.name, variables: [] });
   }
   const names = new EntryNames();
   for (const { name } of processes) names.take(name);
@@ -64,13 +80,14 @@ export function localServices(
 }
 
 /** Accepts a connection string, or a port such as DB_PORT, unless DB_HOST names another machine. */
-function addressIn(
-  variable: string,
-  env: Variables,
-): { port: number; server: (typeof servers)[number] | undefined } | null {
+function addressIn(variable: string, env: Variables): LocalAddress | null {
   const value = env[variable] ?? '';
   if (!value.includes(':') && !/.PORT$/.test(variable)) return null;
-  const parsed = parseConnectionString(value, env[variable.replace(/PORT$/, 'HOST')] || 'localhost');
+  return localAddress(value, env[variable.replace(/PORT$/, 'HOST')] || 'localhost');
+}
+
+function localAddress(value: string, defaultHost?: string): LocalAddress | null {
+  const parsed = parseConnectionString(value, defaultHost);
   const [address] = parsed.ok ? parsed.value.addresses : [];
   if (address === undefined || !isLocalhost(address.host)) return null;
   const server = servers.find(({ scheme }) => scheme.test(value)) ?? servers.find(({ port }) => port === address.port);
@@ -78,24 +95,31 @@ function addressIn(
 }
 
 const portSchema = z.union([z.string(), z.object({ published: text, target: text, protocol: text })]);
-const composeSchema = z.object({
-  services: z.record(z.string(), maybe(z.object({ build: z.unknown().optional(), ports: maybe(z.array(portSchema)) }))),
+const serviceSchema = z.object({
+  build: z.unknown().optional(),
+  image: text,
+  ports: maybe(z.array(portSchema)),
 });
+const composeSchema = z.object({ services: z.record(z.string(), maybe(serviceSchema)) });
 
-/** Reads a Compose file. A service that is built from source is taken for the application, and left out. */
+/** Matches the images of language runtimes, which run mounted source code. */
+const runtimeImage = /(?:^|\/)(?:node|bun|deno|python|ruby|php|golang|rust|elixir)(?:[:@]|$)/;
+
+/** Reads a Compose file. A service that runs from source is taken for the application, and left out. */
 export function publishedPorts(file: string, content: string, env: Variables): PublishedPorts {
   const names = new Map<number, string>();
   const read = readForeignFile(file, content, composeSchema);
   if (!read.ok) return { names, notes: [`${file}: cannot read its services: declare them in clusterctl.yaml`] };
   const skipped: string[] = [];
-  for (const [name, { build, ports = [] } = {}] of Object.entries(read.value.data.services)) {
-    const fixed = build === undefined ? ports.flatMap((mapping) => hostPort(mapping, env) ?? []) : [];
+  for (const [name, { build, image = '', ports = [] } = {}] of Object.entries(read.value.data.services)) {
+    const isApplication = build !== undefined || runtimeImage.test(image);
+    const fixed = isApplication ? [] : ports.flatMap((mapping) => hostPort(mapping, env) ?? []);
     if (fixed.length === 0) skipped.push(name);
     for (const [index, port] of fixed.entries()) names.set(port, index === 0 ? name : `${name}-${port}`);
   }
   const notes = [`${file}: its services are not started: run docker compose up, or add that as an entry`];
   if (skipped.length > 0)
-    notes.push(`${file}: not declared, because built from source or without a fixed port: ${skipped.join(', ')}`);
+    notes.push(`${file}: not declared, because run from source or without a fixed port: ${skipped.join(', ')}`);
   return { names, notes };
 }
 

@@ -1,15 +1,18 @@
 /** Sets up the working folder: finds its processes, and writes the files that it does not have yet. */
 
 import { existsSync } from 'node:fs';
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import { readTextFile, yamlBytesMax } from '../../base/files/text-file.ts';
 import { ok, type Result } from '../../base/result.ts';
 import { defaultOptions, defaultProcfile } from '../../run/options.ts';
 import { configFile } from '../../run/read-config.ts';
 import { configJsonSchema, parseConfig } from '../../supervisor/config/parse.ts';
-import { createIfMissing, namesIn } from '../../supervisor/small-files.ts';
+import { createIfMissing, namesIn, readIfThere } from '../../supervisor/small-files.ts';
 import { findApplications } from './applications.ts';
 import { dotenvFiles, variablesInFiles } from './env-files.ts';
+import { type ConfiguredServers, djangoServers, railsServers } from './framework-servers.ts';
+import { launcherFile, parseLauncher } from './launcher.ts';
 import { missingFor } from './missing.ts';
 import { fromMprocs } from './mprocs.ts';
 import { fromProcessCompose } from './process-compose.ts';
@@ -45,7 +48,9 @@ const readers = {
 
 /** Returns the processes of the working folder. There may be none. Throws if a file cannot be read. */
 export function findStack(): Result<Stack, readonly Problem[]> {
-  const [file, read] = Object.entries(readers).find(([name]) => existsSync(name)) ?? [];
+  const { procfile } = parseLauncher(readIfThere(launcherFile));
+  const candidates = { ...(procfile !== undefined && { [procfile]: fromProcfile }), ...readers };
+  const [file, read] = Object.entries(candidates).find(([name]) => existsSync(name)) ?? [];
   const stack = file && read ? read(file, readTextFile(file, yamlBytesMax).text) : findApplications();
   if (!stack.ok) return stack;
   const unread = namesIn('.').flatMap((name) => {
@@ -66,7 +71,9 @@ function withServices(stack: Stack): Stack {
     compose === undefined
       ? { names: new Map<number, string>(), notes: [] }
       : publishedPorts(compose, readTextFile(compose, yamlBytesMax).text, variablesInFiles(['.env']));
-  const found = localServices(variablesInFiles([...shared, ...envFile]), names, stack.processes);
+  const env = variablesInFiles([...shared, ...envFile]);
+  const configured = configuredServers(stack, env);
+  const found = localServices(env, names, stack.processes, configured.urls);
   const services = found.map(({ name, port, variables: [first, ...others] }) => {
     if (first === undefined) return [name, `localhost:${port}`] as const;
     return [
@@ -77,8 +84,23 @@ function withServices(stack: Stack): Stack {
   return {
     ...stack,
     project: { ...stack.project, services: Object.fromEntries(services) },
-    notCarriedOver: [...stack.notCarriedOver, ...notes],
+    notCarriedOver: [...stack.notCarriedOver, ...notes, ...configured.notes],
   };
+}
+
+function configuredServers({ processes }: Stack, env: EnvironmentVariables): ConfiguredServers {
+  const found: ConfiguredServers[] = [];
+  const railsFile = 'config/database.yml';
+  // In Rails, DATABASE_URL overrides the file.
+  if (existsSync(railsFile) && !env['DATABASE_URL']) found.push(railsServers(railsFile, readIfThere(railsFile), env));
+  if (processes.some(({ command }) => /\bsidekiq\b/.test(command)) && !env['REDIS_PORT'] && !env['REDIS_HOST'])
+    found.push({ urls: ['redis://localhost'], notes: [] });
+  const [, module] = /DJANGO_SETTINGS_MODULE["'],\s*["']([\w.]+)/.exec(readIfThere('manage.py')) ?? [];
+  if (module !== undefined) {
+    const file = `${module.replaceAll('.', '/')}.py`;
+    found.push(djangoServers(file, readIfThere(file), env));
+  }
+  return { urls: found.flatMap(({ urls }) => urls), notes: found.flatMap(({ notes }) => notes) };
 }
 
 /** Writes the files of a stack, and overwrites none. Throws if one cannot be written. */

@@ -1,0 +1,102 @@
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { findStack } from '../../../src/cli/init/set-up.ts';
+import type { Stack } from '../../../src/cli/init/stack.ts';
+
+function stackOf(files: Readonly<Record<string, string>>): Stack {
+  const previous = process.cwd();
+  const folder = mkdtempSync(join(tmpdir(), 'clusterctl-init-'));
+  process.chdir(folder);
+  try {
+    for (const [name, content] of Object.entries({ Procfile: 'web: serve', ...files })) {
+      mkdirSync(dirname(name), { recursive: true });
+      writeFileSync(name, content);
+    }
+    const stack = findStack();
+    if (!stack.ok) throw new Error(JSON.stringify(stack.error));
+    return stack.value;
+  } finally {
+    process.chdir(previous);
+    rmSync(folder, { recursive: true });
+  }
+}
+
+describe('Rails', () => {
+  const database = (...lines: string[]) => ({
+    'config/database.yml': `shared: &shared
+  adapter: postgresql
+  pool: <%= busy? ? 9 : 3 %>
+development:
+  <<: *shared
+  ${lines.join('\n  ')}
+production: { host: localhost, port: 1 }`,
+  });
+
+  it.each([
+    [['host: localhost', 'port: 5440'], 'localhost:5440', /^$/],
+    [['host: <%= ENV.fetch("H") { "127.0.0.1" } %>', "port: <%= ENV['P'] || 5441 %>"], 'localhost:5441', /^$/],
+    [['url: postgres://shop:secret@localhost:5442/shop'], 'localhost:5442', /^$/],
+    [['primary: { adapter: trilogy, host: 127.0.0.1 }'], 'localhost:3306', /^$/],
+    [["host: <%= ENV['H'] %>"], 'localhost:5432', /unix socket/],
+    [['host: <%= Settings.host %>'], undefined, /cannot read/],
+    [['host: db.example.com'], undefined, /^$/],
+    [['adapter: sqlite3'], undefined, /^$/],
+  ])('reads the database from %j', (lines, db, note) => {
+    const { project, notCarriedOver } = stackOf(database(...lines));
+    expect(project.services).toEqual({ db });
+    expect(notCarriedOver.join()).toMatch(note);
+  });
+
+  it('prefers a variable to its default', () => {
+    const files = { ...database("port: <%= ENV.fetch('DB_PORT', 5432) %>"), '.env': 'DB_PORT=5440' };
+    expect(stackOf(files).project.services).toEqual({ db: { env: 'DB_PORT' } });
+  });
+
+  it("declares Sidekiq's default Redis, unless the project has another", () => {
+    const Procfile = 'jobs: bundle exec sidekiq';
+    expect(stackOf({ Procfile }).project.services).toEqual({ cache: 'localhost:6379' });
+    expect(stackOf({ Procfile, '.env': 'REDIS_URL=redis://example.com' }).project.services).toEqual({});
+    expect(stackOf({ Procfile: `${Procfile}\nredis: redis-server` }).project.services).toEqual({});
+  });
+});
+
+it("declares the servers in Django's settings, without their passwords", () => {
+  const stack = stackOf({
+    'manage.py': "os.environ.setdefault('DJANGO_SETTINGS_MODULE', 'shop.settings')",
+    'shop/settings.py': `DATABASES = {
+    "default": {
+        "ENGINE": "django.db.backends.postgresql",
+        "OPTIONS": {"connect_timeout": 2},
+        # "HOST": "db.example.com",
+        "HOST": config("DB_HOST", default="localhost"),
+        "PORT": int(os.environ.get("DB_PORT", 5440)),
+    }
+}
+BROKER_URL = 'redis://:secret@127.0.0.1:6380/1'`,
+  });
+  expect(stack.project.services).toEqual({ db: 'localhost:5440', cache: 'localhost:6380' });
+  expect(JSON.stringify(stack)).not.toContain('secret');
+});
+
+it('reads the Procfile that bin/dev names', () => {
+  const stack = stackOf({ 'Procfile.local': 'local: serve', 'bin/dev': 'exec foreman start -f ./Procfile.local' });
+  expect(stack).toMatchObject({ project: { procfile: 'Procfile.local' }, processes: [{ name: 'local' }] });
+});
+
+it('does not take a formation in bin/dev for a variable', () => {
+  const { notCarriedOver } = stackOf({ 'bin/dev': 'exec foreman start -m all=1,worker=0' });
+  expect(notCarriedOver).toEqual([expect.stringContaining('-m is not applied')]);
+});
+
+it('does not declare the application of a Compose file as a service', () => {
+  const compose = 'services: { app: { image: "node:20", ports: ["3000:3000"] }, db: { ports: ["5440:5432"] } }';
+  expect(stackOf({ 'compose.yaml': compose }).project.services).toEqual({ db: 'localhost:5440' });
+});
+
+it('notes a dev script that the Procfile does not run', () => {
+  const files = { 'package.json': '{ "scripts": { "dev": "nodemon" } }' };
+  expect(stackOf(files).notCarriedOver).toEqual([expect.stringContaining('dev is not run')]);
+  expect(stackOf({ ...files, Procfile: 'web: npm run dev' }).notCarriedOver).toEqual([]);
+});
