@@ -57,7 +57,9 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
   const other = await findRunOf(source);
   if (other !== null) {
     const { pid } = other.status;
-    return failed(`${sourceText(source)} is run by process ${pid} already: clusterctl stop ends it, reload changes it`);
+    return failed(
+      `${sourceText(source)} is run by process ${pid} already: clusterctl stop ends it, reload changes it, and run start NAME starts a process in it`,
+    );
   }
   const file = socketPath(folder.value, source).replace(/\.sock$/, '.said');
   const output = openSync(file, 'w', 0o600);

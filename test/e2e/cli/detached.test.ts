@@ -20,7 +20,10 @@ it('returns when all is ready, and stop ends it', async () => {
   expect((await clusterctl('run', 'status')).run.lines).toEqual(['*web', ' once']);
 
   const again = await clusterctl('start', '--detach');
-  expect([again.run.stderr, again.code]).toEqual([expect.stringMatching(/Procfile is run by process \d+ already/), 1]);
+  expect([again.run.stderr, again.code]).toEqual([
+    expect.stringMatching(/Procfile is run by process \d+ already.*run start NAME/),
+    1,
+  ]);
   expect((await clusterctl('stop', 'nosuch')).run.stderr).toContain('unknown proc: nosuch');
 
   // While the fault lasts, no process runs and no client is connected.
