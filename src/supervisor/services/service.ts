@@ -22,17 +22,17 @@ export interface Service extends Pick<ServiceSetting, 'name' | 'env'>, Pick<Conn
 
 /** Finds the addresses of a service in the environments of the processes. The error begins with the key at fault. */
 export function resolveService(
-  { name, address, env }: ServiceSetting,
+  { name, address, env, envFiles }: ServiceSetting,
   environments: readonly EnvironmentVariables[],
   fileValues: EnvironmentVariables,
   others: readonly Service[],
 ): Result<Service, string> {
   const sources = environments.flatMap((environment) => parseVariables(env, { ...fileValues, ...environment }));
   if (address !== null) sources.unshift(['address', parseConnectionString(address)]);
-  if (sources.length === 0)
-    return err(
-      `services.${name}: ${env.join(' or ')} is not set: set it, name a file that has it with envFile, or add an address`,
-    );
+  if (sources.length === 0) {
+    const hint = envFiles.length > 0 ? `set it in ${envFiles.join(' or ')}` : 'set it, name its file with envFile';
+    return err(`services.${name}: ${env.join(' or ')} is not set: ${hint}, or add an address`);
+  }
   const addresses: Address[] = [];
   const sockets = new Set<string>();
   for (const [source, parsed] of sources) {

@@ -40,6 +40,7 @@ it.each([
   ['db: { env: $A }', 'expected the name of a variable'],
   ['db: { env: A, port: 1 }', 'unknown key port'],
   ['db: { env: A }', 'services.db: A is not set'],
+  ['db: { env: A, envFile: [.env] }', 'A is not set: set it in .env,'],
   ['web: 1', 'web is already the name of'],
   ['db: 1, other: 127.0.0.1:1', 'db has the same address'],
 ])('refuses %s', (text, message) => expect(() => declare(text)).toThrow(message));
