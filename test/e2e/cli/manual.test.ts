@@ -11,7 +11,7 @@ const quick = [
   'reference/settings',
 ];
 const slow = [
-  ...['chaos', 'init', 'scripts', 'troubleshooting'].map((name) => `guides/${name}`),
+  ...['chaos', 'first-project', 'init', 'scripts', 'troubleshooting'].map((name) => `guides/${name}`),
   ...['clusters', 'dashboard', 'etcdctl', 'faults', 'observing', 'recording', 'session'].map(
     (name) => `reference/${name}`,
   ),
