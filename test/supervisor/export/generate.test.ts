@@ -188,7 +188,7 @@ describe('what clusterctl.yaml says', () => {
     expect(leftOut('supervisord', app)).toEqual([
       'supervisord starts in order, but waits for nothing to be ready: web',
     ]);
-    expect(leftOut('launchd', app)).toEqual(['launchd starts all at once: web waits for nothing']);
+    expect(leftOut('launchd', app)).toEqual(['launchd starts all at once: web will not wait for dependencies']);
     expect(leftOut('upstart', app)).toEqual([]);
     const onTerminal = { ...app, units: app.units.map((unit) => ({ ...unit, tty: unit.entry === 'web' })) };
     expect(leftOut('systemd', onTerminal)).toContain('systemd gives no terminal to web');
