@@ -41,6 +41,8 @@ export interface ScenarioResult {
   readonly faults?: readonly FaultPeriod[];
   /** The last lines of the processes that may explain the outcome. Empty or absent if the scenario passed. */
   readonly output?: readonly ProcessOutput[];
+  /** After a failure: the size of each process's log at the verdict, in bytes. The rest is from the shutdown. */
+  readonly logSizes?: Readonly<Record<string, number>>;
   /** The words of the flags that choose the cluster, as far as they were given. */
   readonly flags?: readonly string[];
   /** The calls of the last action that ran `under` faults. */

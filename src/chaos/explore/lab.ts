@@ -149,10 +149,18 @@ function settleMsOf(scenario: Scenario, purpose: Purpose): number | undefined {
   return purpose === 'trial' ? 0 : lateHarmMs;
 }
 
-export function logsIn(folder: string, { topology }: ScenarioResult): readonly ProcessOutput[] {
+export function logsIn(folder: string, { topology, probes = [], logSizes }: ScenarioResult): readonly ProcessOutput[] {
+  // What the shutdown causes is not a cause of the failure. But a probed process may log an error after its response.
+  const endOf = (name: string) =>
+    logSizes === undefined || probes.some(({ processes }) => processes?.includes(name))
+      ? undefined
+      : (logSizes[name] ?? 0);
   return (topology?.processes ?? []).map(({ name }) => ({
     name,
-    lines: tryOr(() => lastLinesOf(join(folder, 'logs', `${encodeURIComponent(name)}.log`), gistSourceLines), []),
+    lines: tryOr(
+      () => lastLinesOf(join(folder, 'logs', `${encodeURIComponent(name)}.log`), gistSourceLines, 0, endOf(name)),
+      [],
+    ),
   }));
 }
 

@@ -24,7 +24,7 @@ const shortMs = 1_000;
 export const longFactor = 4;
 /** A leak of one connection for each fault exhausts a pool of 10, the most common default. */
 const repetitions = 12;
-const ranks = { restart: 0, short: 0.3, idle: 0.6, long: 1.8, probed: 100 };
+const ranks = { first: 0, short: 0.3, idle: 0.6, afterShort: 1.5, long: 1.8, probed: 100 };
 
 /** `all` are the faults that the search may inject. */
 export function singlesOf(
@@ -52,11 +52,18 @@ export function singlesOf(
   const hasDefaultHold = scenario.explore.holdMs === null;
   const idleMs = idleMsOf(scenario);
   const isLikely = candidate.rank === 1;
+  // A limit on latency is broken long before a held fault ends.
+  const showsEarly =
+    isLikely &&
+    isDependency &&
+    !kills &&
+    scenario.probes.some((probe) => probe.type === 'polled' && probe.limits.latency !== null);
   const trials: RankedTrial[] = [];
-  if (kills && hasDefaultHold) trials.push(single(restarts ? ranks.restart : ranks.short, { ms: shortMs }));
-  if (restarts && timing !== 'held') trials.push(single(ranks.restart));
+  if (kills && hasDefaultHold) trials.push(single(restarts ? ranks.first : ranks.short, { ms: shortMs }));
+  if (restarts && timing !== 'held') trials.push(single(ranks.first));
   else if (isLikely && harm === 'resets') trials.push(single(ranks.short), single(ranks.long, { times: repetitions }));
-  else trials.push(single(kills && hasDefaultHold ? ranks.long - ranks.short : candidate.rank));
+  else if (showsEarly) trials.push(single(ranks.first));
+  else trials.push(single(kills && hasDefaultHold ? ranks.afterShort : candidate.rank));
   if (restarts && idleMs !== null) trials.push(single(ranks.idle, { ms: Math.min(shortMs, holdMs), idleMs }));
   if ((isLikely || kills) && timing === 'held' && harm === 'stops' && hasDefaultHold)
     trials.push(single(ranks.long + (kills ? 0 : 1), { ms: longFactor * holdMs }));

@@ -1,5 +1,5 @@
 /** Keeps what the processes of a run print, in a file for each. */
-import { closeSync, openSync, writeSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Run } from '../../run/run.ts';
 import { gistOf, gistSourceLines, lastLinesOf, shortLine, textLines } from './log-tail.ts';
@@ -38,6 +38,11 @@ export class LogFiles {
     const whole = this.#files.has(name) ? lastLinesOf(this.#pathOf(name), count) : [];
     const unfinished = this.#run.allUnfinished().filter((line) => line.name === name);
     return [...whole, ...unfinished.flatMap(({ bytes }) => textLines(bytes.toString()).map(shortLine))].slice(-count);
+  }
+
+  /** Returns the size of each process's log, in bytes. */
+  sizes(): Readonly<Record<string, number>> {
+    return Object.fromEntries([...this.#files].map(([name, file]) => [name, fstatSync(file).size]));
   }
 
   #pathOf(name: string): string {

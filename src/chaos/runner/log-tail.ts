@@ -13,11 +13,11 @@ const lineLengthMax = 1_000;
 export const gistSourceLines = 5_000;
 const gistLines = 3;
 
-/** Returns the last `count` lines of a file, of those after the byte `from`. */
-export function lastLinesOf(path: string, count: number, from = 0): readonly string[] {
+/** Returns the last `count` lines of a file, of those between the byte offsets `from` and `to`. */
+export function lastLinesOf(path: string, count: number, from = 0, to = Number.POSITIVE_INFINITY): readonly string[] {
   const file = openSync(path, 'r');
   try {
-    const { size } = fstatSync(file);
+    const size = Math.min(to, fstatSync(file).size);
     const bytes = Buffer.alloc(Math.max(0, Math.min(tailBytesMax, size - from)));
     const length = readSync(file, bytes, 0, bytes.length, size - bytes.length);
     return textLines(bytes.toString('utf8', 0, length))

@@ -257,6 +257,7 @@ class ScenarioRun {
       probes: this.#probes.results,
       faults: this.#context.faults.periods,
       output: outcome === 'passed' ? [] : this.#output(),
+      ...(outcome === 'failed' && { logSizes: this.#logs.sizes() }),
       flags: flagWords(flags),
       ...(this.#actions.sequence && { calls: this.#actions.sequence }),
       ...(this.#topology !== null && { topology: this.#topology }),
