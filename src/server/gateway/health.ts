@@ -82,9 +82,11 @@ type Check = (source: HealthSource, done: (failure: string | null) => void) => v
 /** A read from the local store. It always succeeds while the member runs. */
 const serializableRead: Check = (_source, done) => done(null);
 
-/** Fails at once while the log is stalled. In etcd, the read then times out. */
+/** etcd's read waits for a slow disk for about this long before it times out. */
+const stallMaxMs = 5_000;
+
 const linearizableRead: Check = (source, done) => {
-  if (source.isLogStalled()) done('etcdserver: WAL write is stalled');
+  if (source.isLogStalled(stallMaxMs)) done('etcdserver: WAL write is stalled');
   else source.linearizableRead((error) => done(error?.message ?? null));
 };
 

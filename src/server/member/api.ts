@@ -99,8 +99,8 @@ export interface MemberApi {
    * sooner that its leader is gone.
    */
   hadLeader(): boolean;
-  /** Returns whether the disk has completed no write of the log for an election timeout, although one is pending. */
-  isLogStalled(): boolean;
+  /** Returns whether a write of the log has been pending for an election timeout, and for at least `forMs`. */
+  isLogStalled(forMs?: number): boolean;
   isLearner(): boolean;
   committedIndex(): number;
   appliedIndex(): number;

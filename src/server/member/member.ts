@@ -225,8 +225,8 @@ export class LocalMember implements MemberApi {
     return this.#consensus.hadLeader();
   }
 
-  isLogStalled(): boolean {
-    return this.#consensus.isLogStalled();
+  isLogStalled(forMs?: number): boolean {
+    return this.#consensus.isLogStalled(forMs);
   }
 
   raftTerm(): number {

@@ -91,6 +91,11 @@ export class Raft {
     return this.#state.isStalled;
   }
 
+  /** The ticks for which saves have been pending without one completing. */
+  get savingTicks(): number {
+    return this.#state.outbox.waitedTicks;
+  }
+
   /** What this node knows as the leader, or null if it does not lead. */
   get leadership(): Pick<Leader, 'successor' | 'matchOf'> | null {
     return this.#role.name === 'leader' ? this.#role : null;

@@ -267,8 +267,9 @@ export class Consensus<State extends ReplicatedState> implements ConsensusApi {
   }
 
   /** See MemberApi. */
-  isLogStalled(): boolean {
-    return this.driver.raft.isStalled;
+  isLogStalled(forMs = 0): boolean {
+    const { isStalled, savingTicks } = this.driver.raft;
+    return isStalled && savingTicks * this.#heartbeatIntervalMs >= forMs;
   }
 
   raftTerm(): number {

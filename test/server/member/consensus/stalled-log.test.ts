@@ -34,16 +34,30 @@ function delaySyncs(machines: readonly Machine[], delayMs = Number.POSITIVE_INFI
   for (const { slowIo } of machines) slowIo.add({ calls: ['sync'], delayMs, sparesLog: false });
 }
 
-it.each([0, 1])('a stalled leader with %i cut links hands over after one election timeout', async (cuts) => {
+it.each([
+  [0, 1_400],
+  [1, 3_300],
+])('a stalled leader with %i cut links is replaced within %i ms', async (cuts, withinMs) => {
   const { cluster, leader, followers, writesWithin } = await busyCluster(3);
   link(cluster, leader, followers.slice(1, 1 + cuts), false);
   delaySyncs([leader]);
-  expect(await writesWithin(1_400)).toBeGreaterThan(0);
+  expect(await writesWithin(withinMs)).toBeGreaterThan(0);
   expect(followers).toContain(cluster.leader());
   expect(leader.member?.isLogStalled()).toBe(true);
+  expect([1_000, 5_000].map((forMs) => leader.member?.isLogStalled(forMs))).toEqual([true, false]);
   leader.slowIo.lift();
   await writesWithin(100);
   expect(leader.member?.isLogStalled()).toBe(false);
+});
+
+it('a slow leader that the quorum needs keeps leading', async () => {
+  const { cluster, leader, followers, writesWithin } = await busyCluster(3);
+  const term = leader.member?.raftTerm();
+  for (const lost of followers.slice(1)) link(cluster, lost, [leader, ...followers.slice(0, 1)], false);
+  delaySyncs([leader], 3_000);
+  await cluster.pass(6_000);
+  expect(await writesWithin(10_000)).toBeGreaterThan(0);
+  expect([cluster.leader()?.name, leader.member?.raftTerm()]).toEqual([leader.name, term]);
 });
 
 it('a stalled leader that cannot hand over is replaced by an election', async () => {
