@@ -2,7 +2,7 @@
  * Measures `chaos explore`: the time until it writes its first finding for each example, and its trials a minute on a
  * sound application of three processes. `--against` adds another built checkout, such as that of 06372a28.
  *
- *   npm run bench -- explore [--against CHECKOUT] [--only findings|rate] [--for 2m] [FILE…]
+ *   npm run bench -- explore [--against CHECKOUT] [--only findings|rate|sweep] [--for 2m] [FILE…]
  */
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { loadavg, tmpdir } from 'node:os';
@@ -11,6 +11,7 @@ import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import type { Exploration } from '../src/chaos/explore/result.ts';
 import { median } from './support/member-load.ts';
+import { printSweepRows } from './support/sweep-rows.ts';
 
 const { values, positionals } = parseArgs({
   args: process.argv.slice(2),
@@ -19,6 +20,8 @@ const { values, positionals } = parseArgs({
 });
 const checkouts = values.against === undefined ? ['.'] : ['.', values.against];
 const examples = readdirSync('examples/chaos')
+  // It has rows of its own, because older builds have no actions.
+  .filter((name) => name !== 'double-charge')
   .map((name) => join('examples/chaos', name, 'explore.yaml'))
   .filter(existsSync);
 
@@ -48,6 +51,7 @@ try {
   if (values.only === undefined || values.only === 'findings')
     await printFindings(positionals.length > 0 ? positionals : examples);
   if (values.only === undefined || values.only === 'rate') await printRate();
+  if (values.only === undefined || values.only === 'sweep') await printSweepRows();
   console.log(`load average: ${loadavg()[1]?.toFixed(1)}`);
 } finally {
   rmSync(folder, { recursive: true });

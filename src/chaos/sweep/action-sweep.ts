@@ -45,6 +45,7 @@ export class ActionSweep {
   readonly #request: SweepRequest;
   readonly #stacks: Pick<Stacks, 'run'>;
   readonly #states = new Map<CallTrial, TrialState>();
+  readonly #retried = new Set<CallTrial>();
   #plan: SweepPlan | null = null;
 
   constructor(action: string, request: SweepRequest, stacks: Pick<Stacks, 'run'>) {
@@ -54,7 +55,7 @@ export class ActionSweep {
   }
 
   get trials(): readonly TrialResult[] {
-    return [...this.#states.keys(), ...this.#pending].map((trial) => ({
+    return [...new Set([...this.#states.keys(), ...this.#pending])].map((trial) => ({
       phase: 'call',
       faults: actionText(this.#action, trialFaults(trial)),
       evidence: null,
@@ -80,8 +81,7 @@ export class ActionSweep {
       if (ran === null || !this.#hasStarted(ran)) return;
       const check = failedCheck(ran.result);
       if (check !== undefined) await this.#report({ ...ran, check, trials: history, runs: 1, failures: 1 });
-      else if (ran.result.outcome !== 'passed')
-        this.#mark(history.slice(-1), { outcome: 'inconclusive', detail: causeText(ran), evidence: ran.evidence });
+      else if (ran.result.outcome !== 'passed') this.#undecided(history.at(-1), ran);
     } while (this.problem === null && this.#pending.length > 0 && this.#request.leftMs() > 0);
   }
 
@@ -180,6 +180,15 @@ export class ActionSweep {
         this.problem === null && this.#request.leftMs() > 0 ? await this.#stacks.run(this.#action, trials) : null;
       return ran !== null && this.#hasStarted(ran) ? ran : null;
     });
+  }
+
+  /** An inconclusive trial gets one more try, because a stall of the machine may have hidden a violation. */
+  #undecided(trial: CallTrial | undefined, ran: StackResult): void {
+    if (trial === undefined) return;
+    const isRetried = !this.#retried.has(trial) && this.#states.get(trial)?.outcome !== 'passed';
+    this.#states.set(trial, { outcome: 'inconclusive', detail: causeText(ran), evidence: ran.evidence });
+    this.#retried.add(trial);
+    if (isRetried) this.#pending.unshift(trial);
   }
 
   #mark(trials: readonly CallTrial[], state: TrialState): void {
