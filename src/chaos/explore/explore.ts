@@ -16,7 +16,7 @@ import { explain } from './cause.ts';
 import { patternComplaints } from './choose.ts';
 import type { Failure, Ran } from './confirm.ts';
 import { type LabOptions, ProcessLab } from './lab.ts';
-import { checkSideBySide, learn, protectData, runInTurn } from './learn.ts';
+import { checkSideBySide, learn, protectData, runInTurn, sparedAtCalls } from './learn.ts';
 import type { Shard } from './plan.ts';
 import { Planner } from './planner.ts';
 import type { Entry } from './queue.ts';
@@ -69,7 +69,12 @@ export async function explore(request: ExploreRequest): Promise<Result<Explored,
   if (complaints.length > 0) return err(complaints);
   const spared = protectData(first, topology, lab, note);
   const learned = { first, topology, spared };
-  const swept = await sweep({ ...request, spared, baseline: first, leftMs: () => lab.leftMs() });
+  const swept = await sweep({
+    ...request,
+    spared: [...spared, ...sparedAtCalls(first, topology, subject, note)],
+    baseline: first,
+    leftMs: () => lab.leftMs(),
+  });
   const { result, entries } = swept?.endsSearch
     ? withoutSearch(request, learned)
     : await searchFaults(request, lab, learned, swept !== null);

@@ -61,6 +61,17 @@ export function protectData(first: Ran, topology: ReportedTopology, lab: Process
   return owners;
 }
 
+/** Returns the groups that a kill at a call must spare. Any caller may open a data file just for the action. */
+export function sparedAtCalls(first: Ran, topology: ReportedTopology, subject: Subject, note: Note): readonly string[] {
+  const { actions, explore } = subject.scenario;
+  if (actions.length === 0 || explore.only.some((pattern) => /\bkill\b/.test(pattern))) return [];
+  const files = sharedFiles(first, topology, subject);
+  const owned = new Set(files.flatMap(({ process, path }) => (process ? path : [])));
+  if (files.every(({ path }) => owned.has(path))) return [];
+  note('to protect the files, nothing is killed at a call unless explore.only names kill or call --kill-caller');
+  return groupsOf(topology.participants);
+}
+
 /** Gives the lab one job if `shared` is not empty, and says why. */
 export function runInTurn(shared: readonly string[], lab: ProcessLab, note: Note): void {
   if (shared.length === 0) return;

@@ -10,6 +10,7 @@ import type { Shard } from '../explore/plan.ts';
 import type { Finding, TrialResult } from '../explore/result.ts';
 import { notReached } from '../explore/search.ts';
 import type { Actions } from '../runner/actions/actions.ts';
+import { cleanRuns } from '../runner/actions/learn.ts';
 import { actionText } from '../scenario/schedule.ts';
 import { type CallFailure, confirmCall, failedCheck, symptomKey } from './confirm.ts';
 import { type FindingOptions, failureTitle, writeCallFinding } from './finding.ts';
@@ -148,6 +149,7 @@ export class ActionSweep {
     const failure = this.findings.has(keyOf(seen))
       ? { ...seen, trials: seen.trials.slice(-1) }
       : await this.#confirm(seen);
+    if (await this.#failsWithoutFaults(failure)) return;
     let finding = this.findings.get(keyOf(failure));
     if (finding === undefined) {
       finding = writeCallFinding(this.#action, failure, this.#request);
@@ -169,6 +171,20 @@ export class ActionSweep {
         outcome: 'not-tried',
         detail: `${finding.file} is about the same call`,
       });
+  }
+
+  /** An action that stops working only after many trials may have run into a rate limit. That ends the sweep. */
+  async #failsWithoutFaults({ check, trials }: CallFailure): Promise<boolean> {
+    if (check.kind !== 'action' || trials.length < 2) return false;
+    const runs = 1 + cleanRuns + 2 * trials.length;
+    const control = await this.#stacks.run(
+      this.#action,
+      Array.from({ length: runs }, () => []),
+    );
+    const failed = control?.result.steps.find(({ outcome }) => outcome === 'failed');
+    if (failed === undefined) return false;
+    this.problem = `${this.#action} cannot be repeated ${runs} times: it ${failed.detail}: lift rate limits and quotas for the search`;
+    return true;
   }
 
   #confirm(seen: CallFailure): Promise<CallFailure> {

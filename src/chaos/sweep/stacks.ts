@@ -102,7 +102,7 @@ export function sweepScenario(
       document.deleteIn(['expect', key]);
   const steps = trials
     .map(trialFaults)
-    .map((faults) => ({ action, under: faults.length === 1 ? faults.join() : faults }));
+    .map((faults) => ({ action, ...(faults.length > 0 && { under: faults.length === 1 ? faults.join() : faults }) }));
   if (steps.length > 0) document.set('steps', document.createNode(steps));
   return document.toString({ lineWidth: 0 });
 }

@@ -1,4 +1,7 @@
 /** Actions and the sweep, on an application with a switch for each defect that a verdict must catch. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, it, type TestContext } from 'vitest';
 import { chaosProject } from './project.ts';
 
@@ -66,6 +69,19 @@ describe('a trial', () => {
   });
 });
 
+it('checks the id of a faulted action again in the end', async (context) => {
+  const { chaos, folder } = project(
+    context,
+    'resends',
+    'steps: [{ action: save, under: call --link web=store --lose-response }]',
+  );
+  writeFileSync(
+    join(folder, 'audit.sh'),
+    '[ $(grep -c $CLUSTERCTL_ACTION_ID rows) -le 1 ] || { echo stored twice; exit 1; }',
+  );
+  expect(await chaos('run shop.yaml', 1)).toContain('stored twice');
+});
+
 describe('a fault in a step of its own', () => {
   it.for([
     ['none', 'call --link web=store --nth 2 --lose-request', 3, 'no call was hit'],
@@ -86,7 +102,14 @@ describe('the sweep', { timeout: 120_000 }, () => {
       /response to call 1 of save: store "POST \/rows" +3 of 3/,
     );
     expect(read('report/report.html')).toContain('class="hit">1. POST /rows (response lost)');
+    expect(read('found/save-1.yaml')).not.toContain('stored twice');
     expect(await chaos('run found/save-1.yaml', 1)).toContain('stored twice');
+  });
+
+  it('kills no caller while the action writes a file of the project', async (context) => {
+    const plan = await project(context, 'none', 'explore: { only: [call] }').chaos('explore shop.yaml --plan', 0);
+    expect(plan).toMatch(/under call .* --lose-response/);
+    expect(plan).not.toMatch(/under call .* --kill-caller/);
   });
 
   it('stops when broken data outlives its stack', async (context) => {

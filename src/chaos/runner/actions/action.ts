@@ -33,6 +33,8 @@ export class ScenarioAction {
   failures = 0;
   /** When the last successful run began. */
   succeededMs = Number.NEGATIVE_INFINITY;
+  /** The outcomes of the runs that a fault has overlapped, by id. */
+  readonly #faulted = new Map<number, 'succeeded' | 'failed'>();
   readonly #expect: readonly Check<string>[];
   /** Ids have nine digits: they fit an INTEGER column, and do not change the size of a request. */
   #lastId = randomInt(100_000_000, 900_000_000);
@@ -59,7 +61,9 @@ export class ScenarioAction {
       this.successes++;
       this.succeededMs = askedMs;
     } else this.failures++;
-    this.#announce(id, result.type === 'passed' ? 'succeeded' : 'failed');
+    const outcome = result.type === 'passed' ? 'succeeded' : 'failed';
+    this.#announce(id, outcome);
+    if (context.faults.periods.some(({ toMs }) => toMs >= askedMs)) this.#faulted.set(id, outcome);
     const isHanging = result.type !== 'passed' && result.code === 'timeout';
     const detail = `hangs: not done within ${durationText(timeoutMs)} (actions.${plan.name}.timeout sets the limit)`;
     return {
@@ -102,6 +106,16 @@ export class ScenarioAction {
 
   async unmetExpectation(): Promise<CheckReport | null> {
     return (await this.checkExpectations()).find(({ outcome }) => outcome !== 'passed') ?? null;
+  }
+
+  /** Checks `expect` again for each run under a fault, because a retry in the background does its damage later. */
+  async recheckFaultedRuns(): Promise<CheckReport | null> {
+    for (const [id, outcome] of this.#faulted) {
+      this.#announce(id, outcome);
+      const unmet = await this.unmetExpectation();
+      if (unmet !== null) return unmet;
+    }
+    return null;
   }
 
   failure(code: 'hangs' | 'not-recovered', detail: string, fromMs: number): CheckReport {

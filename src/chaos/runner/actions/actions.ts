@@ -81,8 +81,9 @@ export class Actions {
     const reports: CheckReport[] = [];
     for (const action of this.#actions.values()) {
       if (action.successes + action.failures === 0 || healMs === 0) continue;
-      const failure =
+      const unrecovered =
         action.succeededMs >= healMs ? null : ((await action.runUntilSuccess()) ?? (await action.unmetExpectation()));
+      const failure = unrecovered ?? (await action.recheckFaultedRuns());
       if (this.#context.interrupted.aborted) break;
       const coverage = [
         { what: 'successes', phase: 'run', required: 1, seen: action.successes, advice: 'run the action' },

@@ -7,7 +7,7 @@ import { clockMs } from '../../recording/recorder.ts';
 import { judge } from '../judge.ts';
 import { outcomeText, type ScenarioAction } from './action.ts';
 
-const cleanRuns = 3;
+export const cleanRuns = 3;
 /** Long enough to see a poll or a heartbeat that comes once a second. */
 const longWindowMs = 1_100;
 const shortWindowMs = 50;
