@@ -30,13 +30,13 @@ export async function exclusionsOf(
 export function* patternComplaints(
   explore: ExplorePlan,
   candidates: readonly Candidate[],
-  isForSweep = (_pattern: string) => false,
+  isOtherwiseValid = (_pattern: string) => false,
 ): Generator<Complaint> {
   const known = new Set([...candidates.map(({ verb }) => verb), ...candidates.flatMap(({ aim }) => aim.names)]);
   for (const key of ['only', 'except'] as const)
     for (const [at, pattern] of explore[key].entries()) {
       if (
-        isForSweep(pattern) ||
+        isOtherwiseValid(pattern) ||
         candidates.some((candidate) => matches(candidate, pattern)) ||
         (key === 'except' && (faultVerbs.includes(pattern) || isAddress(pattern)))
       )
@@ -46,7 +46,7 @@ export function* patternComplaints(
     }
   if (
     explore.except.length > 0 &&
-    !explore.only.some(isForSweep) &&
+    !explore.only.some(isOtherwiseValid) &&
     !candidates.some((candidate) => isWanted(candidate, explore))
   )
     yield {

@@ -20,7 +20,7 @@ import { checkSideBySide, learn, protectData, runInTurn, sparedAtCalls } from '.
 import type { Shard } from './plan.ts';
 import { Planner } from './planner.ts';
 import type { Entry } from './queue.ts';
-import { gapsOf, missedServers, sharedServers, withLaterRun } from './reach.ts';
+import { gapsOf, missedServers, sharedServers, uncalledServices, withLaterRun } from './reach.ts';
 import { type Exploration, type Finding, learnedText, outcomeOf, progressText, summaryText } from './result.ts';
 import { notReached, Search } from './search.ts';
 import { projectOf } from './subject.ts';
@@ -62,8 +62,12 @@ export async function explore(request: ExploreRequest): Promise<Result<Explored,
 
   for (const gap of gapsOf(topology, subject.scenario.explore)) note(gap);
   const complaints = [
-    ...patternComplaints(subject.scenario.explore, candidatesOf(topology), (pattern) =>
-      isCallPattern(pattern, subject.scenario),
+    ...patternComplaints(
+      subject.scenario.explore,
+      candidatesOf(topology),
+      (pattern) =>
+        isCallPattern(pattern, subject.scenario) ||
+        topology.participants.some(({ name, isService }) => isService && name === pattern),
     ),
   ];
   if (complaints.length > 0) return err(complaints);
@@ -90,8 +94,11 @@ function withoutSearch(request: ExploreRequest, { first, topology }: Learned): E
 }
 
 function reachDoubts(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
-  const missed = missedServers(topology, explore);
-  return missed.length === 0 ? [] : [`no faults on ${listed(missed, 'and')} (undeclared)`];
+  const missed = [
+    ...missedServers(topology, explore).map((address) => `${address} (undeclared)`),
+    ...uncalledServices(topology, explore).map((name) => `${name} (never called)`),
+  ];
+  return missed.length === 0 ? [] : [`no faults on ${listed(missed, 'and')}`];
 }
 
 interface Learned {

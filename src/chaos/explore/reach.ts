@@ -46,6 +46,15 @@ export function missedServers(topology: ReportedTopology, explore: ExplorePlan):
     .filter(isLocal);
 }
 
+/** Returns the declared services that were not seen to be called, and are not left out. */
+export function uncalledServices(
+  { participants, calls }: ReportedTopology,
+  { except }: ExplorePlan,
+): readonly string[] {
+  const services = participants.flatMap(({ name, isService }) => (isService ? name : []));
+  return services.filter((name) => !except.includes(name) && !calls.some(({ server }) => server === name));
+}
+
 /** Returns the servers outside the run whose data all trials would share. */
 export function sharedServers(
   { participants, undeclared = [] }: ReportedTopology,
@@ -59,21 +68,18 @@ export function sharedServers(
 
 /** Returns a paragraph for each thing that limits what the search can find. */
 export function gapsOf(topology: ReportedTopology, explore: ExplorePlan): readonly string[] {
-  const { participants, processes, calls, undeclared = [] } = topology;
+  const { processes, calls, undeclared = [] } = topology;
   const gaps: string[] = [];
   if (calls.length + undeclared.length === 0 && processes.some(({ type }) => type === 'service'))
     gaps.push(
       'no call was seen: the probes do no real work, or its calls bypass the relay. Probe a request that uses a dependency',
     );
-  const uncalled = participants.filter(
-    ({ name, isService }) => isService && !calls.some(({ server }) => server === name),
-  );
-  for (const { name } of uncalled)
+  for (const name of uncalledServices(topology, explore))
     gaps.push(
       `${name} gets no faults: no connection to it has passed the relay, which misses unix sockets, and without the tap all addresses but those in its variables`,
     );
   const lines = [...undeclaredLines(undeclaredOf(topology, explore))];
-  const missed = missedServers(topology, explore);
+  const missed = [...missedServers(topology, explore), ...uncalledServices(topology, explore)];
   if (missed.length > 0)
     lines.push(
       `The search cannot pass without faults on ${listed(missed, 'and')}, unless the scenario says:`,
