@@ -16,4 +16,5 @@ jobs:
       - run: npm ci # the application under test
       - uses: OWNER/clusterctl@main
         with:
+          # Add the folder `found` once you have committed a finding of `chaos explore`.
           scenarios: chaos/*.yaml

@@ -4,6 +4,7 @@ chaos:
   timeout: 20 minutes
   script:
     - npm ci
+    # Add the folder `found` once you have committed a finding of `chaos explore`.
     - PATH="$PWD/node_modules/.bin:$PATH" sh node_modules/clusterctl/examples/ci/run-scenarios.sh chaos/*.yaml
   artifacts:
     when: always
