@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { pause } from '../../base/pause.ts';
+import { maskPasswords } from '../../base/shown-url.ts';
 import type { Run } from '../../run/run.ts';
 import { withClusters } from '../../supervisor/observe/cluster-progress.ts';
 import { durationText } from '../../supervisor/observe/event-text.ts';
@@ -279,7 +280,7 @@ class ScenarioRun {
       ...specs.filter(({ endpoint }) => endpoint === null).map(({ name }) => name),
     ]);
     return [...names]
-      .map((name) => ({ name, lines: this.#logs.lastLines(name, outputLines) }))
+      .map((name) => ({ name, lines: this.#logs.lastLines(name, outputLines).map(maskPasswords) }))
       .filter(({ lines }) => lines.length > 0)
       .slice(0, outputsMax);
   }

@@ -93,10 +93,17 @@ export class CallInterceptor {
 
   #count(mark: Exclude<Mark, { type: 'handshake' }>): CallRule | null {
     const { call, type } = mark;
-    const record = this.#records.get(call) ?? { ...call, ...this.#ends, previous: this.#previous, responseBytes: null };
+    const label = this.#hooks.ledger.credentials.reduce((text, value) => text.replaceAll(value, ':id'), call.label);
+    const record = this.#records.get(call) ?? {
+      ...call,
+      ...this.#ends,
+      label,
+      previous: this.#previous,
+      responseBytes: null,
+    };
     this.#records.set(call, record);
     if (type === 'response') record.responseBytes = mark.bytes;
-    else this.#previous = call.label;
+    else this.#previous = label;
     return this.#hooks.ledger.count(record, type);
   }
 

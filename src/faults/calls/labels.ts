@@ -1,4 +1,5 @@
 /** Labels for HTTP requests and SQL statements. They end up in shared files, so they leave out values. Pure. */
+import type { EnvironmentVariables } from '../../base/environment-variables.ts';
 
 /** Words in lower case or camel case, or a version such as `v2`. Anything else may be an id or a token. */
 const plainSegment = /^(?:v\d{1,2}|[A-Z]?[a-z_.-]{0,24}(?:[A-Z][a-z]{2,12}){0,3})$/;
@@ -33,4 +34,10 @@ export function sqlLabel(statement: string): string {
   if (!sqlVerbs.has(verb)) return 'query';
   const [, ...words] = sqlTable.exec(start) ?? [];
   return [verb, ...words.filter((word) => word !== undefined)].join(' ');
+}
+
+/** Returns the values of variables that are named like credentials. Short ones could be ordinary words of a path. */
+export function credentialsIn(env: EnvironmentVariables): readonly string[] {
+  const isCredential = (name: string, value: string) => /token|secret|key|passw/i.test(name) && value.length >= 10;
+  return Object.entries(env).flatMap(([name, value = '']) => (isCredential(name, value) ? value : []));
 }

@@ -14,6 +14,8 @@ interface Counter {
 }
 
 export class CallLedger {
+  /** Values that are replaced in labels, although they look like words. */
+  credentials: readonly string[] = [];
   readonly #random: Random;
   readonly #nowMs: () => number;
   readonly #counters = new Map<number, Counter>();

@@ -26,6 +26,11 @@ export class RelayCalls {
     };
   }
 
+  /** Keeps these values out of labels. Rejects if the relay has failed. */
+  async hideCredentials(values: readonly string[]): Promise<void> {
+    valueOrThrow(await this.#proxy.ask('hideCredentials', [...new Set(values)]));
+  }
+
   /** Discards the previous trace. Rejects if the relay has failed. */
   async startTrace(): Promise<void> {
     valueOrThrow(await this.#proxy.ask('startTrace'));

@@ -16,6 +16,7 @@ export interface ProxyCommands {
   silence(links: readonly Link[]): number;
   addCallRule(rule: CallRule): void;
   removeCallRule(id: number): void;
+  hideCredentials(values: readonly string[]): void;
   startTrace(): void;
   trace(): readonly TracedCall[];
   openCalls(): readonly Call[];

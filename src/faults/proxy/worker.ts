@@ -71,6 +71,9 @@ const supervisor: Channel<ProxyCommands, SupervisorCommands> = new Channel<Proxy
     silence: (links) => proxy.silence(links),
     addCallRule: (rule) => ledger.add(rule),
     removeCallRule: (id) => proxy.removeCallRule(id),
+    hideCredentials(values) {
+      ledger.credentials = values;
+    },
     startTrace: () => ledger.startTrace(),
     trace: () => ledger.trace(),
     openCalls: () => proxy.openCalls(),

@@ -15,10 +15,12 @@ createServer(async (request, response) => {
 const web = `import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 const bug = process.argv[2];
-const save = (body) => fetch('http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_STORE + '/rows', { method: 'POST', body });
+const save = (body) => fetch('http://127.0.0.1:' + process.env.CLUSTERCTL_PORT_STORE + '/rows' + (bug === 'token' ? '/' + process.env.API_TOKEN : ''), { method: 'POST', body });
 let failedId = null;
+let requests = 0;
 createServer(async (request, response) => {
   const { id } = await json(request);
+  if (bug === 'limited' && ++requests > 7) return response.writeHead(429).end();
   try {
     if (request.headers['x-user'] !== 'bob' || (bug === 'stuck' && failedId)) throw new Error('refused');
     if (bug === 'resends' && failedId) await save(failedId);
@@ -35,6 +37,7 @@ function project(context: TestContext, bug: string, rest: string) {
   return chaosProject(context, {
     Procfile: `store: node store.mjs\nweb: node web.mjs ${bug}\n`,
     'clusterctl.yaml': 'defaults: { ready: { port: $PORT } }',
+    '.env': 'API_TOKEN=onlylettershere',
     'store.mjs': store,
     'web.mjs': web,
     'audit.sh': `if sort rows | uniq -d | grep -q .; then echo stored twice; exit 1; fi
@@ -57,7 +60,7 @@ describe('a trial', () => {
   it.for([
     ['none', '--kill-caller', 0, 'and works again'],
     ['none', "--before 'kill store'", 0, 'save failed (status 500), and works again'],
-    ['none', '--match commit --lose-request', 3, 'the calls were: web>store "POST /rows"'],
+    ['token', '--match commit --lose-request', 3, 'the calls were: web>store "POST /rows/:id"'],
     ['lies', '--lose-request', 1, 'not stored'],
     ['resends', '--lose-response', 1, 'stored twice'],
     ['hangs', '--lose-response', 1, 'hangs: not done within 5 s'],
@@ -110,6 +113,11 @@ describe('the sweep', { timeout: 120_000 }, () => {
     const plan = await project(context, 'none', 'explore: { only: [call] }').chaos('explore shop.yaml --plan', 0);
     expect(plan).toMatch(/under call .* --lose-response/);
     expect(plan).not.toMatch(/under call .* --kill-caller/);
+  });
+
+  it('does not blame failed calls for a rate limit', async (context) => {
+    const { chaos } = project(context, 'limited', 'explore: { only: [call] }');
+    expect(await chaos('explore shop.yaml', 3)).toMatch(/save cannot be repeated 8 times: .*429/);
   });
 
   it('stops when broken data outlives its stack', async (context) => {

@@ -3,6 +3,7 @@ import { invariant } from '../../../base/assert.ts';
 import type { Result } from '../../../base/result.ts';
 import { Turns } from '../../../base/turns.ts';
 import type { CallCommand } from '../../../faults/calls/call-words.ts';
+import { credentialsIn } from '../../../faults/calls/labels.ts';
 import type { Participant } from '../../../supervisor/participant.ts';
 import type { Profile } from '../../call-sites.ts';
 import { type CallSequence, sequenceOf } from '../../evidence/call-diagram.ts';
@@ -45,7 +46,10 @@ export class Actions {
 
   /** Call this before any process starts, so that the relay sees each statement being prepared. */
   async prepare(): Promise<void> {
-    if (this.#actions.size > 0) await this.#context.run.relay?.calls.startTrace();
+    const { relay, supervisor } = this.#context.run;
+    if (this.#actions.size === 0 || relay === null) return;
+    await relay.calls.hideCredentials(supervisor.processes.flatMap(({ spec }) => credentialsIn(spec.env)));
+    await relay.calls.startTrace();
   }
 
   step(name: string, faults: readonly CallCommand[]): Promise<StepVerdict> {
