@@ -31,10 +31,10 @@ export function freeScenarioPath(out: string, name: string): string {
 }
 
 export function headingOf(finding: Finding, subject: Subject): Pick<Additions, 'cwd' | 'comment'> {
-  // Log lines may contain secrets, and this file is meant to be committed.
+  // Details and log lines may contain secrets, and this file is meant to be committed.
   const comment = [
     `${finding.title}.`,
-    `${finding.check}: ${finding.detail}`,
+    `Failed check: ${finding.check}`,
     ...(finding.hint === undefined ? [] : [`Hint: ${finding.hint}`]),
     `Failed runs: ${rateText(finding)}. Evidence: ${finding.evidence}`,
     `Run it again: clusterctl chaos run ${[finding.file, ...unwrittenFlags(subject)].map(shellWord).join(' ')}`,

@@ -54,9 +54,7 @@ export function writeCallFinding(
     ...(symptom && explain({ trial: [], symptom, ran }, baseline, subject.scenario)),
     ...(result.calls && { calls: result.calls }),
   };
-  // The detail quotes output and responses, and this file is meant to be committed.
-  const heading = headingOf({ ...finding, detail: 'see the evidence' }, subject);
-  const text = sweepScenario(subject, action, trials, { seed: result.seed, ...heading });
+  const text = sweepScenario(subject, action, trials, { seed: result.seed, ...headingOf(finding, subject) });
   writeFileSync(finding.file, text, { flag: 'wx' });
   return finding;
 }
