@@ -35,7 +35,9 @@ it.each([
 
 it('does not take the status for the whole answer', async () => {
   expect(await verdictOn((response) => response.write('half'), '', 200)).toBe('no answer within 0.2 s');
-  expect(await verdictOn((response) => response.write('half', () => response.socket?.end()))).toMatch(/breaks off$/);
+  expect(await verdictOn((response) => response.write('half', () => response.socket?.end()))).toMatch(
+    /^truncated response/,
+  );
 });
 
 it('reads a long page to its end, even if the connection stays open', async () => {
