@@ -55,7 +55,7 @@ describe.skipIf(!canRun)('the sweep (needs PostgreSQL, Redis and their Python cl
   function shopProject(action: string, processes: readonly string[]): string {
     return project(
       processes.map((name) => `${name}: ${shop} ${name}\n`).join(''),
-      'services: { db: { env: DATABASE_URL }, queue: { env: REDIS_URL } }',
+      `services: { db: { env: DATABASE_URL }, ${processes.includes('worker') ? 'queue: { env: REDIS_URL }' : ''} }`,
       `cluster: { procfile: Procfile }
 setup: [{ run: ${shop} reset }]
 actions: { ${action}: { http: POST ${web}/${action}, settleWithin: 4s } }

@@ -356,7 +356,7 @@ steps: [{ run: until test -e loading; do sleep 0.1; done }]`,
   });
 
   it('exits 3 if a fault cannot take effect', async () => {
-    const steps = 'steps: [{ fault: partition --isolate leader }, { run: touch never }]';
+    const steps = 'steps: [{ fault: resume etcd1 }, { run: touch never }]';
     const run = chaos(
       'run',
       write('alone.yaml', `cluster: { members: 1 }\nload: false\n${steps}`),

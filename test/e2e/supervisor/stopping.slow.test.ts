@@ -75,6 +75,8 @@ it('warns as process 1 that orphans stay', ({ skip }) => {
   const bin = fileURLToPath(new URL('../../../bin/clusterctl', import.meta.url));
   const { stderr } = spawnSync('unshare', [...asFirst, bin, 'start', '--control=false', '--history=false'], {
     cwd: here.cwd,
+    // In its pid namespace, the supervisors of other tests look dead, and it would remove their admin sockets.
+    env: { ...process.env, XDG_RUNTIME_DIR: here.cwd },
   });
   expect(stderr.toString()).toMatch(/warning: as process 1, .*docker run --init/);
 });
