@@ -89,7 +89,7 @@ function getOnce(url: URL, options: GetOptions, isEnough: (answer: PartialAnswer
       const answer = readAnswer(text, isClosed);
       const bytes = Math.max(text.length - extraBytesMax, answer?.body?.length ?? 0);
       if (bodyBytesMax === undefined ? answer === null && text.length > extraBytesMax : bytes > bodyBytesMax)
-        socket.destroy(new Error(`the answer is longer than ${bodyBytesMax ?? extraBytesMax} bytes`));
+        socket.destroy(new Error(`the response is longer than ${bodyBytesMax ?? extraBytesMax} bytes`));
       else if (answer !== null && isEnough(answer)) resolve(answer);
       else if (answer !== null && isClosed) reject(new Error(`truncated response from ${url.host}`));
     };

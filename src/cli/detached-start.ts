@@ -89,7 +89,9 @@ export async function startDetached(flags: StartValues, from: string): Promise<n
   if (typeof outcome === 'number') {
     removeIfThere(file);
     if (outcome !== exitCode.ok) return outcome;
-    return printResult(flags, { version: 1, pid: null, processes: 0, endpoints: [] }, ['everything has ended already']);
+    return printResult(flags, { version: 1, pid: null, processes: 0, endpoints: [] }, [
+      'all processes have already exited',
+    ]);
   }
   const processes = outcome.processes === 1 ? '1 process is' : `${outcome.processes} processes are`;
   const { endpoints, certificates } = outcome;

@@ -60,7 +60,7 @@ type Restart = (processes: readonly SupervisedProcess[]) => Promise<Result<null,
 /** How long a rolling restart waits for one process or its cluster to be ready again, unless the request says otherwise. */
 const rollingTimeoutMs = 60_000;
 
-const stopped = err('everything is being stopped already');
+const stopped = err('the run is already stopping');
 
 export class Commands {
   readonly #run: RunToChange;

@@ -45,7 +45,7 @@ describe('a GET request', () => {
   it('takes a body up to its limit', async () => {
     const url = `http://${await serve(() => 'HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nä')}`;
     expect(await httpGet(url, { signal, bodyBytesMax: 2 })).toEqual({ status: 200, body: 'ä' });
-    await expect(httpGet(url, { signal, bodyBytesMax: 1 })).rejects.toThrow('the answer is longer than 1 bytes');
+    await expect(httpGet(url, { signal, bodyBytesMax: 1 })).rejects.toThrow('the response is longer than 1 bytes');
   });
 
   it('follows a limited number of redirects, if it is asked to', async () => {

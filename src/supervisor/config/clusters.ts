@@ -86,7 +86,7 @@ export function membershipOf(
   const [unset] = missing;
   if (unset !== undefined) return refuse(`$${unset} has no value: set it in the env of ${process.name}`);
   const url = membership.question?.type === 'http' ? membership.question.url : null;
-  if (url !== null && !URL.canParse(url)) return refuse(`${shownUrl(url)} is not an address`);
+  if (url !== null && !URL.canParse(url)) return refuse(`${shownUrl(url)} is not a valid URL`);
   const wrong = Object.values(membership.patterns).find((pattern) => pattern !== null && !isPattern(pattern));
   return wrong === undefined ? ok(membership) : refuse(`${wrong} is not a regular expression`);
 }

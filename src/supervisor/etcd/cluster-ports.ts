@@ -62,7 +62,9 @@ export async function allocate(
     if (areFree.every((isOne) => isOne)) members.push({ name, clientPort, peerPort });
     else await releasePort(clientPort);
   }
-  return members.length === names.length ? ok(members) : err(`no free ports for ${names.length} members below 32768`);
+  return members.length === names.length
+    ? ok(members)
+    : err(`no free ports for ${names.length} members below 32768: stop other clusters, or set --client-port`);
 }
 
 /** Claims the ports of a cluster, unless a member that is `starting` cannot listen on its own. */

@@ -49,10 +49,10 @@ export function generate(format: ExportFormat, app: Application): Result<readonl
   for (const { entry, command, env, stopSignal } of app.units) {
     if (format === 'launchd' && stopSignal !== 'SIGTERM')
       errors.add(`${entry}: launchd stops with SIGTERM, never ${stopSignal}: set stopSignal: TERM`);
-    if (impossible.test(command)) errors.add(`${entry}: ${format} has no way to write ${found(impossible, command)}`);
+    if (impossible.test(command)) errors.add(`${entry}: ${format} cannot represent ${found(impossible, command)}`);
     for (const [key, value] of Object.entries(env)) {
       if (!/^[A-Za-z_]\w*$/.test(key)) errors.add(`${JSON.stringify(key)} is not a variable name that ${format} takes`);
-      if (impossible.test(value)) errors.add(`${key}: ${format} has no way to write ${found(impossible, value)}`);
+      if (impossible.test(value)) errors.add(`${key}: ${format} cannot represent ${found(impossible, value)}`);
     }
   }
   // In upstart, the entry web-1 would have the name of the first instance of web. In every format, names may differ only in characters that

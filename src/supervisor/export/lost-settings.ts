@@ -85,7 +85,7 @@ export function lostSettings(
   });
   return [
     ...ofProcesses,
-    ...Object.entries(namesIn).flatMap(([key, names]) => warning(`have no names for the ${key}`, names(config))),
+    ...Object.entries(namesIn).flatMap(([key, names]) => warning(`leave out the ${key}`, names(config))),
   ];
 }
 

@@ -40,7 +40,7 @@ export function resolveReady(
     if (!(number >= 1 && number <= portMax)) return err(`ready: the PORT is ${target}, expected 1 to ${portMax}`);
     return ok({ ...defaultTiming, ...setting, port: number });
   }
-  if (!URL.canParse(target)) return err(`ready: ${shownUrl(target)} is not an address`);
+  if (!URL.canParse(target)) return err(`ready: ${shownUrl(target)} is not a valid URL`);
   // `localhost` may be ::1 alone. That address comes second, because another program may have the same port there.
   const other = isPath && { otherUrl: target.replace('127.0.0.1', '[::1]') };
   return ok({ ...defaultTiming, ...setting, url: target, ...other });

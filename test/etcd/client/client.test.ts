@@ -234,7 +234,7 @@ describe('getPage', () => {
     const long = await httpServer(`HTTP/1.0 200 OK\r\n\r\n${'x'.repeat(pageBytesMax + 1)}`);
     expect(await getPage(plainEndpoint(long), '/', 5_000)).toEqual({
       ok: false,
-      error: `the answer is longer than ${pageBytesMax} bytes`,
+      error: `the response is longer than ${pageBytesMax} bytes`,
     });
     const refused = await getPage({ ...plainEndpoint(nobody.url), socket: nobody.socket }, '/', 5_000);
     expect(refused.ok ? '' : refused.error).toContain('ECONNREFUSED');

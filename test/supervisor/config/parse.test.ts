@@ -310,7 +310,7 @@ describe('a ready check', () => {
   it('is refused if nothing can be asked there', () => {
     const tooHigh = { ok: false, error: 'ready: the PORT is 70000, expected 1 to 65535' };
     expect(resolveReady({ type: 'port', port: '$PORT' }, 70_000)).toEqual(tooHigh);
-    const noAddress = { ok: false, error: 'ready: http://127.0.0.1:70000/h is not an address' };
+    const noAddress = { ok: false, error: 'ready: http://127.0.0.1:70000/h is not a valid URL' };
     expect(resolveReady({ type: 'http', url: '/h', status: 200 }, 70_000)).toEqual(noAddress);
     const text = 'processes: { web: { ready: { http: "http://localhost:$WEB_PORT/health" } } }';
     expect(parseConfig('clusterctl.yaml', text, known, () => []).problems).toMatchObject([

@@ -89,7 +89,7 @@ describe.each(exportFormats)('export to %s', (format) => {
   it('refuses what the format has no way to say', () => {
     expect(generate(format, application([unit({ command: 'a\0b' })]))).toEqual({
       ok: false,
-      error: [`web: ${format} has no way to write the character "\\u0000"`],
+      error: [`web: ${format} cannot represent the character "\\u0000"`],
     });
     expect(generate(format, application([unit({ env: { 'A.B': 'x' } })]))).toEqual({
       ok: false,
@@ -97,7 +97,7 @@ describe.each(exportFormats)('export to %s', (format) => {
     });
     const lineBreak = generate(format, application([unit({ env: { A: 'x\ny' } })]));
     if (format === 'systemd' || format === 'launchd') expect(lineBreak.ok).toBe(true);
-    else expect(lineBreak).toEqual({ ok: false, error: [`A: ${format} has no way to write a line break in a value`] });
+    else expect(lineBreak).toEqual({ ok: false, error: [`A: ${format} cannot represent a line break in a value`] });
   });
 
   it('stops with the signal that is asked for', () => {

@@ -84,7 +84,7 @@ export class HttpConnection implements Connection {
     let text = '';
     for await (const chunk of response.setEncoding('utf8')) {
       text += chunk;
-      if (text.length > answerBytesMax) throw new Error(`the answer is longer than ${answerBytesMax} bytes`);
+      if (text.length > answerBytesMax) throw new Error(`the response is longer than ${answerBytesMax} bytes`);
     }
     return { status: response.statusCode ?? 0, location: response.headers.location, body: text };
   }

@@ -58,7 +58,7 @@ export function filled(
   const body = fill(template.body, quotingOf(template));
   const headers = Object.entries(template.headers).map(([name, text]) => [name, fill(text, String)]);
   if (missing.length > 0) return err(`$${missing[0]} has no value at this node`);
-  if (!URL.canParse(url)) return err(`${shownUrl(url)} is not an address`);
+  if (!URL.canParse(url)) return err(`${shownUrl(url)} is not a valid URL`);
   return ok({ ...template, url: new URL(url), body, headers: Object.fromEntries(headers) });
 }
 

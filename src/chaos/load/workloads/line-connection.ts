@@ -47,7 +47,7 @@ export class LineConnection implements Connection {
     if (this.#broken !== null) return;
     this.#text += text;
     if (this.#text.length > answerBytesMax)
-      this.#break({ type: 'malformed', reason: `the answer is longer than ${answerBytesMax} bytes` });
+      this.#break({ type: 'malformed', reason: `the response is longer than ${answerBytesMax} bytes` });
     else if (text.includes('\n')) {
       const lines = this.#text.split('\n');
       this.#text = lines.pop() ?? '';
