@@ -19,9 +19,10 @@ const lineLengthMax = 300;
 /** Returns the processes whose last instance has failed by itself, with their exits. The map is kept up to date. */
 export function watchFailures(run: Pick<Run, 'supervisor' | 'onExit'>): ReadonlyMap<string, Exit> {
   const failures = new Map<string, Exit>();
-  for (const process of run.supervisor.processes) {
-    const { name, exit, state } = process.status(new Date());
-    if (exit !== null && exit.code !== 0 && state !== 'running') failures.set(name, exit);
+  for (const { spec, state, exit: lastExit } of run.supervisor.processes) {
+    // While the supervisor looks for remaining children, only the state has the exit.
+    const exit = state.type === 'sweeping' ? state.exit : lastExit;
+    if (exit !== null && exit.code !== 0 && state.type !== 'running') failures.set(spec.name, exit);
   }
   run.onExit(({ spec, state }, exit) => {
     if (state.type === 'running' && exit.code !== 0) failures.set(spec.name, exit);

@@ -283,7 +283,9 @@ describe('a cluster of several programs', () => {
     const slow = await cluster.disk('etcd2', { slow: 1 });
     await expect(cluster.restart('etcd2', { etcd: release })).rejects.toThrow(`heal ${slow.id} first`);
     await slow.heal();
-    await expect(cluster.disk('etcd1', { slow: 1 })).rejects.toThrow('the disk of etcd1 is not traced');
+    await expect(cluster.disk('etcd1', { slow: 1 })).rejects.toThrow(
+      process.platform === 'linux' ? 'the disk of etcd1 is not traced' : 'disk needs Linux',
+    );
 
     const killed = await cluster.kill('etcd1');
     expect(await greetings(cluster, 'etcd1')).toBe(1);

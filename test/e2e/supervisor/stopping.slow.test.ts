@@ -139,7 +139,8 @@ until [ -e id ]; do sleep 0.01; done`;
     expect((await command('fault', 'pause', 'db'))[2]).toBe(0);
     expect(stateOf(Number(read('id')))).toBe('T');
     await command('fault', 'kill', 'db');
-    expect(isAlive(Number(read('id')))).toBe(false);
+    // On macOS, the daemon counts as alive until process 1 has reaped it.
+    await expect.poll(() => isAlive(Number(read('id')))).toBe(false);
   });
 
   it('leaves the process in an old pid file alone', async () => {
