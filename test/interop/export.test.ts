@@ -125,7 +125,7 @@ it.skipIf(noPython)(pythonTitle, async () => {
   writeFileSync(join(folder, 'clusterctl.yaml'), config.replace('stopSignal: INT, ', ''));
   const { dir, stderr } = await exported('launchd', '--user', '');
   writeFileSync(join(folder, 'clusterctl.yaml'), config);
-  expect(stderr).toContain('launchd starts all at once: migrate, web waits for nothing');
+  expect(stderr).toContain('launchd starts all at once: migrate, web will not wait for dependencies');
   const script = 'import json, plistlib, sys; print(json.dumps(plistlib.load(open(sys.argv[1], "rb"))))';
   const read = (name: string): Record<string, unknown> =>
     JSON.parse(execaSync('python3', ['-c', script, join(dir, `app-${name}-1.plist`)]).stdout);

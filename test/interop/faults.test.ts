@@ -46,7 +46,7 @@ describe.skipIf(realEtcd === undefined)('clusterctl fault with real etcd (needs 
     const heir = others[0] === (await leaderAmong(of, of.names)) ? others[1] : others[0];
     expect((await of.inject('move-leader', heir ?? '')).targets[1]).toBe(heir);
     expect(await of.refusal('disk', 'leader', '--slow', '1s')).toMatch(/is not traced: start the run with --disks/);
-    expect(await of.refusal('loss', '5%', '--messages', 'MsgApp')).toMatch(/only bundled members/);
+    expect(await of.refusal('loss', '5%', '--messages', 'MsgApp')).toMatch(/needs a bundled member at one end/);
   });
 
   it('cuts a real member off from two bundled ones, which do it, and hands leadership to it and back', async () => {
