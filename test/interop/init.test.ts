@@ -94,14 +94,21 @@ it.each([
   expect(entries).toHaveLength(starts);
 });
 
-it('runs and restarts what mprocs does', async () => {
-  const config = `procs:
-  flaky: { cmd: [node, stub.cjs, flaky], autorestart: true }
-  path: { shell: 'node ../stub.cjs "\${PATH##*:}"', cwd: <CONFIG_DIR>/sub, add_path: last, env: { A: b, INHERITED: null } }
-  manual: { shell: node stub.cjs manual, autostart: false }
-`;
-  const onTerminal = `script -qec "stty rows 24 cols 80; node_modules/.bin/mprocs --on-all-finished '{c: quit}'" /dev/null`;
-  await compare({ 'mprocs.yaml': config }, onTerminal, 3);
+// One process at a time: with two, mprocs can miss an exit on a busy machine.
+it.each([
+  ['restarts', '{ cmd: [node, stub.cjs, flaky], autorestart: true }', 2],
+  [
+    'folder and variables',
+    `{ shell: 'node ../stub.cjs "\${PATH##*:}"', cwd: <CONFIG_DIR>/sub, add_path: last, env: { A: b, INHERITED: null } }`,
+    1,
+  ],
+])('keeps the %s of a process in mprocs', async (_, proc, starts) => {
+  const config = `procs:\n  app: ${proc}\n  manual: { shell: node stub.cjs manual, autostart: false }\n`;
+  // Presses q once all starts are recorded.
+  const onTerminal = `touch starts
+{ while [ "$(wc -l < starts)" -lt ${starts} ]; do sleep 0.1; done; while printf q; do sleep 0.2; done; } |
+  script -qec 'stty rows 24 cols 80; node_modules/.bin/mprocs' /dev/null`;
+  await compare({ 'mprocs.yaml': config, 'terminal.sh': onTerminal }, 'sh terminal.sh', starts);
 });
 
 it.for(['', '--env /dev/null', '-e .env,more.env'])(
