@@ -24,8 +24,10 @@ interface Sample {
   readonly usage: MeasuredUsage;
 }
 
-/** Measuring all processes takes no more than this share of a core, however many there are. */
+/** Measuring all processes takes no more than this share of a core, within the limit below. */
 const shareMax = 0.005;
+/** One slow measurement on a busy machine must not hide a paused process for longer than this. */
+const restMaxMs = 10_000;
 
 interface Measured {
   readonly name: string;
@@ -53,7 +55,7 @@ export class UsageMeter {
     const table = system.processes();
     for (const process of processes) this.#sample(table, process);
     const endMs = performance.now();
-    this.#restUntilMs = endMs + (endMs - beginMs) / shareMax - this.#intervalMs;
+    this.#restUntilMs = endMs + Math.min((endMs - beginMs) / shareMax, restMaxMs) - this.#intervalMs;
     return true;
   }
 
