@@ -75,6 +75,13 @@ function applicationsIn(folders: readonly string[]): Result<Stack, readonly Prob
       ...Object.entries(frameworks).filter(([file]) => existsSync(join(folder, file))),
       ...scripted.map((process) => ['package.json', process] as const),
     ];
+    if (found.length === 0 && existsSync(join(folder, 'server.js'))) {
+      // This is the default of `npm start`. Only npm runs the script's hook.
+      const command = read.value.scripts.has('prestart') ? 'npm start' : 'node server.js';
+      // A subfolder without a manifest, such as `test`, is not an application.
+      if (folder === '.' || existsSync(join(folder, 'package.json')))
+        found.push(['server.js', { name: 'web', command, settings: {} }]);
+    }
     for (const [file, process] of found) {
       const { name, command, settings } = folder === '.' ? process : inSubfolder(process, folder);
       const entry = { name: names.take(name), command, settings };
@@ -115,9 +122,9 @@ export function readPackage(folder: string): Result<Package, readonly Problem[]>
   const file = join(folder, 'package.json');
   const read = manifestSchema.safeParse(existsSync(file) ? parseObject(readTextFile(file).text.trim()) : {});
   if (!read.success) {
-    const message = 'expected a JSON object, with commands by their names in "scripts"';
+    const message = 'expected a JSON object whose "scripts" are strings';
     return err([
-      { file, line: 0, column: 0, severity: 'error', code: 'json', message, hint: 'npm run shows the mistake' },
+      { file, line: 0, column: 0, severity: 'error', code: 'json', message, hint: 'run npm run to see the error' },
     ]);
   }
   const { scripts, packageManager = '', dependencies, devDependencies } = read.data;
@@ -125,6 +132,6 @@ export function readPackage(folder: string): Result<Package, readonly Problem[]>
   return ok({
     scripts: new Map(Object.entries(scripts).flatMap(([name, line]) => (line ? [[name, line] as const] : []))),
     manager: /^(?:npm|pnpm|yarn|bun)(?=@)/.exec(packageManager)?.[0] ?? locked?.[1] ?? 'npm',
-    hasDependencies: [dependencies, devDependencies].some((some) => Object.keys(some ?? {}).length > 0),
+    hasDependencies: [dependencies, devDependencies].some((packages) => Object.keys(packages ?? {}).length > 0),
   });
 }

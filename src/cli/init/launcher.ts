@@ -8,7 +8,7 @@ export interface Launcher {
   procfile?: string;
   /** The value of `--port`, which wins over env files. */
   portFlag?: number;
-  /** The PORT that the script exports. Env files win over it. */
+  /** The PORT or OVERMIND_PORT that the script exports. Env files win over it. */
   defaultPort?: number;
   envFiles?: readonly string[];
   /** One for each line that has no equivalent. A note quotes no value, because a value may be a secret. */
@@ -29,7 +29,7 @@ export function parseLauncher(script: string): Readonly<Launcher> {
     const note = (message: string) => void launcher.notes.push(`${launcherFile}:${index + 1}: ${message}`);
     const assignments = [...line.replace(startCommand, '').matchAll(/(?<=^|\s)(\w+)=(\S*)/g)];
     for (const [, name, value = ''] of assignments) {
-      const port = name === 'PORT' ? parsePort(value) : null;
+      const port = name === 'PORT' || name === 'OVERMIND_PORT' ? parsePort(value) : null;
       if (port === null) note(`${name} is not set: add it to defaults.env in clusterctl.yaml`);
       else launcher.defaultPort = port;
     }
@@ -59,6 +59,6 @@ function parseFlags(line: string, note: (message: string) => void): Partial<Laun
 
 /** Accepts a number, or a default as in `${PORT:-3000}`. */
 function parsePort(value: string): number | null {
-  const [, digits] = /^["']?(?:\$\{PORT:?[-=])?([1-9]\d{1,4})\}?["']?$/.exec(value) ?? [];
+  const [, digits] = /^["']?(?:\$\{\w*PORT:?[-=])?([1-9]\d{1,4})\}?["']?$/.exec(value) ?? [];
   return digits === undefined ? null : Number(digits);
 }

@@ -1,4 +1,4 @@
-/** Reads a Procfile, with the port and the env files that foreman would use for it. */
+/** Reads a Procfile, with the port and the env files that foreman or overmind would use for it. */
 import { existsSync } from 'node:fs';
 import { formatProblem, type Problem } from '../../base/files/problem.ts';
 import { err, ok, type Result } from '../../base/result.ts';
@@ -24,7 +24,9 @@ export function fromProcfile(file: string, content: string): Result<Stack, reado
   // In foreman the last file wins, and here the first.
   const envFiles = launcher.envFiles?.toReversed();
   const loaded = envFiles ?? ['.env'];
-  const basePort = launcher.portFlag ?? portIn(variablesInFiles(loaded)) ?? launcher.defaultPort;
+  const { OVERMIND_PORT, OVERMIND_PROCFILE: _, ...unapplied } = overmindVariables();
+  const basePort =
+    launcher.portFlag ?? portIn({ PORT: OVERMIND_PORT }) ?? portIn(variablesInFiles(loaded)) ?? launcher.defaultPort;
   return ok({
     sources: [file],
     procfile: file,
@@ -36,11 +38,26 @@ export function fromProcfile(file: string, content: string): Result<Stack, reado
       ...(file === defaultProcfile ? unusedDevScript(content) : []),
       ...loaded.flatMap(foremanDifferences),
       ...(existsSync('.overmind.env') ? ['.overmind.env: start with --env-rules overmind to load it'] : []),
+      ...Object.keys(unapplied).map((name) => `${name} is ignored: see clusterctl env --explain --env-rules overmind`),
       ...(entries.length > 1
         ? [`${file}: foreman stops all processes when one exits: start with --exit-on-any for that`]
         : []),
     ],
   });
+}
+
+/** Returns the Procfile that `bin/dev` or overmind's settings name, if it is in the working folder. */
+export function chosenProcfile(): string | undefined {
+  const [, ofOvermind] = /^(?:\.\/)?([\w.-]+)$/.exec(overmindVariables()['OVERMIND_PROCFILE'] ?? '') ?? [];
+  return parseLauncher(readIfThere(launcherFile)).procfile ?? ofOvermind;
+}
+
+/** Returns overmind's settings in the project's env files, unless `bin/dev` starts only foreman. */
+function overmindVariables(): Readonly<Record<string, string>> {
+  const script = readIfThere(launcherFile);
+  if (script.includes('foreman') && !script.includes('overmind')) return {};
+  const variables = Object.entries(variablesInFiles(['.overmind.env', '.env'], 'overmind'));
+  return Object.fromEntries(variables.filter(([name]) => name.startsWith('OVERMIND_')));
 }
 
 /** A Procfile that does not use the project's `dev` script is often the one for production. */

@@ -12,11 +12,10 @@ import { createIfMissing, namesIn, readIfThere } from '../../supervisor/small-fi
 import { findApplications } from './applications.ts';
 import { dotenvFiles, variablesInFiles } from './env-files.ts';
 import { type ConfiguredServers, djangoServers, railsServers } from './framework-servers.ts';
-import { launcherFile, parseLauncher } from './launcher.ts';
 import { missingFor } from './missing.ts';
 import { fromMprocs } from './mprocs.ts';
 import { fromProcessCompose } from './process-compose.ts';
-import { fromProcfile } from './procfile.ts';
+import { chosenProcfile, fromProcfile } from './procfile.ts';
 import { localServices, publishedPorts } from './services.ts';
 import type { Stack } from './stack.ts';
 import { configOf, configText, procfileText, schemaFile } from './texts.ts';
@@ -48,7 +47,7 @@ const readers = {
 
 /** Returns the processes of the working folder. There may be none. Throws if a file cannot be read. */
 export function findStack(): Result<Stack, readonly Problem[]> {
-  const { procfile } = parseLauncher(readIfThere(launcherFile));
+  const procfile = chosenProcfile();
   const candidates = { ...(procfile !== undefined && { [procfile]: fromProcfile }), ...readers };
   const [file, read] = Object.entries(candidates).find(([name]) => existsSync(name)) ?? [];
   const stack = file && read ? read(file, readTextFile(file, yamlBytesMax).text) : findApplications();

@@ -5,12 +5,13 @@ import { describe, expect, it } from 'vitest';
 import { findStack } from '../../../src/cli/init/set-up.ts';
 import type { Stack } from '../../../src/cli/init/stack.ts';
 
-function stackOf(files: Readonly<Record<string, string>>): Stack {
+function stackOf(files: Readonly<Record<string, string | null>>): Stack {
   const previous = process.cwd();
   const folder = mkdtempSync(join(tmpdir(), 'clusterctl-init-'));
   process.chdir(folder);
   try {
     for (const [name, content] of Object.entries({ Procfile: 'web: serve', ...files })) {
+      if (content === null) continue;
       mkdirSync(dirname(name), { recursive: true });
       writeFileSync(name, content);
     }
@@ -99,4 +100,33 @@ it('notes a dev script that the Procfile does not run', () => {
   const files = { 'package.json': '{ "scripts": { "dev": "nodemon" } }' };
   expect(stackOf(files).notCarriedOver).toEqual([expect.stringContaining('dev is not run')]);
   expect(stackOf({ ...files, Procfile: 'web: npm run dev' }).notCarriedOver).toEqual([]);
+});
+
+it.each([
+  ['{}', ['node server.js']],
+  [null, ['node server.js']],
+  ['{"scripts":{"prestart":"tsc"}}', ['npm start']],
+  ['{"scripts":{"dev":"vite"}}', ['npm run dev']],
+])('runs server.js as npm does, with the package.json %s', (manifest, commands) => {
+  const { processes } = stackOf({ Procfile: null, 'server.js': '', 'package.json': manifest });
+  expect(processes.map(({ command }) => command)).toEqual(commands);
+});
+
+it.each([
+  [{ '.overmind.env': 'OVERMIND_PORT=3100' }, 3100],
+  [{ '.overmind.env': 'OVERMIND_PORT=3100', '.env': 'OVERMIND_PORT=3200\nPORT=3300' }, 3200],
+  [{ 'bin/dev': 'export OVERMIND_PORT=3100\novermind start' }, 3100],
+  [{ '.env': 'OVERMIND_PORT=3100', 'bin/dev': 'overmind start -p 3400' }, 3400],
+  [{ '.env': 'OVERMIND_PORT=3100', 'bin/dev': 'PORT=3000 foreman start' }, 3000],
+])('takes the base port from %j', (files, basePort) => {
+  expect(stackOf(files).project.basePort).toBe(basePort);
+});
+
+it('reads the Procfile that OVERMIND_PROCFILE names, and notes the other settings of overmind', () => {
+  const stack = stackOf({
+    '.env': 'OVERMIND_PROCFILE=./Procfile.local\nOVERMIND_FORMATION=a=2',
+    'Procfile.local': 'a: b',
+  });
+  expect(stack.project.procfile).toBe('Procfile.local');
+  expect(stack.notCarriedOver.join()).toContain('OVERMIND_FORMATION');
 });
