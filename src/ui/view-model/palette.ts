@@ -55,7 +55,7 @@ export function paletteItems(query: string, observation: Observation, keymap: Ke
 
 /** Returns the fault that the query spells out, such as `delay 300ms`. What somebody types in full is what they want. */
 function typedFault(query: string): PaletteItem | null {
-  const words = (query.match(/'[^']*'|\S+/g) ?? []).map((word) => word.replaceAll("'", ''));
+  const words = (query.match(/'[^']*'|"[^"]*"|\S+/g) ?? []).map((word) => word.replace(/(['"])(.*?)(?:\1|$)/g, '$2'));
   const [first] = words;
   const fault = words.slice(first === 'clusterctl' ? 2 : first === 'fault' ? 1 : 0);
   const parsed = parseFault(fault);

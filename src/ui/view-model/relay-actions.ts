@@ -6,6 +6,7 @@ import { type ActionBinding, type Choice, delaysMs, fault, type Intent, isRunBin
 import { linkBindings } from './offers.ts';
 
 const ratesBytesPerSecond = [64 * 1024, 1024];
+const lateResponseMs = 5_000;
 
 interface Menu {
   readonly title: string;
@@ -58,10 +59,15 @@ function cuts(target: string, observation: Observation): readonly Choice[] {
     ...callsOf(target, observation).map(({ caller, server }) =>
       cut(`Cut ${caller} off from ${server}`, { type: 'links', links: [{ from: caller, to: server, bothWays: true }] }),
     ),
+    fault(`Silence open connections of ${target}`, {
+      type: 'silence',
+      links: { type: 'member', target },
+      messages: null,
+    }),
   ];
 }
 
-function slowdowns(target: string): readonly Choice[] {
+function slowdowns(target: string, observation: Observation): readonly Choice[] {
   const scope = { links: { type: 'member', target }, messages: null } as const;
   return [
     ...delaysMs.map((delayMs) =>
@@ -70,6 +76,7 @@ function slowdowns(target: string): readonly Choice[] {
     ...ratesBytesPerSecond.map((bytesPerSecond) =>
       fault(`Limit ${target} to ${formatBytes(bytesPerSecond)}/s`, { ...scope, type: 'rate', bytesPerSecond }),
     ),
+    ...nextCalls('Delay one response', { type: 'late', delayMs: lateResponseMs }, target, observation),
   ];
 }
 
@@ -85,7 +92,23 @@ function losses(target: string, observation: Observation): readonly Choice[] {
       oneWay('responses', server, caller),
       oneWay('requests', caller, server),
     ]),
+    ...nextCalls('Lose one response', { type: 'lose-response' }, target, observation),
+    ...nextCalls('Lose one request', { type: 'lose-request' }, target, observation),
   ];
+}
+
+/** Offers a fault on the next call, for each link of `target`. */
+function nextCalls(
+  label: string,
+  effect: CommandOf<'call'>['effect'],
+  target: string,
+  observation: Observation,
+): readonly Choice[] {
+  return callsOf(target, observation).map(({ caller, server }) => {
+    const links = [{ from: caller, to: server, bothWays: false }];
+    const direction = effect.type === 'lose-request' ? `${caller} → ${server}` : `${server} → ${caller}`;
+    return fault(`${label} ${direction}`, { type: 'call', links, effect, nth: 1, times: 1, share: 1 });
+  });
 }
 
 function callsOf(target: string, { calls = [] }: Observation) {

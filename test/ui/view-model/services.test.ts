@@ -35,7 +35,7 @@ it('keeps a service that is down in view on a short screen', () => {
 it('offers every link fault of the relay, as a command that parses to the same fault', () => {
   const actions = allRelayChoices(stack).map(({ action }) => action);
   expect(new Set(actions.map(({ fault }) => fault?.type))).toEqual(
-    new Set(['partition', 'delay', 'rate', 'cut-after']),
+    new Set(['partition', 'delay', 'rate', 'cut-after', 'silence', 'call']),
   );
   for (const { words, fault } of actions) expect(parseFault(words.slice(1))).toEqual({ ok: true, value: fault });
 });
