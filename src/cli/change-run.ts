@@ -93,6 +93,6 @@ export async function changeRun(
     }
     return warnings.flatMap(({ code }) => failures[code] ?? [])[0] ?? exitCode.ok;
   }
-  const isOld = reply.error === `unknown command ${request.command}`;
+  const isOld = reply.code === 'unknown-command';
   return failed(isOld ? `${supervisor} is too old to ${request.command}: start it again` : reply.error);
 }

@@ -277,7 +277,7 @@ export async function processNames(
     if (ofGroup.length > 0) continue;
     const isOwn = status.processes.some((one) => isCalled(one, [name]));
     const reply = isOwn ? null : await askSupervisor(address, { command: 'status', names: [name] });
-    if (reply?.ok === false && !reply.error.startsWith('unknown proc')) return reply;
+    if (reply?.ok === false && reply.code !== 'unknown-process') return reply;
     own.push((reply?.ok === true ? reply.names?.[0] : undefined) ?? name);
   }
   return ok(own);

@@ -22,9 +22,10 @@ const silenceTimeoutMs = 3_000;
 export async function joinRun(target: ControlTarget, color: ColourChoice): Promise<number> {
   const connection = await connectDashboard(target.address);
   if (!connection.ok) {
-    const reason = connection.error.startsWith('unknown command')
-      ? 'it is an older clusterctl; restart the run, or follow its output with clusterctl attach'
-      : connection.error;
+    const reason =
+      connection.code === 'unknown-command'
+        ? 'it is an older clusterctl; restart the run, or follow its output with clusterctl attach'
+        : connection.error;
     return failed(`cannot open the dashboard of process ${target.status.pid}: ${reason}`);
   }
   try {

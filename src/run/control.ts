@@ -125,13 +125,13 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
   };
   const called = (name: string) => supervisor.processes.filter(({ spec }) => spec.name === name || spec.entry === name);
   /** Fails with the reason if nobody can type into this process. */
-  const checkTerminal = (name: string): Result<void, string> => {
+  const checkTerminal = (name: string): ControlReply => {
     const [process, ...others] = called(name);
-    if (process === undefined) return err(`unknown proc: ${name}`);
+    if (process === undefined) return unknownProcess(name);
     if (others.length > 0)
       return err(`${name} has ${others.length + 1} instances: name one of them, such as ${process.spec.name}`);
     return process.terminal.isOpen
-      ? ok(undefined)
+      ? { ok: true, status: status() }
       : err(`${name} has no terminal: clusterctl run restart --tty ${name} gives it one`);
   };
   const replyTo = (done: Result<unknown, string>): ControlReply => (done.ok ? { ok: true, status: status() } : done);
@@ -157,12 +157,19 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       return { ok: false, error: needsProcess('a terminal') };
     const names = await ownNames(request, specs, run.groups, faults);
     if (!names.ok) return names;
+    const known = [
+      ...specs.flatMap(({ name, entry }) => [name, entry, `${entry}.1`]),
+      ...run.services.facts.map(({ name }) => name),
+    ];
+    const unknown = names.value.find((name) => !known.includes(name));
+    // `start` may name an entry that the run has left out.
+    if (unknown !== undefined && request.command !== 'start') return unknownProcess(unknown);
     const reply = await change(request, (warn) => run.execute({ ...request, names: names.value }, warn));
     return reply.ok && names.value.length > 0 ? { ...reply, names: names.value } : reply;
   };
   return {
     answer: async (request) => {
-      if (request.command === 'terminal') return replyTo(checkTerminal(request.name));
+      if (request.command === 'terminal') return checkTerminal(request.name);
       if (request.command === 'dashboard') return { ok: true, status: status(), dashboard: run.dashboardSetup };
       if (request.command === 'events' || request.command === 'lines') return { ok: true, status: status() };
       if (request.command === 'observation') {
@@ -222,6 +229,11 @@ function handlerOf(run: ControlledRun, mux: LogMux): Handler {
       });
     },
   };
+}
+
+/** The text is goreman's. */
+function unknownProcess(name: string): ControlReply {
+  return { ok: false, error: `unknown proc: ${name}`, code: 'unknown-process' };
 }
 
 /** Returns the status of another living supervisor of the same source, or null. */

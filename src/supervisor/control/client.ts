@@ -9,6 +9,7 @@ import { upgradeEvent, upgradeFault, upgradeObservation } from '../observe/upgra
 import { newNonce, nonceOf, ProvenLines } from './proof.ts';
 import type {
   AnyRequest,
+  ControlFailure,
   ControlReply,
   EventLine,
   TerminalInput,
@@ -44,8 +45,14 @@ export function askSupervisor(address: ControlAddress, request: AnyRequest): Pro
       socket.end();
     });
     if (request.command === 'status') socket.setTimeout(statusTimeoutMs, () => socket.destroy());
-    socket.on('close', () => resolve(reply?.ok === true ? upgraded(reply) : reply));
+    socket.on('close', () => resolve(reply && (reply.ok ? upgraded(reply) : withErrorCode(reply))));
   });
+}
+
+/** Adds the code to a failure from a supervisor before 0.3.0, which sends only the text. */
+export function withErrorCode(failure: ControlFailure): ControlFailure {
+  if (/^unknown command /.test(failure.error)) return { code: 'unknown-command', ...failure };
+  return /^unknown proc: /.test(failure.error) ? { code: 'unknown-process', ...failure } : failure;
 }
 
 /** Completes the reply of a supervisor of an earlier release. */

@@ -155,9 +155,7 @@ export class ControlConnection {
       return;
     }
     const request = parseRequest(text);
-    const reply: ControlReply = request.ok
-      ? await this.#handler.answer(request.value)
-      : { ok: false, error: request.error };
+    const reply: ControlReply = request.ok ? await this.#handler.answer(request.value) : request;
     this.#send(reply);
     if (request.ok && reply.ok) this.#follow(request.value);
     if (this.#hasLeft && (this.#over || this.#onInput !== null)) this.#socket.end();

@@ -1,11 +1,12 @@
 /** The dashboard's end of a `dashboard` connection: a local copy of the observation, and the run's terminals. */
-import { err, ok, type Result } from '../../base/result.ts';
+import { err, ok } from '../../base/result.ts';
 import { applyDelta } from '../observe/delta.ts';
 import type { Observation } from '../observe/model.ts';
 import type { ScreenListener, ScreenSnapshot, TerminalSize } from '../process/leader.ts';
 import type { Terminals } from '../process/terminals.ts';
-import { type ControlAddress, converse, parseLine } from './client.ts';
+import { type ControlAddress, converse, parseLine, withErrorCode } from './client.ts';
 import {
+  type ControlFailure,
   type ControlReply,
   type DashboardInput,
   type DashboardSetup,
@@ -25,7 +26,9 @@ export interface DashboardConnection {
 }
 
 /** Resolves when the first observation has arrived. The error is the supervisor's, if it has sent one. */
-export function connectDashboard(address: ControlAddress): Promise<Result<DashboardConnection, string>> {
+export function connectDashboard(
+  address: ControlAddress,
+): Promise<{ readonly ok: true; readonly value: DashboardConnection } | ControlFailure> {
   return new Promise((resolve) => {
     let setup: DashboardSetup | undefined;
     let newest: Observation | null = null;
@@ -42,7 +45,7 @@ export function connectDashboard(address: ControlAddress): Promise<Result<Dashbo
       else if ('ended' in message) hasEnded = true;
       else if ('dashboard' in message) setup = message.dashboard;
       else if ('error' in message) {
-        resolve(err(message.error));
+        resolve(withErrorCode(message));
         close();
       }
     });

@@ -219,7 +219,14 @@ export type ControlReply =
       /** The names of the request, with the process in place of each `leader` or `infra1`. */
       readonly names?: readonly string[];
     }
-  | { readonly ok: false; readonly error: string };
+  | ControlFailure;
+
+export interface ControlFailure {
+  readonly ok: false;
+  readonly error: string;
+  /** Set for the failures that a client may handle. */
+  readonly code?: 'unknown-command' | 'unknown-process';
+}
 
 /** The status of a run, which `status --json` prints too. Fields are only ever added. If a meaning changes, `version` is raised. */
 export interface RunStatus {
@@ -290,8 +297,10 @@ export const terminalCellsMax = 1_000;
 const cells = integerFrom(1, terminalCellsMax);
 const size = { columns: cells, rows: cells };
 
+type ParsedRequest = { readonly ok: true; readonly value: AnyRequest } | ControlFailure;
+
 /** Parses one line. The error goes back to the sender. Its texts are part of the protocol. */
-export function parseRequest(line: string): Result<AnyRequest, string> {
+export function parseRequest(line: string): ParsedRequest {
   const value = parseObject(line);
   if (value === null) return err('a request is one line of JSON');
   const { command, sinceMs, fault } = value;
@@ -336,7 +345,7 @@ export function parseRequest(line: string): Result<AnyRequest, string> {
   }
 }
 
-function withWatch(request: Result<AnyRequest, string>, { watchMs }: JsonObject): Result<AnyRequest, string> {
+function withWatch(request: ParsedRequest, { watchMs }: JsonObject): ParsedRequest {
   if (!request.ok || watchMs === undefined) return request;
   const duration = timeout(watchMs, 'watchMs');
   return duration.ok ? ok({ ...request.value, watchMs: duration.value }) : duration;
@@ -354,15 +363,12 @@ function scaleRequest(given: unknown): Result<ScaleRequest, string> {
   return counts.length === 0 ? wrong : ok({ command: 'scale', counts: Object.fromEntries(counts) });
 }
 
-function requestWithNames({
-  command: asked,
-  names: given = [],
-  tty,
-  keepRun,
-  timeoutMs,
-}: JsonObject): Result<AnyRequest, string> {
-  const command = [...controlCommands, 'lines' as const].find((one) => one === asked);
-  if (command === undefined) return err(`unknown command ${typeof asked === 'string' ? asked : JSON.stringify(asked)}`);
+function requestWithNames({ command: asked, names: given = [], tty, keepRun, timeoutMs }: JsonObject): ParsedRequest {
+  const command = [...controlCommands, 'lines' as const].find((known) => known === asked);
+  if (command === undefined) {
+    const error = `unknown command ${typeof asked === 'string' ? asked : JSON.stringify(asked)}`;
+    return { ok: false, error, code: 'unknown-command' };
+  }
   const names = texts(given, 'names');
   if (!names.ok) return err('names are strings');
   if (command === 'lines') return ok({ command, names: names.value });

@@ -273,7 +273,10 @@ describe('the control socket', () => {
   it('answers nonsense with an error, and outlives a flood', async () => {
     await started();
     expect(await ask('hello\n')).toBe('{"ok":false,"error":"a request is one line of JSON"}\n');
-    expect(await ask('{"command":"fly"}\n')).toBe('{"ok":false,"error":"unknown command fly"}\n');
+    expect(await ask('{"command":"fly"}\n')).toBe(
+      '{"ok":false,"error":"unknown command fly","code":"unknown-command"}\n',
+    );
+    expect(await ask('{"command":"stop","names":["nosuch"]}\n')).toContain('"code":"unknown-process"');
     expect(await ask('{"command":"stop","names":[1]}\n')).toBe('{"ok":false,"error":"names are strings"}\n');
     expect(await ask('x'.repeat(1024 * 1024))).toBe('');
     expect((await command(['run', 'status']))[0]).toBe('*web\n*db\n');

@@ -39,3 +39,16 @@ it.each([
     observation: { processes: exits, faults: [upgraded], events: [{ fault: upgraded }] },
   });
 });
+
+it.each([
+  ['unknown command ports', 'unknown-command'],
+  ['unknown proc: web', 'unknown-process'],
+  ['fault: unknown command explode', undefined],
+])('gives the error "%s" of an earlier supervisor the code %s', async (error, code) => {
+  const path = join(scratchFolder(), 'old.sock');
+  const server = createServer((socket) => socket.resume().end(`${JSON.stringify({ ok: false, error })}\n`));
+  await once(server.listen(path), 'listening');
+  const reply = await askSupervisor(path, { command: 'ports' });
+  server.close();
+  expect(reply).toEqual({ ok: false, error, code });
+});

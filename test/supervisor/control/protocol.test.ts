@@ -48,7 +48,8 @@ describe('the control protocol', () => {
       ['{"command":"fault"}', 'words of a fault are strings'],
       ['{"command":"fault","fault":"list"}', 'a fault is an object'],
     ] as const) {
-      expect(parseRequest(line)).toEqual({ ok: false, error });
+      const code = error.startsWith('unknown command') ? 'unknown-command' : undefined;
+      expect(parseRequest(line)).toEqual({ ok: false, error, code });
     }
   });
 
