@@ -42,6 +42,8 @@ export interface RunOptions {
   readonly envRules: EnvRules;
   /** The PORT of the first entry. A plan with `auto` has placeholder ports until `withAutoPorts` replaces them. */
   readonly basePort: number | 'auto' | null;
+  /** Whether a web server gets its PORT in place of a literal port in its command. Set for `--base-port auto`. */
+  readonly movesServerPorts?: boolean;
   /** False leaves PORT alone. */
   readonly setPorts: boolean;
   /** The client port of the first member of a new generated cluster. */

@@ -2,11 +2,12 @@
 
 import type { EnvironmentVariables } from '../base/environment-variables.ts';
 import { err, ok, type Result } from '../base/result.ts';
-import { portProblems } from '../supervisor/config/ports.ts';
+import { portProblems, portsOf } from '../supervisor/config/ports.ts';
 import { type Config, withoutGroups } from '../supervisor/config/settings.ts';
 import { effective, type Variable } from '../supervisor/env-file/merge.ts';
 import { isMember } from '../supervisor/etcd/endpoint.ts';
-import type { Scaled } from '../supervisor/plan.ts';
+import type { Scaled, Spec } from '../supervisor/plan.ts';
+import { withServerPort } from '../supervisor/ports/server-port.ts';
 import type { Service } from '../supervisor/services/service.ts';
 import { withDeclaredFiles } from './declared-files.ts';
 import { releaseEnvOf } from './etcd-choice.ts';
@@ -86,7 +87,20 @@ export async function planWithConfig(
     problems.map((text) => `${configFile(options)}: ${text}`),
     reader.report,
   );
-  return problems.length > 0 ? err('usage') : ok({ options, planned: planned.value, config });
+  if (problems.length > 0) return err('usage');
+  return ok({
+    options,
+    planned: options.movesServerPorts ? moveServerPorts(planned.value, config) : planned.value,
+    config,
+  });
+}
+
+function moveServerPorts(planned: Planned, config: Config): Planned {
+  const move = (spec: Spec): Spec => {
+    const { port } = portsOf(config, spec);
+    return port === null ? spec : { ...spec, command: withServerPort(spec.command, port) };
+  };
+  return { ...planned, specs: planned.specs.map(move), all: planned.all.map(move) };
 }
 
 /** Returns options that also run the dependencies of the chosen entries. The caller reports errors in the files. */

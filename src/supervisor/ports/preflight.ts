@@ -6,6 +6,7 @@ import { type ListenUrl, listenUrlsOf } from '../etcd/members.ts';
 import { programOf } from '../plan.ts';
 import type { ProcessSpec } from '../process/spec.ts';
 import { holderText } from './holder.ts';
+import { serverPort } from './server-port.ts';
 
 const secondLookMs = 50;
 
@@ -23,17 +24,20 @@ export async function portConflicts(
   const etcds = specs.filter((spec) => programOf(spec.command) === 'etcd');
   // etcd itself does not read the variable.
   const users = specs.filter((spec) => !etcds.includes(spec) || /\$\{?PORT\b/.test(spec.command));
-  const wanted = users.flatMap(({ name, port, ports = {} }) =>
-    Object.entries(ownPortVariables({ port, ports })).map(([variable, text]) => ({
+  const wanted = users.flatMap(({ name, command, port, ports = {} }) =>
+    Object.entries(ownPortVariables({ port: serverPort(command) ?? port, ports })).map(([variable, text]) => ({
       name,
       variable,
       port: Number(text),
     })),
   );
   const listening = new Set(await system.listening(wanted.map(({ port }) => port)));
+  const advice = 'stop that process, or choose another port (--base-port auto gives each checkout its own)';
   const warnings = wanted
     .filter(({ port }) => listening.has(port))
-    .map(({ name, variable, port }) => `port ${port}, the ${variable} of ${name}, is in use${holderText(port)}`);
+    .map(
+      ({ name, variable, port }) => `port ${port}, the ${variable} of ${name}, is in use${holderText(port)}: ${advice}`,
+    );
   const busy = await Promise.all(
     etcds.map(async ({ name, command, env }) => [name, await busyUrls(command, env)] as const),
   );

@@ -76,3 +76,16 @@ it('reads stored reservations, avoids their ranges, and fails if running checkou
   store(27_999, [process.pid]);
   expect(await reserve('c')).toEqual({ ok: false, error: expect.stringContaining('no free range') });
 });
+
+it('moves the literal port of a web server, and says what else to change', async () => {
+  write({
+    Procfile: 'web: echo rails server -p 3000\ncache: true --port 6379',
+    '.env': 'API_URL=http://user:secret@localhost:3000',
+  });
+  const [stdout, stderr] = await command('start', '-b', 'auto');
+  expect(stdout).toMatch(/rails server -p [12]\d\d01/);
+  expect(stderr).toContain('API_URL still names port 3000: write $CLUSTERCTL_PORT_WEB');
+  expect(stderr).toContain('cache has port 6379 in every checkout');
+  expect(stderr).not.toContain('secret');
+  expect((await command('start'))[0]).toContain('rails server -p 3000');
+});
