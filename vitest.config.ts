@@ -28,8 +28,9 @@ const e2eWorkers = Math.max(4, availableParallelism() - 1);
 const areFilesNamed = process.argv.some((word) => word.includes('test/'));
 const areAllWanted = isFull || areFilesNamed;
 const elsewhere = 'the tests with real etcd, the long tests and the simulations (.ci/run, .ci/deep)';
-const leftOut = isFull ? elsewhere : `the slow end-to-end files and 7/8 of each sweep (TEST_SWEEPS=full); ${elsewhere}`;
+const leftOut = isFull ? elsewhere : `the slow files and 7/8 of each sweep (TEST_SWEEPS=full); ${elsewhere}`;
 
+const slowFiles = areAllWanted ? [] : ['**/*.slow.test.ts'];
 const onPrograms = ['test/e2e', 'test/interop', 'test/long'];
 const integration = integrationTests(onPrograms);
 const onSources = {
@@ -50,10 +51,10 @@ export default defineConfig({
           ...onSources,
           name: 'unit',
           include: ['test/**/*.test.ts'],
-          exclude: [...onPrograms.map((folder) => `${folder}/**`), ...integration],
+          exclude: [...onPrograms.map((folder) => `${folder}/**`), ...integration, ...slowFiles],
         },
       },
-      { test: { ...onSources, name: 'integration', include: integration } },
+      { test: { ...onSources, name: 'integration', include: integration, exclude: slowFiles } },
       {
         test: {
           name: 'e2e',
@@ -61,8 +62,10 @@ export default defineConfig({
           env,
           isolate,
           include: ['test/e2e/**/*.test.ts'],
-          exclude: areAllWanted ? [] : ['**/*.slow.test.ts'],
+          exclude: slowFiles,
           maxWorkers: e2eWorkers,
+          // Each concurrent test runs a whole stack. Twenty at once starve members past their election timeouts.
+          maxConcurrency: 2,
           sequence: { groupOrder: 1 },
           // Programs may need longer than the usual second while many of them start.
           expect: { poll: { timeout: 20_000 } },
