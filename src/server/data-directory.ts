@@ -118,10 +118,10 @@ function logLongWait(logger: Logger, path: string): void {
 function logSums(logger: Logger, news: SumsNews): void {
   switch (news.type) {
     case 'discarded':
-      logger.info('page checksums are not of the database as it is; beginning anew', { path: news.path });
+      logger.info('page checksums are stale; discarding them', { path: news.path });
       return;
     case 'lost':
-      logger.warn('cannot keep page checksums for the next start', { path: news.path, error: news.reason });
+      logger.warn('failed to save page checksums', { path: news.path, error: news.reason });
       return;
     default:
       unreachable(news);

@@ -27,7 +27,7 @@ export function logEnd(logger: Logger, reason: EndReason): number {
     log.warn('data-dir used by this member must be removed');
     return 0;
   }
-  const text = isCorruption(reason.error) ? corruptDataText : 'the data directory cannot be written any more';
+  const text = isCorruption(reason.error) ? corruptDataText : 'the data directory is no longer writable';
   log.fatal(text, { error: reason.error });
   return 1;
 }

@@ -66,7 +66,10 @@ export class InProcessMember implements InProcessProgram {
     if (this.#aborted.signal.aborted) return;
     if (command.type === 'invalid') return this.#abort(logAndExit(command, io).exitCode);
     if (command.type !== 'run') {
-      this.#print('stderr', Buffer.from(command.type === 'usageError' ? command.text : 'its flags start no member\n'));
+      this.#print(
+        'stderr',
+        Buffer.from(command.type === 'usageError' ? command.text : 'these flags do not start a member\n'),
+      );
       return this.#abort(command.type === 'usageError' ? command.exitCode : exitUsage);
     }
     const logging = startLogging(command.config.log, command.lines, io);

@@ -14,7 +14,7 @@ import { debianEtcd, realProgram, run } from '../support/real-etcd.ts';
 const realEtcd = realProgram('etcd') ?? '';
 const etcdutl = realProgram('etcdutl') ?? '';
 const skipped = realEtcd === '' ? ' (skipped: REAL_ETCD_DIR names no folder with etcd)' : '';
-const discarded = 'page checksums are not of the database as it is';
+const discarded = 'page checksums are stale';
 
 function sumsPath(member: TestMember): string {
   return join(member.options.dataDir, 'member/db.sums');

@@ -65,7 +65,7 @@ export class MemberCalls {
     try {
       if (answer.ok) this.#token = authenticateResponse.decode(answer.value).token;
     } catch {
-      return err({ type: 'other', text: 'the answer to the login is malformed' });
+      return err({ type: 'other', text: 'malformed Authenticate response' });
     }
     return answer.ok ? ok(undefined) : answer;
   }

@@ -39,7 +39,7 @@ export function targetOf(endpoint: MemberEndpoint): DialTarget {
 function addressOf({ url, socket }: MemberEndpoint): SocketAddress {
   if (socket !== null) return { path: socket };
   if (!URL.canParse(url)) {
-    return { fault: `${url} is not an address that can be reached: name it in clusterctl.yaml, etcd: { endpoint: … }` };
+    return { fault: `${url} is not a reachable address: set one in clusterctl.yaml, etcd: { endpoint: … }` };
   }
   const { protocol, hostname, port } = new URL(url);
   const usual = protocol === 'https:' ? 443 : 80;
@@ -61,12 +61,12 @@ export function failureText(error: unknown, endpoint: MemberEndpoint): string {
     const where =
       endpoint.isVerified === undefined ? 'in clusterctl.yaml, etcd: { cert: …, key: … }' : 'with --cert and --key';
     return cert === null
-      ? `it asks for a client certificate: name one ${where}`
+      ? `the member requires a client certificate: set one ${where}`
       : `it refuses the client certificate ${cert} (${alertOf(code)})`;
   }
   if (brokenOff.includes(code)) return silenceText(text, endpoint);
   const isOfAuthority = error instanceof RefusedCertificate;
-  return isOfAuthority && cacert !== null ? `its certificate is not accepted with ${cacert}: ${text}` : text;
+  return isOfAuthority && cacert !== null ? `cannot verify the member’s certificate with ${cacert}: ${text}` : text;
 }
 
 /** Returns a text for a connection that was closed silently. Some servers refuse a certificate that way. */

@@ -249,6 +249,6 @@ export class Admin {
 
 /** The simulation takes writes for safe once the member has asked for their sync, which would prove nothing here. */
 const nothingSynced =
-  'the member makes no syncs, so a power failure could take everything: turn fsync on, or leave out --lose-unsynced';
+  'the member makes no syncs, so a power failure could lose all of its data: turn fsync on, or omit --lose-unsynced';
 
 const notStarted = { ok: false, error: 'the member is starting: try again' } as const;

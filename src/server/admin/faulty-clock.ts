@@ -43,9 +43,9 @@ export class FaultyClock implements Clock {
   set(rule: AdminClockRule | null): Result<void, string> {
     const { jumpMs, strobeMs, rate } = rule ?? { jumpMs: 0, strobeMs: 0, rate: 1 };
     const isNear = (ms: number) => Math.abs(ms) <= jumpMaxMs;
-    if (!isNear(jumpMs) || !isNear(strobeMs)) return err('a clock jumps by ten years at most');
+    if (!isNear(jumpMs) || !isNear(strobeMs)) return err('a clock offset must be at most ten years');
     if (!(rate >= rates.min && rate <= rates.max))
-      return err(`a clock runs ${rates.min} to ${rates.max} times as fast`);
+      return err(`a clock rate must be between ${rates.min} and ${rates.max}`);
     this.#strobe?.cancel();
     this.#strobe = null;
     this.#jumpMs = jumpMs;

@@ -53,7 +53,8 @@ export class LinkFaults implements PeerFaults {
 
   /** Replaces all rules at once. If one of them is invalid, the error says which, and nothing has changed. */
   setRules(rules: readonly AdminLinkRule[]): Result<void, string> {
-    if (rules.length > linkRulesMax) return err(`${rules.length} rules are more than ${linkRulesMax}`);
+    if (rules.length > linkRulesMax)
+      return err(`too many link rules: ${rules.length}, and the limit is ${linkRulesMax}`);
     const parsed = { in: new Map<bigint, Rule[]>(), out: new Map<bigint, Rule[]>() };
     for (const rule of rules) {
       const one = parseRule(rule);
@@ -161,9 +162,10 @@ function worstCut(rules: readonly Rule[]): CutMode | null {
 
 function parseRule(rule: AdminLinkRule): Result<Rule, string> {
   const { cut, delayMs, jitterMs, loss, messages } = rule;
-  if (!(delayMs >= 0 && delayMs <= linkDelayMaxMs)) return err(`a message is late by 0 to ${linkDelayMaxMs} ms`);
-  if (!(jitterMs >= 0 && jitterMs <= delayMs)) return err('jitter is not more than the delay');
-  if (!(loss >= 0 && loss <= 1)) return err('loss is a share from 0 to 1');
+  if (!(delayMs >= 0 && delayMs <= linkDelayMaxMs))
+    return err(`a link delay must be between 0 and ${linkDelayMaxMs} ms`);
+  if (!(jitterMs >= 0 && jitterMs <= delayMs)) return err('jitter must not exceed the delay');
+  if (!(loss >= 0 && loss <= 1)) return err('a loss rate must be between 0 and 1');
   if (messages === null) return ok({ cut, delayMs, jitterMs, loss: Math.round(loss * lossScale), types: null });
   const types = new Set<MessageType>();
   for (const name of messages) {

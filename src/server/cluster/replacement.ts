@@ -29,7 +29,7 @@ export function alreadyBootstrapped(known: MemberRecord, running: readonly Membe
     restart([...staying, known], by),
   ];
   return (
-    `member ${id} has already been bootstrapped, but comes without its data, and could lose acknowledged writes under its old id. ` +
+    `member ${id} has already been bootstrapped, but its data is missing, so it could lose acknowledged writes under its old id. ` +
     `Replace it by a new member: ${steps.map((step, index) => `(${index + 1}) ${step}`).join(' ')}`
   );
 }
@@ -37,7 +37,7 @@ export function alreadyBootstrapped(known: MemberRecord, running: readonly Membe
 /** Returns the error for a founder whose cluster is running without it. */
 export function notAMember(running: readonly MemberRecord[], founder: MemberRecord): string {
   const add = `${etcdctl(running)} member add ${founder.name} --peer-urls=${founder.peerUrls.join(',')}`;
-  return `the cluster runs already, and this member is none of it: run: ${add} and start this member again`;
+  return `the cluster is already running, and does not include this member: run: ${add} and start this member again`;
 }
 
 function restart(running: readonly MemberRecord[], { initialCluster }: Replacement): string {

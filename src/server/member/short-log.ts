@@ -36,8 +36,8 @@ export async function coverShortLog(
   const end = start.index + opened.entries.length;
   const lastTerm = opened.entries.at(-1)?.term ?? start.term;
   if (index < end || term < lastTerm || !(await isFromLeader(disk, walDirectory, start)))
-    return err(`it holds the state after entry ${index}, but the log ends with ${end}: is a part of it lost?`);
-  logger.warn('the log ends before the state of the database, and goes on after it', {
+    return err(`it holds the state after entry ${index}, but the log ends with ${end}: WAL files may be missing`);
+  logger.warn('the WAL is behind the database; continuing from the database index', {
     'log-index': end,
     'consistent-index': index,
   });

@@ -58,7 +58,7 @@ export class AnswerParser {
     const before = this.#head.length;
     this.#head += bytes.toString('latin1', 0, length);
     const end = this.#head.indexOf('\r\n\r\n');
-    if ((end < 0 ? this.#head.length : end) > headBytesMax) throw new StreamError('the answer has too many headers');
+    if ((end < 0 ? this.#head.length : end) > headBytesMax) throw new StreamError('the response has too many headers');
     if (end < 0) return length;
     const head = parseHead(this.#head.slice(0, end));
     this.#head = '';

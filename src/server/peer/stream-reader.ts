@@ -135,7 +135,7 @@ export class StreamReader {
     return {
       body: (bytes) => {
         text += bytes.toString('utf8');
-        if (text.length > refusalBytesMax) throw new StreamError('the refusal is too long');
+        if (text.length > refusalBytesMax) throw new StreamError('the error response is too long');
       },
       ended: () => {
         this.#failed(url, this.#refusalReason(head, text.slice(0, refusalBytesMax).replace(/\n$/, '')));

@@ -32,7 +32,7 @@ const grpcProxyFlags = {
   'resolver-prefix': stringFlag('', 'prefix of the keys under which proxies register, so that each lists all'),
   'resolver-ttl': intFlag('int', 0, 'seconds for which a registration outlives its proxy'),
   'max-send-bytes': intFlag('int', 1_572_864, 'largest request that is passed on'),
-  'max-recv-bytes': intFlag('int', 2 ** 31 - 1, 'largest answer that is accepted from a member'),
+  'max-recv-bytes': intFlag('int', 2 ** 31 - 1, 'largest response that is accepted from a member'),
   'max-concurrent-streams': uintFlag('uint', 2 ** 32 - 1, 'most calls at a time on one connection of a client'),
   'dial-keepalive-time': durationFlag(0, 'silence after which a member is pinged; 0s for never'),
   'dial-keepalive-timeout': durationFlag(20_000, "time to wait for a member's answer to a ping"),

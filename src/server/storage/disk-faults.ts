@@ -38,8 +38,9 @@ export class DiskFaults {
   set(rule: DiskRule | null): Result<void, string> {
     const { delayMs, error, isFull } = rule ?? { delayMs: 0, error: null, isFull: false };
     const code = syncErrors.find((known) => known === error) ?? null;
-    if (code !== error) return err(`syncs cannot fail with ${error}, but with ${syncErrors.join(', ')}`);
-    if (!(delayMs >= 0 && delayMs <= syncDelayMaxMs)) return err(`a sync is late by 0 to ${syncDelayMaxMs} ms`);
+    if (code !== error) return err(`unsupported sync error ${error}: expected one of ${syncErrors.join(', ')}`);
+    if (!(delayMs >= 0 && delayMs <= syncDelayMaxMs))
+      return err(`a sync delay must be between 0 and ${syncDelayMaxMs} ms`);
     this.#delayMs = Math.round(delayMs);
     this.#error = code;
     this.#isFull = isFull;

@@ -64,7 +64,7 @@ describe('an etcd that asks for client certificates', () => {
   it('tells who shows none, or a wrong one, what is missing', async () => {
     const endpoint = await secureServer();
     expect(await reasonOf(endpoint)).toMatch(
-      /^it asks for a client certificate: name one in clusterctl\.yaml, etcd: \{ cert: …, key: … \}$|: it may not take clients without a certificate$/,
+      /^the member requires a client certificate: set one in clusterctl\.yaml, etcd: \{ cert: …, key: … \}$|: it may not take clients without a certificate$/,
     );
     const { certFile: cert, keyFile: key } = createAuthority(folder, 'stranger').issue('x', []);
     const refused = await reasonOf({ ...endpoint, cert, key });
@@ -94,7 +94,7 @@ describe('an etcd that asks for client certificates', () => {
     const { certFile: cert, keyFile: key } = authority.issue('client', []);
     const { caFile: cacert } = createAuthority(folder, 'stranger');
     expect(await reasonOf({ ...endpoint, cert, key, cacert })).toContain(
-      `its certificate is not accepted with ${cacert}: `,
+      `cannot verify the member’s certificate with ${cacert}: `,
     );
   });
 });
@@ -118,7 +118,7 @@ describe('an etcd at a unix socket', () => {
 describe('an address that is none', () => {
   it('is said to be none, and what to do', async () => {
     expect(await reasonOf(plainEndpoint('http://127.0.0.1:$((PORT'))).toBe(
-      'http://127.0.0.1:$((PORT is not an address that can be reached: name it in clusterctl.yaml, etcd: { endpoint: … }',
+      'http://127.0.0.1:$((PORT is not a reachable address: set one in clusterctl.yaml, etcd: { endpoint: … }',
     );
   });
 });

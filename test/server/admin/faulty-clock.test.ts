@@ -74,7 +74,7 @@ describe('a clock under faults', () => {
     const { clock } = setUp();
     expect(clock.set({ jumpMs: 1e15, strobeMs: 0, rate: 1 })).toEqual({
       ok: false,
-      error: 'a clock jumps by ten years at most',
+      error: 'a clock offset must be at most ten years',
     });
     expect(clock.set({ jumpMs: 0, strobeMs: -1e15, rate: 1 }).ok).toBe(false);
     expect(clock.set({ jumpMs: 0, strobeMs: 0, rate: 0 }).ok).toBe(false);

@@ -90,10 +90,10 @@ describe('link rules', () => {
     const links = faults({ cut: 'drop' });
     for (const [rule, error] of [
       [{ peer: 'etcd1' }, 'etcd1 is not a member id'],
-      [{ delayMs: 60_001 }, 'a message is late by 0 to 60000 ms'],
-      [{ delayMs: Number.NaN }, 'a message is late by 0 to 60000 ms'],
-      [{ delayMs: 10, jitterMs: 11 }, 'jitter is not more than the delay'],
-      [{ loss: 1.1 }, 'loss is a share from 0 to 1'],
+      [{ delayMs: 60_001 }, 'a link delay must be between 0 and 60000 ms'],
+      [{ delayMs: Number.NaN }, 'a link delay must be between 0 and 60000 ms'],
+      [{ delayMs: 10, jitterMs: 11 }, 'jitter must not exceed the delay'],
+      [{ loss: 1.1 }, 'a loss rate must be between 0 and 1'],
       [{ messages: ['MsgNothing'] }, 'MsgNothing is not a Raft message type such as MsgApp'],
     ] as const) {
       expect(links.setRules([{ ...whole }, { ...whole, ...rule }])).toEqual({ ok: false, error });

@@ -123,7 +123,7 @@ describe('a new cluster', () => {
       return founded.ok ? founded.value.memberId : founded.error;
     };
     const why =
-      'has already been bootstrapped, but comes without its data, and could lose acknowledged writes under its old id. ' +
+      'has already been bootstrapped, but its data is missing, so it could lose acknowledged writes under its old id. ' +
       'Replace it by a new member: ';
 
     it('refuses a member that has lost its data, and says how to replace it', async () => {
@@ -206,7 +206,7 @@ describe('a new cluster', () => {
 
     it('refuses one that it does not know, and says how to add it', async () => {
       expect(await startOf([second])).toBe(
-        'the cluster runs already, and this member is none of it: run: etcdctl --endpoints=http://127.0.0.1:22379 ' +
+        'the cluster is already running, and does not include this member: run: etcdctl --endpoints=http://127.0.0.1:22379 ' +
           'member add infra1 --peer-urls=http://127.0.0.1:12380 and start this member again',
       );
     });
@@ -288,7 +288,7 @@ describe('joining a running cluster', () => {
     const joined = await joinCluster(local, () => Promise.resolve([{ clusterId: 5n, members: wiped }]));
     expect(joined).toMatchObject({
       ok: false,
-      error: expect.stringContaining('member a has already been bootstrapped, but comes without its data'),
+      error: expect.stringContaining('member a has already been bootstrapped, but its data is missing'),
     });
   });
 

@@ -234,7 +234,7 @@ describe('a database that holds more than the log', () => {
   });
 
   it('is refused where the log had the entries once, which may have been acknowledged', async () => {
-    const error = expect.stringMatching(/ends with 40: is a part of it lost\?$/);
+    const error = expect.stringMatching(/ends with 40: WAL files may be missing$/);
     expect(await openSim(await diskWith('db', 1, named), config)).toMatchObject({ ok: false, error });
     const disk = await newDisk(cluster);
     await saveFile(disk, '/data/member/snap/db');

@@ -115,7 +115,7 @@ describe('a disk under faults', () => {
     const faults = new DiskFaults();
     expect(faults.set({ delayMs: 0, error: 'EPERM', isFull: false })).toEqual({
       ok: false,
-      error: 'syncs cannot fail with EPERM, but with EIO, ENOSPC, EDQUOT, EROFS',
+      error: 'unsupported sync error EPERM: expected one of EIO, ENOSPC, EDQUOT, EROFS',
     });
     expect(faults.set({ delayMs: syncDelayMaxMs, error: null, isFull: false }).ok).toBe(true);
     expect(faults.set({ delayMs: syncDelayMaxMs + 1, error: null, isFull: false }).ok).toBe(false);

@@ -63,7 +63,7 @@ export function askPeer(requester: Requester, question: PeerQuestion): Promise<P
       let length = 0;
       response.on('data', (chunk: Buffer) => {
         length += chunk.length;
-        if (length > answerBytesMax) request.destroy(new Error(`the answer is longer than ${answerBytesMax} bytes`));
+        if (length > answerBytesMax) request.destroy(new Error(`the response is longer than ${answerBytesMax} bytes`));
         else chunks.push(chunk);
       });
       response.once('error', fail);

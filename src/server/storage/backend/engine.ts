@@ -137,7 +137,7 @@ export class Engine {
    */
   async defragment(): Promise<Result<void, unknown>> {
     const { disk, path, sumsPath, lock, onSumsLost } = this.#options;
-    if (this.#hasLeft) return err(new Error(`a snapshot takes the place of ${path}: defragment it afterwards`));
+    if (this.#hasLeft) return err(new Error(`a snapshot is replacing ${path}: defragment it afterwards`));
     const temporary = temporaryPath(path);
     const keeper = sumsPath === null ? null : new SumsKeeper(new PageSums(), onSumsLost);
     const { pageSize } = this.#db.lastCommit();

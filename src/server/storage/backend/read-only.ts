@@ -68,5 +68,5 @@ export class ReadOnlyBackend implements Backend {
 }
 
 function refuse(): never {
-  throw new BoltUsageError('this database is only read');
+  throw new BoltUsageError('the database is read-only');
 }

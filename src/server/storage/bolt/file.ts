@@ -65,7 +65,7 @@ export async function readMeta(file: DiskFile, path: string): Promise<Meta> {
   }
   const [meta] = metas.sort((a, b) => b.txid - a.txid);
   if (meta === undefined) throw new CorruptDatabaseError(path, null, await whyNoMeta(file));
-  if (!isPlausible(meta)) throw new CorruptDatabaseError(path, meta.txid % 2, 'a meta that no database has');
+  if (!isPlausible(meta)) throw new CorruptDatabaseError(path, meta.txid % 2, 'invalid meta page');
   if (meta.highWater * meta.pageSize > size) {
     throw new CorruptDatabaseError(path, null, `it has ${size} bytes, but ${meta.highWater} pages of ${meta.pageSize}`);
   }
@@ -94,7 +94,7 @@ async function whyNoMeta(file: DiskFile): Promise<string> {
   await file.read(bytes, 0);
   const version = foreignVersion(bytes);
   return version === null
-    ? 'neither of its meta pages is sound'
+    ? 'both meta pages are invalid'
     : `it says that its format is version ${version}, but only version 2 is known`;
 }
 

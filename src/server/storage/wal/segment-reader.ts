@@ -103,18 +103,18 @@ class SegmentReader {
       const inWindow = this.#window.length - at;
       const inFile = this.#fileBytes - this.#offset;
       if (inFile === 0) return this.#end();
-      if (inFile < lengthWordBytes) return this.#tornIfLast('the file ends within a length word');
+      if (inFile < lengthWordBytes) return this.#tornIfLast('truncated length field');
       const probe = Math.min(inFile, probeBytes);
       if (inWindow < probe) return { type: 'more', bytes: probe };
 
       const size = readLengthWord(this.#window, at);
       if (size === 0) return this.#nothingMore(at);
-      if (size < 0) return this.#corrupt('a length word contradicts itself');
+      if (size < 0) return this.#corrupt('invalid length field');
       const frameBytes = lengthWordBytes + size + padding(size);
       const start = at + lengthWordBytes;
       if (frameBytes > inWindow) {
         // This is checked before more is read, so that a damaged length is not trusted.
-        if (this.#headerContradicts(start, size)) return this.#corrupt('a length word contradicts its record');
+        if (this.#headerContradicts(start, size)) return this.#corrupt('length field differs from the record');
         if (frameBytes > inFile) return this.#tornIfLast('a record is longer than the rest of the file');
         return { type: 'more', bytes: frameBytes };
       }
@@ -147,7 +147,7 @@ class SegmentReader {
     const view = this.#view;
     const chain = this.#chain;
     if (!this.#paddingIsZero(end)) return this.#corrupt('padding is not zero');
-    if (this.#offset !== 0 || view.hasData()) return this.#corrupt('a checksum record where none belongs');
+    if (this.#offset !== 0 || view.hasData()) return this.#corrupt('unexpected checksum record');
     if (chain.crc !== null && chain.crc !== view.crc) {
       const expected = chain.crc.toString(16);
       return this.#corrupt(
@@ -167,7 +167,7 @@ class SegmentReader {
   #nothingMore(at: number): SegmentEnd {
     const inSector = sectorBytes - (this.#offset % sectorBytes);
     const end = Math.min(at + inSector, this.#window.length);
-    if (!isZero(this.#window, at, end)) return this.#corrupt('bytes follow a zero length word');
+    if (!isZero(this.#window, at, end)) return this.#corrupt('data after a zero length field');
     return this.#end();
   }
 

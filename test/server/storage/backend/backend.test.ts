@@ -292,7 +292,7 @@ describe('a backend', () => {
     const disk = await freshDisk();
     const { backend } = await openOn(disk);
     await backend.leaveFile();
-    await expect(backend.defragment()).rejects.toThrow('a snapshot takes the place of /data/db');
+    await expect(backend.defragment()).rejects.toThrow('a snapshot is replacing /data/db');
     expect(await disk.list('/data')).not.toContain('db.tmp.defrag');
     await backend.close();
   });

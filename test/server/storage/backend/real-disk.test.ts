@@ -198,7 +198,7 @@ describe('a backend on a real disk', () => {
     const options = { disk: nodeDisk, clock: nodeClock };
     expect(await openBackend({ ...options, path })).toMatchObject({
       ok: false,
-      error: expect.stringMatching(/^database .* is corrupt: neither of its meta pages is sound/),
+      error: expect.stringMatching(/^database .* is corrupt: both meta pages are invalid/),
     });
     const other = await freshPath();
     const backend = await opened(other);

@@ -71,7 +71,7 @@ describe('a flipped bit', () => {
     const damaged = flipped(flipped(file, 20, 1), pageSize + 30, 1);
     expect(await open(damaged)).toMatchObject({
       type: 'corrupt',
-      message: 'database /data/db is corrupt: neither of its meta pages is sound',
+      message: 'database /data/db is corrupt: both meta pages are invalid',
     });
   });
 
@@ -132,9 +132,9 @@ function ofVersion(version: number): Buffer {
 describe('a damaged file', () => {
   it.each([
     ['cut short', file.subarray(0, file.length - pageSize), /it has \d+ bytes, but \d+ pages of 4096/],
-    ['shorter than its metas', file.subarray(0, 50), /neither of its meta pages is sound/],
+    ['shorter than its metas', file.subarray(0, 50), /both meta pages are invalid/],
     ['of another version', ofVersion(3), /its format is version 3, but only version 2 is known/],
-    ['of zeros', Buffer.alloc(4 * pageSize), /neither of its meta pages is sound/],
+    ['of zeros', Buffer.alloc(4 * pageSize), /both meta pages are invalid/],
   ])('%s is refused', async (_, content, message) => {
     expect(await open(content)).toMatchObject({ type: 'corrupt', message: expect.stringMatching(message) });
   });
