@@ -13,4 +13,4 @@ steps:
       - { wait: new-leader, within: 10s }
       - { wait: 4s } # the member is back, and has caught up
 expect:
-  command: node audit.js
+  exec: node audit.js

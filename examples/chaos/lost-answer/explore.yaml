@@ -7,4 +7,4 @@ run:
   ready: http://localhost:$PORT/
 load: false
 probes:
-  deposit: { command: node customer.mjs }
+  deposit: { exec: node customer.mjs }

@@ -7,6 +7,6 @@ run:
   ready: http://localhost:$PORT/
 load: false
 probes:
-  deposit: { command: node customer.mjs }
+  deposit: { exec: node customer.mjs }
 steps:
   - { fault: cut-after 0 --link etcd>app } # the step ends when an answer has been lost, and then the run heals

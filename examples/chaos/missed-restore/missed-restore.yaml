@@ -8,5 +8,5 @@ run:
 load: false
 steps:
   - { fault: snapshot }
-  - { etcdctl: put price 20, expect: { command: node shows.mjs 20 } }
-  - { fault: restore, expect: { command: node shows.mjs 10 } }
+  - { etcdctl: put price 20, expect: { exec: node shows.mjs 20 } }
+  - { fault: restore, expect: { exec: node shows.mjs 10 } }

@@ -6,4 +6,4 @@ run:
   ready: http://localhost:$PORT/
 load: false
 probes:
-  fresh: { command: node fresh.mjs, every: 1s, outage: < 10s }
+  fresh: { exec: node fresh.mjs, interval: 1s, outage: < 10s }

@@ -7,4 +7,4 @@ run:
 load: false
 steps:
   - { fault: "partition --isolate used-by:app" } # the page still reaches this member
-  - { etcdctl: put colour green, on: majority, expect: { command: node shows.mjs green } }
+  - { etcdctl: put colour green, on: majority, expect: { exec: node shows.mjs green } }
